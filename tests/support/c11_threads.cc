@@ -1,5 +1,5 @@
-// The threads of C11, which librdkafka uses, by those of POSIX. ThreadSanitizer knows only the latter:
-// without this a program with that library dies when the first thread starts.
+// The threads of C11, which librdkafka uses, by those of POSIX. ThreadSanitizer knows only the
+// latter: without this a program with that library dies when the first thread starts.
 #include <errno.h>
 #include <pthread.h>
 #include <time.h>

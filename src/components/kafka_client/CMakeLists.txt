@@ -10,9 +10,3 @@ eventlog_connector(kafka_client
           mirrored_groups.cc mirrored_topic.cc positions.cc positions_reader.cc
           produce.cc retention_watch.cc sender.cc session.cc topics.cc
           transactional_producer.cc writer.cc)
-if(TARGET eventlog_kafka_client AND EVENTLOG_SANITIZE STREQUAL thread)
-  target_sources(eventlog_kafka_client INTERFACE
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/tests/support/c11_threads.cc>)
-  # Out of an archive nothing but librdkafka, which is none, asks for it.
-  target_link_options(eventlog_kafka_client INTERFACE $<BUILD_INTERFACE:LINKER:-u,thrd_create>)
-endif()
