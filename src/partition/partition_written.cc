@@ -31,6 +31,7 @@ void Partition::ShowWritten(const WrittenPartition& written) {
   {
     MutexLock lock(&mutex_);
     if (deleted_) return;
+    shows_written_ = true;
     unreadable_ = OwnCopy(written.unreadable);
     leader_epoch_.store(written.leader_epoch, std::memory_order_release);
     if (written.recovered_upto.has_value()) {

@@ -12,6 +12,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/temp_dir.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -209,6 +210,29 @@ TEST_CASE("a reader follows retention, compaction and the keys", "[scenario]") {
   REQUIRE(Comes(&reader, [&] { return read->GetWatermarks(0)->log_start_offset == end; }));
   ConsumerRecords records;
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kBelowLogStart);
+}
+
+TEST_CASE("a reader that looks for a key writes none of its batches", "[scenario]") {
+  Place place(World::kDirectory);
+  LogOptions options = place.options();
+  options.background_thread = false;
+  Log log = OpenLog(options);
+  const auto topic = log.OpenTopic("t", {.batch_bytes = 1024, .key_index = true});
+  options.open_mode = OpenMode::kReadOnly;
+  Log reader = OpenLog(options);
+  const auto read = reader.OpenTopic("t");
+  const std::string value(300, '.');
+  const auto append = [&](const char* key) {
+    const int64_t end = topic->Append({.key = key, .value = value})->offset + 1;
+    REQUIRE(Comes(&reader, [&] { return read->GetWatermarks(0)->high_watermark == end; }));
+  };
+  append("a");
+  append("b");
+  // The segment has these two now, and the reader's first batch goes on behind them.
+  REQUIRE(log.Backup(TempDir() / "copy").ok());
+  append("c");
+  append("d");
+  CHECK(read->Latest("d")->offset == 3);
 }
 
 TEST_CASE("a reader sees what groups have committed, and goes on from there", "[scenario]") {
