@@ -72,5 +72,20 @@ TEST_CASE("a pooler has to give each connector a session of its own") {
   CHECK(server.Ask("SELECT count(*) FROM event") == "1");
 }
 
+TEST_CASE("a pooler that hands out two sessions in turn is noticed") {
+  const PostgresServer server;
+  const Pooler pooler(server, "pool_mode = transaction\nserver_round_robin = 1");
+  PGconn* const clients[] = {PQconnectdb(pooler.connection().c_str()),
+                             PQconnectdb(pooler.connection().c_str())};
+  for (const char* const statement : {"BEGIN", "COMMIT"}) {
+    for (PGconn* const client : clients) PQclear(PQexec(client, statement));
+  }
+  for (PGconn* const client : clients) PQfinish(client);
+  Log log = OpenLog({.memory = true});
+  auto outbox = *Connector::Start(log, PostgresOutbox({.connection = pooler.connection()}),
+                                  {.name = "outbox"});
+  AwaitError(outbox, "a pooler gives this session to other clients, too");
+}
+
 }  // namespace
 }  // namespace eventlog::test

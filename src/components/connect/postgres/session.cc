@@ -101,8 +101,11 @@ absl::Status Session::CheckIsOwn(const std::string& connection) {
     absl::SleepFor(absl::Microseconds(i * step_us));
     const absl::StatusOr<Result> its = other.Query(kProcess);
     if (!its.ok()) break;
+    // Twice, because a pooler that hands out two sessions in turn would else give each its own.
     EVENTLOG_ASSIGN_OR_RETURN(const Result own, Query(kProcess));
-    if (Field(own, 0, 0) == process && Field(*its, 0, 0) != process) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(const Result again, Query(kProcess));
+    const bool is_same = Field(own, 0, 0) == process && Field(again, 0, 0) == process;
+    if (is_same && Field(*its, 0, 0) != process) continue;
     return absl::FailedPreconditionError(
         "a pooler gives this session to other clients, too. The connector needs one of its own: "
         "with PgBouncer by pool_mode=session");
