@@ -99,7 +99,8 @@ class SinkTask : public ConnectorTask {
   // with all fields; there may be offsets without records. Their metadata is the topic's id.
   // InvalidArgument: the target will never take one of these records, and has stored nothing. The
   // connector then finds out which, by smaller calls. After any other error it opens the task again
-  // and repeats.
+  // and repeats. OutOfRange: the target has no room for them yet, such as a partition; the pauses
+  // then grow to eight times retry_backoff only.
   [[nodiscard]] virtual absl::Status Put(absl::Span<const Record> records,
                                          absl::Span<const TopicPartitionOffset> next) = 0;
   // For targets that are not done when Put returns. Gets the offsets of all that was put since

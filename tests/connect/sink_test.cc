@@ -108,6 +108,21 @@ TEST_CASE("an error is repeated with growing pauses until it is gone") {
   CHECK(tries[9] - tries[8] == absl::Minutes(1));
 }
 
+TEST_CASE("a target that has no room yet is asked again soon") {
+  World world;
+  world.Append({"a"});
+  std::vector<absl::Duration> tries;
+  world.target.fault = [&](std::string_view call, bool done) {
+    if (call != "Put" || done) return absl::OkStatus();
+    tries.push_back(world.clock.Monotonic());
+    return tries.size() < 10 ? absl::OutOfRangeError("no partition") : absl::OkStatus();
+  };
+  Connector connector = world.Start();
+  REQUIRE(connector.CatchUp(absl::Hours(1)) == absl::OkStatus());
+  REQUIRE(tries.size() == 10);
+  CHECK(tries[9] - tries[8] == absl::Seconds(8));
+}
+
 TEST_CASE("a refused record stops the sink behind all that was before it") {
   World world;
   world.Append({"1", "2", "3", "bad", "4"});

@@ -105,7 +105,12 @@ absl::Duration ConnectorRunner::PauseAfter(const absl::Status& error) {
   EnterRetrying(error);
   // A topic that does not exist yet is no reason to be late when it does.
   const bool grows = ReasonOf(error) != ErrorReason::kUnknownTopic;
-  pause_ = std::min(std::max(grows ? pause_ * 2 : pause_, retry_backoff_), kLongestPause);
+  // Nor is a target that answers, and has no room yet.
+  constexpr int kMostForRoom = 8;
+  const bool lacks_room = absl::IsOutOfRange(error) && ReasonOf(error) == ErrorReason::kNone;
+  const absl::Duration longest =
+      std::min(kLongestPause, lacks_room ? kMostForRoom * retry_backoff_ : kLongestPause);
+  pause_ = std::min(std::max(grows ? pause_ * 2 : pause_, retry_backoff_), longest);
   return pause_;
 }
 
