@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "connect/http/killed_program.h"
 #include "connect/http/mock_server.h"
 #include "eventlog/elasticsearch_sink.h"
@@ -30,6 +31,7 @@ class MockIndex {
     if (request.body == "\n") {
       return MockServer::Answer{400, R"({"error":{"type":"action_request_validation_exception"}})"};
     }
+    if (!absl::StrContains(request.target, "/_bulk")) return MockServer::Answer{403, "{}"};
     last = request;
     if (next.has_value()) return *std::exchange(next, std::nullopt);
     json items = json::array();

@@ -91,6 +91,11 @@ void TryNotReady(const ElasticsearchServer& server) {
                   {"index": "rolled-1", "alias": "rolled", "is_write_index": true}}]})"},
               "no write index");
 
+  server.Ask("PUT", "/_index_template/streams",
+             R"({"index_patterns": ["stream"], "data_stream": {}, "priority": 500})");
+  TryNotReady(server, "stream", {"DELETE", "/_index_template/streams"},
+              "an index template makes stream a data stream");
+
   const auto limit = [](const std::string& shards) {
     return Request{"PUT", "/_cluster/settings",
                    R"({"persistent": {"cluster.max_shards_per_node": )" + shards + "}}"};

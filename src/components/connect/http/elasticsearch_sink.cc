@@ -5,6 +5,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "connect/http/aws_signature.h"
 #include "connect/http/http_client.h"
 #include "fmt/format.h"
 #include "io/secret_file.h"
@@ -125,6 +127,7 @@ class ElasticsearchTask final : public SinkTask {
     if (records.empty()) return absl::OkStatus();
     std::string body;
     for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(AddDocument(record, &body));
+    for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(CheckIndex(IndexOf(record)));
     EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result, Send(body));
     if (result.status == 413) {  // the runner finds out what is too large
       return absl::InvalidArgumentError("Elasticsearch answers 413: the request is too large");
@@ -155,6 +158,41 @@ class ElasticsearchTask final : public SinkTask {
   absl::StatusOr<internal::HttpResult> Send(std::string_view documents) {
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> headers, Headers());
     return http_.Send({"POST", url_, headers, documents});
+  }
+
+  const std::string& IndexOf(const Record& record) const {
+    return options_.index.empty() ? record.topic : options_.index;
+  }
+
+  // Null unless Elasticsearch answers 200.
+  absl::StatusOr<json> Ask(const char* method, std::string_view path, const std::string& index) {
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> headers, Headers());
+    const std::string url = fmt::format("{}{}{}", internal::WithoutSlashes(options_.url), path,
+                                        internal::EncodeAwsPath(index));
+    EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result,
+                              http_.Send({method, url, headers}));
+    return result.status == 200 ? json::parse(result.body, nullptr, /*allow_exceptions=*/false)
+                                : json();
+  }
+
+  // The first document would make a data stream that refuses it, and that keeps its template from
+  // being deleted. A user who may not look at templates learns it from that refusal.
+  absl::Status CheckIndex(const std::string& index) {
+    if (checked_.contains(index)) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const json made,
+                              Ask("POST", "/_index_template/_simulate_index/", index));
+    const json& mappings = In(In(made, "template"), "mappings");
+    if (In(In(mappings, "_data_stream_timestamp"), "enabled") == true) {
+      EVENTLOG_ASSIGN_OR_RETURN(const json found, Ask("GET", "/_resolve/index/", index));
+      if (In(found, "indices").empty() && In(found, "aliases").empty()) {
+        return absl::FailedPreconditionError(fmt::format(
+            "an index template makes {} a data stream, which takes no documents with versions: "
+            "change the template, or set `index`",
+            index));
+      }
+    }
+    checked_.insert(index);
+    return absl::OkStatus();
   }
 
   // What came of each document.
@@ -192,11 +230,10 @@ class ElasticsearchTask final : public SinkTask {
     EVENTLOG_ASSIGN_OR_RETURN(const std::string id, IdOf(record));
     const bool is_deletion = options_.by_key && !record.value.has_value();
     json action;
-    action[is_deletion ? "delete" : "index"] = {
-        {"_index", options_.index.empty() ? record.topic : options_.index},
-        {"_id", id},
-        {"version", record.offset},
-        {"version_type", "external"}};
+    action[is_deletion ? "delete" : "index"] = {{"_index", IndexOf(record)},
+                                                {"_id", id},
+                                                {"version", record.offset},
+                                                {"version_type", "external"}};
     absl::StrAppend(body, action.dump(), "\n");
     if (is_deletion) return absl::OkStatus();
     if (!record.value.has_value()) return absl::InvalidArgumentError("a tombstone is no document");
@@ -241,6 +278,7 @@ class ElasticsearchTask final : public SinkTask {
   const std::string url_;
   internal::HttpClient http_;
   std::map<TopicPartition, Partition> partitions_;
+  std::set<std::string> checked_;  // indexes
 };
 
 }  // namespace
