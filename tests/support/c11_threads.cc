@@ -61,4 +61,9 @@ void cnd_destroy(pthread_cond_t* condition) { pthread_cond_destroy(condition); }
 
 void call_once(pthread_once_t* once, void (*run)()) { pthread_once(once, run); }
 
+// librdkafka counts references by atomic operations, which the sanitizer cannot see in a library
+// that was not compiled for it. So it takes the last one's `free` for a race.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+const char* __tsan_default_suppressions() { return "race:librdkafka.so\n"; }
+
 }  // extern "C"

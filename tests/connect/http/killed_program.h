@@ -50,16 +50,10 @@ inline int RunSinkProgram(const std::string& kind, const std::string& url,
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-// Returns the places of all records that the log has when the program has ended in peace.
-inline Places KillSinkProgram(const std::string& kind, const std::string& url,
-                              const std::string& directory, int kills = 25) {
-  std::mt19937 random(20261222);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
-  for (int i = 0; i < kills; ++i) {
-    RunSinkProgram(kind, url, directory, absl::Milliseconds(20 + random() % 200));
-  }
-  REQUIRE(RunSinkProgram(kind, url, directory, absl::InfiniteDuration()) == 0);
-  Log log = *Log::Open({.directory = directory});
-  Consumer consumer = *log.NewConsumer({.topics = {"clicks"}, .until = OffsetSpec::Latest()});
+inline Places PlacesIn(const std::string& directory) {
+  auto log = Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly});
+  if (!log.ok() || log->ListTopics()->empty()) return {};
+  Consumer consumer = *log->NewConsumer({.topics = {"clicks"}, .until = OffsetSpec::Latest()});
   Places places;
   ConsumerRecords records;
   do {
@@ -67,6 +61,19 @@ inline Places KillSinkProgram(const std::string& kind, const std::string& url,
     for (const RecordView& record : records) places.emplace(record.partition(), record.offset());
   } while (!records.caught_up());
   return places;
+}
+
+// Returns the places of all records that the log has when the program has ended in peace.
+inline Places KillSinkProgram(const std::string& kind, const std::string& url,
+                              const std::string& directory, std::size_t kills = 25) {
+  std::mt19937 random(20261222);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  int slowness = 1;               // of the machine
+  for (std::size_t i = 0; i < kills; ++i) {
+    RunSinkProgram(kind, url, directory, slowness * absl::Milliseconds(20 + random() % 200));
+    if (PlacesIn(directory).size() < 10 * i) ++slowness;
+  }
+  REQUIRE(RunSinkProgram(kind, url, directory, absl::InfiniteDuration()) == 0);
+  return PlacesIn(directory);
 }
 
 }  // namespace eventlog::test
