@@ -45,7 +45,7 @@ enum class ErrorReason : int32_t {
   kNotOnThisFileSystem = 89,
   kGroupActive = 92,  // the group has an open consumer
   kNoKeyIndex = 93,   // the topic does not index its keys: TopicOptions::key_index
-  kNotLeader = 95,    // this log follows another one: see Replica
+  kNotLeader = 95,    // this log follows another one (see Replica), or is a guest
   kNotHeld = 94,      // the record was acknowledged before, or no ShareConsumer handed it out
   kInconsistentGroupProtocol = 96,  // a group commits offsets or is a share group, never both
 

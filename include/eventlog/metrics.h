@@ -24,6 +24,8 @@ namespace eventlog::inline v1 {
 //   Since it was started: eventlog_connector_records_total and
 //   eventlog_connector_dead_letters_total.
 // - eventlog_poisoned: 1 when appends fail until Log::Reopen, else 0.
+// - Of a shared log: eventlog_shared_owner, 1 in the owner; eventlog_shared_guests, whom it serves;
+//   eventlog_shared_owner_available, 0 when the owner does not answer or nobody can take over.
 //
 // These names never change, and there may be more. Partitions that have never had a record are left
 // out, and so are topics that belong to the log. Of each metric there are at most 2,000 samples.

@@ -24,6 +24,15 @@ class EventQueue {
     std::string message = {};
   };
 
+  // Keeps a copy of each event that this thread pushes while the object exists.
+  class Tap {
+   public:
+    explicit Tap(std::vector<Event>* copies);
+    ~Tap();
+    Tap(const Tap&) = delete;
+    Tap& operator=(const Tap&) = delete;
+  };
+
   explicit EventQueue(Observer observer) : observer_(std::move(observer)) {}
 
   // May be called anywhere, under any lock.

@@ -8,7 +8,17 @@ namespace eventlog::inline v1::internal {
 absl::Status Gate::Refuse() {
   Leave();
   MutexLock lock(&mutex_);
+  while (is_paused_) resumed_.Wait(&mutex_);
+  if (why_.ok()) state_.fetch_add(1);
   return OwnCopy(why_);
+}
+
+void Gate::EnterAgain() {
+  if (state_.fetch_add(1) < kShut) return;
+  Leave();
+  MutexLock lock(&mutex_);
+  while (is_paused_) resumed_.Wait(&mutex_);
+  state_.fetch_add(1);
 }
 
 void Gate::NotifyLeft() {
@@ -16,11 +26,13 @@ void Gate::NotifyLeft() {
   left_.NotifyAll();
 }
 
-bool Gate::Shut(const absl::Status& why, absl::Duration timeout) {
-  MutexLock lock(&mutex_);
-  why_ = why;
-  if (state_.load() < kShut) state_.fetch_add(kShut);
-  open_.store(false);
+void Gate::Update() {
+  const bool is_open = why_.ok() && !is_paused_;
+  if (is_open != (state_.load() < kShut)) state_.fetch_add(is_open ? -kShut : kShut);
+  open_.store(is_open);
+}
+
+bool Gate::AwaitLeft(absl::Duration timeout) {
   const absl::Duration start = Clock::System()->Monotonic();
   while (state_.load() != kShut) {
     const absl::Duration waited = Clock::System()->Monotonic() - start;
@@ -30,10 +42,31 @@ bool Gate::Shut(const absl::Status& why, absl::Duration timeout) {
   return true;
 }
 
+bool Gate::Shut(const absl::Status& why, absl::Duration timeout) {
+  MutexLock lock(&mutex_);
+  why_ = why;
+  Update();
+  return AwaitLeft(timeout);
+}
+
 void Gate::Open() {
   MutexLock lock(&mutex_);
-  if (state_.load() >= kShut) state_.fetch_sub(kShut);
-  open_.store(true);
+  why_ = absl::OkStatus();
+  Update();
+}
+
+bool Gate::Pause(absl::Duration timeout) {
+  MutexLock lock(&mutex_);
+  is_paused_ = true;
+  Update();
+  return AwaitLeft(timeout);
+}
+
+void Gate::Resume() {
+  MutexLock lock(&mutex_);
+  is_paused_ = false;
+  Update();
+  resumed_.NotifyAll();
 }
 
 }  // namespace eventlog::inline v1::internal

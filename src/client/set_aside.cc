@@ -12,7 +12,7 @@
 namespace eventlog::inline v1::internal {
 
 absl::Status SetAside(Engine* engine, const HeldRecord& held, const RecordView& record,
-                      std::string_view to, std::string_view why) {
+                      std::string_view to, std::string_view why, Receipt* receipt) {
   if (held.queue == nullptr) return engine->queues()->Accept(held);  // says that nobody holds it
   int32_t deliveries = 0;
   {
@@ -20,11 +20,11 @@ absl::Status SetAside(Engine* engine, const HeldRecord& held, const RecordView& 
     deliveries = held.queue->records.Held(held.offset, held.holder).value_or(0);
   }
   const DeadLetter dead_letter(record, held.queue->key.group, deliveries, why);
-  return engine->queues()->Reject(held, to, dead_letter.record());
+  return engine->queues()->Reject(held, to, dead_letter.record(), receipt);
 }
 
 absl::Status SetAside(Engine* engine, const HeldRecord& held, std::string_view to,
-                      std::string_view why) {
+                      std::string_view why, Receipt* receipt) {
   constexpr int64_t kReadBytes = 256 << 10;
   if (*held.topic->name() == to) return engine->queues()->Accept(held);
   std::vector<RecordView> views;
@@ -35,7 +35,7 @@ absl::Status SetAside(Engine* engine, const HeldRecord& held, std::string_view t
   const absl::Status read = lookup.Fetch({1, kReadBytes, nullptr}, &views, &pins).status();
   if (ReasonOf(read) != ErrorReason::kBelowLogStart) EVENTLOG_RETURN_IF_ERROR(read);
   if (views.empty()) return engine->queues()->Accept(held);
-  return SetAside(engine, held, views.front(), to, why);
+  return SetAside(engine, held, views.front(), to, why, receipt);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -53,6 +53,11 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   // Call it outside the gate. It enters the gate to take records and waits outside.
   absl::Status Poll(absl::Duration timeout, ConsumerRecords* records);
   absl::StatusOr<int> ReadyFd();
+  // Whether a poll would return something, and when it will without a change of anything else.
+  bool has_news();
+  absl::Duration UntilDue();
+  // Sets the event whenever has_news may have become true, as long as the result is kept.
+  std::shared_ptr<void> Watch(Event* event);
 
   // --- acknowledging. Call them inside the gate.
   absl::Status Accept(const RecordView& record);
@@ -72,19 +77,21 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
 
   absl::Status PollOnce(ConsumerRecords* records);
   absl::Status TakeFrom(ShareSource* source, ShareRoom* room, ConsumerRecords* to);
-  bool has_news();
-  absl::Duration UntilDue();
+  absl::Status TakeFromOwner(ConsumerRecords* to);
+  absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);
   std::vector<WaitSet*> WaitSets(const Sources& sources);
   void UpdateReadiness();
   // For a forked child, where the locks may be held for ever.
   void AbandonReadiness() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     static_cast<void>(readiness_.release());
+    static_cast<void>(seat_.release());
   }
 
   const std::shared_ptr<Engine> engine_;
   const ShareConsumerOptions options_;
   const ShareRetries retries_;
   bool joined_ = false;
+  std::unique_ptr<WorkerSeat> seat_;  // null unless it was made in a guest
   std::atomic<bool> closed_{false};
   std::atomic<std::size_t> next_{0};  // the partition that the next poll looks at first
   Mutex waiters_mutex_;
@@ -121,13 +128,16 @@ class ShareHold {
   static const ShareHold* Of(const RecordView& record);
   const ShareConsumerState* consumer() const { return consumer_.get(); }
   HeldRecord At(int64_t offset) const { return {topic_, queue_, offset, holder_}; }
+  // Returns the records, which the end of this object then leaves held. For the owner of a shared
+  // log, which holds them for a guest.
+  std::vector<ShareRange> HandOver() const { return std::exchange(records_, {}); }
 
  private:
   const std::shared_ptr<const ShareConsumerState> consumer_;
   const std::shared_ptr<TopicState> topic_;
   const std::shared_ptr<ShareQueue> queue_;
   const ShareHolder holder_;
-  const std::vector<ShareRange> records_;
+  mutable std::vector<ShareRange> records_;
 };
 
 }  // namespace eventlog::inline v1::internal

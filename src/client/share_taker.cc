@@ -13,6 +13,7 @@ namespace eventlog::inline v1::internal {
 absl::StatusOr<std::vector<ShareRange>> ShareTaker::Take(ShareHolder holder, std::size_t most,
                                                          ShareReader* reader, ShareRoom* room) {
   Taking taking = {holder, most, reader, room};
+  if (engine_->shares()->is_held()) return taking.taken;
   const absl::Status status = TakeOffers(&taking);
   if (taking.taken.empty() && !status.ok()) return status;
   if (taking.taken.empty()) return taking.taken;

@@ -1,5 +1,6 @@
 #include "backup/backup.h"
 
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -27,7 +28,10 @@ absl::Status Engine::Backup(std::string_view directory) {
     if (entered.ok()) gate_.Leave();
     return entered;
   };
-  return BackUp({.file_system = is_read_only() ? options_.file_system : file_system_,
+  const bool has_own_files = !is_read_only() && sharing_ == nullptr;
+  std::optional<Gate::Outside> outside;
+  if (is_guest()) outside.emplace(&gate_);  // a take-over need not wait for the copy
+  return BackUp({.file_system = has_own_files ? file_system_ : options_.file_system,
                  .log_directory = options_.directory,
                  .directory = std::string(directory),
                  .hold_still = hold_still,

@@ -33,6 +33,18 @@ class Call {
   const absl::Status status_;
 };
 
+// A public call that reads. In a guest it sees all that any process had acknowledged before.
+class ReadingCall {
+ public:
+  explicit ReadingCall(Engine* engine)
+      : call_(engine), status_(call_.status().ok() ? engine->Look() : call_.status()) {}
+  const absl::Status& status() const { return status_; }
+
+ private:
+  const Call call_;
+  const absl::Status status_;
+};
+
 absl::Status ClosedError(std::string_view what);
 
 }  // namespace eventlog::inline v1::internal

@@ -25,7 +25,24 @@ std::string VersionText(int64_t version) {
   return version == kNoValue ? "no value" : fmt::format("version {}", version);
 }
 
+// Waits until all records of the partition are visible or refused.
+absl::Status AwaitAppended(Journal* journal, const std::shared_ptr<Partition>& partition) {
+  const absl::Status awaited = AwaitAppend(journal, partition, partition->AppendedSoFar());
+  return IsRefusal(awaited) ? absl::OkStatus() : awaited;
+}
+
 }  // namespace
+
+absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partition,
+                      uint64_t hash) {
+  for (;;) {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const NewestWithKey newest,
+        partition->FindKeyInMemory(hash, std::numeric_limits<int64_t>::max()));
+    if (newest.found.offset < partition->high_watermark()) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(journal, partition));
+  }
+}
 
 void Expectations::AddRecord(const std::shared_ptr<Partition>& partition,
                              const ProducerRecord& record, std::size_t position,
@@ -38,36 +55,30 @@ void Expectations::AddRecord(const std::shared_ptr<Partition>& partition,
   }
 }
 
+absl::StatusOr<std::vector<AppendCondition>> Expectations::Conditions() const {
+  std::vector<AppendCondition> conditions;
+  conditions.reserve(versions_.size() + ends_.size());
+  for (const Version& version : versions_) {
+    EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(version));
+  }
+  for (const End& end : ends_) {
+    EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(end));
+  }
+  return conditions;
+}
+
 absl::Status Expectations::AppendAsExpected(
     absl::FunctionRef<absl::Status(absl::Span<const AppendCondition>)> append) const {
   for (;;) {
-    std::vector<AppendCondition> conditions;
-    conditions.reserve(versions_.size() + ends_.size());
-    for (const Version& version : versions_) {
-      EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(version));
-    }
-    for (const End& end : ends_) {
-      EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(end));
-    }
+    EVENTLOG_ASSIGN_OR_RETURN(const std::vector<AppendCondition> conditions, Conditions());
     absl::Status appended = append(conditions);
     if (!absl::IsAborted(appended)) return appended;
   }
 }
 
-absl::Status Expectations::AwaitAppended(const std::shared_ptr<Partition>& partition) const {
-  const absl::Status awaited = AwaitAppend(journal_, partition, partition->AppendedSoFar());
-  return IsRefusal(awaited) ? absl::OkStatus() : awaited;
-}
-
 absl::StatusOr<AppendCondition> Expectations::Check(const Version& version) const {
   KeyLookup lookup(version.partition.get(), version.key.view());
-  for (;;) {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const NewestWithKey newest,
-        version.partition->FindKeyInMemory(lookup.hash(), std::numeric_limits<int64_t>::max()));
-    if (newest.found.offset < version.partition->high_watermark()) break;
-    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(version.partition));
-  }
+  EVENTLOG_RETURN_IF_ERROR(AwaitKey(journal_, version.partition, lookup.hash()));
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<KeyedRecord> newest, lookup.FindNewest());
   const int64_t actual = newest.has_value() ? newest->offset() : kNoValue;
   const bool has_value = newest.has_value() && !newest->is_tombstone();
@@ -99,7 +110,7 @@ absl::StatusOr<AppendCondition> Expectations::Check(const End& end) const {
                       fmt::format("the next offset is {}, not {}", log_end, end.expected), log_end,
                       end.element);
     }
-    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(end.partition));
+    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(journal_, end.partition));
   }
 }
 

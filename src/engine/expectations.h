@@ -23,6 +23,10 @@
 
 namespace eventlog::inline v1::internal {
 
+// Waits until the newest record with this hash of a key is visible or refused. Errors as
+// Partition::FindKeyInMemory.
+absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partition, uint64_t hash);
+
 // Not thread-safe. The partitions and the bytes of the keys must outlive it.
 class Expectations {
  public:
@@ -52,6 +56,8 @@ class Expectations {
     }
     return AppendAsExpected(append);
   }
+  // One round of Append: the conditions under which everything is as expected. Errors as there.
+  absl::StatusOr<std::vector<AppendCondition>> Conditions() const;
 
  private:
   struct Version {
@@ -72,8 +78,6 @@ class Expectations {
                  std::size_t position, std::size_t element);
   absl::StatusOr<AppendCondition> Check(const Version& version) const;
   absl::StatusOr<AppendCondition> Check(const End& end) const;
-  // Waits until all records of the partition are visible or refused.
-  absl::Status AwaitAppended(const std::shared_ptr<Partition>& partition) const;
 
   Journal* const journal_;
   std::vector<Version> versions_;

@@ -9,6 +9,7 @@
 #include "engine/topic_state.h"
 #include "format/file_names.h"
 #include "inspect/reader_sync.h"
+#include "io/durable_file.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -19,26 +20,39 @@ constexpr absl::Duration kPatience = absl::Milliseconds(200);
 }  // namespace
 
 LogFollower::LogFollower(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files,
-                         Clock* clock)
+                         Clock* clock, inspect::SyncedByWriter synced)
     : metadata_(std::move(metadata)),
-      tail_(std::make_shared<inspect::LogTail>(metadata_, clock)),
+      tail_(std::make_shared<inspect::LogTail>(metadata_, clock, std::move(synced))),
       files_(files) {
+  if (!tail_->is_patient()) return;
   const std::string& directory = metadata_->directory();
-  watch_.Add(directory);
-  watch_.Add(JournalDirectory(directory));
-  segments_ = watch_.Add(SegmentsDirectory(directory));
+  watch_.emplace().Add(directory);
+  watch_->Add(JournalDirectory(directory));
+  segments_ = watch_->Add(SegmentsDirectory(directory));
 }
 
 absl::StatusOr<std::unique_ptr<LogFollower>> LogFollower::Open(FileCache* files,
                                                                const std::string& directory,
-                                                               Clock* clock) {
+                                                               Clock* clock,
+                                                               inspect::SyncedByWriter synced) {
   EVENTLOG_ASSIGN_OR_RETURN(auto metadata,
                             inspect::LogMetadata::Open(files->file_system(), directory));
-  return std::unique_ptr<LogFollower>(new LogFollower(std::move(metadata), files, clock));
+  return std::unique_ptr<LogFollower>(
+      new LogFollower(std::move(metadata), files, clock, std::move(synced)));
 }
 
 absl::Status LogFollower::Refresh() {
   MutexLock lock(&mutex_);
+  for (int looks = 1;; ++looks) {
+    missed_ = absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(RefreshOnce());
+    // A guest shows all that was acknowledged, or an error.
+    if (missed_.ok() || tail_->is_patient()) return absl::OkStatus();
+    if (looks == kMostReadings || !absl::IsUnavailable(missed_)) return OwnCopy(missed_);
+  }
+}
+
+absl::Status LogFollower::RefreshOnce() {
   EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
   // A copy may have taken the place of the directory before it was opened.
   if (generation_ != tail_->generation()) files_->ForgetAll();
@@ -48,6 +62,22 @@ absl::Status LogFollower::Refresh() {
     if (!Refresh(&entry->second).ok()) followed_.erase(entry);
   }
   return absl::OkStatus();
+}
+
+absl::Status LogFollower::RefreshMetadata() {
+  MutexLock lock(&mutex_);
+  const int64_t before = metadata_->checkpoint_version();
+  EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
+  // Segments go after a checkpoint, and their space is not free while this process has them open.
+  if (metadata_->checkpoint_version() != before) files_->ForgetAll();
+  return absl::OkStatus();
+}
+
+void LogFollower::SetPaused(bool paused) {
+  MutexLock lock(&mutex_);
+  is_paused_ = paused;
+  // What it has read would stay in memory as long as this process is the owner.
+  if (paused) tail_->Forget();
 }
 
 absl::Status LogFollower::Refresh(Followed* followed) {
@@ -81,6 +111,7 @@ absl::Status LogFollower::Settle(const absl::Status& looked, Followed* followed)
     return looked;
   }
   const bool may_pass = absl::IsUnavailable(looked) || absl::IsResourceExhausted(looked);
+  if (may_pass) missed_ = looked;
   if (may_pass && followed->generation > 0) {  // readers keep what was found before
     followed->has_failed = true;
     return absl::OkStatus();
@@ -160,7 +191,7 @@ std::optional<Checkpoint> LogFollower::TakeNewCheckpoint() {
 
 void LogFollower::Follow(const TopicState& topic) {
   MutexLock lock(&mutex_);
-  tail_->Refresh().IgnoreError();  // the next Refresh meets the error again
+  if (!is_paused_) tail_->Refresh().IgnoreError();  // the next Refresh meets the error again
   FollowAll(topic);
 }
 
@@ -174,7 +205,7 @@ void LogFollower::FollowAll(const TopicState& topic) {
   for (const auto& partition : topic.partitions()) {
     const auto [entry, is_new] = followed_.try_emplace(
         {topic.id(), partition->name().identity.partition}, Followed{partition});
-    if (is_new && !Open(&entry->second).ok()) followed_.erase(entry);
+    if (is_new && !is_paused_ && !Open(&entry->second).ok()) followed_.erase(entry);
   }
 }
 
@@ -183,7 +214,7 @@ void LogFollower::LookAgain(const PartitionIdentity& partition) {
   const auto entry = std::find_if(followed_.begin(), followed_.end(), [&](const auto& followed) {
     return followed.second.shown->name().identity == partition;
   });
-  if (entry == followed_.end() || !entry->second.stored.has_value()) return;
+  if (is_paused_ || entry == followed_.end() || !entry->second.stored.has_value()) return;
   Followed* const followed = &entry->second;
   followed->sealed_end = -1;  // the segments are others, wherever they end
   // The next Refresh learns of a deleted topic too.
@@ -209,7 +240,7 @@ void LogFollower::Wait() {
     is_watching_ = true;
     soon = LooksSoon();
   }
-  watch_.Wait(soon ? inspect::ReaderSync::kPatience : kPatience);
+  watch_->Wait(soon ? inspect::ReaderSync::kPatience : kPatience);
   MutexLock lock(&mutex_);
   for (auto& [key, followed] : followed_) NoteChanges(&followed);
 }
@@ -217,12 +248,12 @@ void LogFollower::Wait() {
 // Notes whether the partition may have got something that the journal never had.
 void LogFollower::NoteChanges(Followed* followed) {
   if (followed->watch != FileWatch::kMissing) {
-    followed->files_changed = followed->files_changed || watch_.HasChanged(followed->watch);
+    followed->files_changed = followed->files_changed || watch_->HasChanged(followed->watch);
     return;
   }
   // Its directory is made with its first segment.
-  if (!std::exchange(followed->is_new, false) && !watch_.HasChanged(segments_)) return;
-  followed->watch = watch_.Add(followed->shown->name().directory);
+  if (!std::exchange(followed->is_new, false) && !watch_->HasChanged(segments_)) return;
+  followed->watch = watch_->Add(followed->shown->name().directory);
   followed->files_changed = true;
 }
 

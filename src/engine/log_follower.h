@@ -1,5 +1,6 @@
-// Follows a log that another process may have open, for OpenMode::kReadOnly: it shows what the
-// files have in the partitions of this one. inspect/ knows how to read them beside the writer.
+// Follows a log that another process may have open, for OpenMode::kReadOnly and for guests: it
+// shows what the files have in the partitions of this one. inspect/ knows how to read them beside
+// the writer.
 #pragma once
 
 #include <cstdint>
@@ -29,14 +30,20 @@ class TopicState;
 class LogFollower final : public SegmentWriter {
  public:
   // `files`: those that readers of the partitions have open. Errors as inspect::LogMetadata. The
-  // pointers must outlive this object.
-  static absl::StatusOr<std::unique_ptr<LogFollower>> Open(FileCache* files,
-                                                           const std::string& directory,
-                                                           Clock* clock);
+  // pointers must outlive this object. `synced`: for a guest, as for inspect::LogTail. A guest
+  // never calls Wait, because the owner tells it of news.
+  static absl::StatusOr<std::unique_ptr<LogFollower>> Open(
+      FileCache* files, const std::string& directory, Clock* clock,
+      inspect::SyncedByWriter synced = nullptr);
 
   // Shows what was written since the last call. Errors as inspect::LogTail. What is wrong with one
-  // partition its readers are told, and the next call tries again.
+  // partition its readers are told, and the next call tries again; in a guest, a reason that may
+  // pass is returned.
   absl::Status Refresh();
+  // Looks at the catalog and the checkpoint alone. Errors as inspect::LogMetadata.
+  absl::Status RefreshMetadata();
+  // While it is paused it leaves the partitions alone, because this process writes them.
+  void SetPaused(bool paused);
   // If it was replaced since the last call, as the last Refresh has found it.
   std::optional<CatalogFile> TakeNewCatalog();
   std::optional<Checkpoint> TakeNewCheckpoint();
@@ -49,7 +56,9 @@ class LogFollower final : public SegmentWriter {
   void Wait();
 
   void LookAgain(const PartitionIdentity& partition) override;
-  void Stop() override { watch_.Stop(); }
+  void Stop() override {
+    if (watch_.has_value()) watch_->Stop();
+  }
 
  private:
   struct Followed {
@@ -64,7 +73,9 @@ class LogFollower final : public SegmentWriter {
     int watch = FileWatch::kMissing;  // of the partition's directory
   };
 
-  LogFollower(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files, Clock* clock);
+  LogFollower(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files, Clock* clock,
+              inspect::SyncedByWriter synced);
+  absl::Status RefreshOnce() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // NotFound (kUnknownTopic): the topic was deleted.
   absl::Status Refresh(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Open(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -86,8 +97,11 @@ class LogFollower final : public SegmentWriter {
   std::map<inspect::PartitionKey, Followed> followed_ ABSL_GUARDED_BY(mutex_);
   int64_t catalog_version_ ABSL_GUARDED_BY(mutex_) = 0;     // that was taken
   int64_t checkpoint_version_ ABSL_GUARDED_BY(mutex_) = 0;  // likewise
+  absl::Status missed_
+      ABSL_GUARDED_BY(mutex_);  // why a look has left out a partition, if it may pass
+  bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
   // Used by Wait.
-  FileWatch watch_;
+  std::optional<FileWatch> watch_;  // nullopt: in a guest
   int segments_ = FileWatch::kMissing;
   bool is_watching_ ABSL_GUARDED_BY(mutex_) = false;
 };

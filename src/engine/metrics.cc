@@ -132,7 +132,9 @@ std::string TextOfGroups(Engine* engine) {
     }
     const auto described = engine->groups()->Describe(group);
     if (!described.ok()) continue;  // it was deleted since
-    members.Add({NameLabel("group", group)}, std::ssize(described->members));
+    // Only the owner knows the members of all processes.
+    if (!engine->is_guest())
+      members.Add({NameLabel("group", group)}, std::ssize(described->members));
     for (const auto& [committed, lag] : described->partitions) {
       const bool is_unused = committed.offset == 0 && lag == 0;
       if (is_unused || lag < 0) continue;
@@ -159,6 +161,19 @@ std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
   return running.Text() + records.Text() + refused.Text();
 }
 
+std::string TextOfSharing(const Engine& engine) {
+  if (engine.sharing() == nullptr) return {};
+  Metric owner("eventlog_shared_owner", "gauge", "1: this process is the owner of the shared log.");
+  Metric guests("eventlog_shared_guests", "gauge", "Guests that this process serves as the owner.");
+  Metric available("eventlog_shared_owner_available", "gauge",
+                   "0: the owner does not answer, or no process can take over.");
+  const Sharing::Counts counts = engine.sharing()->Count();
+  owner.Add({}, engine.is_guest() ? 0 : 1);
+  guests.Add({}, counts.guests);
+  available.Add({}, counts.has_owner ? 1 : 0);
+  return owner.Text() + guests.Text() + available.Text();
+}
+
 std::string TextOf(const SyncTimes& times) {
   constexpr std::string_view kName = "eventlog_sync_duration_seconds";
   constexpr double kSecond = 1e9;  // in nanoseconds
@@ -182,10 +197,13 @@ std::string PrometheusText(Engine* engine) {
   const bool is_reopening = ReasonOf(call.status()) == ErrorReason::kPoisoned;
   if (!call.status().ok() && !is_reopening) return {};
   Metric poisoned("eventlog_poisoned", "gauge", "1: appends fail until the log is reopened.");
-  poisoned.Add({}, is_reopening || engine->health().poisoned() ? 1 : 0);
+  const Owner* const owner = engine->owner();
+  const absl::Status health = owner != nullptr ? owner->CheckWritable() : engine->health().Check();
+  poisoned.Add({}, is_reopening || ReasonOf(health) == ErrorReason::kPoisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();
+  engine->Look().IgnoreError();  // the numbers of the last look are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) +
-         TextOfConnectors(engine->connectors()->Count()) +
+         TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
          TextOf(*engine->journal()->sync_times()) + poisoned.Text();
 }
 

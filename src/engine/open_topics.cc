@@ -31,6 +31,13 @@ absl::StatusOr<std::shared_ptr<TopicState>> OpenTopics::Find(std::string_view na
   return topic;
 }
 
+absl::StatusOr<std::shared_ptr<TopicState>> OpenTopics::Find(std::string_view name,
+                                                             int32_t id) const {
+  auto found = Find(name);
+  if (id == 0 || (found.ok() && (*found)->id() == id)) return found;
+  return MakeError(ErrorReason::kUnknownTopic, fmt::format("topic {} is deleted", name));
+}
+
 std::shared_ptr<TopicState> OpenTopics::ById(int32_t id) const {
   std::shared_ptr<TopicState> topic;
   {

@@ -35,6 +35,8 @@ class OpenTopics {
 
   // NotFound (kUnknownTopic).
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name) const;
+  // NotFound also if it has another id, unless that is 0: the one that was meant is deleted.
+  absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const;
   // Null when there is none.
   std::shared_ptr<TopicState> ById(int32_t id) const;
   Topics all() const;

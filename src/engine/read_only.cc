@@ -35,9 +35,7 @@ absl::Status Engine::OpenToRead() {
   MakeParts(own_file_system_.get());
   EVENTLOG_ASSIGN_OR_RETURN(auto opened,
                             LogFollower::Open(files_.get(), options_.directory, clock()));
-  LogFollower* const follower = opened.get();
-  writer_ = std::move(opened);
-  topics_.ReadOnUse([follower](const TopicState& topic) { follower->Follow(topic); });
+  LogFollower* const follower = UseFollower(std::move(opened));
   read_written_ = [this, follower] { return ReadNow(follower); };
   EVENTLOG_RETURN_IF_ERROR(ReadWritten(follower));
   follow_task_ = scheduler_->Add([this, follower] { FollowWriter(follower); });
@@ -45,6 +43,13 @@ absl::Status Engine::OpenToRead() {
   EVENTLOG_RETURN_IF_ERROR(scheduler_->Start());
   open_ = true;
   return absl::OkStatus();
+}
+
+LogFollower* Engine::UseFollower(std::unique_ptr<LogFollower> follower) {
+  LogFollower* const used = follower.get();
+  writer_ = std::move(follower);
+  topics_.ReadOnUse([used](const TopicState& topic) { used->Follow(topic); });
+  return used;
 }
 
 // On the log's thread it waits for changes. Without one it looks when it is due and a caller waits.

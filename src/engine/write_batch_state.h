@@ -75,6 +75,8 @@ class WriteBatchState {
   }
   // The most that the encoded elements take.
   std::size_t bytes() const { return bytes_; }
+  // InvalidArgument (kRecordTooLarge): that is more than max_write_bytes.
+  absl::Status CheckSize(const LogOptions& limits) const;
 
  private:
   ArenaBytes Copy(BytesView bytes);

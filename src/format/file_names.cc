@@ -85,6 +85,8 @@ ListedSegments FindSegments(absl::Span<const std::string> file_names) {
 
 std::string LockPath(const std::string& log_directory) { return log_directory + "/lock"; }
 
+std::string SocketPath(const std::string& log_directory) { return log_directory + "/owner.sock"; }
+
 std::string CatalogPath(const std::string& log_directory) { return log_directory + "/catalog"; }
 
 std::string CheckpointPath(const std::string& log_directory) {

@@ -1,6 +1,6 @@
 // Makes every path inside a log's directory:
 //
-//      lock  catalog  checkpoint
+//      lock  catalog  checkpoint  owner.sock
 //      journal/files  journal/00000000.journal ... reserve
 //      arena/00000000.arena ...
 //      segments/<topic id>-<partition>/<segment>.log .index .timeindex .keyindex
@@ -59,6 +59,8 @@ struct ListedSegments {
 ListedSegments FindSegments(absl::Span<const std::string> file_names);
 
 std::string LockPath(const std::string& log_directory);
+// Where the owner of a shared log listens.
+std::string SocketPath(const std::string& log_directory);
 std::string CatalogPath(const std::string& log_directory);
 std::string CheckpointPath(const std::string& log_directory);
 std::string JournalDirectory(const std::string& log_directory);

@@ -65,6 +65,13 @@ class ShareGroups {
   // FailedPrecondition (kInconsistentGroupProtocol): this is a share group, which has no offsets.
   absl::Status CheckHasOffsets(std::string_view group) const;
   ShareHolder NewHolder() { return last_holder_.fetch_add(1) + 1; }
+  // For a shared log, as Memberships::Hold and Resume: nothing is handed out in between.
+  void Hold(ShareHolder last_holder) {
+    last_holder_.store(last_holder);
+    is_held_.store(true);
+  }
+  void Resume() { is_held_.store(false); }
+  bool is_held() const { return is_held_.load(); }
 
   // --- queues
   std::shared_ptr<ShareQueue> Open(const ShareStateKey& key);
@@ -108,6 +115,7 @@ class ShareGroups {
 
   OffsetStore* const offsets_;
   std::atomic<ShareHolder> last_holder_{0};
+  std::atomic<bool> is_held_{false};
   mutable Mutex mutex_;  // taken before those of the queues
   Queues queues_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, int, std::less<>> members_ ABSL_GUARDED_BY(mutex_);  // their number

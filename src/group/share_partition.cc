@@ -49,6 +49,13 @@ void SharePartition::Hold(int64_t offset, ShareHolder holder, int32_t deliveries
   *Take(offset) = {deliveries, Phase::kHeld, holder, 0};
 }
 
+void SharePartition::Claim(int64_t offset, ShareHolder holder, int32_t deliveries) {
+  const Record* const record = Find(offset);
+  if (record == nullptr || record->phase != Phase::kWaits || record->deliveries != deliveries)
+    return;
+  Hold(offset, holder, deliveries);
+}
+
 void SharePartition::Delay(int64_t offset, int64_t timestamp_ms) { Wait(offset, 0, timestamp_ms); }
 
 void SharePartition::Skip(int64_t begin, int64_t end) {

@@ -70,6 +70,9 @@ class SharePartition {
   absl::Duration UntilDue(const LogMoment& now) const;
   // `deliveries`: with this one.
   void Hold(int64_t offset, ShareHolder holder, int32_t deliveries);
+  // Gives a record back to its holder in another process, after a recovery. Does nothing if it is
+  // finished, or was handed out again.
+  void Claim(int64_t offset, ShareHolder holder, int32_t deliveries);
   // It waits until its timestamp has come, by the wall clock.
   void Delay(int64_t offset, int64_t timestamp_ms);
   // Records of this range are not there any more. Who holds one can still acknowledge it.

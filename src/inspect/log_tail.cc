@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/time/clock.h"
 #include "base/error.h"
 #include "inspect/journal_verifier.h"
 #include "inspect/verify_report.h"
@@ -18,9 +19,10 @@ bool IsDurable(const internal::CatalogTopic& topic) {
   });
 }
 
-LogTail::LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock)
+LogTail::LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWriter synced)
     : metadata_(std::move(metadata)),
       clock_(clock),
+      synced_by_writer_(std::move(synced)),
       arena_(metadata_->file_system(), metadata_->directory()),
       journal_(metadata_->file_system(), metadata_->directory()) {}
 
@@ -34,6 +36,12 @@ void LogTail::StartAgain() {
   synced_upto_ = std::max(synced_upto_, checkpoint.synced_upto);
   sync_ = ReaderSync();
   journal_.Start(checkpoint);
+  journaled_.clear();
+  unproven_.clear();
+}
+
+void LogTail::Forget() {
+  checkpoint_version_ = 0;
   journaled_.clear();
   unproven_.clear();
 }
@@ -64,7 +72,7 @@ absl::Status LogTail::ReadOnce() {
   EVENTLOG_ASSIGN_OR_RETURN(const auto groups, journal_.ReadNew());
   for (const Group& group : groups) {
     synced_upto_ = std::max(synced_upto_, group->group.synced_upto);
-    if (clock_ != nullptr && NeedsSync(*group)) {
+    if (clock_ != nullptr && HasFrame(*group, /*is_durable=*/true)) {
       // What is there at the first look may have been there for ever.
       unproven_.push_back({group, is_read_ ? clock_->Monotonic() : -absl::InfiniteDuration()});
     } else {
@@ -97,12 +105,30 @@ void LogTail::ShowChunks() {
   }
 }
 
-bool LogTail::NeedsSync(const StoredGroup& group) const {
+bool LogTail::HasFrame(const StoredGroup& group, bool is_durable) const {
   const auto& frames = group.group.frames;
-  return std::any_of(frames.begin(), frames.end(), [this](const internal::JournalFrame& frame) {
+  return std::any_of(frames.begin(), frames.end(), [&](const internal::JournalFrame& frame) {
     const internal::CatalogTopic* const topic = metadata_->FindTopic(frame.topic_id);
-    return topic == nullptr || IsDurable(*topic);
+    return (topic == nullptr || IsDurable(*topic)) == is_durable;
   });
+}
+
+// The owner acknowledges the `process` records of a group before it syncs the others. A guest has
+// to show those, and shows whole groups only.
+bool LogTail::AwaitOwnersSync() {
+  constexpr absl::Duration kPause = absl::Microseconds(50);
+  uint64_t needed = 0;
+  for (const auto& [group, since] : unproven_) {
+    if (HasFrame(*group, /*is_durable=*/false)) needed = group->group.sequence;
+  }
+  for (int64_t pauses = ReaderSync::kPatience / kPause; pauses > 0; --pauses) {
+    const std::optional<uint64_t> told = synced_by_writer_(generation_);
+    if (!told.has_value()) break;
+    synced_upto_ = std::max(synced_upto_, *told);
+    if (synced_upto_ >= needed) return true;
+    absl::SleepFor(kPause);
+  }
+  return false;
 }
 
 void LogTail::ShowProven() {
@@ -112,9 +138,11 @@ void LogTail::ShowProven() {
       unproven_.pop_front();
     }
   };
+  const bool can_wait = is_patient() || AwaitOwnersSync();
   show();
   if (unproven_.empty()) return;
-  const absl::Duration waited = clock_->Monotonic() - unproven_.front().since;
+  const absl::Duration waited =
+      can_wait ? clock_->Monotonic() - unproven_.front().since : absl::InfiniteDuration();
   if (!sync_.Try(waited, [this] { return journal_.Sync(); })) return;
   synced_upto_ = unproven_.back().group->group.sequence;
   show();

@@ -12,8 +12,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -27,21 +29,31 @@
 
 namespace eventlog::inline v1::inspect {
 
+// Returns the last group of this generation that the writer has synced; nullopt: it does not say.
+using SyncedByWriter = std::function<std::optional<uint64_t>(uint64_t generation)>;
+
 // One caller at a time.
 class LogTail {
  public:
   // With a clock it has nothing that a power cut could take: a group with records of a topic that
   // is not `process` counts when it is synced, by its writer or by this (reader_sync.h). Without
   // one it has all that is written. The clock must outlive this object.
-  LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock);
+  //
+  // With `synced` it has every record that was acknowledged before a Refresh: what the writer does
+  // not prove there, it syncs at once.
+  LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWriter synced = nullptr);
 
   // Looks for what is new, the metadata included. Errors as LogMetadata; Unavailable when the
   // checkpoint changes faster than the journal can be read.
   absl::Status Refresh();
+  // Frees the journal's records. The next Refresh reads them again.
+  void Forget();
 
   const std::shared_ptr<LogMetadata>& metadata() const { return metadata_; }
   // Null: it has all that is written.
   Clock* clock() const { return clock_; }
+  // Whether a reader leaves the writer time to sync, before it does that itself.
+  bool is_patient() const { return synced_by_writer_ == nullptr; }
   // Of the log when this was read.
   uint64_t generation() const { return generation_; }
   // Whether there is a group that may not be synced yet.
@@ -63,13 +75,17 @@ class LogTail {
   absl::Status ReadOnce();
   absl::Status CheckJournal();
   void ShowChunks();
-  bool NeedsSync(const StoredGroup& group) const;
+  // Whether it has records of a topic that is durable, or of one that is not.
+  bool HasFrame(const StoredGroup& group, bool is_durable) const;
+  // For a guest. False: it has to sync the journal itself.
+  bool AwaitOwnersSync();
   void ShowProven();
   void Show(const Group& group);
   void StartAgain();
 
   const std::shared_ptr<LogMetadata> metadata_;
   Clock* const clock_;
+  const SyncedByWriter synced_by_writer_;
   ArenaFollower arena_;
   JournalFollower journal_;
   int64_t checkpoint_version_ = 0;  // from which the journal was read

@@ -90,7 +90,8 @@ int64_t StoredPartition::FindDurableEnd(int64_t known_end) {
   }
   if (end < sealed_end) {
     const absl::Duration now = tail_->clock()->Monotonic();
-    unproven_since_ = std::min(unproven_since_, now);
+    unproven_since_ =
+        std::min(unproven_since_, tail_->is_patient() ? now : -absl::InfiniteDuration());
     if (!sync_.Try(now - unproven_since_, [this] { return sealed_.Sync(); })) return end;
     end = tail_->EndFrom(key(), sealed_end);
   }

@@ -20,6 +20,7 @@ absl::Status Journal::Start(const Uuid& log_id, uint64_t generation) {
   generation_ = generation;
   next_sequence_ = 1;
   synced_upto_.store(0, std::memory_order_release);
+  if (proof_ != nullptr) proof_->Begin(generation);
   return absl::OkStatus();
 }
 
@@ -33,7 +34,7 @@ absl::StatusOr<Journal::Mark> Journal::WriteFirstMark() {
   if (IsRefusal(written)) return Mark{next_sequence_, files_.place()};
   EVENTLOG_RETURN_IF_ERROR(written);
   EVENTLOG_RETURN_IF_ERROR(files_.Sync());
-  synced_upto_.store(next_sequence_, std::memory_order_release);
+  NoteSynced(next_sequence_);
   return Mark{next_sequence_++, files_.last_place(), synced_upto()};
 }
 
@@ -155,7 +156,7 @@ void Journal::RunGroup(const JournalClients& members, bool sync) {
   if (files_.unsynced()) {
     const absl::Status synced = sync_times_.Measure([this] { return files_.Sync(); });
     if (!synced.ok()) return PoisonWith(synced);
-    synced_upto_.store(next_sequence_ - 1, std::memory_order_release);
+    NoteSynced(next_sequence_ - 1);
   }
   for (const auto& member : members) member->OnSynced();
 }
@@ -187,7 +188,7 @@ absl::Status Journal::WriteGroup(const JournalClients& members, bool sync) {
   if (!reserved.ok()) {
     return GroupFailed(members, sync_failed ? AsFailure(reserved) : reserved);
   }
-  if (left) synced_upto_.store(next_sequence_ - 1, std::memory_order_release);
+  if (left) NoteSynced(next_sequence_ - 1);
   const bool is_for_replicas =
       replicate_ != nullptr && !group_.frames().empty() && !group_.is_from_leader();
   return is_for_replicas ? ReplicateGroup(members, sync) : WriteReserved(members, sync);

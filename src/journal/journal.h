@@ -32,6 +32,7 @@
 #include "eventlog/file_system.h"
 #include "format/journal_group.h"
 #include "journal/journal_files.h"
+#include "journal/sync_proof.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -80,6 +81,8 @@ class Journal {
 
   // For a log that has replicas. Call it before Start.
   void ReplicateBy(Replicate replicate) { replicate_ = std::move(replicate); }
+  // For a shared log. Call it before Start. The proof must outlive all later syncs.
+  void ProveIn(SyncProof* proof) { proof_ = proof; }
   // Starts an empty journal for a generation that has a durable checkpoint (R16). No other call may
   // be under way.
   absl::Status Start(const Uuid& log_id, uint64_t generation);
@@ -167,6 +170,10 @@ class Journal {
   absl::Status ReplicateGroup(const JournalClients& members, bool sync);
   absl::Status WriteReserved(const JournalClients& members, bool sync);
   absl::Status GroupFailed(const JournalClients& members, const absl::Status& cause);
+  void NoteSynced(uint64_t sequence) {
+    if (proof_ != nullptr) proof_->Set(sequence);
+    synced_upto_.store(sequence, std::memory_order_release);
+  }
   void Prepared(const absl::Status& prepared);
   void PoisonWith(const absl::Status& cause);
 
@@ -174,6 +181,7 @@ class Journal {
   Health* const health_;
   JournalFiles files_;
   Replicate replicate_;                               // null: there are no replicas
+  SyncProof* proof_ = nullptr;                        // null: the log is not shared
   Uuid log_id_;                                       // constant after Start
   uint64_t generation_ = 0;                           // constant after Start
   GroupBuilder group_;                                // leader's

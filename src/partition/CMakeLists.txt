@@ -3,4 +3,4 @@ target_sources(eventlog PRIVATE
   key_table.cc open_batch.cc partition.cc partition_append.cc partition_arena.cc partition_bulk.cc
   partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc partition_recovery.cc
   partition_replace.cc partition_retention.cc partition_seal.cc partition_written.cc
-  segment_repair.cc segment_rewriter.cc segment_set.cc superseded.cc tail.cc)
+  receipt.cc segment_repair.cc segment_rewriter.cc segment_set.cc superseded.cc tail.cc)

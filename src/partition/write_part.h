@@ -18,7 +18,8 @@ struct WritePart {
   absl::Span<const ProducerRecord> records;  // checked; valid during the call, with their bytes
   int64_t first_offset = -1;                 // set when the records are appended
   std::shared_ptr<const TakenBack> taken_back = {};  // set by Partition::AppendTogether
-  int32_t leader_epoch = -1;  // of another replica, which has sent them; -1: none
+  int32_t leader_epoch = -1;   // of another replica, which has sent them; -1: none
+  Receipt* receipt = nullptr;  // of the guest that has sent them, for AppendTogether; null: none
 
   // What to wait for after Partition::AppendTogether.
   Appended appended() const {

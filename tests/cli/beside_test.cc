@@ -245,6 +245,39 @@ TEST_CASE("damage is found beside a process that has the log open", "[cli]") {
   CHECK(RunTool({"verify", path}).exit_code == 1);
 }
 
+TEST_CASE("commands that change a log join a service that shares it", "[cli]") {
+  const TempDir directory;
+  const std::string path = directory / "log";
+  auto service = Log::Open({.directory = path, .shared = true});
+  REQUIRE(service.ok());
+  const auto run = [](const Arguments& arguments, std::string_view input = "") {
+    const ToolResult result = RunTool(arguments, input);
+    INFO(arguments[0] << ": " << result.err);
+    CHECK(result.exit_code == 0);
+    return result.out;
+  };
+  run({"topic", "create", path, "t"});
+  run({"produce", path, "t"}, "a\nb\n");
+  CHECK(run({"consume", path, "t", "--group", "g"}) == "a\nb\n");
+  CHECK(service->CommittedOffsets("g")->at(0).offset == 2);
+  run({"group", "reset", path, "g", "--topic", "t", "--to", "1"});
+  CHECK(run({"consume", path, "t", "--group", "g"}) == "b\n");
+  run({"group", "delete", path, "g"});
+  {
+    auto worker = service->NewShareConsumer({.group = "w", .topics = {"t"}});
+    ConsumerRecords jobs;
+    REQUIRE(worker->Poll(absl::ZeroDuration(), &jobs).ok());
+    REQUIRE(worker->Reject(jobs[0], "no good").ok());
+  }
+  run({"queue", "redrive", path, "w"});
+  CHECK(service->OpenTopic("t")->GetWatermarks(0)->high_watermark == 3);
+  run({"maintain", path, "--compact"});
+  run({"topic", "delete", path, "t"});
+  CHECK(ReasonOf(service->DescribeTopic("t").status()) == ErrorReason::kUnknownTopic);
+  CHECK(service->is_owner());
+  CHECK(RunTool({"recover", path, "--mode", "truncate"}).err.find("LOCKED: ") != std::string::npos);
+}
+
 TEST_CASE("what needs the log to itself says who has it and what works instead", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";

@@ -45,6 +45,24 @@ TEST_CASE("a source goes on where the log has its position") {
   CHECK(ReadTopic(&world.log, "numbers") == Numbers(200));
 }
 
+TEST_CASE("a source runs in one of the processes that share a log, also over a take-over") {
+  const TempDir directory;
+  Log owner = OpenLog({.directory = directory.path(), .shared = true});
+  Log guest = OpenLog({.directory = directory.path(), .shared = true});
+  Origin origin;
+  origin.end = 5000;
+  const auto start = [&](Log& log) {
+    return Connector::Start(log, std::make_unique<OriginTask>(&origin),
+                            {.name = "source", .max_poll_records = 10});
+  };
+  auto connector = start(guest);
+  REQUIRE(connector.status() == absl::OkStatus());
+  CHECK(ReasonOf(start(owner).status()) == ErrorReason::kGroupActive);
+  REQUIRE(owner.Close().ok());
+  CHECK(connector->CatchUp(absl::Minutes(1)) == absl::OkStatus());
+  CHECK((ReadTopic(&guest, "numbers") == Numbers(5000)));
+}
+
 TEST_CASE("whatever call of a source fails, each record is there once") {
   World world;
   world.origin.end = 50;

@@ -18,9 +18,10 @@ set(targets
   replica_message.cc
   segment.cc
   share_state.cc
+  shared_message.cc
   time_index.cc)
 set(shared allocations.cc index.cc log_model.cc log_session.cc log_session_readers.cc target.cc)
-set(corpus corpus.cc seeds.cc)
+set(corpus corpus.cc seeds.cc shared_seeds.cc)
 if(EVENTLOG_BUILD_KAFKA)
   list(APPEND targets http_request.cc kafka_batch.cc kafka_session.cc kafka_state.cc)
   list(APPEND corpus kafka_seeds.cc)

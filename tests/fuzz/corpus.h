@@ -12,6 +12,8 @@ using Corpus = std::map<std::string, std::string>;
 // Those that the project's own encoders make, by target.
 std::map<std::string, Corpus> Seeds();
 
+// Adds the messages of a shared log.
+void AddSharedSeeds(std::map<std::string, Corpus>* corpora);
 // Adds those of eventlog::kafka, where it is built.
 void AddKafkaSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::mqtt.

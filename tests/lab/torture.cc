@@ -26,6 +26,7 @@
 #include "lab/random_history.h"
 #include "lab/scenarios.h"
 #include "lab/shared_memory.h"
+#include "lab/take_overs.h"
 #include "support/child_report.h"
 #include "syscalls/syscall_faults.h"
 
@@ -43,6 +44,7 @@ struct Figures {
   int64_t corruptions = 0;
   int64_t ext4_cuts = 0;
   int64_t backups = 0;
+  int64_t take_overs = 0;
 };
 
 struct Place {
@@ -118,6 +120,17 @@ std::string BackUp(uint64_t seed, const Place& place, Figures* figures) {
   return wrong;
 }
 
+std::string KillOwners(uint64_t seed, const Place& place, Figures* figures) {
+  TakeOverFigures found;
+  std::string wrong = RunTakeOvers(
+      {.directory = fmt::format("{}/shared-{}", seed % 3 == 0 ? place.disk : place.memory, seed),
+       .seed = seed},
+      &found);
+  figures->sigkills += found.kills;
+  figures->take_overs += found.take_overs;
+  return wrong;
+}
+
 std::string CutExt4(uint64_t seed, const Place& place, Figures* figures) {
   Ext4Figures found;
   std::string wrong = RunExt4Cuts({.directory = place.memory, .seed = seed, .cuts = 30}, &found);
@@ -151,6 +164,7 @@ std::vector<Campaign> Campaigns() {
       {"faults", "fault points", &Figures::fault_points, FailCalls},
       {"kills", "SIGKILLs", &Figures::sigkills, Kill},
       {"backups", "backups", &Figures::backups, BackUp},
+      {"shared", "take-overs", &Figures::take_overs, KillOwners},
       {"damage", "corruptions", &Figures::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Figures::ext4_cuts, CutExt4},
   };
@@ -245,9 +259,9 @@ std::string Torture::Progress() const {
   const Figures& now = *figures_;
   return fmt::format(
       "{:.0f} s: {} simulated power cuts, {} fault points, {} SIGKILLs, {} corruptions, "
-      "{} ext4 cuts, {} backups, {} violations",
+      "{} ext4 cuts, {} backups, {} take-overs, {} violations",
       absl::ToDoubleSeconds(took_), now.simulated_power_cuts, now.fault_points, now.sigkills,
-      now.corruptions, now.ext4_cuts, now.backups, violations_);
+      now.corruptions, now.ext4_cuts, now.backups, now.take_overs, violations_);
 }
 
 void Torture::PrintTable() const {
@@ -288,10 +302,10 @@ std::string Torture::Json() const {
   const Figures& now = *figures_;
   return fmt::format(
       "{{\n  \"simulated_power_cuts\": {},\n  \"fault_points\": {},\n  \"sigkills\": {},\n"
-      "  \"corruptions\": {},\n  \"ext4_cuts\": {},\n  \"backups\": {},\n  \"violations\": {},\n"
-      "  \"seed\": {},\n  \"commit\": \"{}\",\n  \"seconds\": {:.1f}\n}}\n",
+      "  \"corruptions\": {},\n  \"ext4_cuts\": {},\n  \"backups\": {},\n  \"take_overs\": {},\n"
+      "  \"violations\": {},\n  \"seed\": {},\n  \"commit\": \"{}\",\n  \"seconds\": {:.1f}\n}}\n",
       now.simulated_power_cuts, now.fault_points, now.sigkills, now.corruptions, now.ext4_cuts,
-      now.backups, violations_, seed_, commit_, absl::ToDoubleSeconds(took_));
+      now.backups, now.take_overs, violations_, seed_, commit_, absl::ToDoubleSeconds(took_));
 }
 
 int Main(int argc, char** argv) {

@@ -117,6 +117,14 @@ TEST_CASE("a replica is not opened to read only", "[replication]") {
   CHECK(refused.message().find("Log::Open") != std::string::npos);
 }
 
+TEST_CASE("a replica is not shared", "[replication]") {
+  Machines machines;
+  const absl::Status refused =
+      Replica::Open({.directory = "log", .shared = true}, machines.network.Node("a")).status();
+  CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
+  CHECK(refused.message().find("cannot be shared") != std::string::npos);
+}
+
 TEST_CASE("a copy begins anew when the leader deletes what it wants", "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");

@@ -170,6 +170,24 @@ TEST_CASE("a program that has stood still for days has forgotten nothing") {
   CHECK(DifferenceByKey(Undisturbed(input), run.Read()) == "");
 }
 
+TEST_CASE("a program in the guest of a shared log has the same results, over a take-over") {
+  const Input input = RandomInput(1, 12, 30, kBegin, absl::Seconds(15));
+  const TempDir directory;
+  const LogOptions options = {.directory = directory / "log", .shared = true};
+  WholeRun owner(input, kPartitions);
+  REQUIRE(owner.OpenLog(options).ok());
+  WholeRun guest(input, kPartitions);
+  REQUIRE(guest.Open(options) == absl::OkStatus());
+  CHECK(ReasonOf(owner.Start()) == ErrorReason::kGroupActive);
+  for (int i = 0; i < 6; ++i) {
+    REQUIRE(*owner.AppendNext());
+    REQUIRE(guest.streams().CatchUp() == absl::OkStatus());
+  }
+  REQUIRE(owner.log().Close().ok());
+  REQUIRE(guest.Finish() == absl::OkStatus());
+  CHECK(DifferenceByKey(Undisturbed(input), guest.Read()) == "");
+}
+
 TEST_CASE("a process that is killed again and again loses and doubles nothing") {
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const Input input = RandomInput(seed, 60, 20, kBegin, absl::Seconds(15));
@@ -191,7 +209,8 @@ TEST_CASE("a process that is killed again and again loses and doubles nothing") 
   int ended = kDiedOfSignal;
   for (; ended == kDiedOfSignal; ++kills) {
     // They live longer and longer, so that the work ends on a slow machine, too.
-    ended = live(std::chrono::milliseconds(5 + dice.Below(30) + static_cast<uint64_t>(kills)));
+    const std::chrono::milliseconds more(kills + kills * kills / 32);
+    ended = live(std::chrono::milliseconds(5 + dice.Below(30)) + more);
   }
   CHECK(ended == 0);
   CHECK(kills > 3);

@@ -81,11 +81,20 @@ tidy_java() {
   quietly tests/streams/judge/compile.sh build-java/judge
 }
 
+tidy_go() {
+  if ! command -v go >/dev/null; then
+    echo "dev: there is no Go, so nobody has read the Go"
+    return
+  fi
+  (cd tests/shared/linearizable && go vet . && ! gofmt -l . | grep .)
+}
+
 tidy() {
   if [ $# = 0 ]; then
     tidy_python
     tidy_javascript
     tidy_java
+    tidy_go
   fi
   need_base
   need git clang-14 clang-tidy-14

@@ -1,14 +1,40 @@
 #include "cli/open_log.h"
 
+#include <utility>
+
 #include "cli/output.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "format/file_names.h"
+#include "io/file_identity.h"
+#include "shared/open_shared.h"
 
 namespace eventlog::inline v1::cli {
+namespace {
 
-absl::StatusOr<Log> OpenLog(LogOptions options) {
+// A process that shares a log has a socket there, and leaves it behind when it is killed.
+bool MayBeShared(const LogOptions& options) {
+  return options.open_mode != OpenMode::kReadOnly &&
+         options.recovery_mode == RecoveryMode::kRefuse &&
+         internal::IdentityOf(internal::SocketPath(options.directory)).has_value();
+}
+
+absl::StatusOr<Log> OpenOrJoin(LogOptions options) {
+  if (!MayBeShared(options)) {
+    absl::StatusOr<Log> alone = Log::Open(options);
+    if (ReasonOf(alone.status()) != ErrorReason::kLocked || !MayBeShared(options)) return alone;
+  }
+  options.background_thread = true;
+  // When the owner ends, a process of the service should follow it, and not a short command.
+  return internal::shared::OpenShared(std::move(options), {.for_others = absl::Milliseconds(100)});
+}
+
+}  // namespace
+
+absl::StatusOr<Log> OpenLog(LogOptions options, Beside beside) {
   options.lock_timeout = absl::Milliseconds(500);
-  EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open(options));
+  EVENTLOG_ASSIGN_OR_RETURN(Log log,
+                            beside == Beside::kSharers ? OpenOrJoin(options) : Log::Open(options));
   std::string losses = LossesIn(log.recovery_report(), options.recovery_mode);
   if (!losses.empty()) {
     losses.pop_back();

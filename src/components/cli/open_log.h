@@ -8,10 +8,16 @@
 
 namespace eventlog::inline v1::cli {
 
+// Whom a command can work beside.
+enum class Beside {
+  kSharers,  // processes that share the log: it joins them
+  kNobody,
+};
+
 // Waits half a second for another process that has the log open, which may be a short command.
 // Tells on standard error which acknowledged records a recovery has lost, because no later opening
 // reports that again.
-absl::StatusOr<Log> OpenLog(LogOptions options);
+absl::StatusOr<Log> OpenLog(LogOptions options, Beside beside = Beside::kSharers);
 
 // Opens a log that must exist already.
 absl::StatusOr<Log> OpenExistingLog(const std::string& directory);

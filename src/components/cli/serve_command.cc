@@ -261,7 +261,8 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
   };
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
   EVENTLOG_ASSIGN_OR_RETURN(
-      Log log, OpenLog({.directory = command.first, .open_mode = mode, .observer = tell}));
+      Log log,
+      OpenLog({.directory = command.first, .open_mode = mode, .observer = tell}, Beside::kNobody));
   for (const auto& [name, topic] : topics) {
     EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(name, topic).status());
   }

@@ -13,7 +13,7 @@ namespace eventlog::inline v1::internal {
 ConnectorList* SharedLog::connectors() { return HandleAccess::State(log_)->connectors(); }
 
 std::vector<std::string> SharedLog::ConsumerGroups() {
-  const Call call(HandleAccess::State(log_).get());
+  const ReadingCall call(HandleAccess::State(log_).get());
   if (!call.status().ok()) return {};
   return HandleAccess::State(log_)->groups()->store()->Groups();
 }

@@ -79,6 +79,12 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   }
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
+  if (engine->is_guest()) {
+    return internal::MakeError(
+        ErrorReason::kNotLeader,
+        "only the owner of a shared log can serve it to Kafka's clients: start "
+        "the server after LogEvent::Kind::kOwner");
+  }
   EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd news, internal::EventFd::Create());
   // A second one would take the transactions and groups of the first for those of a process that
   // has ended.

@@ -23,7 +23,7 @@ using Begins = std::map<int64_t, absl::Time>;
 
 absl::StatusOr<std::vector<Begins>> BeginsOf(Log& log, const std::string& name) {
   internal::Engine* const engine = internal::HandleAccess::State(log).get();
-  const internal::Call call(engine);
+  const internal::ReadingCall call(engine);
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic, engine->topics().Find(name));
   std::vector<Begins> partitions;

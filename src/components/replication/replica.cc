@@ -49,6 +49,10 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
                                "LogOptions: a replica writes; open its directory with Log::Open to "
                                "read it beside the replica");
   }
+  if (log.shared) {
+    return internal::MakeError(ErrorReason::kInvalidOption,
+                               "LogOptions: a replica cannot be shared");
+  }
   if (log.recovery_mode != RecoveryMode::kRefuse) {  // it would lack records that it has confirmed
     return internal::MakeError(
         ErrorReason::kInvalidOption,

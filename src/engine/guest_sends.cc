@@ -1,0 +1,142 @@
+#include "engine/guest_sends.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "engine/call.h"
+#include "engine/topic_state.h"
+#include "format/record.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// Every owner takes a request of this size, which is the least max_write_bytes. A larger record
+// goes alone.
+constexpr std::size_t kRequestBytes = 64 << 10;
+constexpr std::size_t kRequestParts = 128;
+
+}  // namespace
+
+absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition,
+                                      const ProducerRecord& record, SendQueue::Send* send) {
+  MutexLock lock(&mutex_);
+  if (queues_.empty() && !engine_->is_guest()) return false;
+  if (is_closed_) return ClosedError("the log");
+  const Key key = {topic.id(), partition};
+  auto queue = queues_.find(key);
+  if (queue == queues_.end()) {
+    EVENTLOG_ASSIGN_OR_RETURN(auto kept, engine_->topics().Find(*topic.name(), topic.id()));
+    queue = queues_.emplace(key, Queue{std::move(kept), {}}).first;
+  }
+  Item& item = queue->second.items.emplace_back();
+  item.send = std::move(*send);
+  item.encoded.resize(EncodedRecordBytes(record, 0, 0));
+  EncodeRecord(item.encoded.data(), record, 0, 0);
+  std::string_view bytes = item.encoded;
+  EncodedRecord copy;
+  EVENTLOG_ASSERT(DecodeRecord(&bytes, &copy).ok());
+  item.record = ToProducerRecord(copy);
+  item.record.timestamp =
+      absl::FromUnixMillis(TimestampMs(record, engine_->log_time().Now().wall_ms));
+  item.record.expected_version = record.expected_version;
+  item.record.expected_offset = record.expected_offset;
+  item.is_alone = HasExpectation(record);
+  return true;
+}
+
+std::vector<GuestPart> GuestSends::Collect(std::vector<std::vector<ProducerRecord>>* records) {
+  std::vector<GuestPart> parts;
+  std::size_t bytes = 0;
+  MutexLock lock(&mutex_);
+  auto queue = queues_.lower_bound(next_);
+  for (; parts.size() < std::min(queues_.size(), kRequestParts); ++queue) {
+    if (queue == queues_.end()) queue = queues_.begin();
+    next_ = queue->first;
+    std::vector<ProducerRecord>& taken = records->emplace_back();
+    for (const Item& item : queue->second.items) {
+      const std::size_t more = MaxEncodedRecordBytes(item.record);
+      if ((bytes > 0 && bytes + more > kRequestBytes) || (item.is_alone && !taken.empty())) break;
+      bytes += more;
+      taken.push_back(item.record);
+      if (item.is_alone) break;
+    }
+    if (taken.empty()) break;
+    parts.push_back({queue->second.topic.get(), queue->first.second, taken});
+    ++next_.second;
+  }
+  return parts;
+}
+
+bool GuestSends::Run() {
+  std::vector<std::vector<ProducerRecord>> records;
+  std::vector<GuestPart> parts = Collect(&records);
+  if (parts.empty()) return false;
+  // Not by a Call, whose end would run the observer inside this task.
+  absl::Status sent = engine_->gate()->Enter();
+  if (sent.ok()) {
+    sent = engine_->sharing()->owner()->Append(absl::MakeSpan(parts), /*wall_ms=*/0);
+    engine_->gate()->Leave();
+  }
+  MutexLock lock(&mutex_);
+  for (const GuestPart& part : parts) Finish(part);
+  if (!sent.ok()) {  // the others would only meet the same error, one request after another
+    for (auto& [key, queue] : queues_) {
+      for (Item& item : queue.items) Report(&item, sent);
+    }
+    queues_.clear();
+  }
+  HandResults();
+  return !queues_.empty();
+}
+
+void GuestSends::Finish(const GuestPart& part) {
+  const auto queue = queues_.find({part.topic->id(), part.partition});
+  std::list<Item>& items = queue->second.items;
+  for (const int64_t offset : part.offsets) {
+    Report(&items.front(), MetadataOf(items.front().record, part.partition, offset, 0));
+    items.pop_front();
+  }
+  const std::optional<std::size_t> invalid = FailedIndex(part.status);
+  const std::size_t left = part.records.size() - part.offsets.size();
+  if (left > 1 && invalid.has_value() && *invalid < left) {  // it must not take the others along
+    std::next(items.begin(), static_cast<std::ptrdiff_t>(*invalid))->is_alone = true;
+  } else if (!part.status.ok()) {
+    for (std::size_t i = 0; i < left; ++i, items.pop_front()) Report(&items.front(), part.status);
+  }
+  if (items.empty()) queues_.erase(queue);
+}
+
+void GuestSends::Disown(const SendSink* sink, const absl::Status& why) {
+  MutexLock lock(&mutex_);
+  for (auto& [key, queue] : queues_) {
+    for (Item& item : queue.items) {
+      if (item.send.sink == sink) Report(&item, why);
+    }
+  }
+  HandResults();
+}
+
+bool GuestSends::Close() {
+  MutexLock lock(&mutex_);
+  is_closed_ = true;
+  return !queues_.empty();
+}
+
+void GuestSends::Report(Item* item, absl::StatusOr<RecordMetadata> result) {
+  SendSink* const sink = std::exchange(item->send.sink, nullptr);
+  if (sink == nullptr) return;
+  if (sink != results_sink_) HandResults();
+  results_sink_ = sink;
+  if (!result.ok()) result = OwnCopy(result.status());  // another thread will read it
+  results_.push_back({std::move(item->send.done), item->send.bytes, item->send.flush_epoch,
+                      /*needs_replicas=*/false, std::move(result)});
+}
+
+void GuestSends::HandResults() {
+  if (!results_.empty()) results_sink_->OnResolved(&results_);
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,153 @@
+#include "io/local_socket.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <system_error>
+
+#include "base/error.h"
+#include "fmt/format.h"
+#include "io/complete.h"
+#include "io/descriptor.h"
+#include "io/durable_file.h"
+#include "io/posix_path_error.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr std::size_t kMaxAddressBytes = sizeof(sockaddr_un::sun_path) - 1;
+
+// Calls bind(2) or connect(2).
+template <typename Call>
+int CallWithAddress(Call call, int fd, const std::string& path) {
+  sockaddr_un address = {};
+  address.sun_family = AF_UNIX;
+  path.copy(address.sun_path, kMaxAddressBytes);
+  return call(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+}
+
+absl::StatusOr<LocalSocket> NewLocalSocket(const std::string& path) {
+  OwnedDescriptor fd(NewSocketDescriptor(AF_UNIX));
+  if (fd.get() < 0 || fcntl(fd.get(), F_SETFL, O_NONBLOCK) != 0) {
+    return ErrnoError(errno, "make a socket for", path);
+  }
+  return LocalSocket(std::move(fd));
+}
+
+std::optional<std::size_t> BytesMoved(ssize_t result) {
+  if (result > 0) return static_cast<std::size_t>(result);
+  // Memory, and room for descriptors on their way, may be there again later.
+  const bool may_pass = errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
+  return result < 0 && may_pass ? std::optional<std::size_t>(0) : std::nullopt;
+}
+
+}  // namespace
+
+LocalSocket::Peer LocalSocket::peer() const {
+  ucred credentials = {.pid = 0, .uid = static_cast<uid_t>(-1), .gid = 0};
+  socklen_t bytes = sizeof credentials;
+  getsockopt(fd(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes);
+  return {credentials.pid, credentials.uid};
+}
+
+absl::StatusOr<LocalSocket> LocalSocket::Accept() {
+  OwnedDescriptor accepted(AcceptDescriptor(fd()));
+  if (accepted.get() < 0) return ErrnoError(errno, "accept", "a guest");
+  return LocalSocket(std::move(accepted));
+}
+
+std::optional<std::size_t> LocalSocket::Send(std::string_view bytes, int descriptor) {
+  iovec place = {const_cast<char*>(bytes.data()), bytes.size()};
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof descriptor)] = {};
+  msghdr message = {};
+  message.msg_iov = &place;
+  message.msg_iovlen = 1;
+  if (descriptor >= 0) {
+    message.msg_control = control;
+    message.msg_controllen = sizeof control;
+    cmsghdr* const header = CMSG_FIRSTHDR(&message);
+    header->cmsg_level = SOL_SOCKET;
+    header->cmsg_type = SCM_RIGHTS;
+    header->cmsg_len = CMSG_LEN(sizeof descriptor);
+    std::memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
+  }
+  return BytesMoved(Complete([&] { return sendmsg(fd(), &message, MSG_DONTWAIT | MSG_NOSIGNAL); }));
+}
+
+std::optional<std::size_t> LocalSocket::Receive(absl::Span<char> bytes,
+                                                std::optional<OwnedDescriptor>* descriptor) {
+  if (descriptor == nullptr) {
+    return BytesMoved(
+        Complete([&] { return recv(fd(), bytes.data(), bytes.size(), MSG_DONTWAIT); }));
+  }
+  ssize_t got = 0;
+  const int received = ReceiveDescriptor(fd(), bytes, &got);
+  if (received >= 0) descriptor->emplace(received);
+  return BytesMoved(got);
+}
+
+absl::StatusOr<SocketPlace> SocketPlace::Find(const std::string& path) {
+  const std::string parent = ParentDirectory(path);
+  OwnedDescriptor directory(OpenDescriptor(AT_FDCWD, parent, O_RDONLY | O_DIRECTORY));
+  if (directory.get() < 0) return PathError(errno, "open", parent);
+  if (path.size() <= kMaxAddressBytes) return SocketPlace(std::move(directory), path, path);
+  const std::string by_number = fmt::format("/proc/self/fd/{}", directory.get());
+  if (struct stat status; stat(by_number.c_str(), &status) != 0) {
+    return MakeError(ErrorReason::kInvalidOption,
+                     fmt::format("{} has {} bytes: a socket's path can have {}, unless /proc is "
+                                 "mounted",
+                                 path, path.size(), kMaxAddressBytes));
+  }
+  return SocketPlace(std::move(directory), path, by_number + path.substr(path.rfind('/')));
+}
+
+absl::StatusOr<LocalSocket> SocketPlace::Listen() const {
+  EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
+  Remove();
+  fchmod(socket.fd(), 0600);  // the file gets this mode
+  if (CallWithAddress(bind, socket.fd(), address_) == 0 && listen(socket.fd(), SOMAXCONN) == 0) {
+    return socket;
+  }
+  if (errno != EOPNOTSUPP && errno != EPERM && errno != ENOSYS && errno != EINVAL) {
+    return PathError(errno, "listen at", path_);
+  }
+  return MakeError(ErrorReason::kNotOnThisFileSystem,
+                   fmt::format("{}: its file system has no sockets, which a shared log needs: {}",
+                               path_, std::generic_category().message(errno)));
+}
+
+absl::StatusOr<LocalSocket> SocketPlace::Connect() const {
+  EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
+  if (CallWithAddress(connect, socket.fd(), address_) == 0) return socket;
+  const int error = errno;
+  if (error == ECONNREFUSED) return absl::NotFoundError("nobody listens at " + path_);
+  if (error == EAGAIN) return absl::UnavailableError("too many connections wait at " + path_);
+  if (error != EACCES && error != EPERM) return PathError(error, "connect to", path_);
+  return absl::PermissionDeniedError(
+      fmt::format("connect to {}: {}; a security module such as SELinux may keep this process from "
+                  "the owner of the log",
+                  path_, std::generic_category().message(error)));
+}
+
+void SocketPlace::Remove() const { unlinkat(directory_.get(), name(), 0); }
+
+std::optional<uid_t> SocketPlace::user() const {
+  struct stat status;
+  if (fstatat(directory_.get(), name(), &status, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;
+  return status.st_uid;
+}
+
+void WaitForAny(absl::Span<pollfd> descriptors, absl::Duration timeout) {
+  for (pollfd& each : descriptors) each.revents = 0;
+  const timespec time = absl::ToTimespec(std::max(timeout, absl::ZeroDuration()));
+  ppoll(descriptors.data(), descriptors.size(),
+        timeout == absl::InfiniteDuration() ? nullptr : &time, nullptr);
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,49 @@
+#include "io/shared_memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdint>
+
+#include "base/error.h"
+#include "io/complete.h"
+#include "io/descriptor.h"
+#include "io/file_size_limit.h"
+
+namespace eventlog::inline v1::internal {
+
+absl::StatusOr<std::shared_ptr<SharedMemory>> SharedMemory::Create(
+    std::size_t bytes, std::optional<OwnedDescriptor>* descriptor) {
+  const auto size = static_cast<int64_t>(bytes);
+  if (FileSizeLimit() < size) return ErrnoError(EFBIG, "make", "shared memory");
+  const int fd = descriptor->emplace(NewMemoryDescriptor()).get();
+  if (fd < 0 || Complete([&] { return ftruncate(fd, size); }) != 0 ||
+      fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW) != 0) {
+    return ErrnoError(errno, "make", "shared memory");
+  }
+  return Map(**descriptor, bytes, bytes);
+}
+
+absl::StatusOr<std::shared_ptr<SharedMemory>> SharedMemory::Map(const OwnedDescriptor& descriptor,
+                                                                std::size_t least_bytes,
+                                                                std::size_t most_bytes) {
+  const int seals = fcntl(descriptor.get(), F_GET_SEALS);
+  struct stat status;
+  if (seals < 0 || (seals & F_SEAL_SHRINK) == 0 || fstat(descriptor.get(), &status) != 0) {
+    return absl::InvalidArgumentError("the shared memory of another process is not sealed");
+  }
+  const auto bytes = static_cast<std::size_t>(status.st_size);
+  if (bytes < least_bytes || bytes > most_bytes) {
+    return absl::InvalidArgumentError("the shared memory of another process has a wrong size");
+  }
+  void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor.get(), 0);
+  if (at == MAP_FAILED) return ErrnoError(errno, "map", "shared memory");
+  return std::shared_ptr<SharedMemory>(new SharedMemory({static_cast<char*>(at), bytes}));
+}
+
+SharedMemory::~SharedMemory() { munmap(bytes_.data(), bytes_.size()); }
+
+}  // namespace eventlog::inline v1::internal

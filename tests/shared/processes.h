@@ -1,0 +1,213 @@
+// The processes of a test. Two logs of one process are owner and guest like those of two, so only a
+// process that is killed or stopped needs a child.
+#pragma once
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "eventlog/eventlog.h"
+#include "eventlog/status_macros.h"
+#include "lab/shared_memory.h"
+#include "shared/open_shared.h"
+#include "support/catch.h"
+#include "support/worlds.h"
+
+namespace eventlog::test {
+
+using Times = internal::shared::Times;
+using Values = std::vector<std::string>;
+
+inline constexpr absl::Duration kLong = absl::Seconds(60);  // for what must come
+
+template <typename Condition>
+bool Eventually(Condition holds) {
+  const absl::Time end = absl::Now() + kLong;
+  while (!holds()) {
+    if (absl::Now() > end) return false;
+    absl::SleepFor(absl::Milliseconds(1));
+  }
+  return true;
+}
+
+inline void Must(const absl::Status& status) { REQUIRE(status.ToString() == "OK"); }
+template <typename T>
+T Must(absl::StatusOr<T> result) {
+  Must(result.status());
+  return *std::move(result);
+}
+
+inline void CheckError(const absl::Status& status, ErrorReason reason,
+                       const std::string& says = "") {
+  INFO(status);
+  CHECK_FALSE(status.ok());
+  CHECK(ReasonOf(status) == reason);
+  CHECK_THAT(status.ToString(), Catch::Contains(says));
+}
+
+inline Values ValuesOf(const ConsumerRecords& records) {
+  Values values;
+  for (const RecordView& record : records) values.emplace_back(record.value());
+  return values;
+}
+
+class ScopedLimit {
+ public:
+  ScopedLimit(decltype(RLIMIT_FSIZE) resource, rlim_t most) : resource_(resource) {
+    EVENTLOG_ASSERT(getrlimit(resource_, &before_) == 0);
+    const rlimit limit = {most, before_.rlim_max};
+    EVENTLOG_ASSERT(setrlimit(resource_, &limit) == 0);
+  }
+  ~ScopedLimit() { setrlimit(resource_, &before_); }
+  ScopedLimit(const ScopedLimit&) = delete;
+  ScopedLimit& operator=(const ScopedLimit&) = delete;
+
+ private:
+  const decltype(RLIMIT_FSIZE) resource_;
+  rlimit before_ = {};
+};
+
+// What observers were told. Thread-safe.
+class Told {
+ public:
+  Observer observer() {
+    return [this](const LogEvent& event) {
+      const std::lock_guard lock(mutex_);
+      events_.emplace_back(event.kind, event.message);
+    };
+  }
+  // The messages of one kind.
+  Values Of(LogEvent::Kind kind) const {
+    const std::lock_guard lock(mutex_);
+    Values messages;
+    for (const auto& [its, message] : events_) {
+      if (its == kind) messages.push_back(message);
+    }
+    return messages;
+  }
+  std::string Await(LogEvent::Kind kind) const {
+    REQUIRE(Eventually([&] { return !Of(kind).empty(); }));
+    return Of(kind).front();
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::vector<std::pair<LogEvent::Kind, std::string>> events_;
+};
+
+// The directory of a shared log.
+class SharedPlace {
+ public:
+  std::string directory() const { return parent_ / "log"; }
+  LogOptions options(Observer observer = {}) const {
+    return {.directory = directory(), .observer = std::move(observer), .shared = true};
+  }
+  Log Open(Observer observer = {}, const Times& times = {}) const {
+    return Must(internal::shared::OpenShared(options(std::move(observer)), times));
+  }
+
+ private:
+  TempDir parent_;
+};
+
+enum class Role { kOwner, kGuest, kHeir };
+
+// A log that the test uses, and that of another process. It runs the test in each role.
+struct TwoProcesses {
+  TwoProcesses() : role(GENERATE(Role::kOwner, Role::kGuest, Role::kHeir)) {
+    (role == Role::kOwner ? log : other) = place.Open();
+    (role == Role::kOwner ? other : log) = place.Open();
+  }
+  // Call it when the handles are made. An heir is a guest until then, and the owner afterwards.
+  void TakeOverIfHeir() {
+    UNSCOPED_INFO("role " << static_cast<int>(role));
+    if (role == Role::kHeir) {
+      Must(other.Close());
+      REQUIRE(Eventually([this] { return log.is_owner(); }));
+      other = place.Open();
+    }
+    REQUIRE(log.is_owner() == (role != Role::kGuest));
+    REQUIRE(other.is_owner() == (role == Role::kGuest));
+  }
+
+  const Role role;
+  SharedPlace place;
+  Log log;
+  Log other;
+};
+
+// A process that has a log open until it is killed. Make it while the test has only one thread.
+class ChildWithLog {
+ public:
+  // `work` calls `idle` when it is ready for the test, which never returns.
+  using Idle = std::function<absl::Status()>;
+  using Work = std::function<absl::Status(Log* log, const Idle& idle)>;
+
+  // It waits for Open or Begin.
+  ChildWithLog(const LogOptions& options, const Work& work) : pid_(fork()) {
+    if (pid_ != 0) return;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    Await(kOpening);
+    absl::StatusOr<Log> log = Log::Open(options);
+    phase_->store(kOpen);
+    Await(kWorking);
+    const absl::Status failed = !log.ok() ? log.status() : work(&*log, [this]() -> absl::Status {
+      phase_->store(kIdle);
+      for (;;) pause();
+    });
+    fputs(failed.ToString().c_str(), stderr);
+    _exit(1);
+  }
+  // It has opened the log when this returns.
+  explicit ChildWithLog(const LogOptions& options)
+      : ChildWithLog(options, [](Log*, const Idle& idle) { return idle(); }) {
+    Begin();
+  }
+  ~ChildWithLog() { Kill(); }
+  ChildWithLog(const ChildWithLog&) = delete;
+  ChildWithLog& operator=(const ChildWithLog&) = delete;
+
+  void Open() {
+    if (phase_->load() == kMade) phase_->store(kOpening);
+    Await(kOpen);
+  }
+  // Returns when it has opened the log, has worked and is idle.
+  void Begin() {
+    Open();
+    phase_->store(kWorking);
+    Await(kIdle);
+  }
+  void Stop() const {
+    kill(pid_, SIGSTOP);
+    waitpid(pid_, nullptr, WUNTRACED);
+  }
+  void Continue() const { kill(pid_, SIGCONT); }
+  void Kill() {
+    if (pid_ == 0) return;
+    kill(pid_, SIGKILL);
+    waitpid(std::exchange(pid_, 0), nullptr, 0);
+  }
+  std::string name() const { return "process " + std::to_string(pid_); }
+
+ private:
+  enum Phase { kMade, kOpening, kOpen, kWorking, kIdle };
+  void Await(Phase phase) const {
+    EVENTLOG_ASSERT(Eventually([&] { return phase_->load() >= phase; }));
+  }
+
+  SharedMemory<std::atomic<Phase>> phase_;
+  pid_t pid_;
+};
+
+}  // namespace eventlog::test

@@ -1,0 +1,157 @@
+// A process that stands still holds up nobody without end, or without a word.
+#include <future>
+#include <string>
+
+#include "eventlog/metrics.h"
+#include "format/file_names.h"
+#include "shared/door.h"
+#include "shared/processes.h"
+
+namespace eventlog::test {
+namespace {
+
+const Times kImpatient = {.tell_silence = absl::Milliseconds(300), .give_up = absl::Seconds(1)};
+
+TEST_CASE("a stopped owner is named, changes give up, and reading goes on",
+          "[shared][promise:shared-waits]") {
+  const SharedPlace place;
+  ChildWithLog owner(place.options());
+  Told told;
+  Log guest = place.Open(told.observer(), kImpatient);
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(topic.Append({.value = "before"}));
+  Consumer member = Must(guest.NewConsumer({.group = "g", .topics = {"t"}}));
+  ShareConsumer worker = Must(guest.NewShareConsumer({.group = "w", .topics = {"t"}}));
+  owner.Stop();
+
+  const absl::Status refused = topic.Append({.value = "withdrawn"}).status();
+  CheckError(refused, ErrorReason::kTimedOut, owner.name());
+  CheckError(refused, ErrorReason::kTimedOut, "nothing was changed");
+  CHECK_THAT(told.Await(LogEvent::Kind::kOwnerSilent), Catch::Contains(owner.name()));
+  CHECK_THAT(PrometheusText(guest), Catch::Contains("\neventlog_shared_owner_available 0"));
+  CheckError(guest.NewConsumer({.group = "h", .topics = {"t"}}).status(), ErrorReason::kTimedOut);
+  CheckError(internal::shared::OpenShared(place.options(), kImpatient).status(),
+             ErrorReason::kLocked, owner.name() + ", which does not answer");
+  ConsumerRecords records;
+  Must(member.Poll(absl::ZeroDuration(), &records));
+  CHECK(ValuesOf(records) == Values{"before"});
+  Must(worker.Poll(absl::Milliseconds(10), &records));
+  CHECK(records.empty());
+
+  owner.Continue();
+  Must(topic.Append({.value = "after"}));
+  CHECK(ReadTopic(&guest, "t") == Values{"before", "after"});
+  CHECK(told.Of(LogEvent::Kind::kOwnerSilent).size() == 1);
+  Must(worker.Poll(kLong, &records));
+  CHECK(ValuesOf(records) == Values{"before"});
+}
+
+TEST_CASE("a call that waits for a stopped owner goes on when that does, or is killed",
+          "[shared]") {
+  const bool is_killed = GENERATE(false, true);
+  const SharedPlace place;
+  ChildWithLog owner(place.options());
+  Told told;
+  Log guest = place.Open(told.observer(), {.tell_silence = absl::Milliseconds(100)});
+  const Topic topic = Must(guest.OpenTopic("t"));
+  owner.Stop();
+  auto appended = std::async([&] { return topic.Append({.value = "once"}).status(); });
+  told.Await(LogEvent::Kind::kOwnerSilent);
+  is_killed ? owner.Kill() : owner.Continue();
+  Must(appended.get());
+  CHECK(ReadTopic(&guest, "t") == Values{"once"});
+}
+
+TEST_CASE("Close and destructors end all waits for a stopped owner", "[shared]") {
+  const SharedPlace place;
+  ChildWithLog owner(place.options());
+  Told told;
+  Log guest = place.Open(told.observer(), {.tell_silence = absl::Milliseconds(100),
+                                           .give_up = absl::InfiniteDuration()});
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(topic.Append({.value = "job"}));
+  Producer producer = Must(guest.NewProducer());
+  std::promise<absl::Status> sent;
+  {
+    Consumer member = Must(
+        guest.NewConsumer({.group = "g", .topics = {"t"}, .auto_commit_interval = absl::Hours(1)}));
+    ShareConsumer worker = Must(guest.NewShareConsumer({.group = "w", .topics = {"t"}}));
+    ConsumerRecords records;
+    Must(member.Poll(kLong, &records));
+    Must(worker.Poll(kLong, &records));
+    owner.Stop();
+  }
+  Must(producer.Send(topic, {.value = "sent"},
+                     [&](const absl::StatusOr<RecordMetadata>& r) { sent.set_value(r.status()); }));
+  CheckError(producer.Flush(absl::Milliseconds(50)), ErrorReason::kTimedOut);
+  auto appended = std::async([&] { return topic.Append({.value = "appended"}).status(); });
+  told.Await(LogEvent::Kind::kOwnerSilent);
+  Must(guest.Close());
+  CheckError(appended.get(), ErrorReason::kClosed);
+  CheckError(sent.get_future().get(), ErrorReason::kClosed);
+}
+
+TEST_CASE("a process that does not share, and has taken the lock in between, is named",
+          "[shared]") {
+  const SharedPlace place;
+  Log owner = place.Open();
+  Times times = kImpatient;
+  times.for_others = absl::Milliseconds(500);
+  Log guest = place.Open({}, times);
+  const Topic topic = Must(guest.OpenTopic("t"));
+  auto alone = std::async(std::launch::async, [&] {
+    return Log::Open({.directory = place.directory(), .lock_timeout = kLong});
+  });
+  Must(owner.Close());
+  Log intruder = Must(alone.get());
+  CheckError(topic.Append({.value = "refused"}).status(), ErrorReason::kTimedOut,
+             std::to_string(getpid()));
+  Must(intruder.Close());
+  Must(topic.Append({.value = "stored"}));
+  CHECK(ReadTopic(&guest, "t") == Values{"stored"});
+}
+
+TEST_CASE("a guest that stops within a message, or sends no message, holds up nobody", "[shared]") {
+  const SharedPlace place;
+  Log owner = place.Open();
+  const auto door = Must(internal::SocketPlace::Find(internal::SocketPath(place.directory())));
+  internal::LocalSocket stopped = Must(door.Connect());
+  std::string part;
+  internal::AppendLe(&part, uint64_t{16} << 20);
+  CHECK(stopped.Send(part + std::string(100'000, 'x')) > 0);
+  internal::shared::Channel mad(Must(door.Connect()));
+  mad.Send(internal::shared::Welcome{77});
+
+  Log guest = place.Open();
+  Must(Must(guest.OpenTopic("t")).Append({.value = std::string(1'000'000, 'v')}));
+  CHECK(Eventually([&] {
+    mad.Receive();
+    mad.Take();
+    return mad.has_ended();
+  }));
+  Must(owner.Close());
+}
+
+TEST_CASE("a new owner does not wait long for a stopped guest that has partitions", "[shared]") {
+  const SharedPlace place;
+  const ConsumerOptions options = {.group = "g", .topics = {"t"}, .assignor = Assignor::kUniform};
+  ChildWithLog stopped(place.options(), [&](Log* log, const ChildWithLog::Idle& idle) {
+    EVENTLOG_ASSIGN_OR_RETURN(Consumer member, log->NewConsumer(options));
+    ConsumerRecords records;
+    EVENTLOG_RETURN_IF_ERROR(member.Poll(kLong, &records));
+    return idle();
+  });
+  Log owner = place.Open();
+  Log heir = place.Open({}, {.for_guests = absl::Milliseconds(200)});
+  Must(Must(heir.OpenTopic("t")).Append({.value = "uncommitted"}));
+  stopped.Begin();
+  stopped.Stop();
+  Consumer member = Must(heir.NewConsumer(options));
+  Must(owner.Close());
+  ConsumerRecords records;
+  Must(member.Poll(kLong, &records));
+  CHECK(ValuesOf(records) == Values{"uncommitted"});
+}
+
+}  // namespace
+}  // namespace eventlog::test
