@@ -33,7 +33,7 @@ add_executable(bench
   questions/bulk.cc questions/disk.cc questions/follow.cc questions/footprint.cc questions/groups.cc
   questions/jobs.cc questions/kafka.cc questions/keys.cc questions/open.cc questions/poll.cc
   questions/process.cc questions/questions.cc questions/replicas.cc questions/scale.cc
-  questions/streams.cc questions/wake_up.cc questions/workload.cc)
+  questions/shared.cc questions/streams.cc questions/wake_up.cc questions/workload.cc)
 add_dependencies(bench eventlog_tool static_example)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}

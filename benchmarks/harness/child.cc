@@ -95,6 +95,13 @@ double ServingChild::CpuSeconds() const {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
+WorkingChild::WorkingChild(const std::function<void()>& work) : pid_(Fork(work)) {}
+
+WorkingChild::~WorkingChild() {
+  kill(pid_, SIGKILL);
+  waitpid(pid_, nullptr, 0);
+}
+
 RunningProgram::RunningProgram(std::vector<std::string> command) {
   std::vector<char*> arguments;
   for (std::string& argument : command) arguments.push_back(argument.data());

@@ -36,6 +36,21 @@ class ServingChild {
   uint16_t port_ = 0;
 };
 
+// A child process that works until it is done, or until this object is destroyed. Make it before
+// there are threads.
+class WorkingChild {
+ public:
+  explicit WorkingChild(const std::function<void()>& work);
+  ~WorkingChild();
+  WorkingChild(const WorkingChild&) = delete;
+  WorkingChild& operator=(const WorkingChild&) = delete;
+
+  int pid() const { return pid_; }
+
+ private:
+  const int pid_;
+};
+
 // Another program, which runs until this object is destroyed. What it prints is thrown away.
 class RunningProgram {
  public:

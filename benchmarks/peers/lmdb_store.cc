@@ -31,6 +31,17 @@ void LmdbStore::Append(int64_t count, std::string_view value) {
   Must(mdb_txn_commit(transaction));
 }
 
+void LmdbStore::AppendBehindOthers(std::string_view value) {
+  MDB_txn* transaction = nullptr;
+  Must(mdb_txn_begin(env_, nullptr, 0, &transaction));
+  MDB_stat counts = {};
+  Must(mdb_stat(transaction, dbi_, &counts));
+  MDB_val key = {sizeof counts.ms_entries, &counts.ms_entries};
+  MDB_val data = {value.size(), const_cast<char*>(value.data())};
+  Must(mdb_put(transaction, dbi_, &key, &data, MDB_APPEND));
+  Must(mdb_txn_commit(transaction));
+}
+
 std::string LmdbStore::Get(std::size_t key) {
   MDB_txn* transaction = nullptr;
   Must(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &transaction));
@@ -44,6 +55,11 @@ std::string LmdbStore::Get(std::size_t key) {
 
 std::unique_ptr<Store> OpenLmdb(const std::string& directory, Commits commits) {
   return std::make_unique<LmdbStore>(directory, commits);
+}
+
+Writer LmdbBesideOthers(const std::string& directory, Commits commits) {
+  const auto store = std::make_shared<LmdbStore>(directory, commits);
+  return [store](std::string_view value) { store->AppendBehindOthers(value); };
 }
 
 }  // namespace eventlog::bench

@@ -19,6 +19,8 @@ class LmdbStore final : public Store {
   LmdbStore& operator=(const LmdbStore&) = delete;
 
   void Append(int64_t count, std::string_view value) override;
+  // With the number of records as its key.
+  void AppendBehindOthers(std::string_view value);
   // A copy of the value.
   std::string Get(std::size_t key);
   // Calls `record` for every key and value, in order. They are views into the mapping.

@@ -10,9 +10,10 @@ class SqliteStore final : public Store {
  public:
   SqliteStore(const std::string& directory, Commits commits) {
     Must(sqlite3_open((directory + "/records.db").c_str(), &db_));
+    Must(sqlite3_busy_timeout(db_, 600'000));
     Run("PRAGMA journal_mode=WAL");
     Run(commits == Commits::kDisk ? "PRAGMA synchronous=FULL" : "PRAGMA synchronous=NORMAL");
-    Run("CREATE TABLE records (offset INTEGER PRIMARY KEY, value BLOB NOT NULL)");
+    Run("CREATE TABLE IF NOT EXISTS records (offset INTEGER PRIMARY KEY, value BLOB NOT NULL)");
     Must(sqlite3_prepare_v3(db_, "INSERT INTO records VALUES (?, ?)", -1, SQLITE_PREPARE_PERSISTENT,
                             &insert_, nullptr));
   }
@@ -27,11 +28,16 @@ class SqliteStore final : public Store {
     if (count > 1) Run("BEGIN");
     for (int64_t i = 0; i < count; ++i) {
       Must(sqlite3_bind_int64(insert_, 1, next_++));
-      Must(sqlite3_bind_blob64(insert_, 2, value.data(), value.size(), SQLITE_STATIC));
-      Check(sqlite3_step(insert_) == SQLITE_DONE, "SQLite does not insert");
-      Must(sqlite3_reset(insert_));
+      Insert(value);
     }
     if (count > 1) Run("COMMIT");
+  }
+
+  // Without a key that was bound before, SQLite takes the next one.
+  void Insert(std::string_view value) {
+    Must(sqlite3_bind_blob64(insert_, 2, value.data(), value.size(), SQLITE_STATIC));
+    Check(sqlite3_step(insert_) == SQLITE_DONE, "SQLite does not insert");
+    Must(sqlite3_reset(insert_));
   }
 
  private:
@@ -49,6 +55,11 @@ class SqliteStore final : public Store {
 
 std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits) {
   return std::make_unique<SqliteStore>(directory, commits);
+}
+
+Writer SqliteBesideOthers(const std::string& directory, Commits commits) {
+  const auto store = std::make_shared<SqliteStore>(directory, commits);
+  return [store](std::string_view value) { store->Insert(value); };
 }
 
 }  // namespace eventlog::bench

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,5 +34,11 @@ std::unique_ptr<Store> OpenLevelDb(const std::string& directory, Commits commits
 // Uses write-ahead logging. kDisk is synchronous=FULL; kProcess is NORMAL, which syncs at
 // checkpoints only.
 std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits);
+
+// Appends a value in a transaction of its own, behind those that other processes have appended.
+using Writer = std::function<void(std::string_view value)>;
+Writer LmdbBesideOthers(const std::string& directory, Commits commits);
+// It waits for the others by SQLite's busy timeout.
+Writer SqliteBesideOthers(const std::string& directory, Commits commits);
 
 }  // namespace eventlog::bench

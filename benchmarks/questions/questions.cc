@@ -8,8 +8,8 @@ namespace eventlog::bench {
 Questions AllQuestions(const Settings& settings) {
   Questions all;
   for (const auto some :
-       {ProcessQuestions, BulkQuestions, DiskQuestions, FollowQuestions, PollQuestions,
-        WakeUpQuestions, OpenQuestions, KeyQuestions, GroupQuestions, JobQuestions,
+       {ProcessQuestions, BulkQuestions, DiskQuestions, FollowQuestions, SharedQuestions,
+        PollQuestions, WakeUpQuestions, OpenQuestions, KeyQuestions, GroupQuestions, JobQuestions,
         ReplicaQuestions, KafkaQuestions, ScaleQuestions, StreamQuestions, FootprintQuestions}) {
     Questions asked = some(settings);
     std::move(asked.begin(), asked.end(), std::back_inserter(all));

@@ -9,6 +9,7 @@ Questions ProcessQuestions(const Settings& settings);
 Questions BulkQuestions(const Settings& settings);
 Questions DiskQuestions(const Settings& settings);
 Questions FollowQuestions(const Settings& settings);
+Questions SharedQuestions(const Settings& settings);
 Questions PollQuestions(const Settings& settings);
 Questions WakeUpQuestions(const Settings& settings);
 Questions OpenQuestions(const Settings& settings);
