@@ -1,5 +1,7 @@
 #include "eventlog/elasticsearch_sink.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -50,6 +52,21 @@ const json& In(const json& object, const char* name) {
 std::string TextOf(const json& value) { return value.is_string() ? value.get<std::string>() : ""; }
 
 // "mapper_parsing_exception: failed to parse field [n] of type [long]"
+// Of the templates that match the index, the one with the highest priority. Null: none does.
+json TemplateOf(const std::string& index, const json& templates) {
+  const auto matches = [&](const json& pattern) {
+    return fnmatch(TextOf(pattern).c_str(), index.c_str(), 0) == 0;
+  };
+  json best;
+  for (const json& named : In(templates, "index_templates")) {
+    const json& each = In(named, "index_template");
+    const json& patterns = In(each, "index_patterns");
+    const bool is_higher = best.is_null() || In(best, "priority") < In(each, "priority");
+    if (is_higher && std::any_of(patterns.begin(), patterns.end(), matches)) best = each;
+  }
+  return best;
+}
+
 std::string WhyIn(const json& error) {
   return absl::StrCat(TextOf(In(error, "type")), ": ", TextOf(In(error, "reason")));
 }
@@ -165,12 +182,10 @@ class ElasticsearchTask final : public SinkTask {
   }
 
   // Null unless Elasticsearch answers 200.
-  absl::StatusOr<json> Ask(const char* method, std::string_view path, const std::string& index) {
+  absl::StatusOr<json> Get(const std::string& path) {
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> headers, Headers());
-    const std::string url = fmt::format("{}{}{}", internal::WithoutSlashes(options_.url), path,
-                                        internal::EncodeAwsPath(index));
-    EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result,
-                              http_.Send({method, url, headers}));
+    const std::string url = fmt::format("{}{}", internal::WithoutSlashes(options_.url), path);
+    EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result, http_.Send({"GET", url, headers}));
     return result.status == 200 ? json::parse(result.body, nullptr, /*allow_exceptions=*/false)
                                 : json();
   }
@@ -179,11 +194,12 @@ class ElasticsearchTask final : public SinkTask {
   // being deleted. A user who may not look at templates learns it from that refusal.
   absl::Status CheckIndex(const std::string& index) {
     if (checked_.contains(index)) return absl::OkStatus();
-    EVENTLOG_ASSIGN_OR_RETURN(const json made,
-                              Ask("POST", "/_index_template/_simulate_index/", index));
-    const json& mappings = In(In(made, "template"), "mappings");
-    if (In(In(mappings, "_data_stream_timestamp"), "enabled") == true) {
-      EVENTLOG_ASSIGN_OR_RETURN(const json found, Ask("GET", "/_resolve/index/", index));
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const json templates,
+        Get("/_index_template?filter_path=**.index_patterns,**.priority,**.data_stream"));
+    if (!In(TemplateOf(index, templates), "data_stream").is_null()) {
+      EVENTLOG_ASSIGN_OR_RETURN(const json found,
+                                Get("/_resolve/index/" + internal::EncodeAwsPath(index)));
       if (In(found, "indices").empty() && In(found, "aliases").empty()) {
         return absl::FailedPreconditionError(fmt::format(
             "an index template makes {} a data stream, which takes no documents with versions: "
