@@ -16,6 +16,7 @@
 #include "io/complete.h"
 #include "io/descriptor.h"
 #include "io/durable_file.h"
+#include "io/file_identity.h"
 #include "io/posix_path_error.h"
 
 namespace eventlog::inline v1::internal {
@@ -98,7 +99,7 @@ absl::StatusOr<SocketPlace> SocketPlace::Find(const std::string& path) {
   if (directory.get() < 0) return PathError(errno, "open", parent);
   if (path.size() <= kMaxAddressBytes) return SocketPlace(std::move(directory), path, path);
   const std::string by_number = fmt::format("/proc/self/fd/{}", directory.get());
-  if (struct stat status; stat(by_number.c_str(), &status) != 0) {
+  if (!IdentityOf(by_number).has_value()) {
     return MakeError(ErrorReason::kInvalidOption,
                      fmt::format("{} has {} bytes: a socket's path can have {}, unless /proc is "
                                  "mounted",
@@ -110,7 +111,6 @@ absl::StatusOr<SocketPlace> SocketPlace::Find(const std::string& path) {
 absl::StatusOr<LocalSocket> SocketPlace::Listen() const {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
   Remove();
-  fchmod(socket.fd(), 0600);  // the file gets this mode
   if (CallWithAddress(bind, socket.fd(), address_) == 0 && listen(socket.fd(), SOMAXCONN) == 0) {
     return socket;
   }
@@ -138,8 +138,9 @@ absl::StatusOr<LocalSocket> SocketPlace::Connect() const {
 void SocketPlace::Remove() const { unlinkat(directory_.get(), name(), 0); }
 
 std::optional<uid_t> SocketPlace::user() const {
-  struct stat status;
-  if (fstatat(directory_.get(), name(), &status, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;
+  const OwnedDescriptor file(OpenDescriptor(directory_.get(), name(), O_PATH | O_NOFOLLOW));
+  struct stat status = {};
+  if (file.get() < 0 || fstat(file.get(), &status) != 0) return std::nullopt;
   return status.st_uid;
 }
 

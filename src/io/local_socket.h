@@ -52,7 +52,7 @@ class SocketPlace {
   // shorten it. Other errors as FileSystem::List of its directory.
   static absl::StatusOr<SocketPlace> Find(const std::string& path);
 
-  // Replaces what has the name. Only this user may connect. FailedPrecondition
+  // Replaces what has the name. FailedPrecondition
   // (kNotOnThisFileSystem), ResourceExhausted.
   absl::StatusOr<LocalSocket> Listen() const;
   // NotFound: nobody listens. Unavailable: too many connections wait there. PermissionDenied,
