@@ -152,11 +152,10 @@ void KafkaConsumer::LeaveGroup() {
 }
 
 // If the cluster answers a fetch while rd_kafka_destroy runs behind rd_kafka_consumer_close, that
-// waits for ever: seen with librdkafka 2.8 and not with 2.0.2. Its version 2.10 has mended that.
+// waits for ever: seen with librdkafka 2.0.2 and 2.8. Its version 2.10 has mended that.
 void KafkaConsumer::AwaitFetches() {
-  constexpr int kFirst = 0x020100ff;
   constexpr int kMended = 0x020a0000;
-  if (rd_kafka_version() < kFirst || rd_kafka_version() >= kMended) return;
+  if (rd_kafka_version() >= kMended) return;
   const absl::Duration end =
       Now() + absl::Milliseconds(client_->ConfigOf("fetch.wait.max.ms") + kMomentMs);
   while (Now() < end) static_cast<void>(Event(rd_kafka_queue_poll(queue_.get(), kMomentMs)));
