@@ -63,7 +63,10 @@ class CrewMember {
     for (int64_t i = 1; i <= count; ++i) values.push_back(std::to_string(before + i));
     std::vector<ProducerRecord> records;
     for (const std::string& value : values) records.push_back({.key = key, .value = value});
-    EVENTLOG_RETURN_IF_ERROR(Store(series, records));
+    const absl::Status stored = Store(series, records);
+    if (ReasonOf(stored) == ErrorReason::kConflict)
+      return absl::OkStatus();  // a later step tries again
+    EVENTLOG_RETURN_IF_ERROR(stored);
     acknowledged_[series].store(before + count);
     return absl::OkStatus();
   }
@@ -93,14 +96,11 @@ class CrewMember {
 
   // Only if nobody else has counted since. A false conflict stores the record twice.
   absl::Status AppendToCounter(const ProducerRecord& record) {
-    for (;;) {
-      EVENTLOG_ASSIGN_OR_RETURN(const Record last, counter_.Latest("count"));
-      const std::string next = std::to_string(std::stoll(last.value.value_or("0")) + 1);
-      WriteBatch batch;
-      batch.Append(counter_, {.key = "count", .value = next, .expected_version = last.offset});
-      absl::Status written = log_->Write(batch.Append(fast_, record));
-      if (ReasonOf(written) != ErrorReason::kConflict) return written;
-    }
+    EVENTLOG_ASSIGN_OR_RETURN(const Record last, counter_.Latest("count"));
+    const std::string next = std::to_string(std::stoll(last.value.value_or("0")) + 1);
+    WriteBatch batch;
+    batch.Append(counter_, {.key = "count", .value = next, .expected_version = last.offset});
+    return log_->Write(batch.Append(fast_, record));
   }
 
   absl::Status Join() {
