@@ -49,7 +49,12 @@ absl::Status Engine::OpenAsGuest(inspect::SyncedByWriter synced, int64_t log_ms)
 
 LogFollower* Engine::follower() const { return static_cast<LogFollower*>(writer_.get()); }
 
-absl::Status Engine::LookAtTopics() { return is_guest() ? ReadTopics() : absl::OkStatus(); }
+absl::Status Engine::LookAtTopics() {
+  if (is_guest()) return ReadTopics();
+  // A change is in the catalog, where guests see it, before the owner's topics have it.
+  MutexLock changed(&topic_change_mutex_);
+  return absl::OkStatus();
+}
 
 absl::Status Engine::ReadTopics() {
   MutexLock changing(&topic_change_mutex_);

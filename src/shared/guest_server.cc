@@ -198,6 +198,7 @@ void GuestServer::ServeRequests() {
   for (Visitor& visitor : visitors_) {
     if (!visitor.request.has_value() || visitor.errand.joinable()) continue;
     if (!call.has_value()) call.emplace(engine_);
+    if (call->status().ok()) engine_->LookAtTopics().IgnoreError();  // no error in an owner
     const bool is_reopen = std::holds_alternative<ReopenLog>(*visitor.request);
     if (!call->status().ok() && !is_reopen) {
       Respond({call->status()}, &visitor);

@@ -101,6 +101,7 @@ void ServedGuest::JoinAll() {
     if (seat.has_joined || (seat.state.is_new && engine_->shares()->is_held())) continue;
     StopListening();
     seat.has_joined = true;
+    engine_->LookAtTopics().IgnoreError();  // no error in an owner
     if (seat.state.member.has_value()) {
       seat.refusal = JoinGroup(*seat.state.member, &seat);
     } else if (seat.state.worker.has_value()) {

@@ -160,6 +160,19 @@ TEST_CASE("all processes see a topic change and go", "[shared]") {
   CheckError(two.log.DeleteTopic("t"), ErrorReason::kUnknownTopic);
 }
 
+TEST_CASE("a guest can use a topic as soon as it sees it", "[shared]") {
+  constexpr int kTopics = 200;
+  const SharedPlace place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const std::jthread creator([&] {
+    for (int i = 0; i < kTopics; ++i) owner.OpenTopic(std::to_string(i)).IgnoreError();
+  });
+  for (int i = 0; i < kTopics; ++i) {
+    Must(Must(guest.OpenTopic(std::to_string(i))).Append({.value = "v"}));
+  }
+}
+
 TEST_CASE("any process deletes records, compacts, maintains and backs up", "[shared]") {
   TwoProcesses two;
   const Topic plain = Must(two.log.OpenTopic("plain"));
