@@ -221,7 +221,11 @@ TEST_CASE("a topic whose broker is gone holds up no other") {
   for (int i = 0; i < 3; ++i) REQUIRE(alone.Append({.value = "", .partition = i}).ok());
   REQUIRE(orders.Append({.value = "1"}).ok());
   AwaitError(mirror, "topic alone is not copied");
-  AwaitRecords(mirror, 1);
+  // The partitions of "alone" whose brokers live may have their records too, so no count tells.
+  for (int i = 0; i < 1'800 && ReadThere(options.kafka, 0).empty(); ++i) {
+    absl::SleepFor(absl::Milliseconds(100));
+  }
+  CHECK(ReadThere(options.kafka, 0).size() == 1);
   cluster.Start(2);
   cluster.Await(2);
   CHECK(mirror.CatchUp(absl::Minutes(3)).ok());
