@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -25,16 +26,14 @@ class CurrentFile {
 
   // Reads the file if it was replaced since the last call. Errors as `read`.
   absl::Status Refresh() {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto file,
-                              file_system_->OpenFile(path_, FileSystem::Open::kReadOnly));
-    // The header has a hash of all the rest.
-    std::string header(internal::kMaxHeaderBytes, '\0');
-    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t bytes, file->ReadAt(0, absl::MakeSpan(header)));
-    header.resize(bytes);
-    if (version_ > 0 && header == header_) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string header, ReadHeader());
+    if (header == header_) return absl::OkStatus();
+    // The writer uses a replaced file again, so this header may be of one that is yet to come.
+    // One that is found twice has been in its place.
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string again, ReadHeader());
     EVENTLOG_ASSIGN_OR_RETURN(contents_, read_(file_system_, path_));
     // It may be older than the contents. Then the next call reads them again.
-    header_ = std::move(header);
+    header_ = again == header ? std::optional(header) : std::nullopt;
     ++version_;
     return absl::OkStatus();
   }
@@ -44,10 +43,20 @@ class CurrentFile {
   int64_t version() const { return version_; }
 
  private:
+  // It has a hash of all the rest.
+  absl::StatusOr<std::string> ReadHeader() const {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto file,
+                              file_system_->OpenFile(path_, FileSystem::Open::kReadOnly));
+    std::string header(internal::kMaxHeaderBytes, '\0');
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t bytes, file->ReadAt(0, absl::MakeSpan(header)));
+    header.resize(bytes);
+    return header;
+  }
+
   FileSystem* const file_system_;
   const std::string path_;
   const Read read_;
-  std::string header_;
+  std::optional<std::string> header_;
   Contents contents_ = {};
   int64_t version_ = 0;
 };

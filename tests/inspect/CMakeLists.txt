@@ -1,4 +1,5 @@
 eventlog_test(inspect
+  current_file_test.cc
   journal_follower_test.cc
   journal_scan_test.cc
   journal_verifier_test.cc
