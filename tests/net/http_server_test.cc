@@ -5,6 +5,7 @@
 #include <optional>
 #include <thread>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "net/frame_server.h"
 #include "support/catch.h"
@@ -49,7 +50,8 @@ class HttpPort {
 // Answers with what it has got.
 HttpRoute Echo(const std::string& method, const std::string& path) {
   return {method, path, [](const HttpRequest& request, HttpReply reply) {
-            reply({.body = request.name + request.body, .content_type = "text/plain"});
+            reply({.body = absl::StrJoin(request.names, "+") + request.body,
+                   .content_type = "text/plain"});
           }};
 }
 
@@ -133,6 +135,16 @@ TEST_CASE("a body may be as long as the port has memory", "[net]") {
                       "1\r\nx\r\n0\r\n\r\n")
             .status == 413);
   CHECK(Ask(port, "GET / HTTP/1.1\r\nA: " + std::string(70'000, 'x')).status == 431);
+}
+
+TEST_CASE("a route may have several names", "[net]") {
+  const HttpPort port({Echo("GET", "/a/*/b/*"), Echo("GET", "/a/*/c")});
+  CHECK(Ask(port, "GET /a/x%2Fy/b/z HTTP/1.1\r\n\r\n").body == "x/y+z");
+  CHECK(Ask(port, "GET /a/x/c HTTP/1.1\r\n\r\n").body == "x");
+  for (const std::string path : {"/a/x/b/", "/a//b/z", "/a/x/b/z/", "/a/x/y/c", "/a/x"}) {
+    INFO(path);
+    CHECK(Ask(port, "GET " + path + " HTTP/1.1\r\n\r\n").status == 404);
+  }
 }
 
 TEST_CASE("a route may want short bodies only", "[net]") {

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <future>
 #include <iterator>
-#include <system_error>
 #include <utility>
 
 #include "base/error.h"
@@ -48,9 +46,7 @@ Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t nu
       handler_(engine_, &loop_, std::move(news), num_partitions, &brokers_, faults_.get()) {}
 
 Service::~Service() {
-  loop_.Stop();
-  if (thread_.joinable()) thread_.Join();
-  loop_.FinishBlocking();
+  loop_.Close();
   handler_.Clear();
   servers_.clear();
 }
@@ -93,12 +89,10 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   }
   Mark mark(engine->is_served());
   std::unique_ptr<Service> service;
-  try {
+  EVENTLOG_RETURN_IF_ERROR(net::Loop::Make([&] {
     service.reset(new Service(std::move(engine), std::move(mark), options.num_partitions,
                               std::move(hooks), std::move(news)));
-  } catch (const std::system_error& error) {  // of Asio, which needs descriptors
-    return absl::ResourceExhaustedError(error.what());
-  }
+  }));
   EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
   EVENTLOG_RETURN_IF_ERROR(service->brokers_.AddListener(options.advertised_address));
   for (const KafkaListener& more : options.more_listeners) {
@@ -121,7 +115,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
       if (address.port != 0) ++address.port;
     }
   }
-  EVENTLOG_RETURN_IF_ERROR(service->thread_.Start([loop = &service->loop_] { loop->Run(); }));
+  EVENTLOG_RETURN_IF_ERROR(service->loop_.Start());
   return service;
 }
 
@@ -187,21 +181,12 @@ std::unique_ptr<net::HttpServer> Service::MakeHttp(const KafkaServerOptions& opt
   return std::make_unique<net::HttpServer>(&loop_, std::move(http));
 }
 
-void Service::Run(absl::FunctionRef<void()> task) {
-  std::promise<void> done;
-  loop_.Post([task, &done] {
-    task();
-    done.set_value();
-  });
-  done.get_future().wait();
-}
-
 void Service::Advance(absl::Duration by) {
-  Run([this, by] { AdvanceNow(by); });
+  loop_.Do([this, by] { AdvanceNow(by); });
 }
 
 void Service::Reset() {
-  Run([this] { ResetNow(); });
+  loop_.Do([this] { ResetNow(); });
 }
 
 void Service::AdvanceNow(absl::Duration by) {

@@ -9,10 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "base/thread.h"
 #include "engine/engine.h"
 #include "eventlog/kafka_server.h"
 #include "io/event_fd.h"
@@ -72,8 +70,6 @@ class Service {
   std::vector<net::HttpRoute> Routes(const KafkaServerOptions& options);
   std::unique_ptr<net::HttpServer> MakeHttp(const KafkaServerOptions& options,
                                             std::string proxy_origin);
-  // Does it on the loop's thread, and waits for it.
-  void Run(absl::FunctionRef<void()> task);
   // What Advance and Reset do, for the loop's thread.
   void AdvanceNow(absl::Duration by);
   void ResetNow();
@@ -90,7 +86,6 @@ class Service {
   std::unique_ptr<net::HttpServer> http_;                   // of all brokers
   std::vector<std::unique_ptr<net::FrameServer>> servers_;  // one for each broker
   std::string address_;                                     // of the first one
-  internal::Thread thread_;
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -116,7 +116,7 @@ net::HttpAnswer AddTopic(const net::HttpRequest& request, const TestControl& con
 
 net::HttpAnswer AppendTo(const net::HttpRequest& request, const TestControl& control) {
   return AppendRecords(request.body, [&] {
-    return OpenToAppend(control.engine, request.name, control.num_partitions);
+    return OpenToAppend(control.engine, request.names.front(), control.num_partitions);
   });
 }
 

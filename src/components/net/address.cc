@@ -1,6 +1,9 @@
 #include "net/address.h"
 
-#include <asio/ip/address.hpp>
+#include <arpa/inet.h>
+#include <sys/socket.h>
+
+#include <array>
 #include <charconv>
 #include <system_error>
 
@@ -8,6 +11,23 @@
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::net {
+namespace {
+
+// The 4 or 16 bytes of a numeric address. Empty: it is a name.
+std::string BytesOfHost(const std::string& host) {
+  std::array<char, 16> bytes = {};
+  if (inet_pton(AF_INET, host.c_str(), bytes.data()) == 1) return {bytes.data(), 4};
+  const std::string without_zone = host.substr(0, host.find('%'));
+  if (inet_pton(AF_INET6, without_zone.c_str(), bytes.data()) != 1) return "";
+  return {bytes.data(), bytes.size()};
+}
+
+bool IsLoopback(const std::string& host) {
+  const std::string bytes = BytesOfHost(host);
+  return bytes.size() == 4 ? bytes[0] == 127 : bytes == BytesOfHost("::1");
+}
+
+}  // namespace
 
 std::string Address::ToString() const {
   const bool is_ipv6 = host.find(':') != std::string::npos;
@@ -31,8 +51,8 @@ absl::StatusOr<Address> ParseAddress(std::string_view text) {
 }
 
 absl::Status CheckReachable(const Address& address) {
-  std::error_code is_name;
-  const bool is_any = asio::ip::make_address(address.host, is_name).is_unspecified() && !is_name;
+  const std::string bytes = BytesOfHost(address.host);
+  const bool is_any = !bytes.empty() && bytes.find_first_not_of('\0') == std::string::npos;
   if (!is_any && address.port != 0) return absl::OkStatus();
   return internal::MakeError(
       ErrorReason::kInvalidOption,
@@ -43,9 +63,8 @@ absl::Status CheckReachable(const Address& address) {
 
 absl::Status CheckProtected(const Address& address, const TlsOptions& tls, bool insecure_plaintext,
                             std::string_view what) {
-  std::error_code is_name;  // which may lead anywhere
-  const bool is_local =
-      address.host == kLocalhost || asio::ip::make_address(address.host, is_name).is_loopback();
+  // Another name may lead anywhere.
+  const bool is_local = address.host == kLocalhost || IsLoopback(address.host);
   if (is_local || !tls.certificate_file.empty() || insecure_plaintext) return absl::OkStatus();
   return internal::MakeError(
       ErrorReason::kInvalidOption,

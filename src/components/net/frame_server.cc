@@ -2,13 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <asio/buffer.hpp>
-#include <asio/io_context.hpp>
-#include <asio/ip/tcp.hpp>
 #include <atomic>
-#include <cerrno>
 #include <cstring>
-#include <iterator>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -17,15 +12,11 @@
 
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
-#include "net/address.h"
-#include "net/socket.h"
-#include "net/stream.h"
-#include "net/tls.h"
+#include "net/link.h"
+#include "net/listener.h"
 
 namespace eventlog::inline v1::net {
 namespace {
-
-using asio::ip::tcp;
 
 constexpr std::size_t kLengthBytes = 4;
 // Of a frame of a client without a login.
@@ -41,13 +32,6 @@ uint32_t LoadLength(const std::array<char, kLengthBytes>& bytes) {
   uint32_t length = 0;
   std::memcpy(&length, bytes.data(), sizeof length);
   return __builtin_bswap32(length);
-}
-
-// A client with an IPv4 address has this one, also if it has come by a socket for IPv6.
-std::string HostOf(const asio::ip::address& address) {
-  const bool is_mapped = address.is_v6() && address.to_v6().is_v4_mapped();
-  return is_mapped ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string()
-                   : address.to_string();
 }
 
 uint64_t NextConnection() {
@@ -72,19 +56,6 @@ struct FrameServer::State {
         handler(std::move(calls)),
         memory(std::make_shared<RequestMemory>(with.max_memory_bytes)) {}
 
-  // A socket that waits for clients.
-  struct Door {
-    Door(asio::io_context& context, std::size_t number) : acceptor(context), listener(number) {}
-    tcp::acceptor acceptor;
-    const std::size_t listener;
-    std::unique_ptr<Loop::Planned> accept_again = {};
-  };
-  using Doors = std::vector<std::unique_ptr<Door>>;
-
-  // Opens a socket for each of the endpoints.
-  std::error_code Open(const std::set<tcp::endpoint>& endpoints, Doors* opened);
-  absl::Status ListenAt(const std::string& host, uint16_t port);
-  void Accept(const std::shared_ptr<State>& self, Door* door);
   void CloseStale(const std::shared_ptr<State>& self);
   // Ends the connections of clients that do not read their answers, the longest pause first, as
   // long as these take too much memory.
@@ -93,9 +64,7 @@ struct FrameServer::State {
   Loop* const loop;
   const FrameServerOptions options;
   const Handler handler;
-  Doors doors = {};
-  std::size_t listeners = 0;
-  std::shared_ptr<asio::ssl::context> tls = {};
+  std::vector<std::unique_ptr<Listener>> listeners = {};
   std::set<std::shared_ptr<Connection>> connections;
   const std::shared_ptr<RequestMemory> memory;
   std::size_t unsent = 0;  // the answers that clients have not read yet
@@ -104,33 +73,19 @@ struct FrameServer::State {
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(tcp::socket socket, const std::shared_ptr<FrameServer::State>& server)
-      : stream_(std::make_unique<Stream>(std::move(socket), server->tls)), server_(server) {}
+  Connection(std::unique_ptr<Link> link, Peer peer,
+             const std::shared_ptr<FrameServer::State>& server)
+      : link_(std::move(link)), server_(server), peer_(std::move(peer)) {}
 
-  bool Start(std::size_t listener) {
-    std::error_code error;
-    const tcp::endpoint remote = stream_->tcp().remote_endpoint(error);
-    const tcp::endpoint local = stream_->tcp().local_endpoint(error);
-    if (error) return false;
-    peer_ = {HostOf(remote.address()), HostOf(local.address()), local.port(), listener,
-             NextConnection()};
-    stream_->tcp().set_option(tcp::no_delay(true), error);
-    stream_->tcp().non_blocking(true, error);
+  void Start() {
     LimitLogin();
-    if (!stream_->has_tls()) {
-      ReadLength();
-      return true;
-    }
-    is_new_ = true;
-    stream_->Handshake(asio::ssl::stream_base::server,
-                       [self = shared_from_this()](const std::error_code& refused) {
-                         self->is_new_ = false;
-                         refused ? self->End() : self->ReadLength();
-                       });
-    return true;
+    link_->Greet([self = shared_from_this()](bool is_open, std::size_t) {
+      self->is_new_ = false;
+      is_open ? self->ReadLength() : self->End();
+    });
   }
   void Close() {
-    if (stream_ != nullptr) stream_->Close();
+    if (link_ != nullptr) link_->Close();
   }
   bool IsStale(absl::Duration now, absl::Duration max_idle) const {
     const bool in_frame = admitted_ > 0 || is_new_;
@@ -177,11 +132,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Write();
   void GoOn();  // the answer is sent
   void GiveBackUnsent();
-  auto NotingProgress() {
-    return [this] { last_progress_ = Now(); };  // for the stream, whose handler keeps this object
+  Link::Progress NotingProgress() {
+    return [this] { last_progress_ = Now(); };  // for the link, whose handler keeps this object
   }
 
-  std::unique_ptr<Stream> stream_;  // null: it speaks HTTP, and another server has it
+  std::unique_ptr<Link> link_;  // null: it speaks HTTP, and another server has it
   const std::weak_ptr<FrameServer::State> server_;
   Peer peer_;
   std::array<char, kLengthBytes> length_ = {};
@@ -191,7 +146,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t admitted_ = 0;  // what the server counts for the frame
   std::size_t unsent_ = 0;    // and for its answer, until all of it is sent
   bool waits_for_client_ = true;
-  bool is_new_ = false;            // its TLS handshake is not over yet
+  bool is_new_ = true;             // its TLS handshake is not over yet
   bool is_from_stranger_ = false;  // the frame
   std::unique_ptr<Loop::Planned> login_end_;
   absl::Duration last_progress_ = Now();
@@ -210,10 +165,9 @@ void Connection::LimitLogin() {
 void Connection::ReadLength() {
   waits_for_client_ = true;
   last_progress_ = Now();
-  stream_->Read(asio::buffer(length_), [self = shared_from_this()](const std::error_code& error,
-                                                                   std::size_t) {
+  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t) {
     const auto server = self->server_.lock();
-    if (server == nullptr || error) return self->End();
+    if (server == nullptr || !is_open) return self->End();
     if (server->options.http != nullptr && IsHttp(self->length_)) return self->HandOver();
     self->frame_bytes_ = LoadLength(self->length_);
     self->is_from_stranger_ = self->is_stranger();
@@ -221,7 +175,8 @@ void Connection::ReadLength() {
         self->is_from_stranger_ ? kMaxStrangersBytes : server->options.max_frame_bytes;
     if (self->frame_bytes_ > most) return self->End();
     self->ReadFrame();
-  });
+  };
+  link_->Read(absl::MakeSpan(length_), go_on, nullptr);
 }
 
 void Connection::ReadFrame() {
@@ -233,13 +188,13 @@ void Connection::ReadFrame() {
   last_progress_ = Now();
   frame_ = server->loop->buffers()->Take(frame_bytes_);
   // Most frames have come as a whole. That saves the loop a round for each.
-  const asio::mutable_buffer buffer = asio::buffer(frame_.get(), frame_bytes_);
-  const std::size_t read = stream_->TryRead(buffer);
+  const absl::Span<char> buffer(frame_.get(), frame_bytes_);
+  const std::size_t read = link_->TryRead(buffer);
   if (read == frame_bytes_) return Handle();
-  const auto handle = [self = shared_from_this()](const std::error_code& error, std::size_t) {
-    error ? self->End() : self->Handle();
+  const auto handle = [self = shared_from_this()](bool is_open, std::size_t) {
+    is_open ? self->Handle() : self->End();
   };
-  stream_->Read(buffer + read, handle, NotingProgress());
+  link_->Read(buffer.subspan(read), handle, NotingProgress());
 }
 
 void Connection::Handle() {
@@ -255,9 +210,9 @@ void Connection::Handle() {
 
 void Connection::HandOver() {
   const auto server = server_.lock();
-  std::unique_ptr<Stream> stream = std::move(stream_);
+  std::unique_ptr<Link> link = std::move(link_);
   End();  // for whoever has got frames from it
-  server->options.http->Serve(std::move(stream), peer_.host, {length_.data(), length_.size()},
+  server->options.http->Serve(std::move(link), peer_.host, {length_.data(), length_.size()},
                               server->memory);
 }
 
@@ -278,26 +233,26 @@ void Connection::Reply(std::optional<Answer> answer) {
 }
 
 void Connection::Write() {
-  std::vector<asio::const_buffer> buffers = {asio::buffer(length_)};
+  std::vector<std::string_view> pieces = {{length_.data(), length_.size()}};
   const std::string_view own = answer_->own;
   std::size_t at = 0;
   for (const Answer::Insert& insert : answer_->inserts) {
-    buffers.push_back(asio::buffer(own.substr(at, insert.at - at)));
-    buffers.push_back(asio::buffer(insert.what.bytes));
+    pieces.push_back(own.substr(at, insert.at - at));
+    pieces.push_back(insert.what.bytes);
     at = insert.at;
   }
-  buffers.push_back(asio::buffer(own.substr(at)));
-  std::size_t sent = stream_->TryWrite(buffers);
+  pieces.push_back(own.substr(at));
+  std::size_t sent = link_->TryWrite(pieces);
   if (sent == length_.size() + unsent_) return GoOn();
-  for (asio::const_buffer& buffer : buffers) {
-    const std::size_t gone = std::min(sent, buffer.size());
-    buffer += gone;
+  for (std::string_view& piece : pieces) {
+    const std::size_t gone = std::min(sent, piece.size());
+    piece.remove_prefix(gone);
     sent -= gone;
   }
-  const auto go_on = [self = shared_from_this()](const std::error_code& error, std::size_t) {
-    error ? self->End() : self->GoOn();
+  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t) {
+    is_open ? self->GoOn() : self->End();
   };
-  stream_->Write(buffers, go_on, NotingProgress());
+  link_->Write(pieces, go_on, NotingProgress());
 }
 
 void Connection::GoOn() {
@@ -318,28 +273,6 @@ void Connection::End() {
   server->memory->GiveBack(std::exchange(admitted_, 0));
   const bool is_first_end = server->connections.erase(shared_from_this()) > 0;
   if (is_first_end && server->options.on_close) server->options.on_close(peer_.connection);
-}
-
-void FrameServer::State::Accept(const std::shared_ptr<State>& self, Door* door) {
-  door->acceptor.async_wait(tcp::acceptor::wait_read, [weak = std::weak_ptr<State>(self),
-                                                       door](const std::error_code& /*error*/) {
-    const auto server = weak.lock();
-    if (server == nullptr || !door->acceptor.is_open()) return;
-    std::error_code error;
-    while (!error || error == asio::error::connection_aborted) {  // by the client
-      tcp::socket client(server->loop->context());
-      error = AcceptSocket(&door->acceptor, &client);
-      if (error) continue;
-      const auto connection = std::make_shared<Connection>(std::move(client), server);
-      if (connection->Start(door->listener)) server->connections.insert(connection);
-    }
-    if (error == asio::error::would_block) return server->Accept(server, door);
-    // Without a free descriptor the connection stays in the queue.
-    constexpr absl::Duration kPause = absl::Milliseconds(50);
-    door->accept_again = server->loop->After(kPause, [weak, door] {
-      if (const auto again = weak.lock()) again->Accept(again, door);
-    });
-  });
 }
 
 void FrameServer::State::CloseStale(const std::shared_ptr<State>& self) {
@@ -364,96 +297,41 @@ void FrameServer::State::BoundUnsent() {
   }
 }
 
-std::error_code FrameServer::State::Open(const std::set<tcp::endpoint>& endpoints, Doors* opened) {
-  std::error_code missing;  // the machine does not have this address
-  for (tcp::endpoint endpoint : endpoints) {
-    auto door = std::make_unique<Door>(loop->context(), listeners);
-    const bool finds_port = endpoint.port() == 0 && !opened->empty();
-    if (finds_port) endpoint.port(opened->front()->acceptor.local_endpoint().port());
-    std::error_code error = OpenSocket(endpoint.protocol(), &door->acceptor);
-    if (!error) door->acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error) door->acceptor.non_blocking(true, error);
-    if (!error) door->acceptor.bind(endpoint, error);
-    if (!error) door->acceptor.listen(asio::socket_base::max_listen_connections, error);
-    if (!error) {
-      opened->push_back(std::move(door));
-    } else if (error.value() == EADDRNOTAVAIL || error.value() == EAFNOSUPPORT) {
-      missing = error;
-    } else {
-      return error;
-    }
-  }
-  return opened->empty() ? missing : std::error_code();
-}
-
-absl::Status FrameServer::State::ListenAt(const std::string& host, uint16_t port) {
-  std::error_code error;
-  const auto found = tcp::resolver(loop->context())
-                         .resolve(host, std::to_string(port), tcp::resolver::passive, error);
-  if (error) return absl::InvalidArgumentError(host + ": " + error.message());
-  std::set<tcp::endpoint> endpoints;  // those of IPv4 first
-  for (const auto& each : found) endpoints.insert(each.endpoint());
-  // Many machines give their own name an address that is only for themselves.
-  std::error_code is_name;
-  asio::ip::make_address(host, is_name);
-  const auto reachable = std::find_if(endpoints.begin(), endpoints.end(), [](const auto& endpoint) {
-    return !endpoint.address().is_loopback();
-  });
-  const bool is_local = reachable == endpoints.end();
-  if (is_name && is_local != (host == kLocalhost)) {
-    const tcp::endpoint& wrong = is_local ? *endpoints.begin() : *reachable;
-    return absl::InvalidArgumentError(host + " is " + wrong.address().to_string() +
-                                      " here, which other machines " +
-                                      (is_local ? "do not reach" : "may reach"));
-  }
-  // A port that was free at the first address may be taken at the next.
-  int tries = port == 0 ? 10 : 1;
-  Doors opened;
-  do {
-    opened.clear();
-    error = Open(endpoints, &opened);
-  } while (error == asio::error::address_in_use && --tries > 0);
-  if (error) {
-    return absl::FailedPreconditionError("cannot listen on " + host + ":" + std::to_string(port) +
-                                         ": " + error.message());
-  }
-  std::move(opened.begin(), opened.end(), std::back_inserter(doors));
-  ++listeners;
-  return absl::OkStatus();
-}
-
 absl::StatusOr<std::unique_ptr<FrameServer>> FrameServer::Listen(Loop* loop,
                                                                  const FrameServerOptions& options,
                                                                  Handler handler) {
-  auto state = std::make_shared<State>(loop, options, std::move(handler));
-  EVENTLOG_ASSIGN_OR_RETURN(
-      state->tls, ServerTls(options.tls, /*clients_log_in=*/options.new_session != nullptr));
-  EVENTLOG_RETURN_IF_ERROR(state->ListenAt(options.host, options.port));
-  for (const auto& door : state->doors) state->Accept(state, door.get());
+  const auto state = std::make_shared<State>(loop, options, std::move(handler));
+  std::unique_ptr<FrameServer> server(new FrameServer(state));
+  uint16_t port = options.port;
+  EVENTLOG_RETURN_IF_ERROR(server->AlsoListen(options.host, &port));
   state->CloseStale(state);
-  return std::unique_ptr<FrameServer>(new FrameServer(std::move(state)));
+  return server;
 }
 
 absl::Status FrameServer::AlsoListen(const std::string& host, uint16_t* port) {
-  const std::size_t known = state_->doors.size();
-  EVENTLOG_RETURN_IF_ERROR(state_->ListenAt(host, *port));
-  for (std::size_t i = known; i < state_->doors.size(); ++i) {
-    state_->Accept(state_, state_->doors[i].get());
-  }
-  *port = state_->doors[known]->acceptor.local_endpoint().port();
+  const auto accept = [this, number = state_->listeners.size()](std::unique_ptr<Link> link,
+                                                                Listener::Ends ends) {
+    Peer peer = {std::move(ends.host), std::move(ends.local_host), ends.local_port, number,
+                 NextConnection()};
+    const auto connection = std::make_shared<Connection>(std::move(link), std::move(peer), state_);
+    state_->connections.insert(connection);
+    connection->Start();
+  };
+  const FrameServerOptions& options = state_->options;
+  const Listener::Options where = {host, *port, options.tls, options.new_session != nullptr};
+  EVENTLOG_ASSIGN_OR_RETURN(auto listener, Listener::Listen(state_->loop, where, accept));
+  *port = listener->port();
+  state_->listeners.push_back(std::move(listener));
   return absl::OkStatus();
 }
 
 FrameServer::~FrameServer() {
-  std::error_code ignored;
-  for (const auto& door : state_->doors) door->acceptor.close(ignored);
+  state_->listeners.clear();
   for (const auto& connection : state_->connections) connection->Close();
   state_->connections.clear();
   state_->memory->ForgetWaiting();
 }
 
-uint16_t FrameServer::port() const {
-  return state_->doors.front()->acceptor.local_endpoint().port();
-}
+uint16_t FrameServer::port() const { return state_->listeners.front()->port(); }
 
 }  // namespace eventlog::inline v1::net

@@ -12,18 +12,21 @@
 namespace eventlog::inline v1::net {
 namespace {
 
-// Sets the request's name when the path has one.
-bool Matches(const std::string& route, HttpRequest* request) {
-  if (!route.ends_with('*')) return route == request->path;
-  const std::string_view begin = std::string_view(route).substr(0, route.size() - 1);
-  if (!request->path.starts_with(begin)) return false;
-  const std::string_view name = std::string_view(request->path).substr(begin.size());
-  auto decoded = DecodePercent(name);
-  if (name.empty() || name.find('/') != std::string_view::npos || !decoded.has_value()) {
-    return false;
+// Sets the request's names to what its path has in place of each *.
+bool Matches(std::string_view route, HttpRequest* request) {
+  std::string_view path = request->path;
+  request->names.clear();
+  for (std::size_t star = 0; (star = route.find('*')) != std::string_view::npos;) {
+    if (!path.starts_with(route.substr(0, star))) return false;
+    path.remove_prefix(star);
+    route.remove_prefix(star + 1);
+    const std::string_view name = path.substr(0, path.find('/'));
+    path.remove_prefix(name.size());
+    auto decoded = DecodePercent(name);
+    if (name.empty() || !decoded.has_value()) return false;
+    request->names.push_back(*std::move(decoded));
   }
-  request->name = *std::move(decoded);
-  return true;
+  return path == route;
 }
 
 }  // namespace

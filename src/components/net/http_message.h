@@ -17,11 +17,11 @@ namespace eventlog::inline v1::net {
 struct HttpRequest {
   using Fields = std::vector<std::pair<std::string, std::string>>;
 
-  std::string method = {};  // "POST"
-  std::string path = {};    // "/topics/orders", without what follows a question mark
-  std::string name = {};    // "orders", where the route is "/topics/*"
-  Fields parameters = {};   // what follows the question mark, decoded
-  Fields headers = {};      // their names in lower case
+  std::string method = {};              // "POST"
+  std::string path = {};                // "/topics/orders", without what follows a question mark
+  std::vector<std::string> names = {};  // "orders", where the route is "/topics/*"
+  Fields parameters = {};               // what follows the question mark, decoded
+  Fields headers = {};                  // their names in lower case
   std::string body = {};
   std::string user = {};  // who has logged in. Empty: nobody has to
   std::string host = {};  // the numeric address of the client
@@ -55,7 +55,7 @@ using HttpReply = absl::AnyInvocable<void(HttpAnswer answer)>;
 
 struct HttpRoute {
   std::string method = {};  // "GET" is for HEAD too
-  std::string path = {};    // "/faults", or "/topics/*" for all that has one name more
+  std::string path = {};    // "/faults", or "/topics/*", where each * stands for one name
   // Called on the loop's thread, where it must not block. It may reply later.
   std::function<void(HttpRequest request, HttpReply reply)> handler = {};
   // Longer bodies are refused, and those that the port has no memory for.
@@ -66,7 +66,8 @@ struct HttpRoute {
   HttpRequest::Fields headers = {};  // of all answers, also of those that refuse a request
 };
 
-// Finds who answers the request, and sets its `name`. Otherwise null, and `*refusal` is the answer.
+// Finds who answers the request, and sets its `names`. Otherwise null, and `*refusal` is the
+// answer.
 const HttpRoute* FindRoute(const std::vector<HttpRoute>& routes, HttpRequest* request,
                            HttpAnswer* refusal);
 

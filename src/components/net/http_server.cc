@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <asio/buffer.hpp>
 #include <optional>
 #include <set>
 #include <utility>
@@ -12,7 +11,6 @@
 #include "base/text.h"
 #include "eventlog/clock.h"
 #include "net/http_parser.h"
-#include "net/stream.h"
 
 namespace eventlog::inline v1::net {
 namespace {
@@ -38,10 +36,12 @@ std::string_view ReasonPhrase(int status) {
       {403, "Forbidden"},
       {404, "Not Found"},
       {405, "Method Not Allowed"},
+      {408, "Request Timeout"},
       {409, "Conflict"},
       {413, "Content Too Large"},
       {415, "Unsupported Media Type"},
       {417, "Expectation Failed"},
+      {422, "Unprocessable Content"},
       {431, "Request Header Fields Too Large"},
       {500, "Internal Server Error"},
       {501, "Not Implemented"},
@@ -106,10 +106,10 @@ namespace {
 // Reads a request, has it answered, and goes on with the next one.
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
-  HttpConnection(std::unique_ptr<Stream> stream, std::string host, std::string_view begin,
+  HttpConnection(std::unique_ptr<Link> link, std::string host, std::string_view begin,
                  std::shared_ptr<RequestMemory> memory,
                  const std::shared_ptr<HttpServer::State>& server)
-      : stream_(std::move(stream)),
+      : link_(std::move(link)),
         host_(std::move(host)),
         memory_(std::move(memory)),
         server_(server),
@@ -121,7 +121,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   }
   void Close() {
     more_ = nullptr;
-    stream_->Close();
+    link_->Close();
   }
 
  private:
@@ -183,7 +183,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   absl::Duration MaxIdle() const;
   std::size_t MostOfBody() const { return std::min(memory_->most(), route_->max_body_bytes); }
 
-  const std::unique_ptr<Stream> stream_;
+  const std::unique_ptr<Link> link_;
   const std::string host_;
   const std::shared_ptr<RequestMemory> memory_;
   const std::weak_ptr<HttpServer::State> server_;
@@ -216,14 +216,14 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 void HttpConnection::Fill(Step next) {
   after_reading_ = next;
   if (std::exchange(is_reading_, true)) return;
-  stream_->ReadSome(asio::buffer(buffer_),
-                    [self = shared_from_this()](const std::error_code& error, std::size_t bytes) {
-                      self->is_reading_ = false;
-                      if (error) return self->End();
-                      self->in_.append(self->buffer_.data(), bytes);
-                      const Step after = std::exchange(self->after_reading_, nullptr);
-                      if (after != nullptr) (self.get()->*after)();
-                    });
+  link_->ReadSome(absl::MakeSpan(buffer_),
+                  [self = shared_from_this()](bool is_open, std::size_t bytes) {
+                    self->is_reading_ = false;
+                    if (!is_open) return self->End();
+                    self->in_.append(self->buffer_.data(), bytes);
+                    const Step after = std::exchange(self->after_reading_, nullptr);
+                    if (after != nullptr) (self.get()->*after)();
+                  });
 }
 
 void HttpConnection::Expect(absl::Duration most) {
@@ -414,7 +414,7 @@ std::string HttpConnection::HeadOf(const HttpAnswer& answer) const {
 
 void HttpConnection::Answer(HttpAnswer answer) {
   const auto server = server_.lock();
-  if (server == nullptr || !stream_->tcp().is_open()) return;
+  if (server == nullptr || !link_->is_open()) return;
   memory_->GiveBack(std::exchange(admitted_, 0));
   if (server->unsent + answer.body.size() > memory_->most() && server->unsent > 0) {
     answer = HttpError(503, "too many answers were not read yet");
@@ -438,16 +438,15 @@ void HttpConnection::Write(std::string bytes, Step next) {
 
 void HttpConnection::WritePiece() {
   Expect(kMaxHttpPause);
-  const std::size_t piece = std::min(out_.size() - sent_, kWriteBytes);
-  stream_->Write(asio::buffer(out_.data() + sent_, piece),
-                 [self = shared_from_this(), piece](const std::error_code& error, std::size_t) {
-                   if (error) return self->End();
-                   self->sent_ += piece;
-                   if (self->sent_ < self->out_.size()) return self->WritePiece();
-                   const std::size_t size = std::exchange(self->out_, {}).size();
-                   if (const auto server = self->server_.lock()) server->unsent -= size;
-                   (self.get()->*self->after_writing_)();
-                 });
+  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t bytes) {
+    if (!is_open) return self->End();
+    self->sent_ += bytes;
+    if (self->sent_ < self->out_.size()) return self->WritePiece();
+    const std::size_t size = std::exchange(self->out_, {}).size();
+    if (const auto server = self->server_.lock()) server->unsent -= size;
+    (self.get()->*self->after_writing_)();
+  };
+  link_->Write({std::string_view(out_).substr(sent_, kWriteBytes)}, go_on, nullptr);
 }
 
 void HttpConnection::AskForMore() {
@@ -486,16 +485,13 @@ void HttpConnection::Finish() {
 // A connection that is closed while bytes arrive loses its last answer. So the client ends it.
 void HttpConnection::SayFarewell() {
   Expect(kMaxFarewell);
-  stream_->EndWriting();
+  link_->EndWriting();
   DropRest();
 }
 
 void HttpConnection::DropRest() {
-  stream_->tcp().async_read_some(
-      asio::buffer(buffer_),
-      [self = shared_from_this()](const std::error_code& error, std::size_t) {
-        error ? self->End() : self->DropRest();
-      });
+  in_.clear();
+  Fill(&HttpConnection::DropRest);
 }
 
 void HttpConnection::End() {
@@ -517,10 +513,10 @@ HttpServer::~HttpServer() {
   for (const auto& connection : std::exchange(state_->connections, {})) connection->Close();
 }
 
-void HttpServer::Serve(std::unique_ptr<Stream> stream, std::string host, std::string_view begin,
+void HttpServer::Serve(std::unique_ptr<Link> link, std::string host, std::string_view begin,
                        const std::shared_ptr<RequestMemory>& memory) {
   const auto connection =
-      std::make_shared<HttpConnection>(std::move(stream), std::move(host), begin, memory, state_);
+      std::make_shared<HttpConnection>(std::move(link), std::move(host), begin, memory, state_);
   state_->connections.insert(connection);
   connection->Start();
 }

@@ -11,12 +11,11 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "net/http_message.h"
+#include "net/link.h"
 #include "net/loop.h"
 #include "net/request_memory.h"
 
 namespace eventlog::inline v1::net {
-
-class Stream;
 
 struct HttpServerOptions {
   std::vector<HttpRoute> routes = {};
@@ -45,7 +44,7 @@ class HttpServer {
 
   // Takes over a client at this address that has sent these first bytes. Its requests take part of
   // `memory`.
-  void Serve(std::unique_ptr<Stream> stream, std::string host, std::string_view begin,
+  void Serve(std::unique_ptr<Link> link, std::string host, std::string_view begin,
              const std::shared_ptr<RequestMemory>& memory);
 
   struct State;  // of the connections too, which may outlive this object

@@ -8,7 +8,9 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <deque>
+#include <future>
 #include <memory>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -138,13 +140,44 @@ struct Loop::State {
   asio::io_context context;
   asio::executor_work_guard<asio::io_context::executor_type> work = asio::make_work_guard(context);
   BlockingTasks blocking;
+  internal::Thread thread;
 };
 
 Loop::Loop() : state_(std::make_unique<State>()) {}
 
-Loop::~Loop() { FinishBlocking(); }
+Loop::~Loop() { Close(); }
+
+bool Loop::HasThreads() { return true; }
+
+absl::Status Loop::Make(absl::FunctionRef<void()> make) {
+  try {
+    make();
+    return absl::OkStatus();
+  } catch (const std::system_error& error) {  // of Asio
+    return absl::ResourceExhaustedError(error.what());
+  }
+}
 
 void Loop::Run() { state_->context.run(); }
+
+absl::Status Loop::Start() {
+  return state_->thread.Start([this] { Run(); });
+}
+
+void Loop::Do(absl::FunctionRef<void()> task) {
+  std::promise<void> done;
+  Post([task, &done] {
+    task();
+    done.set_value();
+  });
+  done.get_future().wait();
+}
+
+void Loop::Close() {
+  Stop();
+  if (state_->thread.joinable()) state_->thread.Join();
+  FinishBlocking();
+}
 
 void Loop::Stop() { state_->context.stop(); }
 

@@ -4,6 +4,8 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "net/buffer_pool.h"
 
@@ -22,8 +24,20 @@ class Loop {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
+  // False where a program has one thread only, as in WebAssembly.
+  static bool HasThreads();
+  // Calls `make`, which first uses a loop. ResourceExhausted: no descriptor is left for that.
+  static absl::Status Make(absl::FunctionRef<void()> make);
+
   // Runs tasks on this thread until Stop is called.
   void Run();
+  // Runs them on a thread of its own. ResourceExhausted: there can be no further thread.
+  absl::Status Start();
+  // Runs the task there, and waits for it. For any other thread.
+  void Do(absl::FunctionRef<void()> task);
+  // Stops, and waits for that thread and for the tasks of RunBlocking.
+  void Close();
+
   // The next four may be called from any thread.
   void Stop();
   // Runs the task on the loop's thread, soon.

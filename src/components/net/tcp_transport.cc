@@ -1,14 +1,11 @@
 #include "eventlog/tcp_transport.h"
 
-#include <future>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 
-#include "base/thread.h"
 #include "eventlog/status_macros.h"
 #include "net/address.h"
 #include "net/frame_client.h"
@@ -48,8 +45,7 @@ class TcpTransport final : public Transport {
  public:
   explicit TcpTransport(TcpTransportOptions options) : options_(std::move(options)) {}
   ~TcpTransport() override {
-    loop_.Stop();
-    if (thread_.joinable()) thread_.Join();
+    loop_.Close();
     servers_.clear();
     client_.reset();
   }
@@ -57,21 +53,18 @@ class TcpTransport final : public Transport {
   absl::Status Start() {
     EVENTLOG_ASSIGN_OR_RETURN(
         client_, net::FrameClient::Create(&loop_, options_.tls, kMaxFrameBytes, kMaxIdle));
-    try {
-      const auto first = loop_.After(absl::ZeroDuration(), [] {});
-    } catch (const std::system_error& error) {  // no descriptor is left
-      return absl::ResourceExhaustedError(error.what());
-    }
-    return thread_.Start([this] { loop_.Run(); });
+    EVENTLOG_RETURN_IF_ERROR(
+        net::Loop::Make([this] { loop_.After(absl::ZeroDuration(), [] {}).reset(); }));
+    return loop_.Start();
   }
 
   absl::Status Serve(const std::string& address, Handler handler) override {
     EVENTLOG_ASSIGN_OR_RETURN(const net::Address parsed, net::ParseAddress(address));
     EVENTLOG_RETURN_IF_ERROR(
         net::CheckProtected(parsed, options_.tls, options_.insecure_plaintext, "read the log"));
-    std::promise<absl::Status> served;
-    loop_.Post([&] { served.set_value(Listen(parsed, std::move(handler))); });
-    return served.get_future().get();
+    absl::Status served;
+    loop_.Do([&] { served = Listen(parsed, std::move(handler)); });
+    return served;
   }
 
   absl::Status CheckReachable(const std::string& address) override {
@@ -129,7 +122,6 @@ class TcpTransport final : public Transport {
 
   const TcpTransportOptions options_;
   net::Loop loop_;
-  internal::Thread thread_;
   // Used on the loop's thread.
   std::map<std::string, Server> servers_;  // by address
   std::unique_ptr<net::FrameClient> client_;

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <optional>
-#include <system_error>
 #include <utility>
 
 #include "base/error.h"
@@ -26,11 +25,7 @@ ConsoleServer::ConsoleServer(Log log, std::string proxy_origin)
                      .max_idle = kMostConsoleIdle,
                      .proxy_origin = std::move(proxy_origin)}) {}
 
-ConsoleServer::~ConsoleServer() {
-  loop_.Stop();
-  if (thread_.joinable()) thread_.Join();
-  loop_.FinishBlocking();
-}
+ConsoleServer::~ConsoleServer() { loop_.Close(); }
 
 absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
                                                                     const std::string& listen,
@@ -45,11 +40,8 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
                     address.ToString()));
   }
   std::unique_ptr<ConsoleServer> server;
-  try {
-    server.reset(new ConsoleServer(std::move(log), std::move(proxy_origin)));
-  } catch (const std::system_error& error) {  // of Asio, which needs descriptors
-    return absl::ResourceExhaustedError(error.what());
-  }
+  EVENTLOG_RETURN_IF_ERROR(net::Loop::Make(
+      [&] { server.reset(new ConsoleServer(std::move(log), std::move(proxy_origin))); }));
   net::FrameServerOptions sockets;
   sockets.host = address.host;
   sockets.port = address.port;
@@ -62,7 +54,7 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
                             net::FrameServer::Listen(&server->loop_, sockets, refuse));
   address.port = server->sockets_->port();
   server->address_ = address.ToString();
-  EVENTLOG_RETURN_IF_ERROR(server->thread_.Start([loop = &server->loop_] { loop->Run(); }));
+  EVENTLOG_RETURN_IF_ERROR(server->loop_.Start());
   return server;
 }
 

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "base/thread.h"
 #include "eventlog/log.h"
 #include "kafka/console/console.h"
 #include "net/frame_server.h"
@@ -38,7 +37,6 @@ class ConsoleServer {
   net::HttpServer http_;
   std::unique_ptr<net::FrameServer> sockets_;
   std::string address_;
-  internal::Thread thread_;
 };
 
 }  // namespace eventlog::inline v1::kafka
