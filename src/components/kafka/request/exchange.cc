@@ -27,9 +27,8 @@ bool Exchange::Open() {
   RequestHeader header;
   std::optional<std::string> client_id;
   decoder(header, client_id);
-  const auto* const api = std::find_if(std::begin(kApis), std::end(kApis), [&](const Api& known) {
-    return known.key == header.api_key;
-  });
+  const auto api = std::find_if(std::begin(kApis), std::end(kApis),
+                                [&](const Api& known) { return known.key == header.api_key; });
   if (!decoder.ok() || api == std::end(kApis)) return false;
   api_ = *api;
   version_ = header.version;

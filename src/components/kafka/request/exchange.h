@@ -48,6 +48,7 @@ class Exchange {
   const Api& api() const { return api_; }
   int16_t version() const { return version_; }
   const ClientIdentity& client() const { return client_; }
+  std::string_view body() const { return body_; }
   // Where the client has reached this server.
   const net::Peer& peer() const { return peer_; }
 

@@ -68,11 +68,24 @@ void Faults::Heal() {
 }
 
 std::vector<KafkaRequest> Faults::Requests(std::string_view api) const {
-  std::vector<KafkaRequest> requests;
-  internal::MutexLock lock(&mutex_);
-  for (const KafkaRequest& request : requests_) {
-    if (api.empty() || request.api == api) requests.push_back(request);
+  std::deque<std::shared_ptr<const Noted>> noted;
+  {
+    internal::MutexLock lock(&mutex_);
+    noted = requests_;
   }
+  std::vector<KafkaRequest> requests;
+  std::size_t bytes = 0;  // compressed records grow
+  for (auto each = noted.rbegin(); each != noted.rend(); ++each) {
+    const Noted& request = **each;
+    if (!api.empty() && request.api.name != api) continue;
+    std::optional<std::string> body = ToJsonText(request.api, request.version, request.body);
+    if (!body.has_value()) continue;
+    bytes += body->size();
+    if (bytes > kMaxRequestBytes) break;
+    requests.push_back(
+        {std::string(request.api.name), request.version, request.client_id, *std::move(body)});
+  }
+  std::reverse(requests.begin(), requests.end());
   return requests;
 }
 
@@ -84,17 +97,15 @@ void Faults::ForgetRequests() {
 
 std::optional<KafkaFault> Faults::Meet(const Exchange& exchange, int32_t broker,
                                        TopicFinder* topics) {
-  const auto json = ToJson(exchange);
-  if (!json.has_value()) return std::nullopt;
-  using Json = nlohmann::ordered_json;
-  KafkaRequest request = {std::string(exchange.api().name), exchange.version(),
-                          exchange.client().id,
-                          json->dump(-1, ' ', false, Json::error_handler_t::replace)};
+  auto request = std::make_shared<const Noted>(Noted{
+      exchange.api(), exchange.version(), exchange.client().id, std::string(exchange.body())});
   const auto meets = [&](const KafkaFault& fault) {
     const bool is_first = exchange.api().key == api::kApiVersions.key;
-    if (fault.api.empty() ? is_first : fault.api != request.api) return false;
-    if (!fault.client_id.empty() && fault.client_id != request.client_id) return false;
+    if (fault.api.empty() ? is_first : fault.api != exchange.api().name) return false;
+    if (!fault.client_id.empty() && fault.client_id != exchange.client().id) return false;
     if (fault.broker != 0 && fault.broker != broker) return false;
+    const auto json = ToJson(exchange);
+    if (!json.has_value()) return false;  // whoever serves it closes the connection
     if (fault.topic.empty()) return true;
     std::vector<std::string> texts = {fault.topic};
     const TopicFinder::Found found = topics->ByName(fault.topic);
@@ -103,10 +114,10 @@ std::optional<KafkaFault> Faults::Meet(const Exchange& exchange, int32_t broker,
   };
   internal::MutexLock lock(&mutex_);
   const auto met = std::find_if(faults_.begin(), faults_.end(), meets);
-  request_bytes_ += request.body.size();
+  request_bytes_ += request->body.size();
   requests_.push_back(std::move(request));
   while (requests_.size() > kMaxRequests || request_bytes_ > kMaxRequestBytes) {
-    request_bytes_ -= requests_.front().body.size();
+    request_bytes_ -= requests_.front()->body.size();
     requests_.pop_front();
   }
   if (met == faults_.end()) return std::nullopt;

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <deque>
 #include <list>
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -33,9 +35,17 @@ class Faults {
   std::optional<KafkaFault> Meet(const Exchange& exchange, int32_t broker, TopicFinder* topics);
 
  private:
+  // A request as it came. Few tests ask for its JSON, which takes longer to make than to serve it.
+  struct Noted {
+    Api api;
+    int16_t version;
+    std::string client_id;
+    std::string body;
+  };
+
   mutable internal::Mutex mutex_;
   std::list<KafkaFault> faults_ ABSL_GUARDED_BY(mutex_);  // oldest first
-  std::deque<KafkaRequest> requests_ ABSL_GUARDED_BY(mutex_);
+  std::deque<std::shared_ptr<const Noted>> requests_ ABSL_GUARDED_BY(mutex_);
   std::size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // of their bodies
 };
 

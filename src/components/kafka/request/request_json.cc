@@ -43,7 +43,8 @@ OrderedJson RecordsToJson(std::string_view sent) {
 // Collects the fields of a message with their names.
 class JsonWriter final : public FieldVisitor {
  public:
-  explicit JsonWriter(int16_t version) : FieldVisitor(version, /*reads=*/false) {}
+  JsonWriter(int16_t version, bool with_records)
+      : FieldVisitor(version, /*reads=*/false), with_records_(with_records) {}
 
   OrderedJson& json() { return json_; }
 
@@ -59,7 +60,7 @@ class JsonWriter final : public FieldVisitor {
   void OnUuid(Uuid* value) override { Add(value->ToBase64()); }
   void OnText(Text kind, bool, std::optional<std::string_view>* text) override {
     if (!text->has_value()) return Add({});
-    if (kind == Text::kRecords) return Add(RecordsToJson(**text));
+    if (kind == Text::kRecords) return Add(with_records_ ? RecordsToJson(**text) : OrderedJson());
     const std::string value(**text);
     Add(kind == Text::kString ? value : absl::Base64Escape(value));
   }
@@ -95,16 +96,21 @@ class JsonWriter final : public FieldVisitor {
     }
   }
 
+  const bool with_records_;
   OrderedJson json_;
   std::vector<Outer> outer_;
 };
 
-template <typename Request>
-std::optional<OrderedJson> Write(const Exchange& exchange) {
-  Request request;
-  if (!exchange.Decode(&request)) return std::nullopt;
-  JsonWriter writer(exchange.version());
-  writer.Field(request);
+std::optional<OrderedJson> Write(const Api& api, int16_t version, std::string_view body,
+                                 bool with_records) {
+  Decoder decoder(body, version, version >= api.flexible_from);
+  JsonWriter writer(version, with_records);
+  VisitServed(api.key, [&]<typename Served>(Served) {
+    typename Served::Request request;
+    decoder.Field(request);
+    if (decoder.ok()) writer.Field(request);
+  });
+  if (writer.json().is_null()) return std::nullopt;
   return std::move(writer.json());
 }
 
@@ -119,10 +125,13 @@ Uuid IdFromText(std::string_view text) {
 }
 
 std::optional<nlohmann::ordered_json> ToJson(const Exchange& exchange) {
-  std::optional<OrderedJson> json;
-  VisitServed(exchange.api().key,
-              [&]<typename Served>(Served) { json = Write<typename Served::Request>(exchange); });
-  return json;
+  return Write(exchange.api(), exchange.version(), exchange.body(), /*with_records=*/false);
+}
+
+std::optional<std::string> ToJsonText(const Api& api, int16_t version, std::string_view body) {
+  const std::optional<OrderedJson> json = Write(api, version, body, /*with_records=*/true);
+  if (!json.has_value()) return std::nullopt;
+  return json->dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
 }
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,6 +1,7 @@
 // A request as JSON, for tests that look at what a client has sent.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -11,9 +12,11 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All fields by their names; records as texts, other bytes and ids in base64. nullopt: the request
-// is damaged.
+// All fields by their names, ids and other bytes in base64; records are left out. nullopt: the
+// request is damaged.
 std::optional<nlohmann::ordered_json> ToJson(const Exchange& exchange);
+// The same as text, with records as texts, for the body of a request.
+std::optional<std::string> ToJsonText(const Api& api, int16_t version, std::string_view body);
 // The id that has this text.
 Uuid IdFromText(std::string_view text);
 
