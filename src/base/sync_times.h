@@ -27,7 +27,7 @@ class SyncTimes {
     const int64_t begun = MonotonicNs();
     absl::Status synced = sync();
     const int64_t ns = MonotonicNs() - begun;
-    const auto* const bound =
+    const auto bound =
         std::find_if(kBoundsNs.begin(), kBoundsNs.end(), [ns](int64_t most) { return ns <= most; });
     counts_[static_cast<std::size_t>(bound - kBoundsNs.begin())].fetch_add(1);
     total_ns_.fetch_add(ns);

@@ -31,7 +31,6 @@ eventlog_test(cli
   stats_command_test.cc
   stop_test.cc
   table_test.cc
-  text_decoder_test.cc
   tool_test.cc
   top_command_test.cc
   top_rates_test.cc

@@ -6,7 +6,7 @@
 
 #include "support/socket.h"
 
-namespace eventlog::kafka {
+namespace eventlog::inline v1::kafka {
 
 // What the server answers. `header`: one more, with its line end. By HTTP 1.0, where a long answer
 // has no chunks.
@@ -25,4 +25,4 @@ inline nlohmann::json Http(const std::string& address, const std::string& what,
   return nlohmann::json::parse(HttpText(address, what, body, status, header));
 }
 
-}  // namespace eventlog::kafka
+}  // namespace eventlog::inline v1::kafka

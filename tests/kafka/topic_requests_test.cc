@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "eventlog/testing/test_broker.h"
+#include "kafka/ask.h"
 #include "kafka/client.h"
 #include "kafka/http.h"
 #include "kafka/requests.h"
@@ -13,16 +14,6 @@ namespace eventlog::kafka {
 namespace {
 
 using nlohmann::json;
-
-// Asks a broker, and expects an answer with this status.
-json Ask(const TestBroker& broker, const std::string& what, const std::string& body = "",
-         int expected = 200) {
-  int status = 0;
-  json answer = Http(broker.address(), what, body, &status);
-  INFO(what << " " << body.substr(0, 200) << ": " << answer.dump().substr(0, 200));
-  CHECK(status == expected);
-  return answer;
-}
 
 // The values of records that have such.
 std::string Values(const json& records) {

@@ -75,7 +75,8 @@ class TestBroker {
   TestBroker(const TestBroker&) = delete;
   TestBroker& operator=(const TestBroker&) = delete;
 
-  // For the clients' bootstrap.servers: "127.0.0.1:43121". It is that of broker 1.
+  // For the clients' bootstrap.servers: "127.0.0.1:43121". It is that of broker 1. With "http://"
+  // before it, it is the URL of a Schema Registry.
   std::string address() const;
   // What clients produce is here, and what is appended here they consume.
   Log& log();
@@ -109,9 +110,9 @@ class TestBroker {
   void MoveLeader(const std::string& topic, int32_t partition, int32_t broker);
   // Moves the coordinator of a group or of a transactional id. Clients learn it by NOT_COORDINATOR.
   void MoveCoordinator(const std::string& group_or_id, int32_t broker);
-  // Makes it as it was at the beginning: without records, groups, faults and requests, and with the
-  // first leaders. Clients stay connected, except those that wait for an answer. Members of groups
-  // learn it from their next heartbeats, and read nothing before.
+  // Makes it as it was at the beginning: without records, groups, schemas, faults and requests, and
+  // with the first leaders. Clients stay connected, except those that wait for an answer. Members
+  // of groups learn it from their next heartbeats, and read nothing before.
   void Reset();
 
  private:

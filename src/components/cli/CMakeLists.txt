@@ -38,7 +38,6 @@ eventlog_component(cli
     stats_command.cc
     stop.cc
     table.cc
-    text_decoder.cc
     top_command.cc
     top_rates.cc
     top_text.cc

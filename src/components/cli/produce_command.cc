@@ -18,10 +18,10 @@
 #include "cli/record_cutter.h"
 #include "cli/record_format.h"
 #include "cli/result.h"
-#include "cli/text_decoder.h"
 #include "eventlog/log.h"
 #include "fmt/format.h"
 #include "text/record_json.h"
+#include "text/text_decoder.h"
 #include "text/time_text.h"
 
 namespace eventlog::inline v1::cli {
@@ -77,7 +77,7 @@ class InputProducer {
 
   absl::Status Run(const Input& input) {
     name_ = input.name;
-    TextDecoder decoder;
+    text::TextDecoder decoder;
     RecordCutter cutter(command_.json);
     bool more = true;
     while (more) {
@@ -89,7 +89,7 @@ class InputProducer {
 
  private:
   // Reads until there are enough lines, or until a read would wait. False: the input has ended.
-  absl::StatusOr<bool> Gather(int fd, TextDecoder* decoder) {
+  absl::StatusOr<bool> Gather(int fd, text::TextDecoder* decoder) {
     std::ptrdiff_t lines = 0;
     do {
       const std::size_t had_bytes = input_.size();

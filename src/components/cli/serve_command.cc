@@ -19,7 +19,6 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "cli/connectors.h"
@@ -27,36 +26,21 @@
 #include "cli/output.h"
 #include "cli/result.h"
 #include "cli/stop.h"
-#include "cli/text_decoder.h"
 #include "eventlog/errors.h"
 #include "eventlog/kafka_server.h"
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 #include "eventlog/testing/test_broker.h"
 #include "fmt/format.h"
+#include "kafka/topics/topic_texts.h"
+#include "text/text_decoder.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
 
-using Topics = std::map<std::string, TopicOptions>;
-
 // Variables in the environment of a command.
 constexpr const char* kServers = "KAFKA_BOOTSTRAP_SERVERS";
 constexpr const char* kTestBroker = "EVENTLOG_TEST_BROKER";  // which a test suite may empty
-
-absl::StatusOr<Topics> ParseTopics(const std::vector<std::string>& texts) {
-  Topics topics;
-  for (const std::string& text : texts) {
-    const std::size_t colon = text.find(':');
-    TopicOptions* const options = &topics[text.substr(0, colon)];
-    if (colon == std::string::npos) continue;
-    if (!absl::SimpleAtoi(text.substr(colon + 1), &options->partitions) ||
-        options->partitions < 1) {
-      return absl::InvalidArgumentError(text + " is not NAME:PARTITIONS");
-    }
-  }
-  return topics;
-}
 
 // The lines of a file that are not empty.
 absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
@@ -68,7 +52,7 @@ absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
         fmt::format("cannot read {}: {}", file, std::generic_category().message(error)));
   }
   std::string text(std::istreambuf_iterator<char>(input), {});
-  EVENTLOG_RETURN_IF_ERROR(TextDecoder().Decode(/*all=*/true, 0, &text));
+  EVENTLOG_RETURN_IF_ERROR(text::TextDecoder().Decode(/*all=*/true, 0, &text));
   std::istringstream stream(text);
   std::vector<std::string> lines;
   for (std::string line; std::getline(stream, line);) {
@@ -233,7 +217,7 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
                                 .http_topics = http_topics,
                                 .console_url = command.console_url};
   EVENTLOG_RETURN_IF_ERROR(SetListeners(command, &options));
-  EVENTLOG_ASSIGN_OR_RETURN(const Topics topics, ParseTopics(command.topics));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka::ParseTopics(command.topics));
   StopOnSignals();
   std::vector<std::string> words = command.others;
   words.insert(words.end(), command.words.begin(), command.words.end());

@@ -37,12 +37,19 @@ eventlog_component(kafka
     http/events.cc
     http/json.cc
     http/metrics.cc
+    http/record_lines.cc
+    http/record_waits.cc
     http/topic_requests.cc
     protocol/batch.cc
     protocol/codecs.cc
     protocol/crc32c.cc
     protocol/error_code.cc
     protocol/wire.cc
+    registry/avro_resolution.cc
+    registry/avro_schema.cc
+    registry/registry_routes.cc
+    registry/schema_json.cc
+    registry/schema_registry.cc
     request/brokers.cc
     request/exchange.cc
     request/faults.cc
@@ -52,6 +59,7 @@ eventlog_component(kafka
     request/topic_finder.cc
     security/access.cc
     security/acls.cc
+    security/digest.cc
     security/sasl.cc
     security/scram.cc
     security/users.cc
@@ -71,14 +79,5 @@ eventlog_component(kafka
 target_compile_options(eventlog_kafka PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 
-# The console's page, with its style and its scripts in it, as one string of C++.
-set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
-file(READ ${page}/console.html html)
-foreach(part console.css text.js log.js partitions.js records.js group.js console.js)
-  file(READ ${page}/${part} text)
-  string(REPLACE "/* ${part} */" "${text}" html "${html}")
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/${part})
-endforeach()
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/console.html)
-file(CONFIGURE OUTPUT console_page.inc CONTENT "R\"page(@html@)page\"\n" @ONLY)
+include(console/page.cmake)
 target_include_directories(eventlog_kafka PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -10,6 +10,7 @@
 #include "engine/call.h"
 #include "kafka/http/events.h"
 #include "kafka/http/metrics.h"
+#include "kafka/registry/registry_routes.h"
 #include "kafka/test_control.h"
 #include "net/address.h"
 
@@ -163,6 +164,7 @@ std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {
   if (faults_ != nullptr) {
     add(ControlRoutes({&loop_, engine_, num_partitions_, faults_.get(), &brokers_,
                        [this](absl::Duration by) { AdvanceNow(by); }, [this] { ResetNow(); }}));
+    add(RegistryRoutes(&schemas_));
   }
   return routes;
 }
@@ -197,6 +199,7 @@ void Service::AdvanceNow(absl::Duration by) {
 void Service::ResetNow() {
   handler_.Reset();
   brokers_.Reset();
+  schemas_.Reset();
   hooks_.begin();
 }
 

@@ -15,6 +15,7 @@
 #include "eventlog/kafka_server.h"
 #include "io/event_fd.h"
 #include "kafka/console/console.h"
+#include "kafka/registry/schema_registry.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/faults.h"
 #include "kafka/request_handler.h"
@@ -81,6 +82,7 @@ class Service {
   Brokers brokers_;
   const std::unique_ptr<Faults> faults_;
   const TestHooks hooks_;
+  SchemaRegistry schemas_;  // of a broker for tests
   RequestHandler handler_;
   std::unique_ptr<Console> console_;                        // null: there is none
   std::unique_ptr<net::HttpServer> http_;                   // of all brokers

@@ -1,7 +1,7 @@
 #include "eventlog/testing/test_broker.h"
 
+#include <cstdio>
 #include <cstdlib>
-#include <iostream>
 #include <utility>
 
 #include "client/handle_access.h"
@@ -16,7 +16,7 @@ namespace {
 // A test that goes on would test nothing.
 void AbortUnless(const absl::Status& status) {
   if (status.ok()) return;
-  std::cerr << "TestBroker: " << status.message() << '\n';
+  std::fputs(("TestBroker: " + std::string(status.message()) + "\n").c_str(), stderr);
   std::abort();
 }
 
@@ -53,6 +53,7 @@ struct TestBroker::State {
     // Records expire when a test moves time, and not minutes later.
     EVENTLOG_ASSIGN_OR_RETURN(
         state->log, Log::Open({.memory = true,
+                               .background_thread = net::Loop::HasThreads(),
                                .clock = &state->clock,
                                .tuning = {.retention_check_interval = absl::Seconds(1)}}));
     EVENTLOG_RETURN_IF_ERROR(state->CreateTopics());
@@ -105,15 +106,13 @@ RecordMetadata TestBroker::Append(const std::string& topic, const ProducerRecord
 }
 
 std::vector<Record> TestBroker::Records(const std::string& topic) const {
-  auto from = kafka::CommittedRecords::Open(internal::HandleAccess::State(state_->log), topic, {});
-  if (ReasonOf(from.status()) == ErrorReason::kUnknownTopic) return {};
-  AbortUnless(from.status());
   std::vector<Record> all;
-  ConsumerRecords records;
-  do {
-    AbortUnless(from->Next(&records));
-    for (const RecordView& record : records) all.push_back(record.ToOwned());
-  } while (!records.empty());
+  const absl::Status read = kafka::VisitCommitted(internal::HandleAccess::State(state_->log), topic,
+                                                  [&all](const RecordView& record) {
+                                                    all.push_back(record.ToOwned());
+                                                    return true;
+                                                  });
+  if (ReasonOf(read) != ErrorReason::kUnknownTopic) AbortUnless(read);
   return all;
 }
 

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "kafka/http/json.h"
+#include "kafka/http/record_lines.h"
+#include "kafka/http/record_waits.h"
 #include "kafka/http/topic_requests.h"
 #include "kafka/topics/topic_access.h"
 
@@ -12,6 +14,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::size_t kMaxBodyBytes = 64 << 10;  // parsed JSON may take sixty times as much
+constexpr std::size_t kMaxFileBytes = 64 << 20;
 
 net::HttpAnswer Did(const absl::Status& status) { return status.ok() ? Done() : Refuse(status); }
 
@@ -111,7 +114,8 @@ void MoveTime(const net::HttpRequest& request, net::HttpReply reply, const TestC
 }
 
 net::HttpAnswer AddTopic(const net::HttpRequest& request, const TestControl& control) {
-  return CreateTopic(request.body, control.engine.get(), control.num_partitions);
+  return Did(CreateTopic(Json::parse(request.body, nullptr, /*allow_exceptions=*/false),
+                         control.engine.get(), control.num_partitions));
 }
 
 net::HttpAnswer AppendTo(const net::HttpRequest& request, const TestControl& control) {
@@ -122,6 +126,21 @@ net::HttpAnswer AppendTo(const net::HttpRequest& request, const TestControl& con
 
 net::HttpAnswer ListRecords(const net::HttpRequest& request, const TestControl& control) {
   return ReadRecords(request.parameters, control.engine, control.loop);
+}
+
+net::HttpAnswer Load(const net::HttpRequest& request, const TestControl& control) {
+  return Did(LoadLines(request.body, control.engine, control.num_partitions));
+}
+
+net::HttpAnswer Save(const net::HttpRequest& request, const TestControl& control) {
+  std::vector<std::string> topics;
+  for (const auto& [name, value] : request.parameters) {
+    if (name != "topic") return Refuse(400, "/records.jsonl has no parameter " + name);
+    topics.push_back(value);
+  }
+  absl::StatusOr<std::string> file = SaveLines(std::move(topics), control.engine);
+  if (!file.ok()) return Refuse(file.status());
+  return {200, *std::move(file), "application/x-ndjson"};
 }
 
 }  // namespace
@@ -148,6 +167,10 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
     control.reset();
     reply(Done());
   };
+  const auto wait = [waits = std::make_shared<RecordWaits>(control.loop, control.engine)](
+                        const Request& request, Reply reply) {
+    waits->Add(request.body, std::move(reply));
+  };
   std::vector<net::HttpRoute> routes = {
       {"GET", "/faults", aside(ListFaults)},
       {"POST", "/faults", aside(Inject)},
@@ -156,6 +179,9 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
       {"POST", "/topics", aside(AddTopic)},
       {"POST", "/topics/*", aside(AppendTo)},
       {"GET", "/records", aside(ListRecords)},
+      {"GET", "/records.jsonl", aside(Save)},
+      {"POST", "/records.jsonl", aside(Load)},
+      {"POST", "/wait", wait},
       {"POST", "/time", move_time},
       {"POST", "/leaders", aside(MoveLeader)},
       {"POST", "/coordinators", aside(MoveCoordinator)},
@@ -163,6 +189,7 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
   };
   for (net::HttpRoute& route : routes) {
     route.max_body_bytes = route.path == "/topics/*" ? kMaxAppendBytes : kMaxBodyBytes;
+    if (route.path == "/records.jsonl") route.max_body_bytes = kMaxFileBytes;
   }
   return routes;
 }

@@ -8,4 +8,4 @@ find_package(nlohmann_json REQUIRED)
 
 eventlog_component(text
   PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
-  SOURCES json_text.cc letters.cc record_json.cc time_text.cc)
+  SOURCES json_text.cc letters.cc record_json.cc text_decoder.cc time_text.cc)

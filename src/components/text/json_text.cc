@@ -65,6 +65,19 @@ std::optional<std::string_view> JsonStep(std::string_view json, const std::strin
   return std::nullopt;
 }
 
+// Reads JSON without building anything, and without an exception, which WebAssembly lacks.
+struct FirstMistake : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
+  // NOLINTNEXTLINE(readability-identifier-naming): the library calls it
+  bool parse_error(std::size_t at, const std::string& /*token*/, const std::exception& error) {
+    byte = at;
+    why = error.what();
+    return false;
+  }
+
+  std::size_t byte = 0;
+  std::string why;
+};
+
 }  // namespace
 
 std::string_view WithoutBlanks(std::string_view text) {
@@ -133,21 +146,19 @@ std::string StringOf(std::string_view quoted) {
 }
 
 absl::Status CheckJson(std::string_view what, std::string_view text) {
-  using Parser = nlohmann::json;
-  if (Parser::accept(text)) return absl::OkStatus();
-  const std::string small = WithSmallNumbers(text);  // the library refuses 1e400
-  // Builds nothing of what may be long.
-  const auto drop = [](int, Parser::parse_event_t, const Parser&) { return false; };
-  try {
-    [[maybe_unused]] const Parser nothing = Parser::parse(small, drop);
-    return absl::OkStatus();
-  } catch (const Parser::parse_error& error) {
-    // "... while parsing value - invalid string: ill-formed UTF-8 byte; last read: ..."
-    std::string_view why = error.what();
-    why.remove_prefix(why.find(" - ") + 3);
-    return absl::InvalidArgumentError(fmt::format("{}: at byte {}: {}", what, error.byte,
-                                                  why.substr(0, why.find("; last read"))));
+  // The library takes it for the end, and would not look at the rest.
+  if (const std::size_t null = text.find('\0'); null != kNone) {
+    return absl::InvalidArgumentError(fmt::format("{}: at byte {}: a NUL", what, null + 1));
   }
+  if (nlohmann::json::accept(text)) return absl::OkStatus();
+  FirstMistake mistake;
+  // The library refuses 1e400.
+  if (nlohmann::json::sax_parse(WithSmallNumbers(text), &mistake)) return absl::OkStatus();
+  // "... while parsing value - invalid string: ill-formed UTF-8 byte; last read: ..."
+  std::string_view why = mistake.why;
+  why.remove_prefix(why.find(" - ") + 3);
+  return absl::InvalidArgumentError(fmt::format("{}: at byte {}: {}", what, mistake.byte,
+                                                why.substr(0, why.find("; last read"))));
 }
 
 std::string WithSmallNumbers(std::string_view text) {

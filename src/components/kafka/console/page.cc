@@ -1,13 +1,11 @@
 #include "kafka/console/page.h"
 
-#include <openssl/evp.h>
-
 #include <string>
 #include <string_view>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "base/assert.h"
+#include "kafka/security/digest.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -20,11 +18,7 @@ constexpr std::string_view kPage =
 std::string PolicyHash(std::string_view begin, std::string_view end) {
   const std::size_t from = kPage.find(begin) + begin.size();
   const std::string_view text = kPage.substr(from, kPage.find(end, from) - from);
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  EVENTLOG_ASSERT(EVP_Digest(text.data(), text.size(), hash, &size, EVP_sha256(), nullptr) == 1);
-  const std::string bytes(reinterpret_cast<const char*>(hash), size);
-  return absl::StrCat("'sha256-", absl::Base64Escape(bytes), "'");
+  return absl::StrCat("'sha256-", absl::Base64Escape(Digest(Sha::k256, text)), "'");
 }
 
 }  // namespace

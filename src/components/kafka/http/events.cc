@@ -12,7 +12,7 @@
 #include "eventlog/status_macros.h"
 #include "kafka/http/json.h"
 #include "kafka/http/topic_requests.h"
-#include "kafka/security/scram.h"
+#include "kafka/security/digest.h"
 #include "kafka/topics/topic_access.h"
 #include "text/json_text.h"
 

@@ -92,30 +92,29 @@ class RecordArray {
 
 }  // namespace
 
-net::HttpAnswer CreateTopic(std::string_view body, internal::Engine* engine,
-                            int32_t num_partitions) {
-  json fields = json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (!fields.is_object()) return Refuse(400, "a topic is a JSON object");
+absl::Status CreateTopic(json fields, internal::Engine* engine, int32_t num_partitions) {
+  if (!fields.is_object()) return absl::InvalidArgumentError("a topic is a JSON object");
   CreateTopicsRequest::Topic topic;
   std::string wrong;
   const bool good = Take(&fields, "name", &topic.name, &wrong) &&
                     Take(&fields, "partitions", &topic.num_partitions, &wrong);
-  if (!good) return Refuse(400, wrong + " has the wrong type or size");
+  if (!good) return absl::InvalidArgumentError(wrong + " has the wrong type or size");
   if (const auto configs = fields.find("configs"); configs != fields.end()) {
-    auto read = ReadConfigs(*configs);
-    if (!read.ok()) return Refuse(read.status());
-    topic.configs = *std::move(read);
+    EVENTLOG_ASSIGN_OR_RETURN(topic.configs, ReadConfigs(*configs));
     fields.erase(configs);
   }
-  if (!fields.empty()) return Refuse(400, "a topic has no field " + fields.items().begin().key());
+  if (!fields.empty()) {
+    return absl::InvalidArgumentError("a topic has no field " + fields.items().begin().key());
+  }
   const internal::Call call(engine);
-  if (!call.status().ok()) return Refuse(call.status());
+  EVENTLOG_RETURN_IF_ERROR(call.status());
   TopicFinder topics(engine);
   const auto created = TopicAdmin(engine, &topics, num_partitions).CreateTopics({{topic}});
   const auto& answer = created.topics.front();
-  if (answer.error_code == ErrorCode::kNone) return Done();
+  if (answer.error_code == ErrorCode::kNone) return absl::OkStatus();
+  const std::string why = answer.error_message.value_or("the topic is refused");
   const bool exists = answer.error_code == ErrorCode::kTopicAlreadyExists;
-  return Refuse(exists ? 409 : 400, answer.error_message.value_or("the topic is refused"));
+  return exists ? absl::AlreadyExistsError(why) : absl::InvalidArgumentError(why);
 }
 
 absl::Status AtRecord(std::size_t index, std::size_t count, const absl::Status& error) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
@@ -21,9 +22,9 @@ namespace eventlog::inline v1::kafka {
 // A record of the largest size that logs have by default fits, whatever bytes it has.
 inline constexpr std::size_t kMaxAppendBytes = 8 << 20;
 
-// Creates the topic that the body describes, as for a client. `num_partitions`: if it names none.
-net::HttpAnswer CreateTopic(std::string_view body, internal::Engine* engine,
-                            int32_t num_partitions);
+// Creates the topic that the JSON describes, as for a client. `num_partitions`: if it names none.
+// InvalidArgument; AlreadyExists.
+absl::Status CreateTopic(nlohmann::json fields, internal::Engine* engine, int32_t num_partitions);
 
 // The most in one request: each takes more memory than its text.
 inline constexpr std::size_t kMostRecords = 10'000;

@@ -14,28 +14,39 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::array<uint32_t, 256> MakeTable() {
-  std::array<uint32_t, 256> table = {};
-  for (uint32_t i = 0; i < table.size(); ++i) {
-    uint32_t crc = i;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82f63b78U : 0);
-    table[i] = crc;
-  }
-  return table;
-}
+// What a byte adds when 0 to 7 others follow it.
+using Tables = std::array<std::array<uint32_t, 256>, 8>;
 
-uint32_t ByBytes(std::string_view bytes, uint32_t crc) {
-  static constexpr std::array<uint32_t, 256> kTable = MakeTable();
-  for (const char byte : bytes) {
-    crc = (crc >> 8) ^ kTable[(crc ^ static_cast<unsigned char>(byte)) & 0xff];
+constexpr Tables MakeTables() {
+  Tables tables = {};
+  for (uint32_t byte = 0; byte < 256; ++byte) {
+    uint32_t crc = byte;
+    for (auto& table : tables) {
+      for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82f63b78U : 0);
+      table[byte] = crc;
+    }
   }
-  return crc;
+  return tables;
 }
 
 uint64_t WordAt(const char* at) {
   uint64_t word = 0;
   std::memcpy(&word, at, sizeof word);
   return word;
+}
+
+uint32_t ByTables(std::string_view bytes, uint32_t crc) {
+  static constexpr Tables kTables = MakeTables();
+  for (; bytes.size() >= sizeof(uint64_t); bytes.remove_prefix(sizeof(uint64_t))) {
+    const uint64_t word = WordAt(bytes.data()) ^ crc;
+    crc = kTables[7][word & 0xff] ^ kTables[6][word >> 8 & 0xff] ^ kTables[5][word >> 16 & 0xff] ^
+          kTables[4][word >> 24 & 0xff] ^ kTables[3][word >> 32 & 0xff] ^
+          kTables[2][word >> 40 & 0xff] ^ kTables[1][word >> 48 & 0xff] ^ kTables[0][word >> 56];
+  }
+  for (const char byte : bytes) {
+    crc = (crc >> 8) ^ kTables[0][(crc ^ static_cast<unsigned char>(byte)) & 0xff];
+  }
+  return crc;
 }
 
 // The processor's instruction for eight bytes.
@@ -72,7 +83,7 @@ class LaneShift {
   LaneShift() {
     const std::string zeros(kLaneBytes, '\0');
     for (std::size_t bit = 0; bit < 32; ++bit) {
-      const uint32_t part = ByBytes(zeros, uint32_t{1} << bit);
+      const uint32_t part = ByTables(zeros, uint32_t{1} << bit);
       for (std::size_t value = 0; value < 256; ++value) {
         if ((value >> bit % 8 & 1) != 0) tables_[bit / 8][value] ^= part;
       }
@@ -104,7 +115,7 @@ EVENTLOG_WITH_CRC32C uint32_t ByWords(std::string_view bytes, uint32_t crc) {
   for (; bytes.size() >= sizeof(uint64_t); bytes.remove_prefix(sizeof(uint64_t))) {
     wide = Add(wide, bytes.data());
   }
-  return ByBytes(bytes, static_cast<uint32_t>(wide));
+  return ByTables(bytes, static_cast<uint32_t>(wide));
 }
 #endif
 
@@ -115,7 +126,7 @@ uint32_t Crc32c(std::string_view bytes, uint32_t before) {
   static const bool has_instruction = HasInstruction();
   if (has_instruction) return ~ByWords(bytes, ~before);
 #endif
-  return ~ByBytes(bytes, ~before);
+  return ~ByTables(bytes, ~before);
 }
 
 }  // namespace eventlog::inline v1::kafka

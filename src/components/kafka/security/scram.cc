@@ -1,16 +1,12 @@
 #include "kafka/security/scram.h"
 
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
-#include "base/assert.h"
 #include "fmt/format.h"
+#include "kafka/security/digest.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -18,28 +14,8 @@ namespace {
 constexpr std::string_view kClientKey = "Client Key";
 constexpr std::string_view kServerKey = "Server Key";
 
-const EVP_MD* HashOf(ScramMechanism mechanism) {
-  return mechanism == ScramMechanism::kSha512 ? EVP_sha512() : EVP_sha256();
-}
-
-const unsigned char* BytesAt(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-unsigned char* BytesAt(std::string* text) { return reinterpret_cast<unsigned char*>(text->data()); }
-
-std::string Hmac(ScramMechanism mechanism, std::string_view key, std::string_view text) {
-  std::string code(ScramKeyBytes(mechanism), '\0');
-  EVENTLOG_ASSERT(HMAC(HashOf(mechanism), key.data(), static_cast<int>(key.size()), BytesAt(text),
-                       text.size(), BytesAt(&code), nullptr) != nullptr);
-  return code;
-}
-
-std::string Hash(ScramMechanism mechanism, std::string_view text) {
-  std::string hash(ScramKeyBytes(mechanism), '\0');
-  EVENTLOG_ASSERT(EVP_Digest(text.data(), text.size(), BytesAt(&hash), nullptr, HashOf(mechanism),
-                             nullptr) == 1);
-  return hash;
+Sha ShaOf(ScramMechanism mechanism) {
+  return mechanism == ScramMechanism::kSha512 ? Sha::k512 : Sha::k256;
 }
 
 // Reads the attribute "n=value," at the beginning, with or without the comma. nullopt: it is not
@@ -62,28 +38,20 @@ std::optional<std::string> NameFrom(std::string_view text) {
 
 }  // namespace
 
-bool IsSameSecret(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
-
 std::size_t ScramKeyBytes(ScramMechanism mechanism) {
-  return static_cast<std::size_t>(EVP_MD_size(HashOf(mechanism)));
+  return static_cast<std::size_t>(ShaOf(mechanism));
 }
 
 ScramCredential ScramCredentialFrom(ScramMechanism mechanism, std::string_view salted_password,
                                     std::string salt, int32_t iterations) {
   return {iterations, std::move(salt),
-          Hash(mechanism, Hmac(mechanism, salted_password, kClientKey)),
-          Hmac(mechanism, salted_password, kServerKey)};
+          Digest(ShaOf(mechanism), Hmac(ShaOf(mechanism), salted_password, kClientKey)),
+          Hmac(ShaOf(mechanism), salted_password, kServerKey)};
 }
 
 ScramCredential MakeScramCredential(ScramMechanism mechanism, std::string_view password,
                                     std::string salt, int32_t iterations) {
-  std::string salted(ScramKeyBytes(mechanism), '\0');
-  EVENTLOG_ASSERT(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()),
-                                    BytesAt(salt), static_cast<int>(salt.size()), iterations,
-                                    HashOf(mechanism), static_cast<int>(salted.size()),
-                                    BytesAt(&salted)) == 1);
+  const std::string salted = Pbkdf2(ShaOf(mechanism), password, salt, iterations);
   return ScramCredentialFrom(mechanism, salted, std::move(salt), iterations);
 }
 
@@ -95,7 +63,7 @@ bool IsPassword(ScramMechanism mechanism, const ScramCredential& credential,
 }
 
 std::string SaltFor(std::string_view secret, std::string_view user) {
-  return Hmac(ScramMechanism::kSha256, secret, user).substr(0, 16);
+  return Hmac(Sha::k256, secret, user).substr(0, 16);
 }
 
 std::optional<std::string> ScramExchange::Begin(std::string_view message) {
@@ -136,13 +104,13 @@ std::optional<std::string> ScramExchange::Finish(std::string_view message) const
   // librdkafka 2.0 sends its own nonce twice, which Kafka accepts.
   if (!TakeAttribute('r', &left).value_or("").ends_with(nonce_)) return std::nullopt;
   const std::string both = fmt::format("{},{},{}", client_first_, server_first_, without_proof);
-  const std::string signature = Hmac(mechanism_, credential_.stored_key, both);
+  const std::string signature = Hmac(ShaOf(mechanism_), credential_.stored_key, both);
   if (proof.size() != signature.size()) return std::nullopt;
   for (std::size_t i = 0; i < proof.size(); ++i) {
     proof[i] = static_cast<char>(proof[i] ^ signature[i]);  // the client's key
   }
-  if (!IsSameSecret(Hash(mechanism_, proof), credential_.stored_key)) return std::nullopt;
-  return "v=" + absl::Base64Escape(Hmac(mechanism_, credential_.server_key, both));
+  if (!IsSameSecret(Digest(ShaOf(mechanism_), proof), credential_.stored_key)) return std::nullopt;
+  return "v=" + absl::Base64Escape(Hmac(ShaOf(mechanism_), credential_.server_key, both));
 }
 
 }  // namespace eventlog::inline v1::kafka

@@ -11,9 +11,6 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Takes equally long wherever they differ.
-bool IsSameSecret(std::string_view a, std::string_view b);
-
 // What the server knows of a password. Whoever reads it cannot log in with it.
 struct ScramCredential {
   int32_t iterations = 0;

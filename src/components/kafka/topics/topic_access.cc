@@ -63,4 +63,31 @@ absl::Status CommittedRecords::Begin() {
   return nearest.has_value() ? consumer_.Seek(OffsetSpec::At(*nearest)) : moved;
 }
 
+absl::Status VisitCommitted(const std::shared_ptr<internal::Engine>& engine,
+                            const std::string& topic,
+                            absl::FunctionRef<bool(const RecordView&)> visit) {
+  EVENTLOG_ASSIGN_OR_RETURN(CommittedRecords from, CommittedRecords::Open(engine, topic, {}));
+  ConsumerRecords records;
+  do {
+    EVENTLOG_RETURN_IF_ERROR(from.Next(&records));
+    for (const RecordView& record : records) {
+      if (!visit(record)) return absl::OkStatus();
+    }
+  } while (!records.empty());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<int32_t> CountPartitions(internal::Engine* engine, const std::string& topic) {
+  const internal::Call call(engine);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  EVENTLOG_ASSIGN_OR_RETURN(const auto found, engine->topics().Find(topic));
+  return static_cast<int32_t>(found->partitions().size());
+}
+
+absl::StatusOr<std::vector<std::string>> TopicNames(internal::Engine* engine) {
+  const internal::Call call(engine);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return engine->topics().Names();
+}
+
 }  // namespace eventlog::inline v1::kafka

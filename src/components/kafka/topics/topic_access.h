@@ -5,7 +5,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
 #include "eventlog/consumer.h"
@@ -48,5 +50,16 @@ class CommittedRecords {
   int32_t last_ = 0;  // of the partitions to read
   int64_t offset_ = 0;
 };
+
+// Calls `visit` with each of those records, until it returns false. Errors as CommittedRecords.
+absl::Status VisitCommitted(const std::shared_ptr<internal::Engine>& engine,
+                            const std::string& topic,
+                            absl::FunctionRef<bool(const RecordView&)> visit);
+
+// NotFound (kUnknownTopic); FailedPrecondition (kClosed).
+absl::StatusOr<int32_t> CountPartitions(internal::Engine* engine, const std::string& topic);
+
+// The topics of users, sorted. FailedPrecondition (kClosed).
+absl::StatusOr<std::vector<std::string>> TopicNames(internal::Engine* engine);
 
 }  // namespace eventlog::inline v1::kafka

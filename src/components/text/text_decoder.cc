@@ -1,11 +1,11 @@
-#include "cli/text_decoder.h"
+#include "text/text_decoder.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/utf8.h"
 
-namespace eventlog::inline v1::cli {
+namespace eventlog::inline v1::text {
 namespace {
 
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
@@ -101,4 +101,4 @@ absl::Status TextDecoder::Decode(bool all, std::size_t from, std::string* input)
   return absl::OkStatus();
 }
 
-}  // namespace eventlog::inline v1::cli
+}  // namespace eventlog::inline v1::text

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 
-namespace eventlog::inline v1::cli {
+namespace eventlog::inline v1::text {
 
 // Removes the byte-order mark of one input, and converts UTF-16, which such a mark announces. Other
 // input stays as it is, whatever its bytes mean.
@@ -34,4 +34,4 @@ class TextDecoder {
   std::string_view guess_;
 };
 
-}  // namespace eventlog::inline v1::cli
+}  // namespace eventlog::inline v1::text

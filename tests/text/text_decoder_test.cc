@@ -1,11 +1,11 @@
-#include "cli/text_decoder.h"
+#include "text/text_decoder.h"
 
 #include <string>
 #include <vector>
 
 #include "support/catch.h"
 
-namespace eventlog::cli {
+namespace eventlog::text {
 namespace {
 
 // The text of `input`, which comes in pieces of this size behind text that is decoded already.
@@ -95,4 +95,4 @@ TEST_CASE("UTF-16 that is cut or has half a letter is refused", "[cli]") {
 }
 
 }  // namespace
-}  // namespace eventlog::cli
+}  // namespace eventlog::text

@@ -1,0 +1,10 @@
+# The console's page, with its style and its scripts in it, as one string of C++.
+set(page ${CMAKE_CURRENT_LIST_DIR}/page)
+file(READ ${page}/console.html html)
+foreach(part console.css text.js log.js partitions.js records.js group.js console.js)
+  file(READ ${page}/${part} text)
+  string(REPLACE "/* ${part} */" "${text}" html "${html}")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/${part})
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/console.html)
+file(CONFIGURE OUTPUT console_page.inc CONTENT "R\"page(@html@)page\"\n" @ONLY)

@@ -1,0 +1,210 @@
+#include "kafka/registry/avro_schema.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "base/error.h"
+#include "eventlog/status_macros.h"
+#include "kafka/registry/schema_json.h"
+
+namespace eventlog::inline v1::kafka {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kPrimitives[] = {"null",  "boolean", "int",   "long",
+                                            "float", "double",  "bytes", "string"};
+
+absl::Status NoAvro(const std::string& why) { return absl::InvalidArgumentError(why); }
+
+// Java's Avro takes the letters of all alphabets.
+absl::Status CheckName(const std::string& name) {
+  const bool is_good = !name.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(name[0])) &&
+                       std::all_of(name.begin(), name.end(), [](unsigned char letter) {
+                         return letter == '_' || letter > 127 || absl::ascii_isalnum(letter);
+                       });
+  if (is_good) return absl::OkStatus();
+  return NoAvro("\"" + name + "\" is no name: it has letters, digits and _, and no digit first");
+}
+
+std::string FullName(const std::string& name, const std::string& space) {
+  if (name.starts_with('.')) return name.substr(1);  // in no namespace
+  return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;
+}
+
+std::string SpaceOf(const std::string& full_name) {
+  const std::size_t dot = full_name.rfind('.');
+  return dot == std::string::npos ? "" : full_name.substr(0, dot);
+}
+
+absl::StatusOr<std::string> TextAt(const json& object, const std::string& attribute) {
+  const auto found = object.find(attribute);
+  if (found != object.end() && found->is_string()) return found->get<std::string>();
+  return NoAvro("\"" + attribute + "\" is missing, or no string");
+}
+
+// None where there is no such attribute.
+absl::StatusOr<std::vector<std::string>> TextsAt(const json& object, const std::string& attribute) {
+  const json texts = object.value(attribute, json::array());
+  const auto is_text = [](const json& each) { return each.is_string(); };
+  if (texts.is_array() && std::all_of(texts.begin(), texts.end(), is_text)) {
+    return texts.get<std::vector<std::string>>();
+  }
+  return NoAvro("\"" + attribute + "\" is no array of strings");
+}
+
+// Its functions also rewrite the JSON that they read to one form. `space` is the namespace around
+// it.
+class AvroParser {
+ public:
+  AvroParser() {
+    for (const std::string_view kind : kPrimitives) {
+      names_.emplace(kind, Add({.kind = std::string(kind)}));
+    }
+  }
+
+  absl::StatusOr<std::size_t> Parse(json* type, const std::string& space) {
+    if (type->is_string()) return Find(type, space);
+    if (type->is_array()) return ParseUnion(type, space);
+    if (!type->is_object()) return NoAvro("a type is a name, an object or an array");
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string kind, TextAt(*type, "type"));
+    if (kind == "array") return ParseContainer(type, kind, "items", space);
+    if (kind == "map") return ParseContainer(type, kind, "values", space);
+    if (kind == "record" || kind == "error" || kind == "enum" || kind == "fixed") {
+      return ParseNamed(type, kind == "error" ? "record" : kind, space);
+    }
+    if (type->size() > 1) return Find(&(*type)["type"], space);
+    *type = kind;
+    return Find(type, space);
+  }
+  std::vector<AvroType> TakeTypes() { return std::move(types_); }
+
+ private:
+  std::size_t Add(AvroType type) {
+    types_.push_back(std::move(type));
+    return types_.size() - 1;
+  }
+
+  absl::StatusOr<std::size_t> Find(json* name, const std::string& space) const {
+    const std::string written = name->get<std::string>();
+    const bool is_primitive =
+        std::count(std::begin(kPrimitives), std::end(kPrimitives), written) > 0;
+    auto found = names_.find(is_primitive ? written : FullName(written, space));
+    if (found == names_.end()) found = names_.find(written);
+    if (found == names_.end()) return NoAvro("no type is called \"" + written + "\"");
+    *name = found->first;
+    return found->second;
+  }
+
+  absl::StatusOr<std::size_t> ParseUnion(json* branches, const std::string& space) {
+    AvroType all = {.kind = "union"};
+    std::set<std::string> seen;
+    for (json& branch : *branches) {
+      EVENTLOG_ASSIGN_OR_RETURN(all.parts.emplace_back(), Parse(&branch, space));
+      const AvroType& type = types_[all.parts.back()];
+      if (type.kind == "union") return NoAvro("a union has a union as a branch");
+      const std::string& name = type.name.empty() ? type.kind : type.name;
+      if (!seen.insert(name).second) return NoAvro("a union has " + name + " twice");
+    }
+    return Add(std::move(all));
+  }
+
+  absl::StatusOr<std::size_t> ParseContainer(json* type, const std::string& kind,
+                                             const std::string& attribute,
+                                             const std::string& space) {
+    if (!type->contains(attribute)) return NoAvro("\"" + attribute + "\" is missing");
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t inner, Parse(&(*type)[attribute], space));
+    return Add({.kind = kind, .parts = {inner}});
+  }
+
+  absl::StatusOr<std::size_t> ParseNamed(json* type, const std::string& kind, std::string space) {
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string written, TextAt(*type, "name"));
+    if (type->contains("namespace") && !(*type)["namespace"].is_null()) {
+      EVENTLOG_ASSIGN_OR_RETURN(space, TextAt(*type, "namespace"));
+    }
+    AvroType named = {.kind = kind, .name = FullName(written, space)};
+    space = SpaceOf(named.name);
+    EVENTLOG_RETURN_IF_ERROR(CheckName(named.name.substr(space.empty() ? 0 : space.size() + 1)));
+    EVENTLOG_ASSIGN_OR_RETURN(named.aliases, TextsAt(*type, "aliases"));
+    for (std::string& alias : named.aliases) alias = FullName(alias, space);
+    type->erase("namespace");
+    (*type)["name"] = named.name;
+    (*type)["aliases"] = named.aliases;
+    const std::size_t place = Add({.kind = kind, .name = named.name});  // its fields may name it
+    if (!names_.emplace(named.name, place).second) return NoAvro(named.name + " is defined twice");
+    const absl::Status read = kind == "record" ? ReadFields(type, &named)
+                              : kind == "enum" ? ReadSymbols(*type, &named)
+                                               : ReadSize(*type, &named);
+    if (!read.ok()) return internal::Annotate(read, named.name);
+    types_[place] = std::move(named);
+    return place;
+  }
+
+  absl::Status ReadFields(json* type, AvroType* record) {
+    json& fields = (*type)["fields"];
+    if (!fields.is_array()) return NoAvro("\"fields\" is missing, or no array");
+    std::set<std::string> seen;
+    for (json& written : fields) {
+      if (!written.is_object()) return NoAvro("a field is no object");
+      AvroType::Field& field = record->fields.emplace_back();
+      EVENTLOG_ASSIGN_OR_RETURN(field.name, TextAt(written, "name"));
+      EVENTLOG_RETURN_IF_ERROR(CheckName(field.name));
+      if (!seen.insert(field.name).second) return NoAvro("two fields are called " + field.name);
+      EVENTLOG_ASSIGN_OR_RETURN(field.aliases, TextsAt(written, "aliases"));
+      const auto parsed = Parse(&written["type"], SpaceOf(record->name));
+      if (!parsed.ok()) return internal::Annotate(parsed.status(), "field " + field.name);
+      field.type = *parsed;
+      field.has_default = written.contains("default");
+      written["aliases"] = field.aliases;
+      written.emplace("order", "ascending");
+    }
+    return absl::OkStatus();
+  }
+
+  static absl::Status ReadSymbols(const json& type, AvroType* choice) {
+    if (!type.contains("symbols")) return NoAvro("\"symbols\" is missing");
+    EVENTLOG_ASSIGN_OR_RETURN(choice->symbols, TextsAt(type, "symbols"));
+    std::set<std::string> seen;
+    for (const std::string& symbol : choice->symbols) {
+      EVENTLOG_RETURN_IF_ERROR(CheckName(symbol));
+      if (!seen.insert(symbol).second) return NoAvro("the symbol " + symbol + " is there twice");
+    }
+    choice->has_default = type.contains("default");
+    if (choice->has_default && !seen.contains(TextAt(type, "default").value_or(""))) {
+      return NoAvro("the default is none of the symbols");
+    }
+    return absl::OkStatus();
+  }
+
+  static absl::Status ReadSize(const json& type, AvroType* fixed) {
+    const json size = type.value("size", json());
+    if (!size.is_number_unsigned() || !std::in_range<int32_t>(size.get<uint64_t>())) {
+      return NoAvro("\"size\" is missing, or no number of bytes");
+    }
+    fixed->size = size.get<int64_t>();
+    return absl::OkStatus();
+  }
+
+  std::vector<AvroType> types_;
+  std::map<std::string, std::size_t> names_;
+};
+
+}  // namespace
+
+absl::StatusOr<AvroSchema> ParseAvro(std::string_view text,
+                                     absl::Span<const std::string_view> known) {
+  AvroParser parser;
+  for (const std::string_view other : known) {
+    EVENTLOG_ASSIGN_OR_RETURN(json type, ParseShallowJson("a reference", other));
+    EVENTLOG_RETURN_IF_ERROR(parser.Parse(&type, "").status());
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(json type, ParseShallowJson("the schema", text));
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t root, parser.Parse(&type, ""));
+  return AvroSchema{parser.TakeTypes(), root, type.dump()};
+}
+
+}  // namespace eventlog::inline v1::kafka
