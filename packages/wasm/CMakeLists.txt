@@ -1,0 +1,71 @@
+# The test broker as one file of WebAssembly. ./build runs this; src/components/wasm has the code.
+cmake_minimum_required(VERSION 3.25)
+project(eventlog_wasm LANGUAGES C CXX)
+set(CMAKE_CXX_STANDARD 20)
+file(REAL_PATH ${PROJECT_SOURCE_DIR}/../.. root)
+set(src ${root}/src)
+set(libraries ${PROJECT_BINARY_DIR}/libraries)
+set(sysroot ${libraries}/usr)
+
+find_program(CCACHE ccache)
+if(CCACHE)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${root} ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+endif()
+
+# -Os: every host compiles the file once more, and that takes time by its size.
+add_compile_options(--sysroot=${sysroot} -Os -DNDEBUG -fno-exceptions -mbulk-memory
+  -mnontrapping-fptoint -fmacro-prefix-map=${root}/=)
+set(emulated signal mman getpid process-clocks)
+foreach(part IN LISTS emulated)
+  string(TOUPPER ${part} part)
+  string(REPLACE - _ part ${part})
+  add_compile_definitions(_WASI_EMULATED_${part})
+endforeach()
+add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-nostdinc++>)
+include_directories(SYSTEM one_thread
+  $<$<COMPILE_LANGUAGE:CXX>:${sysroot}/lib/llvm-19/include/wasm32-wasi/c++/v1>)
+
+include(libraries.cmake)
+
+# Whole folders, so that a new file which needs Linux is noticed at once. These are left out:
+# src/components/wasm stands in for what a log in memory needs of them.
+set(linux
+  base/checksum_avx2 base/fork_guard base/futex base/system_random base/thread
+  io/absolute_path io/descriptor io/directory_lock io/event_fd io/file_identity io/file_watch
+  io/local_socket io/network_file_system io/owned_descriptor io/posix_file io/posix_file_system
+  io/presence io/secret_file io/shared_memory
+  engine/backup engine/log_follower engine/read_only engine/take_over
+  net/deputy net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
+  security/digest)
+list(JOIN linux | linux)
+add_executable(broker)
+set(components ${src}/components)
+file(GLOB kafka LIST_DIRECTORIES ON ${components}/kafka/*)
+foreach(folder client engine catalog group partition journal segment format io base)
+  list(APPEND folders ${src}/${folder})
+endforeach()
+foreach(folder IN LISTS folders kafka ITEMS ${components}/kafka ${components}/net
+        ${components}/text)
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "/(${linux})\\.cc$")
+  if(sources)
+    target_sources(broker PRIVATE ${sources})
+    cmake_path(GET folder FILENAME group)
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${group})
+  endif()
+endforeach()
+add_subdirectory(${components}/wasm wasm)
+set_target_properties(broker PROPERTIES SUFFIX .wasm UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+
+include(${components}/kafka/console/page.cmake)
+target_include_directories(broker PRIVATE
+  ${root}/include ${src} ${components} ${PROJECT_BINARY_DIR})
+target_compile_definitions(broker PRIVATE FMT_HEADER_ONLY JSON_NOEXCEPTION)
+target_compile_options(broker PRIVATE -Wall -Werror)
+list(TRANSFORM emulated PREPEND wasi-emulated-)
+target_link_libraries(broker PRIVATE libraries ${emulated} c++ c++abi c
+  ${sysroot}/lib/llvm-19/lib/clang/19/lib/wasi/libclang_rt.builtins-wasm32.a)
+# The stack comes first, so that one which overflows traps.
+target_link_options(broker PRIVATE --sysroot=${sysroot} -nodefaultlibs -mexec-model=reactor
+  LINKER:--strip-all,--stack-first,-z,stack-size=1048576)

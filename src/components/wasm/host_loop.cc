@@ -1,0 +1,125 @@
+#include "wasm/host_loop.h"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "eventlog/clock.h"
+#include "io/event_fd.h"
+#include "net/deputy.h"
+#include "net/loop.h"
+
+namespace eventlog::inline v1 {
+namespace {
+
+using Task = net::Loop::Task;
+using Due = std::pair<absl::Duration, uint64_t>;  // the number keeps equal times in their order
+
+// A module has one broker, so all its loops are this one.
+struct Tasks {
+  std::deque<Task> posted;
+  std::map<Due, Task> timers;
+  std::map<int, Task> watches;  // by their events
+  std::set<int> raised;
+  uint64_t last_timer = 0;
+  int last_event = 0;
+};
+
+Tasks& TheTasks() {
+  static auto* const tasks = new Tasks;
+  return *tasks;
+}
+
+absl::Duration Now() { return Clock::System()->Monotonic(); }
+
+// Keeps a task in a map.
+template <typename Key>
+class Entry final : public net::Loop::Planned {
+ public:
+  Entry(std::map<Key, Task>* in, Key key, Task task) : in_(in), key_(key) {
+    in->emplace(key, std::move(task));
+  }
+  ~Entry() override { in_->extract(key_); }  // the task may own other entries
+  Entry(const Entry&) = delete;
+  Entry& operator=(const Entry&) = delete;
+
+ private:
+  std::map<Key, Task>* const in_;
+  const Key key_;
+};
+
+// False: none was due.
+bool RunOne() {
+  Tasks& tasks = TheTasks();
+  if (!tasks.posted.empty()) {
+    Task task = std::move(tasks.posted.front());
+    tasks.posted.pop_front();
+    task();
+    return true;
+  }
+  for (auto& [event, task] : tasks.watches) {
+    if (!tasks.raised.contains(event)) continue;
+    task();
+    return true;
+  }
+  if (tasks.timers.empty() || tasks.timers.begin()->first.first > Now()) return false;
+  tasks.timers.extract(tasks.timers.begin()).mapped()();
+  return true;
+}
+
+}  // namespace
+
+absl::Duration wasm::RunLoop() {
+  while (RunOne()) {
+  }
+  const auto& timers = TheTasks().timers;
+  return timers.empty() ? absl::InfiniteDuration() : timers.begin()->first.first - Now();
+}
+
+namespace net {
+
+struct Loop::State {};
+
+Loop::Loop() = default;
+Loop::~Loop() = default;
+bool Loop::HasThreads() { return false; }
+
+absl::Status Loop::Make(absl::FunctionRef<void()> make) {
+  make();
+  return absl::OkStatus();
+}
+
+// NOLINTBEGIN(readability-convert-member-functions-to-static): with threads they need the object
+absl::Status Loop::Start() { return absl::OkStatus(); }
+void Loop::Close() {}
+void Loop::Post(Task task) { TheTasks().posted.push_back(std::move(task)); }
+void Loop::RunBlocking(Task task) { Post(std::move(task)); }  // a log in memory blocks nobody
+
+std::unique_ptr<Loop::Planned> Loop::After(absl::Duration delay, Task task) {
+  const Due due = {Now() + delay, ++TheTasks().last_timer};
+  return std::make_unique<Entry<Due>>(&TheTasks().timers, due, std::move(task));
+}
+
+std::unique_ptr<Loop::Planned> Loop::WhenReadable(int fd, Task task) {
+  return std::make_unique<Entry<int>>(&TheTasks().watches, fd, std::move(task));
+}
+
+Deputy::~Deputy() = default;
+bool Deputy::Cover(absl::FunctionRef<void()> /*task*/) { return false; }
+// NOLINTEND(readability-convert-member-functions-to-static)
+
+}  // namespace net
+
+namespace internal {
+
+absl::StatusOr<EventFd> EventFd::Create() { return EventFd(++TheTasks().last_event); }
+EventFd::EventFd(EventFd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+EventFd::~EventFd() { Lower(); }
+void EventFd::Raise() { TheTasks().raised.insert(fd_); }
+void EventFd::Lower() { TheTasks().raised.erase(fd_); }
+
+}  // namespace internal
+}  // namespace eventlog::inline v1
