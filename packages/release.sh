@@ -41,8 +41,8 @@ build_arm64() {
 
 release() {
   need_base
-  need python3
-  local programs=build/programs version kind
+  need python3 zip
+  local programs=build/programs version kind missing
   local -A needed=([java]=mvn [javascript]=npm)
   build_preset release eventlog_static
   install -D build/static/eventlog "$programs/$(uname -m)/eventlog"
@@ -50,16 +50,25 @@ release() {
     build_arm64
     install -D build-arm64/static/eventlog "$programs/aarch64/eventlog"
   fi
+  wasm
+  install -m 644 build-wasm/broker.{wasm,license} "$programs"
   version=$(build/static/eventlog --version)
   rm -rf release
-  for kind in packages/*/; do
-    kind=$(basename "$kind")
+  for kind in java javascript linux python; do
     if command -v "${needed[$kind]:-true}" >/dev/null; then
       quietly "packages/$kind/build" "$programs" "${version#eventlog }" release
     else
       echo "dev: packages/$kind is left out, because there is no ${needed[$kind]}"
     fi
   done
+  missing=$(packages/owner)
+  if [ -n "$missing" ]; then
+    echo "dev: packages/owner.conf does not say ${missing//$'\n'/, }. The packages work without that,"
+    echo "dev: but Maven Central wants all of it, so there is no maven-central.zip"
+  elif command -v mvn >/dev/null; then
+    need gpg gpg-agent
+    packages/java/bundle "${version#eventlog }" release
+  fi
   (cd release && sha256sum -- * >SHA256SUMS)
   passed="passed, the files are in $PWD/release"
 }

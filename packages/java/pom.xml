@@ -1,8 +1,9 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
+  <!-- ./build sets the group and the version, and adds what ../owner.conf says. -->
   <groupId>eventlog</groupId>
   <artifactId>eventlog-junit</artifactId>
-  <version>0-SNAPSHOT</version> <!-- ./build sets it -->
+  <version>0-SNAPSHOT</version>
   <name>eventlog-junit</name>
   <description>A Kafka broker in memory for tests, which misbehaves on demand</description>
   <licenses>
@@ -15,12 +16,19 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <chicory.version>1.7.5</chicory.version>
     <!-- The same input makes the same bytes. -->
     <project.build.outputTimestamp>2000-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
-  <!-- Test suites bring their own versions. -->
   <dependencies>
+    <!-- It goes into the jar under another name: a project may have a version of its own. -->
+    <dependency>
+      <groupId>com.dylibso.chicory</groupId>
+      <artifactId>wasi</artifactId>
+      <version>${chicory.version}</version>
+    </dependency>
+    <!-- Test suites bring their own versions of these. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
@@ -42,11 +50,29 @@
         <version>3.3.1</version>
       </plugin>
       <plugin>
+        <groupId>com.dylibso.chicory</groupId>
+        <artifactId>chicory-compiler-maven-plugin</artifactId>
+        <version>${chicory.version}</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <name>eventlog.junit.WasmBroker</name>
+              <wasmFile>broker.wasm</wasmFile>
+              <!-- A few functions are too long for a method. -->
+              <interpreterFallback>SILENT</interpreterFallback>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.1</version>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all</arg>
+            <arg>-Xlint:all,-classfile</arg> <!-- Chicory's annotations are not there -->
             <arg>-Xdoclint:all,-missing</arg>
             <arg>-Werror</arg>
           </compilerArgs>
@@ -62,6 +88,34 @@
             </manifestEntries>
           </archive>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <configuration>
+              <relocations>
+                <relocation>
+                  <pattern>com.dylibso.chicory</pattern>
+                  <shadedPattern>eventlog.junit.chicory</shadedPattern>
+                </relocation>
+              </relocations>
+              <filters>
+                <filter>
+                  <artifact>com.dylibso.chicory:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/**</exclude>
+                    <exclude>module-info.class</exclude>
+                  </excludes>
+                </filter>
+              </filters>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

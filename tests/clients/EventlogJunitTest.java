@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -46,8 +47,12 @@ class EventlogJunitTest {
 
   private static Process start(String... options) throws IOException {
     var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    command.add("-Dos.arch=" + System.getProperty("os.arch"));
     command.addAll(List.of(options));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), "EventlogJunitTest"));
+    // By a file: Java 17 writes arguments in file.encoding, which a test may have changed.
+    Path path = Files.createTempFile(Path.of("target"), "path", "");
+    Files.writeString(path, "-cp '" + System.getProperty("java.class.path") + "'");
+    command.addAll(List.of("@" + path, "EventlogJunitTest"));
     return new ProcessBuilder(command).start();
   }
 
@@ -73,10 +78,41 @@ class EventlogJunitTest {
   }
 
   @Test
-  void anotherMachineIsToldWhatToDo() throws Exception {
-    String errors = String.join("\n", start("-Dos.arch=riscv64").errorReader().lines().toList());
-    assertTrue(errors.contains("no broker for Linux on riscv64"), errors);
-    assertTrue(errors.contains("EVENTLOG_PROGRAM"), errors);
+  void anotherMachineGetsWebAssembly() throws Exception {
+    Process run = start("-Dos.arch=riscv64");
+    String address = run.inputReader().readLine();
+    assertTrue(listens(Integer.parseInt(address.substring("127.0.0.1:".length()))));
+    assertEquals(0, run.children().count());
+    run.destroyForcibly();
+  }
+
+  @Test
+  void aWaitReturnsTheRecordsOrSaysWhatHasComeInstead(KafkaBroker broker) {
+    CompletableFuture.runAsync(() -> broker.append(new ProducerRecord<>("bills", "für 5 €")));
+    assertEquals("für 5 €", broker.waitFor("bills", 1, Duration.ofMinutes(1)).get(0).value());
+    var error =
+        assertThrows(AssertionError.class, () -> broker.waitFor("bills", 2, Duration.ofMillis(50)));
+    assertEquals(
+        "bills has 1 record after 50 ms, not 2\n"
+            + "  partition 0, offset 0: key null, value \"für 5 €\"\nno other topic has any",
+        error.getMessage());
+  }
+
+  @Test
+  void recordsComeBackFromTheirFile(KafkaBroker broker, @TempDir Path folder) throws Exception {
+    Path file = folder.resolve("orders.jsonl");
+    broker.append(new ProducerRecord<>("orders", "für 5 € 🎉"));
+    broker.append(new ProducerRecord<>("bills", "bill-1"));
+    broker.save(file, "orders");
+    broker.save(folder.resolve("all.jsonl"));
+    assertEquals(2, Files.readAllLines(folder.resolve("all.jsonl")).size());
+    broker.reset();
+    broker.load(file);
+    assertEquals("für 5 € 🎉", broker.records("orders").get(0).value());
+    assertEquals(List.of(), broker.records("bills"));
+    Files.writeString(file, "\ufeff\r\n{}");
+    var error = assertThrows(IllegalArgumentException.class, () -> broker.load(file));
+    assertTrue(error.getMessage().startsWith(file + ": line 2"), error.getMessage());
   }
 
   @Test

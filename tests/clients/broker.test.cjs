@@ -1,14 +1,17 @@
 // What @eventlog/broker promises beyond what the examples show. By Jest, and by require().
 const { spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
-const { writeFileSync } = require('node:fs');
+const { cpSync, writeFileSync } = require('node:fs');
 const { globalAgent } = require('node:http');
 const { connect } = require('node:net');
+const { dirname } = require('node:path');
 const { setTimeout } = require('node:timers/promises');
 const { expect, jest: mocks, test } = require('@jest/globals');
 const { Broker, startBroker } = require('@eventlog/broker');
 
 const broker = new Broker();
+
+mocks.setTimeout(60_000); // some start programs, on a busy machine
 
 test.each([1, 2])('test %i finds an empty broker', async () => {
   await broker.createTopic('orders');
@@ -110,8 +113,44 @@ test('nothing is left of a killed run', async () => {
   expect(await listens()).toBe(false);
 });
 
-test('another machine is told what to do', () => {
-  const elsewhere = `Object.defineProperty(process, 'arch', { value: 'riscv64' });${program}`;
-  const { stderr } = spawnSync('node', ['-e', elsewhere], { env: { PATH: process.env.PATH } });
-  expect(String(stderr)).toContain('@eventlog/linux-riscv64 is not installed');
+test('the package works in any folder, and the options of Node are for the tests only', () => {
+  cpSync(dirname(require.resolve('@eventlog/broker')), '50% #1', { recursive: true });
+  const start = `
+    process.env.NODE_OPTIONS = '--require ./missing.js';
+    require('./50% #1').startBroker().then((broker) => console.log(broker.address));`;
+  expect(String(spawnSync('node', ['-e', start]).stdout)).toMatch(/^127\.0\.0\.1:\d+\n$/);
+});
+
+test('EVENTLOG_PROGRAM can name a script, and a broker ends with its input only where that is asked for', async () => {
+  process.env.EVENTLOG_PROGRAM = `${dirname(require.resolve('@eventlog/broker'))}/serve.js`;
+  const other = await startBroker({ topics: { orders: 2 } });
+  const run = spawn('node', [process.env.EVENTLOG_PROGRAM], { stdio: ['ignore', 'pipe', 'inherit'] });
+  delete process.env.EVENTLOG_PROGRAM;
+  expect(await other.append('orders', '', { partition: 1 })).toEqual({ partition: 1, offset: 0 });
+  other.close();
+  const [address] = await once(run.stdout, 'data');
+  expect(await new Broker(String(address).trim()).faults()).toEqual([]);
+  run.kill();
+});
+
+test('a wait returns the records when they have come, also under fake timers', async () => {
+  mocks.useFakeTimers({ doNotFake: ['nextTick'] });
+  const [bills] = await Promise.all([broker.waitFor('bills'), broker.append('bills', 'bill-1')]);
+  expect(bills).toMatchObject([{ value: Buffer.from('bill-1') }]);
+  await expect(broker.waitFor('bills', 2, { timeoutMs: 50 })).rejects.toThrow(
+    'bills has 1 record after 50 ms, not 2\n  partition 0, offset 0: key null, value "bill-1"',
+  );
+  mocks.useRealTimers();
+});
+
+test('records come back from their file', async () => {
+  await broker.append('orders', 'für 5 € 🎉', { key: Buffer.from([255]) });
+  await broker.append('bills', null);
+  const orders = await broker.records('orders');
+  await broker.save('orders.jsonl', 'orders');
+  await broker.reset();
+  await broker.load('orders.jsonl');
+  expect([await broker.records('orders'), await broker.records('bills')]).toEqual([orders, []]);
+  writeFileSync('wrong.jsonl', '\ufeff{"topic": "a", "value": "b"}\r\n{"value": "b"}');
+  await expect(broker.load('wrong.jsonl')).rejects.toThrow('wrong.jsonl: line 2');
 });

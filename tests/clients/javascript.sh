@@ -1,40 +1,40 @@
 #!/usr/bin/env bash
-# javascript.sh SOURCE TOOL VERSION: installs the npm packages from their files into a new folder, as a user does, and
+# javascript.sh SOURCE TOOL VERSION: installs the npm package from its file into a new folder, as a user does, and
 # runs there the suite of examples/clients, the programs of the page and the tests of the package.
-set -euo pipefail
-source=$1 tool=$2 version=$3
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+. "$(dirname "$0")/as_user.sh"
 
-for machine in x86_64 aarch64; do install -D "$tool" "$work/programs/$machine/eventlog"; done
-"$source/packages/javascript/build" "$work/programs" "$version" "$work"
-mkdir "$work/suite" "$work/page" "$work/package"
-cp "$source/examples/clients/package.json" "$work"
-cp "$source"/examples/clients/*.js "$work/suite"
-cp "$source/examples/clients/orders.js" "$work/page"
-cp "$source"/tests/clients/*.test.cjs "$work/package"
-# A block of the page begins with the name of its file, or goes on with the tests.
-awk -v folder="$work/page/" '
-  /^```js$/ { getline; file = folder ($1 == "//" ? $2 : "orders.test.js"); sub(/;$/, "", file) }
-  /^```$/ { file = "" }
-  file { print >file }' "$source/docs/howto/testing-javascript.md"
-sed -i 's|@eventlog/broker/vitest|./kafka.setup.js|' "$work/page/vitest.config.js"
-mv "$work/page/jest.config.js" "$work/package/jest.config.cjs"
-
+EVENTLOG_OWNER=$source/tests/clients/owner.conf "$source/packages/javascript/build" "$programs" "$version" "$work"
 cd "$work"
+npm publish --dry-run --offline ./*.tgz >published.txt 2>&1 && grep -q "public access" published.txt ||
+  fail "$(cat published.txt)"
+! grep -i "warn.*correct" published.txt || fail "npm would change package.json"
+mkdir suite page package
+cp "$source/examples/clients/package.json" .
+cp "$source"/examples/clients/*.js suite
+cp "$source/examples/clients/orders.js" page
+cp "$source"/tests/clients/*.test.cjs package
+# A block of the page begins with the name of its file, or goes on with the tests.
+awk '
+  /^```js$/ { getline; file = "page/" ($1 == "//" ? $2 : "orders.test.js"); sub(/;$/, "", file) }
+  /^```jsonl$/ { file = "page/orders.jsonl"; next }
+  /^```$/ { file = "" }
+  file { print >file }' "$source/docs/howto/testing-javascript.md" "$source/docs/kafka.md"
+sed -i 's|@eventlog/broker/vitest|./kafka.setup.js|' page/vitest.config.js
+mv page/jest.config.js package/jest.config.cjs
+
 quietly=(--silent --no-audit --no-fund --ignore-scripts)
-npm install "${quietly[@]}" --save-optional ./*.tgz
-npm install "${quietly[@]}" --save-dev jest@29
-npm ci "${quietly[@]}"  # as CI does
-grep -q OpenSSL node_modules/@eventlog/linux-*/LICENSE ||
-  { echo "the licenses of libraries are missing" >&2 && exit 1; }
-(cd package && npx jest --testRegex 'test.cjs$')
+npm install "${quietly[@]}" --save-dev ./*.tgz jest@29 @confluentinc/schemaregistry
+grep -q "=== abseil" node_modules/@eventlog/broker/LICENSE || fail "the licenses of libraries are missing"
+PATH=$work/node_modules/.bin:$PATH
+(cd package && jest --testRegex 'test.cjs$')
 echo "test('an order', () => {})" >silent.test.js
-(npx jest silent --setupFilesAfterEnv @eventlog/broker/jest || true) 2>&1 |
+(jest silent --setupFilesAfterEnv @eventlog/broker/jest || true) 2>&1 |
   grep -q "before version 30, Jest needs .testEnvironment"
 npm install "${quietly[@]}" --save-dev jest@30
-(cd package && npx jest --testRegex 'test.cjs$')
-npx jest broker --setupFilesAfterEnv @eventlog/broker/jest
-npx jest broker --globalSetup @eventlog/broker/global-setup --testNamePattern refused
-(cd suite && npx vitest run --maxWorkers 2)
-(cd page && npx vitest run)
+(cd package && offline jest --testRegex 'test.cjs$')
+jest broker.test --setupFilesAfterEnv @eventlog/broker/jest --testNamePattern empty
+jest broker.test --globalSetup @eventlog/broker/global-setup --testNamePattern refused
+(cd package && EVENTLOG_PROGRAM=$tool jest --testRegex 'environment.test.cjs$')
+(cd suite && offline vitest run --maxWorkers 2)
+# A proxy where nobody answers.
+(cd page && offline env http_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY= vitest run)

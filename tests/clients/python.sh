@@ -1,36 +1,46 @@
 #!/usr/bin/env bash
-# python.sh SOURCE TOOL VERSION: installs the package into a new environment, and runs the examples and the programs
-# of the page there.
-set -euo pipefail
-source=$1 tool=$2 version=$3
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# python.sh SOURCE TOOL VERSION: installs each wheel into a new environment, and runs the examples, the programs of
+# the page and the tests of the package there.
+. "$(dirname "$0")/as_user.sh"
 
-machine=$(uname -m)
-install -D "$tool" "$work/programs/$machine/eventlog"
-"$source/packages/python/build" "$work/programs" "$version" "$work"
-python3 -m venv "$work/environment"
-"$work/environment/bin/pip" install -q "$work"/*"$machine".whl confluent-kafka pytest-xdist
-
-grep -q OpenSSL "$work"/environment/lib/*/site-packages/pytest_eventlog-*/licenses/LICENSE ||
-  { echo "the licenses of libraries are missing" >&2 && exit 1; }
-
-mkdir "$work/suite" "$work/page"
-cp "$source"/examples/clients/*.py "$source"/tests/clients/*.py "$work/suite"
-cp "$source/examples/clients/shop.py" "$work/page"
-# Each block is a file of its own.
-awk -v folder="$work/page" '
-  /^```python$/ { file = folder "/test_" ++count ".py"; next }
-  /^```$/ { file = "" }
-  file { print > file }' "$source/docs/howto/testing-python.md"
-
+EVENTLOG_OWNER=$source/tests/clients/owner.conf "$source/packages/python/build" "$programs" "$version" "$work"
+cd "$work"
+python3 -m venv environment
 PATH=$work/environment/bin:$PATH
-export PYTEST_ADDOPTS="-p no:cacheprovider" http_proxy=http://127.0.0.1:1  # where nobody answers
-for folder in suite page; do (cd "$work/$folder" && pytest -q -n 4); done
+pip install -q ./*"$(uname -m)".whl 'confluent-kafka[avro,json,protobuf]' pytest-xdist twine wasmtime
+twine check --strict ./*.whl
+grep -q OpenSSL environment/lib/*/site-packages/pytest_eventlog-*/licenses/LICENSE ||
+  fail "the licenses of libraries are missing"
+[ "$(for wheel in ./*.whl; do unzip -p "$wheel" '*/METADATA' | md5sum; done | uniq | wc -l)" = 1 ] ||
+  fail "uv and Poetry need the same dependencies in all wheels"
 
-cd "$work/page"
-cp "$source/tests/clients/test_settings.py" .
-pytest -q test_settings.py
-"$tool" serve --memory -- pytest -q test_settings.py
-"$tool" serve --memory -- pytest -q -n 2 test_settings.py
-KAFKA_BOOTSTRAP_SERVERS=kafka.example:9092 pytest test_1.py | grep "was kafka.example:9092 before pytest"
+mkdir suite page
+cp "$source"/examples/clients/*.py suite
+cp "$source"/examples/clients/shop.py "$source"/tests/clients/*.py page
+# Each block is a file of its own, and so is one of JSON Lines.
+awk '
+  /^```python$/ { file = "page/test_" ++count ".py"; next }
+  /^```jsonl$/ { file = "page/orders.jsonl"; next }
+  /^```$/ { file = "" }
+  file { print > file }' "$source/docs/howto/testing-python.md" "$source/docs/kafka.md"
+
+export PYTEST_ADDOPTS="-p no:cacheprovider -W error::EncodingWarning:pytest_eventlog" PYTHONWARNDEFAULTENCODING=1
+export XDG_CACHE_HOME=$work/caches
+run_suites() {
+  # A proxy where nobody answers.
+  for folder in page suite; do (cd $folder && offline env http_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY= pytest -q -n 2); done
+}
+run_suites
+(
+  cd page
+  pytest -q test_settings.py
+  "$tool" serve --memory -- pytest -q test_settings.py
+  "$tool" serve --memory -- pytest -q -n 2 test_settings.py
+  KAFKA_BOOTSTRAP_SERVERS=kafka.example:9092 pytest test_1.py | grep "was kafka.example:9092 before pytest"
+)
+
+echo "with WebAssembly:"
+pip install -q --force-reinstall --no-deps ./*any.whl
+grep -q "=== abseil" environment/lib/*/site-packages/pytest_eventlog-*/licenses/LICENSE ||
+  fail "the licenses of libraries are missing"
+run_suites

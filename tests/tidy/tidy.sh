@@ -45,11 +45,11 @@ tidy_folders() {
 tidy_python() {
   need python3-venv
   local bin=build-python/bin
-  if ! $bin/python -c 'import prometheus_client' 2>/dev/null; then
+  if ! $bin/python -c 'import prometheus_client, wasmtime' 2>/dev/null; then
     python3 -m venv build-python
-    # The last three for their types.
+    # The others for their types.
     $bin/pip install -q ruff==0.17.8 mypy==2.5.0 confluent-kafka==2.16.2 pytest==9.2.0 \
-      prometheus-client==0.27.0
+      prometheus-client==0.27.0 wasmtime types-protobuf
   fi
   $bin/ruff check --quiet
   $bin/mypy --no-error-summary
@@ -77,7 +77,9 @@ tidy_java() {
     echo "dev: there is no Maven, so nobody has compiled the Java"
     return
   fi
-  quietly packages/java/build /dev/null 0 build-java
+  need zip
+  packages/wasm/empty build-java
+  quietly packages/java/build build-java 0 build-java
   quietly tests/streams/judge/compile.sh build-java/judge
 }
 
@@ -97,7 +99,7 @@ tidy() {
     tidy_go
   fi
   need_base
-  need git clang-14 clang-tidy-14
+  need git clang-14 clang-tidy-14 libmbedtls-dev
   # With the tests, whose commands are read too. Nothing is built.
   quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
   if [ $# -gt 0 ]; then

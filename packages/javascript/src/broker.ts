@@ -1,5 +1,6 @@
 /** The control of a broker: JSON over HTTP, on the port of Kafka's clients. */
 /// <reference types="node" preserve="true" />
+import { readFile, writeFile } from 'node:fs/promises';
 import { request as httpRequest } from 'node:http';
 
 /** Which requests of clients are met, and with what. Names are Kafka's. */
@@ -80,6 +81,11 @@ export class Broker {
     this.address = address;
   }
 
+  /** Of the broker's Schema Registry: "http://127.0.0.1:43121". */
+  get schemaRegistryUrl(): string {
+    return `http://${this.address}`;
+  }
+
   /** Meets the next requests that fit with a fault. */
   async inject({ clientId, delayMs, times = 1, ...fault }: Fault): Promise<void> {
     await this.#call('POST', '/faults', {
@@ -149,6 +155,26 @@ export class Broker {
     }));
   }
 
+  /**
+   * The records of a topic, as soon as it has at least `count`. After the timeout it is rejected with what has come
+   * instead. Jest and Vitest end a test after 5 s; their fake timers do not stop this wait.
+   */
+  async waitFor(topic: string, count = 1, { timeoutMs = 4000 } = {}): Promise<StoredRecord[]> {
+    await this.#call('POST', '/wait', { topic, count, timeout_ms: timeoutMs });
+    return this.records(topic);
+  }
+
+  /** Creates the topics and appends the records of a JSON Lines file: {"topic": "orders", "value": "order-1"}. */
+  async load(file: string | URL): Promise<void> {
+    await this.#send('POST', '/records.jsonl', await readFile(file), `${String(file)}: `);
+  }
+
+  /** Writes the records of these topics, or of all, as a file for `load`. */
+  async save(file: string | URL, ...topics: string[]): Promise<void> {
+    const query = new URLSearchParams(topics.map((topic) => ['topic', topic]));
+    await writeFile(file, await this.#send('GET', `/records.jsonl?${query}`));
+  }
+
   /** Moves time forward: records expire, silent members are gone, and late transactions are aborted. */
   async advance(ms: number): Promise<void> {
     await this.#call('POST', '/time', { advance_ms: ms });
@@ -169,8 +195,12 @@ export class Broker {
     await this.#call('POST', '/reset');
   }
 
-  /** Not by `fetch`, which takes 100 ms to load, and which tests replace. */
   async #call(method: string, path: string, body?: object): Promise<unknown> {
+    return JSON.parse(await this.#send(method, path, body && JSON.stringify(body)));
+  }
+
+  /** Not by `fetch`, which takes 100 ms to load, and which tests replace. `about` begins the text of a refusal. */
+  async #send(method: string, path: string, body?: string | Buffer, about = ''): Promise<string> {
     const [status, text] = await new Promise<[number | undefined, string]>((resolve, reject) => {
       const options = { method, agent: false }; // Node's own agent can go to a proxy that the environment names
       const request = httpRequest(`http://${this.address}${path}`, options, (response) => {
@@ -181,11 +211,10 @@ export class Broker {
         response.on('error', reject);
       });
       request.on('error', reject);
-      request.end(body && JSON.stringify(body));
+      request.end(body);
     });
-    const answer = JSON.parse(text) as { error: string };
-    if (status !== 200) throw new Error(answer.error);
-    return answer;
+    if (status !== 200) throw new Error(about + (JSON.parse(text) as { error: string }).error);
+    return text;
   }
 }
 

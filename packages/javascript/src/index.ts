@@ -1,8 +1,10 @@
 /** A Kafka broker in memory for tests, which misbehaves when a test wants it to. */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Broker } from './broker.js';
+import { passProxy } from './proxy.js';
 
 export * from './broker.js';
 
@@ -19,14 +21,17 @@ export interface StartedBroker extends Broker {
   close(): void;
 }
 
-/** Starts a broker, which is empty. */
+/** Starts a broker, which is empty. Where the environment names a proxy, it adds 127.0.0.1 to NO_PROXY. */
 export async function startBroker({ topics = {}, brokers = 1 }: BrokerOptions = {}): Promise<StartedBroker> {
+  passProxy(process.env);
   const names = Object.entries(topics).map(([name, partitions]) => `--topic=${name}:${partitions}`);
-  const child = spawn(program(), ['serve', '--memory', `--brokers=${brokers}`, ...names], {
-    // In a session of its own: Ctrl-C would take the broker from tests that are still cleaning up.
+  const [program, ...words] = command(['serve', '--memory', `--brokers=${brokers}`, ...names]);
+  const child = spawn(program, words, {
+    // Apart from the terminal: Ctrl-C would take the broker from tests that are still cleaning up.
     detached: true,
-    // It ends when nobody reads its output any more, so also with a process that is killed.
-    stdio: ['ignore', 'pipe', 'pipe'],
+    windowsHide: true,
+    // Loaders and inspectors are meant for the tests. An editor that runs them by Electron is no Node without the other.
+    env: { ...process.env, NODE_OPTIONS: undefined, NODE_V8_COVERAGE: '', ELECTRON_RUN_AS_NODE: '1' },
   });
   let said = '';
   child.stderr.on('data', (text) => (said += text));
@@ -35,8 +40,8 @@ export async function startBroker({ topics = {}, brokers = 1 }: BrokerOptions = 
     child.once('error', reject);
     child.once('close', () => reject(new Error(`the broker did not start: ${said.trim()}`)));
   });
-  // Nor does it keep this process from ending.
-  for (const handle of [child, child.stdout as Socket, child.stderr as Socket]) handle.unref();
+  // It does not keep this process from ending.
+  for (const handle of [child, ...(child.stdio.slice(0, 3) as Socket[])]) handle.unref();
   return Object.assign(new Broker(address), {
     close() {
       if (!child.killed && !child.kill()) throw new Error(`the broker has ended by itself: ${said.trim()}`);
@@ -44,15 +49,9 @@ export async function startBroker({ topics = {}, brokers = 1 }: BrokerOptions = 
   });
 }
 
-function program(): string {
-  if (process.env.EVENTLOG_PROGRAM) return process.env.EVENTLOG_PROGRAM;
-  const name = `@eventlog/${process.platform}-${process.arch}`;
-  try {
-    return require.resolve(`${name}/eventlog`);
-  } catch {
-    throw new Error(
-      `${name} is not installed: there are optional packages for Linux on x86-64 and ARM64; elsewhere, run ` +
-        '`eventlog serve --memory` in a container, or set EVENTLOG_PROGRAM to a program of your own',
-    );
-  }
+/** A broker ends with this process, also if that is killed: ours with its input, `eventlog` with its reader. */
+function command(words: string[]): string[] {
+  const other = process.env.EVENTLOG_PROGRAM;
+  if (!other) return [process.execPath, join(__dirname, 'serve.js'), ...words, '--until-input-ends'];
+  return /\.[cm]?js$/.test(other) ? [process.execPath, other, ...words] : [other, ...words]; // Windows knows no #!
 }

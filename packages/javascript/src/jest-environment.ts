@@ -1,6 +1,7 @@
 /** For `testEnvironment` of Jest: each test file has a broker of its own, and each test finds it empty. */
 import NodeEnvironment from 'jest-environment-node';
 import { startBroker, type BrokerOptions, type StartedBroker } from './index.js';
+import { passProxy } from './proxy.js';
 
 const variable = 'KAFKA_BOOTSTRAP_SERVERS';
 
@@ -19,6 +20,7 @@ export default class BrokerEnvironment extends NodeEnvironment {
     this.#broker = await startBroker(this.#options);
     // The tests see a copy, but the programs that they start get the original.
     this.global.process.env[variable] = process.env[variable] = this.#broker.address;
+    passProxy(this.global.process.env);
   }
 
   /** Jest waits for it before the hooks of the test. */

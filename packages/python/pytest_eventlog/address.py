@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from socket import SO_REUSEADDR, SOL_SOCKET, socket
 from threading import Lock
 
@@ -14,6 +16,7 @@ _ports: list[socket] = []
 _is_taken = Lock()
 
 
+@cache
 def reserved_address() -> str:
     """Where the next broker of this process will listen, and the one after it has ended."""
     while len(_ports) < _MOST_BROKERS:
@@ -38,6 +41,9 @@ def take_address(brokers: int) -> Iterator[dict[str, str]]:
         yield {}
         return
     try:
+        if sys.platform != "linux":  # only there can a broker listen at a port that is kept
+            for port in _ports:
+                port.close()
         yield {"EVENTLOG_LISTEN": reserved_address()}
     finally:
         _is_taken.release()

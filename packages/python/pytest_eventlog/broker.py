@@ -1,4 +1,4 @@
-"""The broker's process, and its control by JSON over HTTP on the port of Kafka's clients."""
+"""The control of a broker: JSON over HTTP, on the port of Kafka's clients."""
 
 from __future__ import annotations
 
@@ -9,16 +9,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import asdict, dataclass
 from datetime import timedelta
+from http import HTTPStatus
 from http.client import HTTPConnection
 from pathlib import Path
-from subprocess import DEVNULL, PIPE, Popen
-from tempfile import TemporaryFile
 from typing import Any, ClassVar
 from urllib.parse import quote, urlencode
 
-from .address import take_address
+from .process import run_broker
 
-_PROGRAM = Path(__file__).with_name("eventlog")
 _TIMEOUT_SECONDS = 60
 __tracebackhide__ = True  # pytest then points at the line of the test
 
@@ -78,6 +76,11 @@ class Broker:
 
     def __str__(self) -> str:
         return self.address
+
+    @property
+    def schema_registry_url(self) -> str:
+        """Of the broker's Schema Registry: "http://127.0.0.1:43121"."""
+        return f"http://{self.address}"
 
     def inject(
         self,
@@ -145,14 +148,31 @@ class Broker:
         """What a consumer could read: committed records, by partition and offset."""
         return [_to_record(record) for record in self._call("GET", "/records?" + urlencode({"topic": topic}))]
 
+    def wait_for(self, topic: str, count: int = 1, *, timeout: timedelta | float = 10) -> list[Record]:
+        """The records of a topic, as soon as it has at least `count`.
+
+        After the timeout, in seconds or as a timedelta, it raises TimeoutError with what has come instead.
+        """
+        timeout_ms = _to_ms(timeout)
+        wait = {"topic": topic, "count": count, "timeout_ms": timeout_ms}
+        self._send("POST", "/wait", json.dumps(wait).encode(), more_seconds=max(timeout_ms, 0) / 1000)
+        return self.records(topic)
+
+    def load(self, file: str | os.PathLike[str]) -> None:
+        """Creates the topics and appends the records of a JSON Lines file: {"topic": "orders", "value": "order-1"}."""
+        self._send("POST", "/records.jsonl", Path(file).read_bytes(), about=f"{file}: ")
+
+    def save(self, file: str | os.PathLike[str], *topics: str) -> None:
+        """Writes the records of these topics, or of all, as a file for load()."""
+        Path(file).write_bytes(self._send("GET", "/records.jsonl?" + urlencode({"topic": topics}, doseq=True)))
+
     def advance(self, time: timedelta | float) -> None:
         """Moves time forward, by seconds or a timedelta.
 
         Records expire, members that send no heartbeats are gone, and transactions that are open for too long are
         aborted.
         """
-        by = time if isinstance(time, timedelta) else timedelta(seconds=time)
-        self._call("POST", "/time", {"advance_ms": by // timedelta(milliseconds=1)})
+        self._call("POST", "/time", {"advance_ms": _to_ms(time)})
 
     def move_leader(self, topic: str, partition: int, broker: int) -> None:
         """Makes another broker the leader of a partition. Clients have to find it."""
@@ -167,13 +187,19 @@ class Broker:
         self._call("POST", "/reset")
 
     def _call(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
-        with closing(HTTPConnection(self.address, timeout=_TIMEOUT_SECONDS)) as connection:
-            connection.request(method, path, None if body is None else json.dumps(body))
+        return json.loads(self._send(method, path, None if body is None else json.dumps(body).encode()))
+
+    def _send(
+        self, method: str, path: str, body: bytes | None = None, *, more_seconds: float = 0, about: str = ""
+    ) -> bytes:
+        with closing(HTTPConnection(self.address, timeout=_TIMEOUT_SECONDS + more_seconds)) as connection:
+            connection.request(method, path, body)
             response = connection.getresponse()
-            answer = json.load(response)
-        if response.status != 200:
-            raise ValueError(answer["error"])
-        return answer
+            answer = response.read()
+        if response.status == HTTPStatus.OK:
+            return answer
+        error = TimeoutError if response.status == HTTPStatus.REQUEST_TIMEOUT else ValueError
+        raise error(about + json.loads(answer)["error"])
 
 
 @contextmanager
@@ -183,36 +209,12 @@ def start_broker(topics: Mapping[str, int] | None = None, *, brokers: int = 1) -
     topics: names and numbers of partitions, {"orders": 4}. They are there after each reset, too.
     brokers: how many clients see, 1 to 100. They share the records.
     """
-    program = os.environ.get("EVENTLOG_PROGRAM") or _PROGRAM
-    if program == _PROGRAM and not _PROGRAM.exists():
-        raise RuntimeError(
-            "pytest-eventlog has a broker for Linux on x86-64 and ARM64; elsewhere, run `eventlog serve --memory` in a "
-            "container, or set EVENTLOG_PROGRAM to a program of your own"
-        )
-    command = [program, "serve", "--memory", f"--brokers={brokers}"]
-    command += [f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items()]
-    with (
-        take_address(brokers) as listen,
-        TemporaryFile("w+") as errors,
-        Popen(
-            command,
-            stdin=DEVNULL,
-            stdout=PIPE,
-            stderr=errors,
-            text=True,
-            env=os.environ | listen,
-            start_new_session=True,  # Ctrl-C would take the broker from tests that are still cleaning up
-        ) as process,
-    ):
-        assert process.stdout
-        if address := process.stdout.readline().strip():
-            try:
-                yield Broker(address)
-            finally:
-                process.terminate()
-        if process.wait() != 0:
-            errors.seek(0)
-            raise RuntimeError(f"the broker has ended by itself, with {process.returncode}: {errors.read().strip()}")
+    with run_broker(topics or {}, brokers) as address:
+        yield Broker(address)
+
+
+def _to_ms(time: timedelta | float) -> int:
+    return (time if isinstance(time, timedelta) else timedelta(seconds=time)) // timedelta(milliseconds=1)
 
 
 def _to_json(data: str | bytes | None) -> str | dict[str, str] | None:

@@ -7,6 +7,7 @@ import pytest
 
 from .address import reserved_address
 from .broker import Broker, start_broker
+from .process import pass_proxy
 
 _VARIABLE = "KAFKA_BOOTSTRAP_SERVERS"
 
@@ -25,6 +26,7 @@ def _is_ours() -> bool:
 def pytest_load_initial_conftests() -> Iterator[None]:
     """Many programs read their settings when they are imported, some of them by a conftest.py."""
     os.environ.setdefault(_VARIABLE, reserved_address())
+    pass_proxy()
     yield
 
 

@@ -2,11 +2,16 @@ package eventlog.junit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -28,7 +33,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public class Broker {
   private final List<String> options;
-  private BrokerProcess process; // null: nobody has needed it yet
+  private Control control; // null: nobody has needed it yet
 
   /** One broker without topics. It creates those that clients use, with one partition. */
   public Broker() {
@@ -66,7 +71,12 @@ public class Broker {
 
   /** For {@code bootstrap.servers}: {@code "127.0.0.1:43121"}. */
   public String address() {
-    return process().address();
+    return control().address();
+  }
+
+  /** For {@code schema.registry.url}: {@code "http://127.0.0.1:43121"}. */
+  public String schemaRegistryUrl() {
+    return "http://" + address();
   }
 
   /** Meets requests from now on. Of several faults that fit, the oldest is taken. */
@@ -81,7 +91,7 @@ public class Broker {
 
   /** Forgets all faults. */
   public void heal() {
-    process().call("DELETE", "/faults", null);
+    control().call("DELETE", "/faults", null);
   }
 
   /** The requests of an API so far, {@code "Produce"}, in the order they came. Empty: of all. */
@@ -125,6 +135,49 @@ public class Broker {
         .toList();
   }
 
+  /** The records of a topic as texts, as soon as it has at least so many. Waits for 10 s. */
+  public List<ConsumerRecord<String, String>> waitFor(String topic, int count) {
+    return waitFor(topic, count, Duration.ofSeconds(10));
+  }
+
+  /** The same. After the timeout it throws AssertionError with what has come instead. */
+  public List<ConsumerRecord<String, String>> waitFor(String topic, int count, Duration timeout) {
+    return waitFor(topic, count, timeout, new StringDeserializer(), new StringDeserializer());
+  }
+
+  /** The same with these deserializers. */
+  public <K, V> List<ConsumerRecord<K, V>> waitFor(
+      String topic, int count, Duration timeout, Deserializer<K> keys, Deserializer<V> values) {
+    var wait = Json.of(Map.of("topic", topic, "count", count, "timeout_ms", timeout.toMillis()));
+    control().send("POST", "/wait", wait.text().getBytes(UTF_8), timeout);
+    return records(topic, keys, values);
+  }
+
+  /**
+   * Creates the topics and appends the records of a JSON Lines file: <code>
+   * {"topic": "orders", "value": "order-1"}</code>.
+   */
+  public void load(Path file) {
+    try {
+      control().send("POST", "/records.jsonl", Files.readAllBytes(file), Duration.ZERO);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Writes the records of these topics, or of all, as a file for {@link #load}. */
+  public void save(Path file, String... topics) {
+    var path = new StringJoiner("&", "/records.jsonl?", "");
+    for (String topic : topics) path.add("topic=" + encode(topic));
+    try {
+      Files.write(file, control().send("GET", path.toString(), null, Duration.ZERO));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /**
    * Moves time forward: records expire, members that send no heartbeats are gone, and transactions
    * that are open for too long are aborted.
@@ -145,25 +198,25 @@ public class Broker {
 
   /** Makes everything as it was at the beginning, but for the time. */
   public synchronized void reset() {
-    if (process != null) process.reset();
+    if (control != null) control.reset();
   }
 
   synchronized void giveBack() {
-    if (process != null) process.giveBack();
-    process = null;
+    if (control != null) control.giveBack();
+    control = null;
   }
 
-  private synchronized BrokerProcess process() {
-    if (process == null) process = BrokerProcess.take(options);
-    return process;
+  private synchronized Control control() {
+    if (control == null) control = Control.take(options);
+    return control;
   }
 
   private List<Json> get(String path) {
-    return process().call("GET", path, null).elements();
+    return control().call("GET", path, null).elements();
   }
 
   private Json post(String path, Map<String, ?> fields) {
-    return process().call("POST", path, fields);
+    return control().call("POST", path, fields);
   }
 
   private static String encode(String text) {

@@ -1,5 +1,7 @@
 package eventlog.junit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -8,18 +10,63 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** The program {@code eventlog} of this package, or the one that EVENTLOG_PROGRAM names. */
-final class Program {
+final class Program implements Server {
+  private static final String OTHER = System.getenv().getOrDefault("EVENTLOG_PROGRAM", "");
+  private static final String OWN =
+      System.getProperty("os.arch").replace("amd64", "x86_64") + "/eventlog";
+
   /** Runs the unpacked program, whose file is gone. */
   private static Process first;
 
-  private Program() {}
+  private final Process process; // it ends when nobody reads its output any more
+  private final String address;
 
-  static synchronized Process start(List<String> arguments) throws IOException {
-    String other = System.getenv("EVENTLOG_PROGRAM");
-    if (other != null) return start(other, arguments);
+  private Program(Process process) throws IOException {
+    this.process = process;
+    address = process.inputReader(UTF_8).readLine();
+  }
+
+  static boolean isThere() {
+    boolean isLinux = System.getProperty("os.name").equals("Linux");
+    return !OTHER.isEmpty() || (isLinux && Program.class.getResource(OWN) != null);
+  }
+
+  static Program start(List<String> options) throws IOException {
+    var arguments = new ArrayList<>(List.of("serve", "--memory"));
+    arguments.addAll(options);
+    var program = new Program(startProcess(arguments));
+    if (program.address != null) return program;
+    throw new IllegalStateException("the broker cannot start: " + program.errors());
+  }
+
+  @Override
+  public String address() {
+    return address;
+  }
+
+  @Override
+  public boolean isAlive() {
+    return process.isAlive();
+  }
+
+  /** The system closes connections shortly before it tells that a process has ended. */
+  @Override
+  public Optional<String> lastWords() {
+    Process ended = process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+    return ended == null ? Optional.empty() : Optional.of(errors());
+  }
+
+  private String errors() {
+    return String.join("\n", process.errorReader(UTF_8).lines().toList());
+  }
+
+  private static synchronized Process startProcess(List<String> arguments) throws IOException {
+    if (!OTHER.isEmpty()) return start(OTHER, arguments);
     if (first != null && first.isAlive()) return start("/proc/" + first.pid() + "/exe", arguments);
     first = unpackAndStart(arguments);
     return first;
@@ -33,7 +80,7 @@ final class Program {
 
   /** The file goes as soon as the program runs, so that none is left when this JVM is killed. */
   private static Process unpackAndStart(List<String> arguments) throws IOException {
-    try (InputStream packed = open()) {
+    try (InputStream packed = Program.class.getResourceAsStream(OWN)) {
       Path file = Files.createTempFile("eventlog-", "");
       try {
         Files.copy(packed, file, StandardCopyOption.REPLACE_EXISTING);
@@ -59,16 +106,5 @@ final class Program {
         LockSupport.parkNanos(5_000_000);
       }
     }
-  }
-
-  private static InputStream open() {
-    String system = System.getProperty("os.name");
-    String machine = System.getProperty("os.arch").replace("amd64", "x86_64");
-    InputStream program = Program.class.getResourceAsStream(machine + "/eventlog");
-    if (program != null && system.equals("Linux")) return program;
-    throw new IllegalStateException(
-        "eventlog-junit has no broker for " + system + " on " + machine
-            + ", but for Linux on x86-64 and ARM64. Elsewhere, EVENTLOG_PROGRAM can name a program"
-            + " that runs `eventlog` with its arguments in a container");
   }
 }

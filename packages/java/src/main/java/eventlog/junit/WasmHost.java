@@ -1,0 +1,179 @@
+package eventlog.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.dylibso.chicory.runtime.ByteArrayMemory;
+import com.dylibso.chicory.runtime.HostFunction;
+import com.dylibso.chicory.runtime.ImportValues;
+import com.dylibso.chicory.runtime.Instance;
+import com.dylibso.chicory.wasi.WasiOptions;
+import com.dylibso.chicory.wasi.WasiPreview1;
+import com.dylibso.chicory.wasm.types.FunctionType;
+import com.dylibso.chicory.wasm.types.ValType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Has the sockets of broker.wasm, which Chicory has made into classes, and serves them on a thread
+ * of this JVM. src/components/wasm/exports.cc describes the functions that it calls.
+ */
+final class WasmHost implements Server {
+  private static final String HOST = "127.0.0.1";
+  private static final int MOST_BROKERS = 100;
+  private static final int STACK_BYTES = 16 << 20;
+
+  private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
+  private final CompletableFuture<String> end = new CompletableFuture<>();
+  private final Map<Integer, WasmClient> clients = new HashMap<>();
+  private final ByteBuffer input = ByteBuffer.allocate(1 << 18);
+  private final Selector selector = Selector.open();
+  private final Instance wasm;
+  private String address;
+
+  private WasmHost() throws IOException {
+    var system = WasiOptions.builder().withStderr(errors).build();
+    var type = FunctionType.of(Collections.nCopies(4, ValType.I32), List.of());
+    var imports =
+        ImportValues.builder()
+            .addFunction(WasiPreview1.builder().withOptions(system).build().toHostFunctions())
+            .addFunction(new HostFunction("host", "send", type, this::send));
+    wasm =
+        Instance.builder(WasmBroker.load())
+            .withMachineFactory(WasmBroker::create)
+            .withImportValues(imports.build())
+            .withMemoryFactory(ByteArrayMemory::new)
+            .withStart(false)
+            .build();
+    call("_initialize");
+  }
+
+  static WasmHost start(List<String> options) throws IOException {
+    var host = new WasmHost();
+    try {
+      host.startBroker(options);
+    } catch (IOException | RuntimeException e) {
+      host.closeSockets();
+      throw e;
+    }
+    var thread = new Thread(null, host::serve, "eventlog-broker", STACK_BYTES);
+    thread.setDaemon(true);
+    thread.start();
+    return host;
+  }
+
+  @Override
+  public String address() {
+    return address;
+  }
+
+  @Override
+  public boolean isAlive() {
+    return !end.isDone();
+  }
+
+  @Override
+  public Optional<String> lastWords() {
+    return Optional.ofNullable(end.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
+  }
+
+  private void startBroker(List<String> options) throws IOException {
+    int brokers = 1;
+    for (String option : options) {
+      String value = option.substring(option.indexOf('=') + 1);
+      if (option.startsWith("--brokers=")) {
+        brokers = Integer.parseInt(value);
+      } else {
+        byte[] topic = value.getBytes(UTF_8);
+        call("add_topic", put(topic, topic.length));
+      }
+    }
+    for (int i = 0; i < Math.min(brokers, MOST_BROKERS); i++) {
+      var server = ServerSocketChannel.open();
+      server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
+      int port = server.bind(new InetSocketAddress(HOST, 0), 1024).socket().getLocalPort();
+      if (address == null) address = HOST + ":" + port;
+      call("add_port", port);
+    }
+    int wrong = call("start", brokers);
+    if (wrong == 0) return;
+    throw new IllegalStateException(
+        "the broker cannot start: " + wasm.memory().readCString(wrong, UTF_8));
+  }
+
+  private void serve() {
+    try {
+      while (true) {
+        int nextMs = call("run");
+        if (nextMs == 0) selector.selectNow();
+        else selector.select(nextMs);
+        for (SelectionKey key : selector.selectedKeys()) handle(key);
+        selector.selectedKeys().clear();
+      }
+    } catch (IOException | RuntimeException | VirtualMachineError e) {
+      end.complete((errors.toString(UTF_8) + e).strip());
+      closeSockets();
+    }
+  }
+
+  private void handle(SelectionKey key) throws IOException {
+    if (key.channel() instanceof ServerSocketChannel server) {
+      SocketChannel channel = accept(server);
+      if (channel == null) return;
+      int number = call("connect", server.socket().getLocalPort());
+      clients.put(number, new WasmClient(number, channel, selector));
+      return;
+    }
+    var client = (WasmClient) key.attachment();
+    if (key.isReadable() && client.read(input.clear())) {
+      call("receive", client.number, put(input.array(), input.position()));
+    }
+    if (!client.flush()) clients.remove(client.number);
+  }
+
+  /** Null: it has gone, or stays in the queue until a descriptor is free. */
+  private static SocketChannel accept(ServerSocketChannel server) {
+    try {
+      return server.accept();
+    } catch (IOException e) {
+      LockSupport.parkNanos(50_000_000);
+      return null;
+    }
+  }
+
+  private long[] send(Instance from, long... values) {
+    WasmClient client = clients.get((int) values[0]);
+    client.add(from.memory().readBytes((int) values[1], (int) values[2]), values[3] != 0);
+    if (!client.flush()) clients.remove(client.number);
+    return null;
+  }
+
+  private int call(String name, long... values) {
+    long[] results = wasm.export(name).apply(values);
+    return results == null || results.length == 0 ? 0 : (int) results[0];
+  }
+
+  private int put(byte[] bytes, int size) {
+    int room = call("room", size);
+    wasm.memory().write(room, bytes, 0, size);
+    return size;
+  }
+
+  private void closeSockets() {
+    for (SelectionKey key : selector.keys()) WasmClient.close(key.channel());
+    WasmClient.close(selector);
+  }
+}

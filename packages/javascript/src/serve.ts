@@ -1,0 +1,123 @@
+/**
+ * The program that `startBroker` runs: `node serve.js serve --memory --brokers=3 --topic=orders:4`. It has the sockets
+ * of broker.wasm, and prints their address as `eventlog serve` does.
+ */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { systemFor } from './wasi.js';
+
+/** src/components/wasm/exports.cc describes them. */
+interface Exports {
+  memory: WebAssembly.Memory;
+  _initialize(): void;
+  room(size: number): number;
+  add_port(port: number): void;
+  add_topic(size: number): void;
+  start(brokers: number): number;
+  connect(port: number): number;
+  receive(connection: number, size: number): void;
+  run(): number;
+}
+
+const mostBrokers = 100;
+
+class Host {
+  readonly #wasm: Exports;
+  readonly #sockets = new Map<number, Socket>();
+  #timer: NodeJS.Timeout | undefined;
+  #isPlanned = false;
+
+  constructor(module: WebAssembly.Module) {
+    const instance = new WebAssembly.Instance(module, {
+      wasi_snapshot_preview1: systemFor(module, () => this.#wasm.memory.buffer),
+      host: { send: this.#send.bind(this) },
+    });
+    this.#wasm = instance.exports as unknown as Exports;
+    this.#wasm._initialize();
+  }
+
+  /** Returns the port of the first broker. The others follow it, unless `port` is 0 for any. */
+  async start(topics: string[], brokers: number, port: number): Promise<number> {
+    const ports = [];
+    for (let i = 0; i < brokers && i < mostBrokers; ++i) ports.push(await this.#listen(port && port + i));
+    for (const topic of topics) this.#wasm.add_topic(this.#put(Buffer.from(topic)));
+    const wrong = this.#wasm.start(brokers);
+    if (wrong === 0) return ports[0];
+    const text = Buffer.from(this.#wasm.memory.buffer, wrong >>> 0);
+    throw new Error(text.toString('utf8', 0, text.indexOf(0)));
+  }
+
+  async #listen(wanted: number): Promise<number> {
+    const server = createServer({ noDelay: true, allowHalfOpen: true });
+    await once(server.listen(wanted, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    server.on('connection', (socket) => this.#accept(socket, port));
+    this.#wasm.add_port(port);
+    return port;
+  }
+
+  #accept(socket: Socket, port: number): void {
+    const connection = this.#wasm.connect(port);
+    const receive = (bytes: Buffer) => {
+      this.#wasm.receive(connection, this.#put(bytes));
+      this.#plan();
+    };
+    this.#sockets.set(connection, socket);
+    socket.on('data', receive);
+    socket.on('end', () => receive(Buffer.alloc(0)));
+    socket.on('error', () => {}); // 'close' follows
+    socket.on('close', () => {
+      this.#sockets.delete(connection);
+      receive(Buffer.alloc(0));
+    });
+    this.#plan();
+  }
+
+  #put(bytes: Buffer): number {
+    const room = this.#wasm.room(bytes.length); // first: the memory may grow
+    new Uint8Array(this.#wasm.memory.buffer, room >>> 0, bytes.length).set(bytes);
+    return bytes.length;
+  }
+
+  #send(connection: number, bytes: number, size: number, ends: number): void {
+    const socket = this.#sockets.get(connection);
+    if (size > 0) socket?.write(Buffer.from(new Uint8Array(this.#wasm.memory.buffer, bytes >>> 0, size)));
+    if (ends) socket?.end();
+  }
+
+  /** What has come by several sockets at once is answered together. */
+  #plan(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    setImmediate(() => {
+      this.#isPlanned = false;
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.#plan(), this.#wasm.run());
+    });
+  }
+}
+
+async function serve(): Promise<void> {
+  const { values } = parseArgs({
+    allowPositionals: true,
+    options: {
+      memory: { type: 'boolean' },
+      brokers: { type: 'string', default: '1' },
+      topic: { type: 'string', multiple: true, default: [] },
+      'until-input-ends': { type: 'boolean' },
+    },
+  });
+  // The one way to notice on every system that whoever wanted the broker is gone.
+  if (values['until-input-ends']) process.stdin.resume().on('close', () => process.exit(0));
+  const host = new Host(new WebAssembly.Module(readFileSync(join(__dirname, 'broker.wasm'))));
+  const port = Number(process.env.EVENTLOG_LISTEN?.split(':').at(-1) || 0);
+  console.log(`127.0.0.1:${await host.start(values.topic, Number(values.brokers), port)}`);
+}
+
+serve().catch((error: Error) => {
+  console.error(error.message);
+  process.exit(1);
+});
