@@ -1,17 +1,19 @@
 """The Schema Registry with Confluent's client. The page has Avro."""
 
+from typing import Any
+
 import pytest
 from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 from confluent_kafka.schema_registry.error import SchemaRegistryError
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
-from confluent_kafka.serialization import SerializationContext
+from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf.descriptor_pb2 import DescriptorProto, FieldDescriptorProto, FileDescriptorProto
 from google.protobuf.descriptor_pool import DescriptorPool
 from google.protobuf.message_factory import GetMessageClass
 from pytest_eventlog import Broker
 
-ORDERS = SerializationContext("orders", "value")
+ORDERS = SerializationContext("orders", MessageField.VALUE)
 
 
 def client(kafka: Broker) -> SchemaRegistryClient:
@@ -30,14 +32,15 @@ def test_protobuf_is_kept_with_the_files_that_it_imports(kafka: Broker) -> None:
     price = FieldDescriptorProto(name="price", number=1, type_name=".Price")
     order = DescriptorProto(name="Order", field=[price])
     pool.Add(FileDescriptorProto(name="shop/order.proto", dependency=["shop/price.proto"], message_type=[order]))
-    message = GetMessageClass(pool.FindMessageTypeByName("Order"))
+    message: Any = GetMessageClass(pool.FindMessageTypeByName("Order"))
     sent = ProtobufSerializer(message, client(kafka))(message(price={}), ORDERS)
     assert client(kafka).get_subjects() == ["orders-value", "shop/price.proto"]
     assert ProtobufDeserializer(message, {}, client(kafka))(sent, ORDERS) == message(price={})
 
 
 def test_a_suite_checks_its_schemas_and_cleans_up(kafka: Broker) -> None:
-    registry, narrow, wide = client(kafka), Schema('"int"', "AVRO"), Schema('"long"', "AVRO")
+    registry = client(kafka)
+    narrow, wide = (Schema.from_dict({"schema": f'"{kind}"'}) for kind in ("int", "long"))
     schema_id = registry.register_schema("a", narrow)
     assert client(kafka).lookup_schema("a", narrow).schema_id == schema_id
     assert registry.get_latest_version("a").version == 1

@@ -41,7 +41,7 @@ class Host {
 
   /** Returns the port of the first broker. The others follow it, unless `port` is 0 for any. */
   async start(topics: string[], brokers: number, port: number): Promise<number> {
-    const ports = [];
+    const ports: number[] = [];
     for (let i = 0; i < brokers && i < mostBrokers; ++i) ports.push(await this.#listen(port && port + i));
     for (const topic of topics) this.#wasm.add_topic(this.#put(Buffer.from(topic)));
     const wrong = this.#wasm.start(brokers);

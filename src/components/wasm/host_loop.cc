@@ -92,7 +92,6 @@ absl::Status Loop::Make(absl::FunctionRef<void()> make) {
   return absl::OkStatus();
 }
 
-// NOLINTBEGIN(readability-convert-member-functions-to-static): with threads they need the object
 absl::Status Loop::Start() { return absl::OkStatus(); }
 void Loop::Close() {}
 void Loop::Post(Task task) { TheTasks().posted.push_back(std::move(task)); }
@@ -109,7 +108,6 @@ std::unique_ptr<Loop::Planned> Loop::WhenReadable(int fd, Task task) {
 
 Deputy::~Deputy() = default;
 bool Deputy::Cover(absl::FunctionRef<void()> /*task*/) { return false; }
-// NOLINTEND(readability-convert-member-functions-to-static)
 
 }  // namespace net
 

@@ -43,6 +43,7 @@ Random* Random::System() {
 
 FileSystem* FileSystem::Posix() { return nullptr; }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): on Linux they are kept
 absl::StatusOr<Log> Log::OpenToShare(LogOptions /*options*/) { return NoFiles(); }
 
 namespace internal {
@@ -59,15 +60,14 @@ ForkGuard::ForkGuard() : expected_(1) {
   word_ = &word;
 }
 
-// NOLINTBEGIN(readability-convert-member-functions-to-static): with threads they need the object
-Thread::~Thread() = default;
+Thread::~Thread() { EVENTLOG_ASSERT(!joinable()); }
+// NOLINTNEXTLINE(performance-unnecessary-value-param): on Linux it is kept
 absl::Status Thread::Start(std::function<void()> /*run*/) {
   return absl::ResourceExhaustedError("there are no threads in WebAssembly");
 }
 void Thread::Join() {}
 
 absl::Status Engine::OpenToRead() { return NoFiles(); }
-// NOLINTEND(readability-convert-member-functions-to-static)
 
 std::string AbsolutePath(const std::string& path) { return path; }
 std::string RealPath(const std::string& path) { return path; }
