@@ -51,7 +51,6 @@ release() {
     install -D build-arm64/static/eventlog "$programs/aarch64/eventlog"
   fi
   wasm
-  install -m 644 build-wasm/broker.{wasm,license} "$programs"
   version=$(build/static/eventlog --version)
   rm -rf release
   for kind in java javascript linux python; do
