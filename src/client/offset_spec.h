@@ -10,7 +10,7 @@ namespace eventlog::inline v1::internal {
 struct OffsetSpecAccess {
   using Kind = OffsetSpec::Kind;
   static Kind kind(const OffsetSpec& spec) { return spec.kind_; }
-  // kAt: the offset. kForTimestamp: milliseconds since 1970, rounded up. kLast: the number of
+  // kAt: the offset. kForTimestamp: milliseconds since 1970, rounded down. kLast: the number of
   // records, at least 0.
   static int64_t value(const OffsetSpec& spec) { return spec.value_; }
 };

@@ -16,6 +16,11 @@ internal::Engine* EngineOf(const std::shared_ptr<internal::ShareConsumerState>& 
 
 }  // namespace
 
+int32_t RecordView::delivery_count() const {
+  const internal::ShareHold* const hold = internal::ShareHold::Of(*this);
+  return hold == nullptr ? 0 : hold->DeliveriesOf(offset_);
+}
+
 ShareConsumer::ShareConsumer() = default;
 ShareConsumer::~ShareConsumer() {
   if (state_ != nullptr) state_->Dispose();

@@ -128,6 +128,8 @@ class ShareHold {
   static const ShareHold* Of(const RecordView& record);
   const ShareConsumerState* consumer() const { return consumer_.get(); }
   HeldRecord At(int64_t offset) const { return {topic_, queue_, offset, holder_}; }
+  // How often the record was handed out. 0: it is not among them.
+  int32_t DeliveriesOf(int64_t offset) const;
   // Returns the records, which the end of this object then leaves held. For the owner of a shared
   // log, which holds them for a guest.
   std::vector<ShareRange> HandOver() const { return std::exchange(records_, {}); }

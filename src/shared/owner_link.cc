@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "engine/call.h"
+#include "eventlog/interruptible.h"
 #include "fmt/format.h"
 #include "shared/door.h"
 
@@ -45,7 +46,12 @@ OwnerLink::Wait::~Wait() {
 
 absl::Status OwnerLink::Wait::Tick() {
   const absl::Duration waited = Clock::System()->Monotonic() - begun_;
-  if (waited >= kTick) link_->engine_->HandleNews();  // the log's thread may be waiting here too
+  if (waited >= kTick) {
+    link_->engine_->HandleNews();  // the log's thread may be waiting here too
+    if (IsInterrupted()) {
+      return MakeError(ErrorReason::kTimedOut, "the wait for the owner of the log was interrupted");
+    }
+  }
   MutexLock lock(&link_->mutex_);
   if (is_refused_ || link_->phase_ == Phase::kClosed) return ClosedError("the log");
   if (waited >= kTick && !std::exchange(link_->is_doubted_, true)) link_->keeper_->Set();

@@ -112,7 +112,7 @@ class OwnerLink::Wait {
   Wait& operator=(const Wait&) = delete;
 
   // Whether to go on waiting. Call it without a lock. DeadlineExceeded (kTimedOut): the owner
-  // stands still. FailedPrecondition (kClosed).
+  // stands still, or the caller gives up. FailedPrecondition (kClosed).
   absl::Status Tick();
   // Call it when an owner has ended that had begun the request, and had stored none of it.
   // Internal: that has happened so often that the request itself may be the cause.

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "engine/call.h"
+#include "eventlog/interruptible.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal::shared {
@@ -82,10 +83,9 @@ absl::Status SharedProcess::FindOwner(bool is_opening) {
     if (found.ok()) return found;
     EndSession();
     EVENTLOG_RETURN_IF_ERROR(GoOnAfter(found, &search));
-    if (is_opening && !search.locked.ok() &&
-        Now() - search.last_listener >=
-            std::max(times_.for_listener, engine_->options().lock_timeout)) {
-      return search.locked;
+    if (is_opening && !search.locked.ok()) {
+      const absl::Duration most = std::max(times_.for_listener, engine_->options().lock_timeout);
+      if (Now() - search.last_listener >= most || IsInterrupted()) return search.locked;
     }
     if (!is_opening) WatchSilence(search.locked);
     // A process that does not share the log may be writing it, and sends no news.
@@ -182,7 +182,7 @@ absl::Status SharedProcess::TryToVisit(Search* search) {
     if (session_->TakeHasHeard()) NoteLife();
     if (!search->is_opening) {
       WatchSilence(search->locked);
-    } else if (silence_.Tick() >= patience) {
+    } else if (silence_.Tick() >= patience || IsInterrupted()) {
       return MakeError(ErrorReason::kLocked,
                        fmt::format("{} is held by {}, which does not answer",
                                    engine_->options().directory, session_->peer()));

@@ -28,13 +28,14 @@ TEST_CASE("a negative count of last records is none", "[client]") {
   CHECK(ValueOf(OffsetSpec::Last(-3)) == 0);
 }
 
-TEST_CASE("a time between two milliseconds is rounded up", "[client]") {
+TEST_CASE("a time between two milliseconds is rounded down, like the timestamp of a record",
+          "[client]") {
   const auto value = [](absl::Time time) { return ValueOf(OffsetSpec::ForTimestamp(time)); };
   CHECK(KindOf(OffsetSpec::ForTimestamp(absl::UnixEpoch())) == Kind::kForTimestamp);
   CHECK(value(absl::FromUnixMillis(1700000000123)) == 1700000000123);
-  CHECK(value(absl::FromUnixMillis(7) + absl::Nanoseconds(1)) == 8);
-  CHECK(value(absl::FromUnixMillis(7) - absl::Nanoseconds(1)) == 7);
-  CHECK(value(absl::FromUnixMillis(-7) + absl::Microseconds(1)) == -6);
+  CHECK(value(absl::FromUnixMillis(7) + absl::Microseconds(999)) == 7);
+  CHECK(value(absl::FromUnixMillis(7) - absl::Nanoseconds(1)) == 6);
+  CHECK(value(absl::FromUnixMillis(-7) + absl::Microseconds(1)) == -7);
 }
 
 TEST_CASE("the infinite times are the ends of the range", "[client]") {

@@ -72,6 +72,29 @@ TEST_CASE("each job goes to one worker and is done when it is accepted", "[scena
   CHECK(Take(&queue, &first) == "");
 }
 
+TEST_CASE("a job says how often it was handed out", "[scenario]") {
+  Place place(AnyWorld());
+  Log log = OpenLog(place.options());
+  const Topic jobs = MakeJobs(&log, 1);
+  ShareConsumer queue =
+      OpenQueue(&log, {.max_poll_records = 10, .retry_backoff = absl::Milliseconds(1)});
+  ConsumerRecords records;
+  CHECK(Take(&queue, &records) == "0");
+  CHECK(records[0].delivery_count() == 1);
+  REQUIRE(queue.Release(records[0]).ok());
+  CHECK(records[0].delivery_count() == 1);
+  CHECK(Take(&queue, &records, absl::Minutes(1)) == "0");
+  CHECK(records[0].delivery_count() == 2);
+  REQUIRE(jobs.Append({.value = "new"}).ok());
+  ConsumerRecords others;
+  CHECK(Take(&queue, &others) == "new");
+  CHECK(others[0].delivery_count() == 1);
+
+  Consumer consumer = *log.NewConsumer({.topics = {"jobs"}});
+  REQUIRE(consumer.Poll(absl::ZeroDuration(), &others).ok());
+  CHECK(others[0].delivery_count() == 0);
+}
+
 TEST_CASE("a job that was held when its process ended is handed out again", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());

@@ -62,6 +62,44 @@ TEST_CASE("a call that waits for a stopped owner goes on when that does, or is k
   CHECK(ReadTopic(&guest, "t") == Values{"once"});
 }
 
+TEST_CASE("a caller ends its own waits for a stopped owner", "[shared]") {
+  const SharedPlace place;
+  ChildWithLog owner(place.options());
+  Log guest = place.Open({}, {.give_up = absl::InfiniteDuration()});
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(topic.Append({.value = "before"}));
+  owner.Stop();
+  {
+    int asked = 0;
+    const Interruptible outer([]() -> bool { abort(); });
+    const Interruptible interruptible([&] {
+      CheckError(guest.Close(), ErrorReason::kInCallback);
+      return ++asked == 3;
+    });
+    CheckError(topic.Append({.value = "withdrawn"}).status(), ErrorReason::kTimedOut,
+               "was interrupted; nothing was changed");
+    CheckError(guest.NewConsumer({.group = "g", .topics = {"t"}}).status(), ErrorReason::kTimedOut);
+    CHECK(asked == 3);
+  }
+  owner.Continue();
+  Must(topic.Append({.value = "after"}));
+  CHECK(ReadTopic(&guest, "t") == Values{"before", "after"});
+}
+
+TEST_CASE("a caller ends the wait of Open for a process that has the log", "[shared]") {
+  const SharedPlace place;
+  LogOptions options = place.options();
+  options.shared = GENERATE(false, true);
+  ChildWithLog holder(options);
+  holder.Stop();
+  options.shared = GENERATE(false, true);
+  options.lock_timeout = absl::InfiniteDuration();
+  int asked = 0;
+  const Interruptible interruptible([&] { return ++asked == 3; });
+  CheckError(Log::Open(options).status(), ErrorReason::kLocked);
+  CHECK(asked == 3);
+}
+
 TEST_CASE("Close and destructors end all waits for a stopped owner", "[shared]") {
   const SharedPlace place;
   ChildWithLog owner(place.options());
