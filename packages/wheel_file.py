@@ -1,0 +1,56 @@
+"""Writes wheels for the packages for Python. The same input makes the same bytes."""
+
+from base64 import urlsafe_b64encode
+from collections.abc import Collection, Mapping, Sequence
+from hashlib import sha256
+from pathlib import Path
+from subprocess import check_output
+from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
+
+
+def make_metadata(package: Path, version: str) -> bytes:
+    """Of METADATA and README.md in the folder of the package, and of what owner.conf says."""
+
+    def owner(name: str) -> str:
+        return check_output([package.parent / "owner", name], encoding="utf-8").strip()
+
+    lines = (package / "METADATA").read_text("utf-8").splitlines()
+    lines.insert(2, f"Version: {version}")
+    for field, name in {
+        "Project-URL: Homepage,": "url",
+        "Project-URL: Source,": "repository",
+        "Maintainer:": "developer",
+        "Maintainer-email:": "email",
+    }.items():
+        if text := owner(name):
+            lines.append(f"{field} {text}")
+    return "\n".join([*lines, "", (package / "README.md").read_text("utf-8")]).encode()
+
+
+def write_wheel(
+    out: Path,
+    release: str,
+    python: str,
+    platforms: Sequence[str],
+    *,
+    files: Mapping[str, bytes],
+    info: Mapping[str, bytes],
+    programs: Collection[str] = (),
+) -> None:
+    """`release` is like "name-1.0", `python` like "py3-none". `info` goes into .dist-info; `programs` can be run."""
+    folder = f"{release}.dist-info"
+    tags = "".join(f"Tag: {python}-{platform}\n" for platform in platforms)
+    entries = {**files, **{f"{folder}/{name}": data for name, data in info.items()}}
+    entries[f"{folder}/WHEEL"] = f"Wheel-Version: 1.0\nGenerator: eventlog\nRoot-Is-Purelib: false\n{tags}".encode()
+    record = ""
+    for path, data in entries.items():
+        digest = urlsafe_b64encode(sha256(data).digest()).decode().rstrip("=")
+        record += f"{path},sha256={digest},{len(data)}\n"
+    entries[f"{folder}/RECORD"] = f"{record}{folder}/RECORD,,\n".encode()
+    out.mkdir(parents=True, exist_ok=True)
+    with ZipFile(out / f"{release}-{python}-{'.'.join(platforms)}.whl", "w", ZIP_DEFLATED) as wheel:
+        for path, data in entries.items():
+            entry = ZipInfo(path)  # of 1980, whenever this runs
+            entry.compress_type = ZIP_DEFLATED
+            entry.external_attr = (0o100755 if path in programs else 0o100644) << 16
+            wheel.writestr(entry, data)
