@@ -39,6 +39,19 @@ build_arm64() {
     examples/clients/billing_test.sh
 }
 
+# The wheels of the library for Python, which are then tried as their users have them.
+release_python_library() {
+  if [ "$(uname -m)" != x86_64 ] || ! command -v micromamba >/dev/null; then
+    echo "dev: packages/python-library is left out, because it needs micromamba on x86-64"
+    return
+  fi
+  need dpkg-dev python3-pip
+  echo "dev: compiling the wheels of packages/python-library"
+  JOBS=$jobs quietly packages/python-library/manylinux/build build-wheels
+  packages/python-library/build build-wheels "$1" release
+  tests/python/wheels.sh build-wheels release
+}
+
 release() {
   need_base
   need python3 zip
@@ -60,6 +73,7 @@ release() {
       echo "dev: packages/$kind is left out, because there is no ${needed[$kind]}"
     fi
   done
+  release_python_library "${version#eventlog }"
   missing=$(packages/owner)
   if [ -n "$missing" ]; then
     echo "dev: packages/owner.conf does not say ${missing//$'\n'/, }. The packages work without that,"

@@ -43,16 +43,17 @@ tidy_folders() {
 
 # Python's usual linter and type checker. pyproject.toml says what they read.
 tidy_python() {
-  need python3-venv
+  need_python
   local bin=build-python/bin
   if ! $bin/python -c 'import prometheus_client, wasmtime' 2>/dev/null; then
-    python3 -m venv build-python
     # The others for their types.
-    $bin/pip install -q ruff==0.17.8 mypy==2.5.0 confluent-kafka==2.16.2 pytest==9.2.0 \
-      prometheus-client==0.27.0 wasmtime types-protobuf
+    $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
+      types-protobuf
   fi
   $bin/ruff check --quiet
   $bin/mypy --no-error-summary
+  # By themselves, because some have the names of others.
+  $bin/mypy --no-error-summary packages/python-library{/build,/eventlog} {tests,examples}/python/*.py
 }
 
 # The same for JavaScript and TypeScript.
@@ -101,12 +102,13 @@ tidy() {
   need_base
   need git clang-14 clang-tidy-14 libmbedtls-dev
   # With the tests, whose commands are read too. Nothing is built.
+  with_pythons clang
   quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
   if [ $# -gt 0 ]; then
     printf '%s\n' "$@"
   else
     # What is in misuse/ is wrong on purpose, and each source in tests/package/ is a program.
-    tidy_folders $(find src tests -name '*.cc' -not -path '*/misuse/*' \
+    tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
       -not -path 'tests/package/*' | sort)
   fi | xargs -P "$jobs" -L 1 tests/tidy/clang_tidy.sh build-clang
 }

@@ -1,0 +1,35 @@
+"""Times and durations, as users give them and as the library takes them."""
+
+import math
+from datetime import UTC, datetime, timedelta
+from typing import TypeAlias
+
+Duration: TypeAlias = timedelta | float
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND = timedelta(milliseconds=1)
+
+
+def to_seconds(duration: Duration, name: str) -> float:
+    if isinstance(duration, bool) or not isinstance(duration, timedelta | int | float):
+        raise TypeError(f"{name} must be a timedelta or seconds, not {type(duration).__name__}")
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else float(duration)
+    if not seconds >= 0:
+        raise ValueError(f"{name} must be 0 or more, not {duration!r}")
+    return seconds
+
+
+def to_timeout(duration: Duration | None) -> float:
+    return math.inf if duration is None else to_seconds(duration, "timeout")
+
+
+def to_millis(time: datetime) -> int:
+    if not isinstance(time, datetime):
+        raise TypeError(f"a time must be a datetime, not {type(time).__name__}")
+    if time.utcoffset() is None:
+        raise ValueError(f"{time} needs a time zone, as in datetime.now(UTC)")
+    return (time - _EPOCH) // _MILLISECOND
+
+
+def from_millis(millis: int) -> datetime:
+    return _EPOCH + millis * _MILLISECOND

@@ -1,0 +1,92 @@
+"""Appends, and lookups by key."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Iterable, Mapping
+from datetime import datetime
+from typing import TYPE_CHECKING, Final
+
+from eventlog import _core
+from eventlog._arguments import Bytes, Headers, Value, check_number
+from eventlog._core import Draft, Record
+
+if TYPE_CHECKING:
+    from eventlog._log import Log
+
+NEW: Final = -1
+"""As `expected_version`: the key has no value yet."""
+
+
+class Topic:
+    """A topic of an open log, from `Log.topic`."""
+
+    def __init__(self, log: Log, name: str, native: _core.Topic) -> None:
+        self._log = log
+        self._name = name
+        self._native = native
+
+    def __repr__(self) -> str:
+        return f"<Topic {self._name}>"
+
+    @property
+    def name(self) -> str:
+        return self._name
+
+    @property
+    def partitions(self) -> int:
+        return self._native.partitions
+
+    def append(
+        self,
+        value: Value,
+        *,
+        key: Bytes | None = None,
+        headers: Headers | None = None,
+        timestamp: datetime | None = None,
+        partition: int | None = None,
+        expected_version: int | None = None,
+    ) -> int:
+        """Appends one record, and returns its offset when it is safe. Threads that wait share one sync of the disk.
+
+        Records with the same key keep their order. The value `DELETE` deletes the key. With `expected_version`, the
+        offset of the key's newest record or `NEW`, it raises `Conflict` if somebody else was first. A record of more
+        than 1 MiB is an `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after "POISONED",
+        "TIMED_OUT" and Ctrl-C the record may be there or not.
+        """
+        return self._native.append(Draft(value, key, headers, timestamp, partition, expected_version))
+
+    def extend(self, values: Iterable[Bytes | tuple[Bytes | None, Value]]) -> list[int]:
+        """Appends many values, or pairs of key and value, with one sync for each 8 MiB. Returns their offsets.
+
+        For all or nothing, use `Log.write`. One `str` or `bytes` in place of a list is a `TypeError`.
+        """
+        if isinstance(values, Bytes):
+            raise TypeError("extend takes a list of values; append takes one")
+        if isinstance(values, Mapping):
+            raise TypeError("extend takes pairs of key and value: give it the items() of the mapping")
+        return self._native.extend(values)
+
+    def send(
+        self,
+        value: Value,
+        *,
+        key: Bytes | None = None,
+        headers: Headers | None = None,
+        timestamp: datetime | None = None,
+        partition: int | None = None,
+        expected_version: int | None = None,
+    ) -> Awaitable[int]:
+        """`append` for asyncio: `offset = await orders.send("placed")`.
+
+        The record is on its way when this returns, behind those that were sent before. Cancelling does not stop it.
+        """
+        draft = Draft(value, key, headers, timestamp, partition, expected_version)
+        return self._log._session.send(self._native, draft)
+
+    def latest(self, key: Bytes) -> Record | None:
+        """The newest record of the key; None if it has no value. Needs `key_index`."""
+        return self._native.latest(key)
+
+    def history(self, key: Bytes, start: int = 0) -> list[Record]:
+        """All records of the key from the offset `start` on. Needs `key_index`."""
+        return self._native.history(key, check_number(start, "start", 0))

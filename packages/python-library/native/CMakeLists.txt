@@ -1,0 +1,32 @@
+# eventlog_python_module(<target> <file> <Python's headers> <nanobind's folder> [<definition>...]):
+# eventlog._core for one kind of Python. nanobind's own CMake wants to run that Python, which a
+# build for another processor cannot.
+function(eventlog_python_module target file headers nanobind)
+  add_library(${target}_nanobind OBJECT ${nanobind}/src/nb_combined.cpp)
+  target_include_directories(${target}_nanobind SYSTEM
+    PUBLIC ${headers} ${nanobind}/include PRIVATE ${nanobind}/ext/robin_map/include)
+  # With a domain it shares nothing with other modules that nanobind has made.
+  target_compile_definitions(${target}_nanobind
+    PUBLIC NB_DOMAIN=eventlog ${ARGN} PRIVATE NB_COMPACT_ASSERTIONS)
+  target_compile_features(${target}_nanobind PUBLIC cxx_std_20)
+  target_compile_options(${target}_nanobind PRIVATE -fno-strict-aliasing -ffunction-sections)
+  if(headers MATCHES "t$")
+    target_compile_definitions(${target}_nanobind PUBLIC NB_FREE_THREADED)
+  endif()
+
+  set(sources calls.cc consumer.cc events.cc log.cc module.cc queue.cc records.cc topic.cc write.cc)
+  list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/)
+  add_library(${target} MODULE ${sources})
+  target_compile_definitions(${target} PRIVATE EVENTLOG_VERSION="${eventlog_VERSION}")
+  target_link_libraries(${target} PRIVATE ${target}_nanobind eventlog_compile eventlog::testing)
+  # Another module of the process may have another Abseil, so nothing but the entry is exported.
+  target_link_options(${target} PRIVATE
+    LINKER:--version-script=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map LINKER:--gc-sections)
+  cmake_path(GET file PARENT_PATH folder)
+  cmake_path(GET file FILENAME name)
+  set_target_properties(${target} PROPERTIES
+    LIBRARY_OUTPUT_DIRECTORY ${folder} OUTPUT_NAME ${name} PREFIX "" SUFFIX ""
+    UNITY_BUILD ${EVENTLOG_UNITY} UNITY_BUILD_BATCH_SIZE 0)
+  set_target_properties(${target} ${target}_nanobind PROPERTIES
+    CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
+endfunction()

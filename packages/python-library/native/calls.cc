@@ -1,0 +1,55 @@
+#include "calls.h"
+
+#include <unistd.h>
+
+#include "eventlog/errors.h"
+
+namespace eventlog::python {
+
+nb::str ToText(std::string_view bytes) {
+  PyObject* const text =
+      PyUnicode_DecodeUTF8(bytes.data(), static_cast<Py_ssize_t>(bytes.size()), "surrogateescape");
+  if (text == nullptr) throw nb::python_error();
+  return nb::steal<nb::str>(text);
+}
+
+nb::object ToException(const absl::Status& error) {
+  const ErrorReason reason = ReasonOf(error);
+  const std::string name = reason == ErrorReason::kNone ? absl::StatusCodeToString(error.code())
+                                                        : std::string(ErrorReasonName(reason));
+  return nb::module_::import_("eventlog._errors")
+      .attr("from_library")(name, ToText({error.message().data(), error.message().size()}),
+                            ActualOffset(error));
+}
+
+void Check(const absl::Status& status) {
+  if (status.ok()) return;
+  const nb::object exception = ToException(status);
+  PyErr_SetObject(exception.type().ptr(), exception.ptr());
+  throw nb::python_error();
+}
+
+bool GilRelease::GivesUp() {
+  Retake();
+  bool gives_up = true;
+  try {
+    gives_up = PyErr_CheckSignals() != 0 ||
+               nb::cast<bool>(nb::module_::import_("eventlog._waiting").attr("gives_up")());
+  } catch (nb::python_error& error) {
+    error.restore();
+  }
+  thread_ = PyEval_SaveThread();
+  return gives_up;
+}
+
+// When Python ends, it unwinds the daemon threads that ask for the GIL, which would abort the
+// process in a destructor. So they sleep until the exit, as Python itself has it from 3.14 on.
+void GilRelease::Retake() {
+  try {
+    PyEval_RestoreThread(thread_);
+  } catch (...) {
+    for (;;) pause();
+  }
+}
+
+}  // namespace eventlog::python

@@ -1,0 +1,138 @@
+#include "consumer.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "eventlog/status_macros.h"
+#include "log.h"
+#include "records.h"
+
+namespace eventlog::python {
+namespace {
+
+// Otherwise a group that begins at the end would begin there again after a restart, and miss what
+// has come meanwhile. And its lag would be unknown.
+absl::Status CommitBeginning(Consumer* consumer) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto committed, consumer->Committed());
+  return committed.size() < consumer->Assignment().size() ? consumer->Commit() : absl::OkStatus();
+}
+
+class Reader {
+ public:
+  Reader(OpenLog& open, const ConsumerOptions& options)
+      : log_id_(options.group.empty() ? "" : open.log.cluster_id()) {
+    Run([&]() -> absl::Status {
+      EVENTLOG_ASSIGN_OR_RETURN(consumer_, open.log.NewConsumer(options));
+      return options.group.empty() ? absl::OkStatus() : CommitBeginning(&consumer_);
+    });
+  }
+  ~Reader() {
+    if (ready_fd_ >= 0) close(ready_fd_);
+    const GilRelease release;  // it tells the owner of the log
+    consumer_ = Consumer();
+  }
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+
+  // The next records, without waiting. None of them: all is read. `batch` is what the caller has of
+  // the last call: a Ctrl-C may have come before it could keep that.
+  nb::list Poll(nb::handle batch) {
+    if (last_.size() > 0 && !last_.is(batch)) return last_;
+    ConsumerRecords records;
+    do {
+      Run([&] { return consumer_.Poll(absl::ZeroDuration(), &records); });
+    } while (records.empty() && !records.caught_up());
+    last_ = ToList(records, log_id_, consumer_.GroupMetadata());
+    return last_;
+  }
+
+  // Commits records of one poll, unless a Write has done so.
+  void Commit(const std::vector<const ReadRecord*>& records) {
+    std::vector<const ReadRecord*> lasts;
+    std::vector<TopicPartitionOffset> offsets;
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      const ReadRecord& record = *records[i];
+      const bool is_last = i + 1 == records.size() || records[i + 1]->origin != record.origin;
+      if (!is_last || record.is_committed()) continue;
+      lasts.push_back(&record);
+      offsets.push_back(record.next());
+    }
+    if (offsets.empty()) return;
+    Run([&] { return consumer_.Commit(offsets); });
+    for (const ReadRecord* const last : lasts) last->origin->committed = last->offset + 1;
+  }
+
+  void Seek(OffsetSpec to) {
+    Run([&] { return consumer_.Seek(to); });
+    last_ = nb::list();
+  }
+
+  void CommitPositions() {
+    Run([&] { return consumer_.Commit(); });
+  }
+
+  int64_t Lag() {
+    return Run([&] { return consumer_.Lag(); });
+  }
+
+  // A copy, because another thread may close the consumer while this one waits.
+  int ReadyFd() {
+    if (ready_fd_ < 0) {
+      ready_fd_ = fcntl(Run([&] { return consumer_.ReadyFd(); }), F_DUPFD_CLOEXEC, 3);
+    }
+    if (ready_fd_ >= 0) return ready_fd_;
+    PyErr_SetFromErrno(PyExc_OSError);
+    throw nb::python_error();
+  }
+
+  void Close() {
+    consumer_.Wakeup();  // leaves the descriptor readable
+    Run([&] { return consumer_.Close(); });
+  }
+
+ private:
+  const std::string log_id_;
+  Consumer consumer_;
+  nb::list last_;  // that Poll has returned
+  int ready_fd_ = -1;
+};
+
+}  // namespace
+
+void BindConsumer(nb::module_& module) {
+  using Topics = const std::vector<std::string>&;
+  nb::class_<Reader>(module, "Consumer")
+      .def_static(
+          "read",
+          [](OpenLog& open, Topics topics, OffsetSpec from, std::optional<OffsetSpec> until) {
+            return new Reader(open, {.topics = topics, .from = from, .until = until});
+          },
+          nb::arg(), nb::arg(), nb::arg(), nb::arg().none(), nb::keep_alive<0, 1>())
+      .def_static(
+          "join",
+          [](OpenLog& open, const std::string& group, Topics topics, bool at_end, bool share) {
+            return new Reader(open,
+                              {.group = group,
+                               .topics = topics,
+                               .auto_offset_reset =
+                                   at_end ? AutoOffsetReset::kLatest : AutoOffsetReset::kEarliest,
+                               .assignor = share ? Assignor::kUniform : Assignor::kExclusive});
+          },
+          nb::keep_alive<0, 1>())
+      .def("poll", &Reader::Poll)
+      .def("commit", &Reader::Commit)
+      .def("commit_positions", &Reader::CommitPositions)
+      .def("seek", &Reader::Seek)
+      .def("lag", &Reader::Lag)
+      .def("fileno", &Reader::ReadyFd)
+      .def("close", &Reader::Close);
+  module.def("is_committed", [](const ReadRecord& record) { return record.is_committed(); });
+}
+
+}  // namespace eventlog::python

@@ -1,0 +1,46 @@
+// What a log has to say by itself lies here until a thread of Python fetches it.
+#pragma once
+
+#include <semaphore.h>
+
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "calls.h"
+#include "eventlog/observer.h"
+
+namespace eventlog::python {
+
+// Thread-safe. Copies share their events.
+class Events {
+ public:
+  // Puts the events here.
+  Observer observer() const;
+  // Waits for the next event, and returns its level for `logging` and its text. None: after End.
+  nb::object Next() const;
+  void End() const;
+
+ private:
+  struct Event {
+    int level = 0;
+    std::string message = {};
+  };
+  struct Mailbox {
+    Mailbox() { sem_init(&count, 0, 0); }
+    void Put(std::optional<Event> event);
+    std::optional<Event> Take();
+
+    sem_t count = {};  // a forked child could not destroy a condition variable that has a waiter
+    std::mutex mutex;
+    std::deque<std::optional<Event>> events;
+  };
+
+  std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
+};
+
+void BindEvents(nb::module_& module);
+
+}  // namespace eventlog::python

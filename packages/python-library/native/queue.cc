@@ -1,0 +1,91 @@
+#include "queue.h"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "log.h"
+#include "records.h"
+
+namespace eventlog::python {
+namespace {
+
+class JobQueue {
+ public:
+  JobQueue(OpenLog& open, const std::string& topic, const std::string& group, int32_t tries,
+           double backoff_seconds)
+      : consumer_(Run([&] {
+          return open.log.NewShareConsumer({.group = group,
+                                            .topics = {topic},
+                                            .retry_backoff = absl::Seconds(backoff_seconds),
+                                            .delivery_count_limit = tries,
+                                            .wait_for_timestamp = true});
+        })) {}
+  ~JobQueue() {
+    const GilRelease release;  // it tells the owner of the log
+    consumer_ = ShareConsumer();
+  }
+  JobQueue(const JobQueue&) = delete;
+  JobQueue& operator=(const JobQueue&) = delete;
+
+  // Does not wait for one. Null: there is none.
+  std::unique_ptr<Hold> Take() {
+    ConsumerRecords records;
+    Run([&] { return consumer_.Poll(absl::ZeroDuration(), &records); });
+    return records.empty() ? nullptr : std::make_unique<Hold>(&consumer_, std::move(records));
+  }
+
+  int ReadyFd() {
+    return Run([&] { return consumer_.ReadyFd(); });
+  }
+
+  void Close() { consumer_.Close(); }
+
+ private:
+  ShareConsumer consumer_;
+};
+
+ReadRecord RecordOf(const Hold& hold) {
+  return {NewOrigin(hold.job().topic(), hold.job().partition()), hold.job()};
+}
+
+}  // namespace
+
+Hold::~Hold() {
+  if (is_answered_) return;
+  const GilRelease release;  // it tells the owner of the log
+  records_.Clear();
+}
+
+void Hold::Accept() {
+  Run([&] { return queue_->Accept(job()); });
+  NoteAnswered();
+}
+
+void Hold::Release(double seconds) {
+  Run([&] { return queue_->Release(job(), absl::Seconds(seconds)); });
+  NoteAnswered();
+}
+
+void Hold::Reject(const std::string& reason) {
+  Run([&] { return queue_->Reject(job(), reason); });
+  NoteAnswered();
+}
+
+void BindQueue(nb::module_& module) {
+  nb::class_<Hold>(module, "Hold")
+      .def("record", RecordOf)
+      .def("tries", [](const Hold& hold) { return hold.job().delivery_count(); })
+      .def("accept", &Hold::Accept)
+      .def("release", &Hold::Release)
+      .def("reject", &Hold::Reject);
+  nb::class_<JobQueue>(module, "Queue")
+      .def(nb::init<OpenLog&, const std::string&, const std::string&, int32_t, double>(),
+           nb::keep_alive<1, 2>())
+      .def("take", &JobQueue::Take, nb::keep_alive<0, 1>())
+      .def("fileno", &JobQueue::ReadyFd)
+      .def("close", &JobQueue::Close);
+}
+
+}  // namespace eventlog::python

@@ -1,0 +1,86 @@
+// Records on their way from Python into the log, and back.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "calls.h"
+#include "eventlog/consumer.h"
+#include "eventlog/record.h"
+
+namespace eventlog::python {
+
+// The type of eventlog.DELETE.
+struct Delete {};
+
+// The bytes of a str or of any buffer. Nobody can change them, so they can be read without the GIL.
+class Bytes {
+ public:
+  Bytes() = default;  // null
+  // A TypeError calls it `name`.
+  Bytes(nb::handle from, const char* name);
+  BytesView view() const { return view_; }
+
+ private:
+  nb::object owner_;
+  BytesView view_;
+};
+
+// A record to append, whose types are checked.
+class Draft {
+ public:
+  Draft(nb::handle value, nb::handle key);
+  Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle timestamp,
+        nb::handle partition, nb::handle expected_version);
+  // Valid as long as this object. Needs no GIL.
+  ProducerRecord view() const;
+
+ private:
+  Bytes key_;
+  Bytes value_;
+  Headers headers_;
+  ProducerRecord fields_;  // without the views
+};
+
+// An offset or eventlog.NEW. Lower numbers would mean that nothing is checked.
+int64_t ToVersion(nb::handle from);
+
+// What the records of one partition have in common that one call has read.
+struct Origin {
+  std::string topic = {};
+  int32_t partition = 0;
+  std::string log_id = {};           // empty: no group has read them
+  ConsumerGroupMetadata group = {};  // the member that has
+  // The offset that was committed last for one of them, by the consumer or by a Write.
+  mutable std::atomic<int64_t> committed = 0;
+};
+
+// eventlog.Record. It owns its bytes, so one that is kept holds back no batch of the log.
+struct ReadRecord {
+  ReadRecord(std::shared_ptr<const Origin> its_origin, const RecordView& view);
+  ReadRecord(std::shared_ptr<const Origin> its_origin, Record record);
+  // What to commit when it is done.
+  TopicPartitionOffset next() const;
+  bool is_committed() const { return origin->committed > offset; }
+
+  std::shared_ptr<const Origin> origin;
+  int64_t offset = 0;
+  int64_t timestamp_ms = 0;
+  int32_t leader_epoch = -1;
+  bool is_delete = false;
+  std::optional<std::string> key;
+  nb::bytes value;
+  Headers headers;
+};
+
+std::shared_ptr<Origin> NewOrigin(std::string_view topic, int32_t partition);
+// Copies the records. `log_id` and `group` are for those that a group has read.
+nb::list ToList(const ConsumerRecords& records, const std::string& log_id = {},
+                const ConsumerGroupMetadata& group = {});
+
+void BindRecords(nb::module_& module);
+
+}  // namespace eventlog::python

@@ -1,0 +1,117 @@
+#include "topic.h"
+
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "eventlog/status_macros.h"
+#include "log.h"
+#include "records.h"
+
+namespace eventlog::python {
+namespace {
+
+int64_t Append(const Topic& topic, const Draft& draft) {
+  return Run([&] { return topic.Append(draft.view()); }).offset;
+}
+
+Draft ToDraft(nb::handle item) {
+  if (!nb::isinstance<nb::tuple>(item)) return {item, nb::none()};
+  if (nb::len(item) != 2) throw nb::value_error("a tuple must be a pair of key and value");
+  return {item[1], item[0]};
+}
+
+// In as many calls as the limit for one needs.
+absl::Status AppendInParts(const Topic& topic, const std::vector<Draft>& drafts,
+                           std::vector<int64_t>* offsets) {
+  constexpr std::size_t kPartBytes = 8 << 20;  // half of LogOptions::max_write_bytes
+  constexpr std::size_t kOverheadBytes = 32;   // of a record
+  std::vector<ProducerRecord> part;
+  std::vector<RecordMetadata> stored;
+  for (auto next = drafts.begin(); next != drafts.end(); part.clear()) {
+    for (std::size_t bytes = 0; next != drafts.end() && bytes < kPartBytes; ++next) {
+      const ProducerRecord& record = part.emplace_back(next->view());
+      bytes += record.key.view().size() + record.value.view().size() + kOverheadBytes;
+    }
+    EVENTLOG_RETURN_IF_ERROR(topic.AppendAll(part, &stored));
+    for (const RecordMetadata& one : stored) offsets->push_back(one.offset);
+  }
+  return absl::OkStatus();
+}
+
+std::vector<int64_t> Extend(const Topic& topic, nb::handle items) {
+  std::vector<Draft> drafts;
+  for (const nb::handle item : items) drafts.push_back(ToDraft(item));
+  std::vector<int64_t> offsets;
+  Run([&] { return AppendInParts(topic, drafts, &offsets); });
+  return offsets;
+}
+
+std::optional<ReadRecord> Latest(const Topic& topic, nb::handle key) {
+  const Bytes bytes(key, "a key");
+  Record record = Run([&] { return topic.Latest(bytes.view()); });
+  if (!record.value.has_value()) return std::nullopt;
+  auto origin = NewOrigin(topic.name(), record.partition);
+  return ReadRecord(std::move(origin), std::move(record));
+}
+
+nb::list History(const Topic& topic, nb::handle key, int64_t start) {
+  const Bytes bytes(key, "a key");
+  ConsumerRecords records;
+  Run([&] { return topic.History(bytes.view(), start, &records); });
+  return ToList(records);
+}
+
+using Sends = std::vector<std::pair<const Topic*, const Draft*>>;
+using Results = std::vector<absl::StatusOr<RecordMetadata>>;
+
+Results SendAndWait(Producer* producer, const Sends& sends) {
+  Results results(sends.size());
+  std::mutex mutex;
+  std::condition_variable all_done;
+  std::size_t left = sends.size();
+  for (std::size_t i = 0; i < sends.size(); ++i) {
+    const auto done = [&, i](const absl::StatusOr<RecordMetadata>& result) {
+      const std::lock_guard lock(mutex);
+      results[i] = result;
+      if (--left == 0) all_done.notify_one();
+    };
+    const absl::Status sent = producer->Send(*sends[i].first, sends[i].second->view(), done);
+    if (!sent.ok()) done(sent);
+  }
+  // The callbacks have all errors. Those of a log that closes may run after this.
+  producer->Flush().IgnoreError();
+  std::unique_lock lock(mutex);
+  all_done.wait(lock, [&] { return left == 0; });
+  return results;
+}
+
+// The offset or the exception of each record.
+nb::list SendAll(Producer& producer, const Sends& sends) {
+  nb::list list;
+  for (const auto& result : Unlocked([&] { return SendAndWait(&producer, sends); })) {
+    list.append(result.ok() ? nb::cast(result->offset) : ToException(result.status()));
+  }
+  return list;
+}
+
+}  // namespace
+
+void BindTopic(nb::module_& module) {
+  nb::class_<Topic>(module, "Topic")
+      .def_prop_ro("partitions", &Topic::partitions)
+      .def("append", Append)
+      .def("extend", Extend, nb::arg().none())
+      .def("latest", Latest, nb::arg().none())
+      .def("history", History, nb::arg().none(), nb::arg());
+  nb::class_<Producer>(module, "Producer")
+      .def_static(
+          "open", [](OpenLog& open) { return Check(open.log.NewProducer()); },
+          nb::keep_alive<0, 1>())
+      .def("send_all", SendAll);
+}
+
+}  // namespace eventlog::python

@@ -1,0 +1,21 @@
+# `import eventlog`: each file is a test with each Python, which needs what requirements.txt names.
+set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=1)
+if(EVENTLOG_SANITIZE STREQUAL "address")
+  # Python is not instrumented, and never frees some of its memory.
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so
+    OUTPUT_VARIABLE asan OUTPUT_STRIP_TRAILING_WHITESPACE)
+  list(APPEND environment LD_PRELOAD=${asan}:libstdc++.so.6 ASAN_OPTIONS=detect_leaks=0
+    PYTHONMALLOC=malloc)
+endif()
+
+file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+foreach(python IN LISTS EVENTLOG_PYTHON)
+  execute_process(OUTPUT_VARIABLE version COMMAND ${python} -c
+    "import sysconfig; print(sysconfig.get_config_var('LDVERSION'), end='')")
+  foreach(file IN LISTS files)
+    add_test(NAME "python ${version}: ${file}" COMMAND ${python} -m pytest -q ${file}
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties("python ${version}: ${file}" PROPERTIES
+      LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
+  endforeach()
+endforeach()

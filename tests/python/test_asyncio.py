@@ -1,0 +1,201 @@
+"""What is awaited never blocks the event loop."""
+
+import asyncio
+import signal
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+import eventlog
+from eventlog import Log
+from processes import LONG, Processes, raises
+
+
+def run(main: Callable[[], Awaitable[None]]) -> None:
+    asyncio.run(asyncio.wait_for(main(), LONG))
+
+
+def test_sends_keep_their_order_and_have_their_own_results(log: Log) -> None:
+    topic = log.topic("t", key_index=True)
+
+    async def main() -> None:
+        changing = bytearray(b"first")
+        first = topic.send(changing, key="ann")
+        changing[:] = b"other"
+        refused = topic.send("x", key="ann", expected_version=eventlog.NEW)
+        too_large = topic.send(bytes(2 << 20))
+        offsets = await asyncio.gather(*(topic.send(str(number), key="bob") for number in range(500)))
+        assert (await first, offsets) == (0, list(range(1, 501)))
+        with raises("CONFLICT"):
+            await refused
+        with raises("RECORD_TOO_LARGE"):
+            await too_large
+
+    run(main)
+    assert [record.text for record in log.read("t")] == ["first", *map(str, range(500))]
+
+
+def test_what_nobody_awaits_is_written_or_told(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
+    async def main() -> None:
+        for number in range(1000):
+            topic.send(str(number))
+        asyncio.ensure_future(topic.send("x", partition=9)).cancel()
+        await topic.send("awaited")
+        topic.send("last")
+
+    with eventlog.open(directory) as log:
+        topic = log.topic("t")
+        run(main)
+    with eventlog.open(directory) as log:
+        assert len(list(log.read("t"))) == 1002
+    assert "a record that nobody waits for any more has failed" in caplog.text
+
+
+def test_a_loop_commits_ends_at_its_timeout_and_at_close(log: Log) -> None:
+    topic = log.topic("t", durability="process")
+    topic.extend(map(str, range(1200)))
+
+    async def main() -> None:
+        async with log.consumer("g", "t") as consumer:
+            async for record in consumer:
+                if record.text == "700":
+                    break
+        assert log.lag("g") == 500
+        assert len([record async for record in log.consumer("g", "t", timeout=0.01)]) == 500
+        async with log.consumer("g", "t") as consumer:
+            asyncio.get_running_loop().call_later(0.01, topic.send, "late")
+            async for record in consumer:
+                assert record.text == "late"
+                asyncio.get_running_loop().call_later(0.05, consumer.close)
+        assert log.lag("g") == 0
+
+    run(main)
+
+
+def test_waits_that_are_cancelled_lose_no_record(log: Log) -> None:
+    topic = log.topic("t", durability="process")
+
+    async def main() -> None:
+        seen = []
+        async with log.consumer("g", "t") as consumer:
+            loop = aiter(consumer)
+            for number in range(200):
+                topic.send(str(number))
+                waiting = asyncio.ensure_future(anext(loop))
+                await asyncio.sleep(number % 4 / 4000)
+                waiting.cancel()
+                await asyncio.wait([waiting])
+                seen.append(int((await anext(loop) if waiting.cancelled() else waiting.result()).value))
+        assert seen == list(range(200))
+
+    run(main)
+
+
+def test_writes_that_are_cancelled_are_made_once(log: Log) -> None:
+    log.topic("orders").extend(map(str, range(100)))
+    bills = log.topic("bills")
+
+    async def main() -> None:
+        async with log.consumer("g", "orders", timeout=0) as orders:
+            while log.lag("g"):
+                with suppress(TimeoutError):
+                    async for order in orders:
+                        async with asyncio.timeout(0), log.write() as write:
+                            write.append(bills, order.value).done(order)
+
+    run(main)
+    assert [int(bill.value) for bill in log.read("bills")] == list(range(100))
+
+
+def test_a_second_task_takes_a_consumer_over_and_nothing_is_lost(log: Log) -> None:
+    log.topic("t").extend(["a", "b"])
+
+    async def main() -> None:
+        async with log.consumer("g", "t", timeout=0) as consumer:
+            first = aiter(consumer)
+            assert (await anext(first)).text == "a"
+            assert [record.text async for record in consumer] == ["a", "b"]
+            with pytest.raises(RuntimeError, match="another task"):
+                await anext(first)
+
+    run(main)
+
+
+def test_a_task_that_is_cancelled_leaves_an_owner_that_stands_still(
+    directory: Path, processes: Processes, caplog: pytest.LogCaptureFixture
+) -> None:
+    owner = processes.start_owner()
+
+    async def main() -> None:
+        with pytest.raises(TimeoutError):
+            async with asyncio.timeout(0.01), log.write() as write:
+                write.append(topic, "x")
+
+    with eventlog.open(directory) as log:
+        topic = log.topic("t")
+        owner.stop()
+        run(main)
+    assert "was interrupted; nothing was changed" in caplog.text
+
+
+def test_tasks_share_a_queue(log: Log) -> None:
+    jobs, results = log.queue("jobs"), log.topic("results")
+
+    async def work() -> None:
+        async for job in jobs:
+            if int(job.value) % 2:
+                await results.send(job.value)
+            else:
+                async with log.write() as write:
+                    write.append(results, job.value).done(job)
+
+    async def main() -> None:
+        async with asyncio.TaskGroup() as workers, jobs:
+            for _ in range(5):
+                workers.create_task(work())
+            await asyncio.gather(*(jobs.send(str(number)) for number in range(50)))
+            while log.lag("jobs.workers"):
+                await asyncio.sleep(0.01)
+
+    run(main)
+    assert sorted(int(result.value) for result in log.read("results")) == list(range(50))
+
+
+def test_the_loop_goes_on_while_the_owner_stands_still(directory: Path, processes: Processes) -> None:
+    owner = processes.start_owner()
+    with eventlog.open(directory) as log:
+        topic, jobs = log.topic("t", key_index=True), log.queue("jobs", timeout=0)
+        topic.append("before", key="ann")
+        jobs.put("job")
+        record_loop, job_loop = aiter(log.consumer("g", "t", timeout=0)), aiter(jobs)
+
+        async def write() -> None:
+            async with log.write() as write:
+                write.append(topic, "written", key="bob")
+
+        async def join() -> None:
+            async with log.consumer("late", "t"):
+                pass
+
+        async def main() -> None:
+            await anext(record_loop)
+            await anext(job_loop)
+            owner.stop()
+            waits: list[Awaitable[object]] = [
+                topic.send("sent", key="ann", expected_version=0),
+                jobs.send("later", delay=1000),
+                write(),
+                join(),
+                anext(record_loop, None),  # commits
+                anext(job_loop, None),  # accepts
+            ]
+            tasks = [asyncio.ensure_future(each) for each in waits]
+            # A call that blocks would end with an error after 30 s, before this goes on.
+            done, _ = await asyncio.wait(tasks, timeout=0.3)
+            assert not done
+            owner.send_signal(signal.SIGCONT)
+            await asyncio.gather(*tasks)
+
+        run(main)

@@ -1,0 +1,187 @@
+"""Queues, tasks and their workers."""
+
+import asyncio
+import select
+import sys
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from threading import Barrier
+
+import pytest
+
+import eventlog
+from eventlog import Job, Log
+from processes import LONG, eventually, in_thread, raises
+
+
+def reasons(log: Log) -> list[str]:
+    return [letter.headers["__dlq.errors.message"].decode() for letter in log.read("*.dead-letters")]
+
+
+def test_a_job_is_done_unless_its_loop_says_otherwise(log: Log) -> None:
+    jobs = log.queue("jobs", backoff=0.001)
+    for value in ("good", "shaky", "bad"):
+        jobs.put(value, key="ann", headers={"by": "bob"})
+    seen = []
+    for job in jobs:
+        seen.append((job.text, job.tries))
+        assert (job.key, job.headers, bytes(job)) == ("ann", {"by": b"bob"}, job.value)
+        if job.text == "bad":
+            job.reject("it is bad")
+        elif job.text == "shaky" and job.tries < 3:
+            job.retry()
+        if len(seen) == 5:
+            jobs.close()
+    assert sorted(seen) == [("bad", 1), ("good", 1), ("shaky", 1), ("shaky", 2), ("shaky", 3)]
+    assert (log.lag("jobs.workers"), reasons(log)) == (0, ["it is bad"])
+    with raises("NOT_HELD"):
+        job.done()
+
+
+def test_a_job_that_is_dropped_comes_again(log: Log) -> None:
+    jobs = log.queue("jobs", backoff=0.001)
+    jobs.put("x")
+    assert select.select([jobs], [], [], LONG)[0]
+    assert next(iter(jobs)).tries == 1
+    job = next(iter(jobs))
+    assert job.tries == 2
+    job.done()
+    assert log.lag("jobs.workers") == 0
+
+
+def test_a_result_and_the_end_of_its_job_are_one_write(log: Log) -> None:
+    jobs, results = log.queue("jobs", timeout=0), log.topic("results")
+    jobs.put("x")
+    for job in jobs:
+        with pytest.raises(ZeroDivisionError), log.write() as write:
+            write.done(job).append(results, str(1 / 0))
+        assert log.lag("jobs.workers") == 1
+        with log.write() as write:
+            write.done(job).append(results, "y")
+    assert (log.lag("jobs.workers"), [result.text for result in log.read("results")]) == (0, ["y"])
+
+
+def test_delays_and_backoffs_follow_the_time_of_the_log() -> None:
+    with eventlog.memory(now=datetime(2026, 1, 1, tzinfo=UTC)) as log:
+        jobs = log.queue("jobs", backoff=timedelta(minutes=1), timeout=0)
+        minutes: list[str] = []
+
+        @jobs.task
+        def fail() -> None:
+            minutes[-1] = "x"
+            raise OSError
+
+        fail.after(timedelta(minutes=2)).put()
+        for _ in range(12):
+            minutes.append(".")
+            jobs.run()
+            log.advance(60)
+        assert "".join(minutes) == "..xx.x...x.."
+
+
+def test_the_last_failure_is_the_reason_of_the_dead_letter(log: Log, caplog: pytest.LogCaptureFixture) -> None:
+    jobs = log.queue("jobs", tries=2, backoff=0.001)
+
+    def fail(job: Job) -> None:
+        if job.tries == 2:
+            jobs.close()
+        raise OSError(f"try {job.tries} \udcff")
+
+    jobs.put("private")
+    jobs.run(fail)
+    assert reasons(log) == ["OSError: try 2 \\udcff"]
+    told = [(record.levelname, record.getMessage()) for record in caplog.records if record.exc_info]
+    assert told == [
+        ("WARNING", "job 0 of jobs has failed, try 1"),
+        ("ERROR", "job 0 of jobs has failed for the last time"),
+    ]
+
+
+def test_workers_run_at_the_same_time(log: Log) -> None:
+    jobs, all_there = log.queue("jobs", tries=1), Barrier(4, timeout=LONG)
+    for _ in range(8):
+        jobs.put("x")
+    running = in_thread(lambda: jobs.run(lambda job: all_there.wait(), threads=4))
+    eventually(lambda: log.lag("jobs.workers") == 0)
+    jobs.close()
+    running.result(LONG)
+    assert reasons(log) == []
+
+
+def test_each_kind_of_function_is_run_or_refused(log: Log) -> None:
+    jobs, done = log.queue("jobs", tries=1, timeout=0), []
+
+    @jobs.task(name="old_name")
+    def plain(a: int, *, b: str = "") -> int:
+        """Its text."""
+        done.append(f"plain {a} {b}")
+        return a
+
+    @jobs.task
+    async def coroutine() -> None:
+        await asyncio.sleep(0)
+        done.append("coroutine")
+
+    @jobs.task
+    async def cancelled() -> None:
+        raise asyncio.CancelledError
+
+    @jobs.task
+    def generator() -> Iterator[None]:
+        yield
+
+    assert (plain(1), plain.__doc__) == (1, "Its text.")
+    plain.put(2, b="x")
+    coroutine.put()
+    jobs.task(name="wrapped")(lambda _: coroutine()).put(0)
+    cancelled.put()
+    generator.put()
+    jobs.put("no call")
+    jobs.put("{", headers={"task": "old_name"})
+    with pytest.raises(ValueError, match="already"):
+        jobs.task(name="old_name")(print)
+    jobs.run()
+    assert done == ["plain 1 ", "plain 2 x", "coroutine", "coroutine"]
+    assert [reason[:20] for reason in reasons(log)] == [
+        "CancelledError: ",
+        "TypeError: a functio",
+        "the job is no call o",
+        "the job has no argum",
+    ]
+
+
+def test_a_task_that_this_process_lacks_waits_for_one_that_has_it(log: Log) -> None:
+    old, new = log.queue("jobs", backoff=0.2, timeout=0), log.queue("jobs")
+    old.task(name="other")(lambda: None)
+    new.task(name="added")(new.close).put()
+    old.run()
+    assert log.lag("jobs.workers") == 1
+    in_thread(new.run).result(LONG)
+    assert (log.lag("jobs.workers"), reasons(log)) == (0, [])
+
+
+def test_a_worker_finishes_its_job_after_close_and_can_put_the_next(log: Log) -> None:
+    jobs = log.queue("jobs")
+
+    @jobs.task
+    def chain() -> None:
+        jobs.close()
+        chain.put()
+
+    chain.put()
+    in_thread(jobs.run).result(LONG)
+    assert log.committed("jobs.workers") == {("jobs", 0): 1} and log.lag("jobs.workers") == 1
+
+
+def test_run_does_not_go_on_in_silence(log: Log) -> None:
+    jobs = log.queue("jobs")
+    jobs.put("x")
+    with pytest.raises(SystemExit):
+        jobs.run(lambda job: sys.exit(3), threads=2)
+    assert log.lag("jobs.workers") == 1
+
+    others = log.queue("others")
+    running = in_thread(lambda: others.run(print, threads=2))
+    log.delete_topic("others")
+    with raises("UNKNOWN_TOPIC"):
+        running.result(LONG)

@@ -1,0 +1,115 @@
+"""The pages in docs/python work as printed.
+
+A `python` block is the file that its first line names. A `console` block has commands behind "$ " and what they print,
+where "..." stands for anything. "^C" interrupts a command when it has printed all before, and "&" leaves a server
+running.
+"""
+
+import importlib.util
+import json
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from http.client import HTTPConnection
+from pathlib import Path
+
+import pytest
+
+from processes import LONG, ROOT, Process, Processes, eventually
+
+
+def to_pattern(lines: list[str]) -> re.Pattern[str]:
+    text = re.escape("\n".join(lines))
+    return re.compile(text.replace(re.escape("..."), ".*"), re.DOTALL)
+
+
+def listens(port: str) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", int(port))) == 0
+
+
+def free_port() -> str:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return str(server.getsockname()[1])
+
+
+class Terminal:
+    def __init__(self, processes: Processes, folder: Path) -> None:
+        self.servers: list[Process] = []
+        self._processes = processes
+        self._folder = folder
+
+    def follow(self, page: str) -> int:
+        """Returns how many commands the page has."""
+        commands = 0
+        for kind, block in re.findall(r"^```(python|console)\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
+            if kind == "python":
+                (self._folder / block.split()[1]).write_text(block, "utf-8")
+                continue
+            for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
+                command, *printed = step.splitlines()
+                self._run(command, printed)
+                commands += 1
+        return commands
+
+    def _run(self, command: str, printed: list[str]) -> None:
+        program, *arguments = shlex.split(command.removesuffix("&"))
+        start = {"python": [sys.executable], "curl": ["curl", "-s", "--noproxy", "*"]}
+        words = [*start.get(program, [sys.executable, "-m", program]), *arguments]
+        process = self._processes.run(*words, cwd=self._folder, stderr=subprocess.STDOUT)
+        if command.endswith("&"):
+            self.servers.append(process)
+            [port] = re.findall(r"\d{4,}", command)
+            eventually(lambda: process.poll() is not None or listens(port))
+            assert process.poll() is None, process.finish()
+        elif printed[-1:] == ["^C"]:
+            lines: list[str] = []
+            while not to_pattern(printed[:-1]).fullmatch("\n".join(lines)):
+                assert process.poll() is None and len(lines) < 100, (command, lines)
+                lines.append(process.line())
+            process.send_signal(signal.SIGINT)
+            assert process.finish()[0] == -signal.SIGINT
+        else:
+            code, output = process.finish()
+            assert code == 0 and to_pattern(printed).fullmatch(output.rstrip("\n")), (command, output)
+
+
+def read(name: str) -> str:
+    return (ROOT / name).read_text("utf-8")
+
+
+@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 7)])
+def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str, commands: int) -> None:
+    assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
+
+
+def test_the_services_of_the_page_work_with_several_workers(tmp_path: Path, processes: Processes) -> None:
+    for package in ("django", "fastapi", "gunicorn", "uvicorn"):
+        if importlib.util.find_spec(package) is None:
+            pytest.skip(f"there is no {package}")
+    ports = {"8000": free_port(), "8001": free_port()}
+    page = re.sub("800[01]", lambda port: ports[port[0]], read("docs/python/web.md"))
+    terminal = Terminal(processes, tmp_path)
+    assert terminal.follow(page) == 5
+
+    def place(port: str) -> int:
+        with closing(HTTPConnection("localhost", int(port), timeout=LONG)) as connection:
+            connection.request("POST", "/orders/ann", "more")
+            return int(json.load(connection.getresponse())["order"])
+
+    with ThreadPoolExecutor(8) as clients:
+        assert sorted(clients.map(place, [*ports.values()] * 50)) == list(range(2, 102))
+        terminal.servers[0].terminate()  # it has the owner
+        assert sorted(clients.map(place, [ports["8001"]] * 50)) == list(range(102, 152))
+
+
+@pytest.mark.parametrize("page", ["packages/python-library/README.md", "README.md"])
+def test_the_program_of_a_readme_works_twice(tmp_path: Path, processes: Processes, page: str) -> None:
+    [program] = re.findall(r"^```python\n(.*?)^```", read(page), re.DOTALL | re.MULTILINE)
+    first, second = (processes.run(sys.executable, "-c", program, cwd=tmp_path).finish() for _ in range(2))
+    assert first == second and first[0] == 0 and first[1].startswith("ann two apples\n")

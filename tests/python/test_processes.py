@@ -1,0 +1,286 @@
+"""Several processes, signals, forks, and the end of a program."""
+
+import gc
+import logging
+import os
+import resource
+import signal
+import threading
+import time
+from pathlib import Path
+
+import pytest
+
+import eventlog
+from processes import LONG, Processes, eventually, in_thread, raises
+
+
+def test_a_log_is_shared_had_alone_or_only_read(directory: Path, processes: Processes) -> None:
+    with raises("DIRECTORY_NOT_FOUND"):
+        eventlog.open(directory, mode="existing")
+    owner = processes.start_owner()
+    with raises("LOCKED", str(owner.pid)):
+        eventlog.open(directory, shared=False, timeout=0.05)
+    with eventlog.open(directory, mode="existing") as log, eventlog.open(directory, mode="read") as reading:
+        watch = in_thread(lambda: next(reading.read("*", until=None)))
+        log.topic("t").append("before")
+        assert watch.result(LONG).text == "before"
+        owner.kill()
+        log.topic("t").append("after")
+        with raises("READ_ONLY", 'mode="read"'):
+            reading.topic("t").append("x")
+        with raises("READ_ONLY"):
+            reading.consumer("g", "t")
+        log.backup(directory.parent / "copy")
+    with eventlog.open(directory.parent / "copy", shared=False) as copy:
+        assert [record.text for record in copy.read("t")] == ["before", "after"]
+
+
+def test_a_log_stays_open_as_long_as_anything_of_it(directory: Path) -> None:
+    threads = threading.active_count()
+    topic = eventlog.open(directory, shared=False).topic("t")
+    gc.collect()
+    topic.append("x")
+    del topic
+    eventlog.open(directory, shared=False, timeout=0).close()
+    eventually(lambda: threading.active_count() <= threads)
+
+
+def test_damage_is_refused_and_a_repair_says_what_it_drops(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
+    with eventlog.open(directory) as log:
+        log.topic("t").append("precious" * 100)
+    [segment] = [path for path in directory.rglob("*.log") if b"precious" in path.read_bytes()]
+    segment.write_bytes(segment.read_bytes().replace(b"precious", b"worthles", 1))
+    with raises("CORRUPT_DATA", segment.name), eventlog.open(directory) as log:
+        list(log.read("t"))
+    with eventlog.open(directory, repair="skip") as log:
+        assert list(log.read("t")) == []
+    assert "the repair has dropped records" in caplog.text
+
+
+def test_a_full_disk_is_an_error_that_passes(directory: Path) -> None:
+    before = resource.getrlimit(resource.RLIMIT_FSIZE)
+    with eventlog.open(directory) as log:
+        topic = log.topic("t")
+        resource.setrlimit(resource.RLIMIT_FSIZE, (100_000, before[1]))
+        try:
+            with raises("DISK_FULL"):
+                topic.append(bytes(900_000))
+        finally:
+            resource.setrlimit(resource.RLIMIT_FSIZE, before)
+        log.reopen()  # does nothing: the log is healthy
+        assert topic.append(bytes(900_000)) == 0
+
+
+def test_events_come_while_the_program_does_nothing(
+    directory: Path, processes: Processes, caplog: pytest.LogCaptureFixture
+) -> None:
+    owner = processes.start_owner()
+    with caplog.at_level(logging.INFO, "eventlog"), eventlog.open(directory):
+        owner.kill()
+        eventually(lambda: ("eventlog", logging.INFO, "this process has taken over the log") in caplog.record_tuples)
+
+
+WAITS = [
+    "next(log.read('t', until=None, start='end'))",
+    "next(iter(log.queue('t', group='idle')))",
+    "eventlog.open(directory, shared=False, timeout=1000)",
+]
+WAITS_FOR_OWNER = [
+    "topic.append('x')",
+    "log.topic('new')",
+    "log.consumer('new', 't')",
+    "with consumer: list(consumer)",
+    "job.done()",
+    "eventlog.open(directory, timeout=1000)",
+]
+
+
+@pytest.mark.parametrize("wait", WAITS + WAITS_FOR_OWNER)
+def test_ctrl_c_ends_a_wait(processes: Processes, wait: str) -> None:
+    owner = processes.start_owner()
+    guest = processes.start(f"""
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+        with eventlog.open(directory) as log:
+            topic, jobs = log.topic('t'), log.queue('t', group='idle')
+            topic.append('x')
+            consumer, job = log.consumer('g', 't'), next(iter(jobs))
+            print('ready')
+            signal.sigwait([signal.SIGUSR1])
+            signal.signal(signal.SIGALRM, lambda *_: print('waits'))  # a handler that lets the wait go on
+            signal.setitimer(signal.ITIMER_REAL, 0.1)
+            {wait}
+        """)
+    assert guest.line() == "ready"
+    if wait in WAITS_FOR_OWNER:
+        owner.stop()
+    guest.send_signal(signal.SIGUSR1)
+    assert guest.line() == "waits"
+    guest.send_signal(signal.SIGINT)
+    code, output = guest.finish()
+    assert (code, output.splitlines()[-1]) == (-signal.SIGINT, "KeyboardInterrupt")
+    assert "has not answered" not in output  # as after 30 s
+
+
+@pytest.mark.parametrize("closed", ["log", "consumer"])
+@pytest.mark.parametrize("is_owner_stopped", [False, True])
+def test_a_handler_of_a_signal_closes_what_waits(processes: Processes, closed: str, is_owner_stopped: bool) -> None:
+    owner = processes.start_owner()
+    guest = processes.start(f"""
+        log = eventlog.open(directory)
+        log.topic('t').append('x')
+        consumer = log.consumer('g', 't')
+        signal.signal(signal.SIGALRM, lambda *_: ({closed}.close(), print('closed')))
+        for record in consumer:
+            if {is_owner_stopped}:
+                os.kill({owner.pid}, signal.SIGSTOP)
+            signal.setitimer(signal.ITIMER_REAL, 0.2)
+        """)
+    assert guest.line() == "closed"
+    owner.send_signal(signal.SIGCONT)
+    code, output = guest.finish()
+    assert code == 0 and "Traceback" not in output
+
+
+@pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 0), (signal.SIGINT, -signal.SIGINT)])
+def test_workers_finish_their_jobs_at_a_signal(directory: Path, processes: Processes, number: int, code: int) -> None:
+    worker = processes.start(f"""
+        jobs = eventlog.open(directory).queue('jobs')
+        def work(job):
+            os.kill(os.getpid(), {number:d})
+            while any(run._native for run in jobs._runs):  # until the signal has come
+                time.sleep(0.01)
+            time.sleep(0.1)
+        jobs.put('first'), jobs.put('second')
+        try:
+            jobs.run(work)
+        finally:
+            print(signal.getsignal(signal.SIGTERM).name)
+        """)
+    assert (worker.line(), worker.finish()[0]) == ("SIG_DFL", code)
+    with eventlog.open(directory) as log:
+        assert [(job.text, job.tries) for job in log.queue("jobs", timeout=0)] == [("second", 1)]
+
+
+def test_a_queue_runs_again_after_a_signal(processes: Processes) -> None:
+    worker = processes.start("""
+        jobs = eventlog.open(directory).queue('jobs')
+        for value in 'ab':
+            jobs.put(value)
+            jobs.run(lambda job: (print(job.text), os.kill(os.getpid(), signal.SIGTERM)))
+        """)
+    assert worker.finish() == (0, "a\nb\n")
+
+
+def test_a_loop_that_is_interrupted_at_any_moment_misses_no_record(processes: Processes) -> None:
+    reader = processes.start("""
+        import random
+        log = eventlog.memory()
+        log.topic('t').extend(['x'] * 200_000)
+        consumer, seen = log.consumer('g', 't', timeout=0), set()
+        signal.signal(signal.SIGALRM, signal.default_int_handler)
+        while len(seen) < 200_000:
+            try:
+                signal.setitimer(signal.ITIMER_REAL, random.uniform(0.0001, 0.002))
+                for record in consumer:
+                    seen.add(record.offset)
+                signal.setitimer(signal.ITIMER_REAL, 0)
+                break
+            except KeyboardInterrupt:
+                pass
+        print(len(seen))
+        """)
+    code, output = reader.finish()
+    assert (code, output.splitlines()[-1]) == (0, "200000")
+
+
+def test_the_log_is_open_for_a_job_and_for_what_runs_at_exit(directory: Path, processes: Processes) -> None:
+    program = processes.start("""
+        import atexit
+        atexit.register(lambda: topic.append('goodbye'))
+        topic = eventlog.open(directory).topic('t')
+        topic.append('job')
+        job = next(iter(eventlog.open(directory).queue('t')))
+        job.done()
+        """)
+    assert program.finish() == (0, "")
+    with eventlog.open(directory) as log:
+        assert [job.text for job in log.queue("t", timeout=0)] == ["goodbye"]
+
+
+def test_a_second_ctrl_c_does_not_wait_for_the_job(processes: Processes) -> None:
+    worker = processes.start("""
+        jobs = eventlog.open(directory).queue('jobs')
+        jobs.put('x')
+        jobs.run(lambda job: (print('works'), time.sleep(1000)))
+        """)
+    assert worker.line() == "works"
+    for _ in range(2):
+        assert worker.poll() is None
+        worker.send_signal(signal.SIGINT)
+        time.sleep(0.3)
+    assert worker.finish()[0] == -signal.SIGINT
+
+
+def test_a_forked_child_is_told_to_open_the_log_itself(directory: Path, processes: Processes) -> None:
+    parent = processes.start("""
+        import asyncio, warnings
+        warnings.simplefilter('ignore', DeprecationWarning)  # of a fork beside threads
+        async def send():
+            await topic.send('sent')
+        with eventlog.open(directory) as log:
+            topic, jobs = log.topic('t'), log.queue('t')
+            asyncio.run(send())
+            topic.append('appended')
+            consumer, job = log.consumer('g', 't'), next(iter(jobs))
+            next(consumer)
+            if os.fork() == 0:
+                for code in ("topic.append('x')", "asyncio.run(send())", "log.topics()", "log.write()", "log.read('t')",
+                             "next(consumer)", "list(consumer)", "list(jobs)", "jobs.run(print)", "job.done()"):
+                    try:
+                        print(code, eval(code))
+                    except eventlog.Error as error:
+                        assert error.reason == 'FORKED' and 'after the fork' in str(error)
+                consumer.close(), jobs.close()
+                eventlog.open(directory).topic('t').append('child')
+                sys.exit(7)
+            print(os.waitstatus_to_exitcode(os.wait()[1]))
+            job.done()
+            topic.append('parent')
+            print(*(record.text for record in log.read('t')))
+        """)
+    assert parent.finish() == (0, "7\nsent appended child parent\n")
+
+
+@pytest.mark.parametrize("run", range(5))
+def test_a_program_ends_while_its_daemon_threads_use_the_log(processes: Processes, run: int) -> None:
+    program = processes.start("""
+        log = eventlog.open(directory)
+        topic = log.topic('t', durability='process')
+        def append():
+            while True:
+                try:
+                    topic.append('x')
+                except eventlog.Closed:
+                    pass
+        consumer, jobs = log.consumer('g', 't'), log.queue('idle')
+        for target in (append, append, lambda: sum(1 for _ in consumer), lambda: jobs.run(print)):
+            threading.Thread(target=target, daemon=True).start()
+        time.sleep(0.05)
+        """)
+    assert program.finish() == (0, "")
+
+
+def test_records_that_are_kept_hold_only_their_own_bytes(directory: Path) -> None:
+    def resident_bytes() -> int:
+        return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+    if "asan" in os.environ.get("LD_PRELOAD", ""):
+        pytest.skip("the sanitizer keeps memory that is freed")
+    with eventlog.open(directory) as log:
+        topic = log.topic("t", durability="process")
+        for _ in range(100):
+            topic.extend([bytes(1000)] * 1000)
+        before = resident_bytes()
+        kept = [record for record in log.read("t") if record.offset % 50 == 0]
+        assert len(kept) == 2000 and resident_bytes() - before < 50_000_000
