@@ -38,6 +38,17 @@ def test_a_job_is_done_unless_its_loop_says_otherwise(log: Log) -> None:
         job.done()
 
 
+def test_a_healthy_queue_has_no_dead_letters_and_counts_what_is_not_done(log: Log) -> None:
+    jobs = log.queue("jobs", timeout=0)
+    jobs.put("later", delay=3600)
+    for _ in range(5):
+        jobs.put("now")
+    jobs.run(lambda job: None)
+    assert (log.lag("jobs.workers"), list(log.read("jobs.workers.dead-letters"))) == (1, [])
+    with raises("UNKNOWN_TOPIC"):
+        log.read("jobs.dead-letters")
+
+
 def test_a_job_that_is_dropped_comes_again(log: Log) -> None:
     jobs = log.queue("jobs", backoff=0.001)
     jobs.put("x")

@@ -72,7 +72,7 @@ TEST_CASE("each job goes to one worker and is done when it is accepted", "[scena
   CHECK(Take(&queue, &first) == "");
 }
 
-TEST_CASE("a job says how often it was handed out", "[scenario]") {
+TEST_CASE("a job says how often it was handed out, and its group what is left", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 1);
@@ -89,6 +89,8 @@ TEST_CASE("a job says how often it was handed out", "[scenario]") {
   ConsumerRecords others;
   CHECK(Take(&queue, &others) == "new");
   CHECK(others[0].delivery_count() == 1);
+  REQUIRE(queue.Accept(others[0]).ok());
+  CHECK(log.DescribeGroup("workers").value().partitions.at(0).lag == 1);
 
   Consumer consumer = *log.NewConsumer({.topics = {"jobs"}});
   REQUIRE(consumer.Poll(absl::ZeroDuration(), &others).ok());

@@ -6,6 +6,8 @@ from eventlog import _core
 from eventlog._errors import Closed, Error, logger
 from eventlog._time import Duration, to_seconds
 
+TASK_HEADER = "task"
+
 
 class Job(_core.Record):
     """A record of a queue that nobody else has. Dropped without an answer, it is tried again.
@@ -47,7 +49,8 @@ class Job(_core.Record):
 
 def name_of(job: Job) -> str:
     """For `logging`: without its value, which may be private."""
-    return f"job {job.offset} of {job.topic}" + (f"/{job.partition}" if job.partition else "")
+    name = f"job {job.offset} of {job.topic}" + (f"/{job.partition}" if job.partition else "")
+    return f"{name} ({task.decode(errors='replace')})" if (task := job.headers.get(TASK_HEADER)) else name
 
 
 def answer(job: Job, give: Callable[[], None]) -> None:

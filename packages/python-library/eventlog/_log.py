@@ -91,7 +91,7 @@ class Log:
         A name may have `*` in it, for any characters. One without must exist ("UNKNOWN_TOPIC").
         """
         end = None if until is None else to_place(until)
-        read = partial(_core.Consumer.read, self._native, check_topics(topics), to_place(start), end)
+        read = partial(_core.Consumer.read, self._native, self._to_read(topics), to_place(start), end)
         return Consumer(self, None, read, math.inf if until is None else 0)
 
     def consumer(
@@ -113,7 +113,7 @@ class Log:
         check_choice(start, "start", "start", "end")
         check_choice(share, "share", True, False)
         self._check_keeps_groups()
-        join = partial(_core.Consumer.join, self._native, group, check_topics(topics), start == "end", share)
+        join = partial(_core.Consumer.join, self._native, group, self._to_read(topics), start == "end", share)
         return Consumer(self, group, join, to_timeout(timeout))
 
     def queue(
@@ -149,7 +149,7 @@ class Log:
         return self._native.committed(check_name(group, "group"))
 
     def lag(self, group: str) -> int:
-        """How many records the group has before it. A queue counts from its oldest job that is not done."""
+        """How many records the group has before it; with the group of a queue, how many jobs are not done."""
         return self._native.lag(check_name(group, "group"))
 
     def groups(self) -> list[str]:
@@ -183,6 +183,15 @@ class Log:
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, tb: TracebackType | None) -> None:
         self.close()
+
+    def _to_read(self, topics: tuple[str, ...]) -> list[str]:
+        """The library makes the topic for the dead letters of a queue with the first one. Until then it is empty."""
+        names = check_topics(topics)
+        for name in names:
+            group = name.removesuffix(".dead-letters")
+            if group != name and not self._is_read_only and group in self.groups():
+                self.topic(name)
+        return names
 
     def _check_keeps_groups(self) -> None:
         if self._is_read_only:

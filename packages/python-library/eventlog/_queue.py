@@ -90,7 +90,7 @@ class Queue(Reader):
         Each worker finishes its job then. A job is done when the function returns; an `async def` runs in a loop of
         its worker. After an exception the job is tried again, after `Reject` never. A job whose task this process does
         not have is tried again, too: during a deployment another process may have it. If the log fails, this raises
-        its `Error`. Signals reach it on the main thread only.
+        its `Error`. Signals reach it on the main thread only. The `timeout` of the queue ends it like a loop.
         """
         check_number(threads, "threads", 1, 10_000)
         self._session.check_not_forked()

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Generic, ParamSpec, TypeVar
 
 from eventlog._errors import Reject
-from eventlog._job import Job
+from eventlog._job import TASK_HEADER, Job
 from eventlog._time import Duration, to_seconds
 
 if TYPE_CHECKING:
@@ -16,8 +16,6 @@ if TYPE_CHECKING:
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
-
-_HEADER = "task"
 
 
 class Task(Generic[_P, _R]):
@@ -41,11 +39,11 @@ class Task(Generic[_P, _R]):
 
         The worker gets what JSON makes of them: a tuple as a list, and the keys of a dict as `str`.
         """
-        return self._queue.put(self._encode(args, kwargs), headers={_HEADER: self._name}, delay=self._delay)
+        return self._queue.put(self._encode(args, kwargs), headers={TASK_HEADER: self._name}, delay=self._delay)
 
     def send(self, *args: _P.args, **kwargs: _P.kwargs) -> Awaitable[int]:
         """`put` for asyncio."""
-        return self._queue.send(self._encode(args, kwargs), headers={_HEADER: self._name}, delay=self._delay)
+        return self._queue.send(self._encode(args, kwargs), headers={TASK_HEADER: self._name}, delay=self._delay)
 
     def after(self, delay: Duration) -> Task[_P, _R]:
         """The same function; `put` then delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
@@ -60,7 +58,7 @@ class Task(Generic[_P, _R]):
 
 
 def call_task(functions: Mapping[str, Callable[..., object]], job: Job) -> object:
-    name = job.headers.get(_HEADER)
+    name = job.headers.get(TASK_HEADER)
     if name is None:
         raise Reject("the job is no call of a task: it needs a worker with a function of its own")
     function = functions.get(name.decode(errors="replace"))
