@@ -1,21 +1,24 @@
 #include "catalog/topic_catalog.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "io/durable_file.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kMaxCatalogBytes = int64_t{256} << 20;
-
-auto FindTopic(CatalogFile* catalog, int32_t id) {
-  return std::find_if(catalog->topics.begin(), catalog->topics.end(),
-                      [id](const CatalogTopic& topic) { return topic.id == id; });
+void MakeChange(CatalogChange change, CatalogFile* catalog) {
+  if (change.removed_id.has_value()) {
+    const CatalogTopic* const removed = FindCatalogTopic(*catalog, *change.removed_id);
+    catalog->topics.erase(catalog->topics.begin() + (removed - catalog->topics.data()));
+  }
+  for (CatalogTopic& topic : change.topics) {
+    const bool is_put = PutCatalogTopic(std::move(topic), catalog);
+    EVENTLOG_ASSERT(is_put);
+  }
 }
 
 absl::Status UnknownTopic(int32_t id) {
@@ -25,7 +28,9 @@ absl::Status UnknownTopic(int32_t id) {
 }  // namespace
 
 TopicCatalog::TopicCatalog(FileSystem* file_system, const std::string& log_directory)
-    : file_system_(file_system), path_(CatalogPath(log_directory)), file_(file_system, path_) {}
+    : is_stored_(file_system != nullptr),
+      path_(CatalogPath(log_directory)),
+      file_(file_system, path_) {}
 
 absl::Status TopicCatalog::Create(const Uuid& log_id) {
   MutexLock change(&change_mutex_);
@@ -35,11 +40,14 @@ absl::Status TopicCatalog::Create(const Uuid& log_id) {
 }
 
 absl::Status TopicCatalog::Load() {
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes,
-                            ReadWholeFile(file_system_, path_, kMaxCatalogBytes));
-  auto loaded = DecodeCatalog(bytes);
-  if (!loaded.ok()) return Annotate(loaded.status(), path_);
-  return Take(*std::move(loaded));
+  MutexLock change(&change_mutex_);
+  EVENTLOG_ASSIGN_OR_RETURN(CatalogFile loaded, file_.Read());
+  return Take(std::move(loaded));
+}
+
+absl::Status TopicCatalog::Settle() {
+  MutexLock change(&change_mutex_);
+  return file_.Settle();
 }
 
 absl::Status TopicCatalog::Take(CatalogFile stored) {
@@ -74,58 +82,48 @@ CatalogFile TopicCatalog::Copy() const {
   return catalog_;
 }
 
-absl::Status TopicCatalog::Replace(CatalogFile changed) {
-  if (file_system_ != nullptr) {
-    const std::string encoded = EncodeCatalog(changed);
-    if (std::ssize(encoded) > kMaxCatalogBytes) {
-      return MakeError(ErrorReason::kInvalidOption,
-                       "the names and configs of all topics take more than 256 MiB");
-    }
-    EVENTLOG_RETURN_IF_ERROR(file_.Replace(encoded));
+absl::Status TopicCatalog::Change(CatalogChange change) {
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_added, is_stored_ ? file_.Add(change) : true);
+  if (!is_added) {
+    CatalogFile changed = Copy();
+    MakeChange(std::move(change), &changed);
+    return Replace(std::move(changed));
   }
+  MutexLock lock(&mutex_);
+  MakeChange(std::move(change), &catalog_);
+  return absl::OkStatus();
+}
+
+absl::Status TopicCatalog::Replace(CatalogFile changed) {
+  if (is_stored_) EVENTLOG_RETURN_IF_ERROR(file_.Replace(changed));
   MutexLock lock(&mutex_);
   catalog_ = std::move(changed);
   return absl::OkStatus();
 }
 
-absl::StatusOr<CatalogTopic> TopicCatalog::Draft(std::string_view name, const TopicConfig& config,
-                                                 int64_t created_ms, Random* random) const {
+void TopicCatalog::Draft(std::string_view name, const TopicConfig& config, int64_t created_ms,
+                         Random* random, std::vector<CatalogTopic>* drafts) const {
+  drafts->push_back({.id = drafts->empty() ? next_topic_id() : drafts->back().id + 1,
+                     .uuid = Uuid::Generate(random),
+                     .partitions = config.partitions,
+                     .created_ms = created_ms,
+                     .name = std::string(name),
+                     .configs = ToConfigPairs(config)});
+}
+
+absl::StatusOr<CatalogTopic> TopicCatalog::Altered(int32_t id, const TopicConfig& config) const {
   MutexLock lock(&mutex_);
-  for (const CatalogTopic& topic : catalog_.topics) {
-    if (topic.name == name) {
-      return MakeError(ErrorReason::kTopicExists, fmt::format("topic {} exists already", name));
-    }
-  }
-  CatalogTopic topic;
-  topic.id = catalog_.next_topic_id;
-  topic.uuid = Uuid::Generate(random);
+  const CatalogTopic* const known = FindCatalogTopic(catalog_, id);
+  if (known == nullptr) return UnknownTopic(id);
+  CatalogTopic topic = *known;
   topic.partitions = config.partitions;
-  topic.created_ms = created_ms;
-  topic.name = std::string(name);
   topic.configs = ToConfigPairs(config);
   return topic;
 }
 
-absl::StatusOr<CatalogTopic> TopicCatalog::Altered(int32_t id, const TopicConfig& config) const {
-  CatalogFile catalog = Copy();
-  const auto topic = FindTopic(&catalog, id);
-  if (topic == catalog.topics.end()) return UnknownTopic(id);
-  topic->partitions = config.partitions;
-  topic->configs = ToConfigPairs(config);
-  return *topic;
-}
-
-absl::Status TopicCatalog::Put(const CatalogTopic& topic) {
+absl::Status TopicCatalog::Put(std::vector<CatalogTopic> topics) {
   MutexLock change(&change_mutex_);
-  CatalogFile changed = Copy();
-  const auto known = FindTopic(&changed, topic.id);
-  if (known != changed.topics.end()) {
-    *known = topic;
-  } else {
-    changed.topics.push_back(topic);
-    changed.next_topic_id = std::max(changed.next_topic_id, topic.id + 1);
-  }
-  return Replace(std::move(changed));
+  return Change({.topics = std::move(topics)});
 }
 
 absl::Status TopicCatalog::SkipIds(int32_t next_topic_id) {
@@ -138,11 +136,11 @@ absl::Status TopicCatalog::SkipIds(int32_t next_topic_id) {
 
 absl::Status TopicCatalog::Remove(int32_t id) {
   MutexLock change(&change_mutex_);
-  CatalogFile changed = Copy();
-  const auto topic = FindTopic(&changed, id);
-  if (topic == changed.topics.end()) return UnknownTopic(id);
-  changed.topics.erase(topic);
-  return Replace(std::move(changed));
+  {
+    MutexLock lock(&mutex_);
+    if (FindCatalogTopic(catalog_, id) == nullptr) return UnknownTopic(id);
+  }
+  return Change({.removed_id = id});
 }
 
 absl::Status TopicCatalog::SetHandOver(HandOver hand_over) {

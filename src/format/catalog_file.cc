@@ -1,6 +1,8 @@
 #include "format/catalog_file.h"
 
 #include <algorithm>
+#include <limits>
+#include <set>
 #include <unordered_set>
 
 #include "base/assert.h"
@@ -12,7 +14,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr HeaderFormat kInUse = {"catalog", kCatalogFormat.magic, 1, 56};  // not handed over
+constexpr HeaderFormat kSmallCatalog = {"catalog", kCatalogFormat.magic, 1, 56};
+constexpr HeaderFormat kHandedOverCatalog = {"catalog", kCatalogFormat.magic, 2, 56};
 constexpr std::size_t kMinTopicBytes = 40;  // with an empty name and no configs
 constexpr std::size_t kMinConfigBytes = 8;  // two lengths
 
@@ -61,13 +64,14 @@ bool ReadTopic(ByteReader* reader, CatalogTopic* topic) {
   return reader->ok();
 }
 
-}  // namespace
-
-std::string EncodeCatalog(const CatalogFile& catalog) {
+// The header, room for a proof if the format has one, and the topics.
+std::string EncodeTopics(const CatalogFile& catalog, const HeaderFormat& format, uint32_t at_36) {
   EVENTLOG_ASSERT(Problem(catalog) == nullptr);
-  std::string bytes(kCatalogHeaderBytes, '\0');
+  const std::size_t body_at =
+      kCatalogHeaderBytes + (format.version == kCatalogFormat.version ? kCatalogProofBytes : 0);
+  std::string bytes(body_at, '\0');
   for (const CatalogTopic& topic : catalog.topics) AppendTopic(&bytes, topic);
-  const std::size_t body_bytes = bytes.size() - kCatalogHeaderBytes;
+  const std::size_t body_bytes = bytes.size() - body_at;
   EVENTLOG_ASSERT(body_bytes <= UINT32_MAX);
 
   char* to = bytes.data();
@@ -75,46 +79,179 @@ std::string EncodeCatalog(const CatalogFile& catalog) {
   StoreLe(to + 24, catalog.next_topic_id);
   StoreLe(to + 28, static_cast<uint32_t>(catalog.topics.size()));
   StoreLe(to + 32, static_cast<uint32_t>(body_bytes));
-  StoreLe(to + 36, static_cast<uint32_t>(catalog.hand_over));
-  StoreLe(to + 40, Hash64({to + kCatalogHeaderBytes, body_bytes}));
-  FinishHeader(to, catalog.hand_over == HandOver::kNone ? kInUse : kCatalogFormat, 0);
+  StoreLe(to + 36, at_36);
+  StoreLe(to + 40, Hash64({to + body_at, body_bytes}));
+  FinishHeader(to, format, 0);
   return bytes;
 }
 
-absl::StatusOr<CatalogFile> DecodeCatalog(std::string_view bytes) {
-  const bool is_in_use =
-      bytes.size() >= kPreambleBytes && LoadLe<uint16_t>(bytes.data() + 4) == kInUse.version;
-  EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes, is_in_use ? kInUse : kCatalogFormat, 0));
-  const char* from = bytes.data();
-  const std::string_view body = bytes.substr(kCatalogHeaderBytes);
-  const auto topic_count = LoadLe<uint32_t>(from + 28);
-  if (body.size() != LoadLe<uint32_t>(from + 32)) return Corrupt("catalog", "impossible length");
-  const auto hand_over = static_cast<HandOver>(LoadLe<uint32_t>(from + 36));
-  if (is_in_use != (hand_over == HandOver::kNone) || hand_over > HandOver::kDone) {
-    return Corrupt("catalog", "impossible hand-over");
-  }
-  if (Hash64(body) != LoadLe<uint64_t>(from + 40)) {
+// Of a file whose topics end at `begin`, before any change.
+CatalogRoom EmptyRoom(std::string_view file, std::size_t begin) {
+  const auto header_hash = LoadLe<uint64_t>(file.data() + kCatalogHeaderBytes - sizeof(uint64_t));
+  const auto at = static_cast<int64_t>(begin);
+  return {at, at, std::ssize(file), header_hash, header_hash};
+}
+
+absl::Status DecodeTopics(std::string_view header, std::string_view body, CatalogFile* catalog) {
+  const auto topic_count = LoadLe<uint32_t>(header.data() + 28);
+  if (Hash64(body) != LoadLe<uint64_t>(header.data() + 40)) {
     return Corrupt("catalog", "body hash does not match");
   }
   if (topic_count > body.size() / kMinTopicBytes) {
     return Corrupt("catalog", "impossible topic count");
   }
-
-  CatalogFile catalog;
-  std::copy_n(from + 8, catalog.log_id.bytes.size(), catalog.log_id.bytes.begin());
-  catalog.hand_over = hand_over;
-  catalog.next_topic_id = LoadLe<int32_t>(from + 24);
-  catalog.topics.resize(topic_count);
+  std::copy_n(header.data() + 8, catalog->log_id.bytes.size(), catalog->log_id.bytes.begin());
+  catalog->next_topic_id = LoadLe<int32_t>(header.data() + 24);
+  catalog->topics.resize(topic_count);
   ByteReader reader(body);
-  for (CatalogTopic& topic : catalog.topics) {
+  for (CatalogTopic& topic : catalog->topics) {
     if (!ReadTopic(&reader, &topic)) return Corrupt("catalog", "a topic does not fit");
   }
   if (reader.remaining() != 0) return Corrupt("catalog", "bytes after the last topic");
-  if (catalog.next_topic_id < 0) return Corrupt("catalog", "impossible next topic id");
-  if (const char* problem = Problem(catalog); problem != nullptr) {
-    return Corrupt("catalog", fmt::format("impossible {}", problem));
+  if (catalog->next_topic_id < 0) return Corrupt("catalog", "impossible next topic id");
+  return absl::OkStatus();
+}
+
+absl::Status CheckTopics(const CatalogFile& catalog) {
+  const char* const problem = Problem(catalog);
+  return problem == nullptr ? absl::OkStatus()
+                            : Corrupt("catalog", fmt::format("impossible {}", problem));
+}
+
+// The fields of the change at room->next, which moves behind it. nullopt: there is no whole one.
+std::optional<std::string_view> TakeChange(std::string_view file, CatalogRoom* room) {
+  const std::string_view rest = file.substr(static_cast<std::size_t>(room->next));
+  ByteReader reader(rest);
+  const std::string_view fields = reader.ReadString();
+  const std::size_t hashed = rest.size() - reader.remaining();
+  const auto hash = reader.Read<uint64_t>();
+  if (!reader.ok() || hash != Hash64(rest.substr(0, hashed), room->last_hash)) return std::nullopt;
+  room->next += static_cast<int64_t>(hashed + sizeof(hash));
+  room->last_hash = hash;
+  return fields;
+}
+
+// Removed topics go at the end, all at once: one by one would take the square of their number.
+absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogRoom* room) {
+  std::set<int32_t> removed;
+  while (const std::optional<std::string_view> fields = TakeChange(file, room)) {
+    ByteReader reader(*fields);
+    const auto id = reader.Read<int32_t>();
+    bool is_possible =
+        reader.ok() &&
+        (id == -1 || (FindCatalogTopic(*catalog, id) != nullptr && removed.insert(id).second));
+    while (is_possible && reader.remaining() > 0) {
+      CatalogTopic topic;
+      is_possible = ReadTopic(&reader, &topic) && !removed.contains(topic.id) &&
+                    PutCatalogTopic(std::move(topic), catalog);
+    }
+    if (!is_possible) return Corrupt("catalog", "impossible change");
   }
+  std::erase_if(catalog->topics, [&](const CatalogTopic& one) { return removed.contains(one.id); });
+  if (file.find_first_not_of('\0', static_cast<std::size_t>(room->next)) != file.npos) {
+    room->end = room->next;
+  }
+  const std::string_view proof = file.substr(kCatalogHeaderBytes, kCatalogProofBytes);
+  CatalogRoom proven = *room;
+  proven.next = LoadLe<int64_t>(proof.data());
+  if (proof != EncodeCatalogProof(proven)) return absl::OkStatus();
+  if (proven.next > room->next || proven.next < room->proven) {
+    return Corrupt("catalog", fmt::format("the change at byte {} is not whole", room->next));
+  }
+  room->proven = proven.next;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string EncodeCatalog(const CatalogFile& catalog) {
+  return EncodeTopics(catalog,
+                      catalog.hand_over == HandOver::kNone ? kSmallCatalog : kHandedOverCatalog,
+                      static_cast<uint32_t>(catalog.hand_over));
+}
+
+std::string EncodeCatalogWithRoom(const CatalogFile& catalog, uint32_t room_bytes,
+                                  CatalogRoom* room) {
+  EVENTLOG_ASSERT(catalog.hand_over == HandOver::kNone);
+  std::string bytes = EncodeTopics(catalog, kCatalogFormat, room_bytes);
+  bytes.append(room_bytes, '\0');
+  *room = EmptyRoom(bytes, bytes.size() - room_bytes);
+  return bytes.replace(kCatalogHeaderBytes, kCatalogProofBytes, EncodeCatalogProof(*room));
+}
+
+std::string EncodeCatalogChange(const CatalogChange& change, CatalogRoom* room) {
+  std::string fields;
+  AppendLe(&fields, change.removed_id.value_or(-1));
+  for (const CatalogTopic& topic : change.topics) AppendTopic(&fields, topic);
+  std::string bytes;
+  AppendString(&bytes, fields);
+  room->last_hash = Hash64(bytes, room->last_hash);
+  AppendLe(&bytes, room->last_hash);
+  room->next += std::ssize(bytes);
+  return bytes;
+}
+
+std::string EncodeCatalogProof(const CatalogRoom& room) {
+  std::string bytes;
+  AppendLe(&bytes, room.next);
+  AppendLe(&bytes, Hash64(bytes, room.header_hash));
+  return bytes;
+}
+
+absl::StatusOr<CatalogFile> DecodeCatalog(std::string_view bytes) {
+  CatalogRoom room;
+  return DecodeCatalogAndRoom(bytes, &room);
+}
+
+absl::StatusOr<CatalogFile> DecodeCatalogAndRoom(std::string_view bytes, CatalogRoom* room) {
+  const uint16_t version = bytes.size() >= kPreambleBytes ? LoadLe<uint16_t>(bytes.data() + 4) : 0;
+  const bool is_small = version == kSmallCatalog.version;
+  const bool is_handed_over = version == kHandedOverCatalog.version;
+  const bool has_room = !is_small && !is_handed_over;
+  EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes,
+                                       has_room   ? kCatalogFormat
+                                       : is_small ? kSmallCatalog
+                                                  : kHandedOverCatalog,
+                                       0));
+  const auto body_bytes = LoadLe<uint32_t>(bytes.data() + 32);
+  const auto at_36 = LoadLe<uint32_t>(bytes.data() + 36);
+  const std::size_t body_at = kCatalogHeaderBytes + (has_room ? kCatalogProofBytes : 0);
+  if (bytes.size() != uint64_t{body_at} + body_bytes + (has_room ? at_36 : 0)) {
+    return Corrupt("catalog", "impossible length");
+  }
+  CatalogFile catalog;
+  if (!has_room) catalog.hand_over = static_cast<HandOver>(at_36);
+  if (is_handed_over == (catalog.hand_over == HandOver::kNone) ||
+      catalog.hand_over > HandOver::kDone) {
+    return Corrupt("catalog", "impossible hand-over");
+  }
+  EVENTLOG_RETURN_IF_ERROR(DecodeTopics(bytes, bytes.substr(body_at, body_bytes), &catalog));
+  EVENTLOG_RETURN_IF_ERROR(CheckTopics(catalog));
+  *room = has_room ? EmptyRoom(bytes, body_at + body_bytes) : CatalogRoom();
+  if (!has_room) return catalog;
+  EVENTLOG_RETURN_IF_ERROR(DecodeChanges(bytes, &catalog, room));
+  EVENTLOG_RETURN_IF_ERROR(CheckTopics(catalog));
   return catalog;
+}
+
+const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id) {
+  const auto found =
+      std::lower_bound(catalog.topics.begin(), catalog.topics.end(), id,
+                       [](const CatalogTopic& topic, int32_t wanted) { return topic.id < wanted; });
+  return found == catalog.topics.end() || found->id != id ? nullptr : &*found;
+}
+
+bool PutCatalogTopic(CatalogTopic topic, CatalogFile* catalog) {
+  if (const CatalogTopic* const known = FindCatalogTopic(*catalog, topic.id)) {
+    catalog->topics[static_cast<std::size_t>(known - catalog->topics.data())] = std::move(topic);
+    return true;
+  }
+  if (topic.id < catalog->next_topic_id || topic.id == std::numeric_limits<int32_t>::max()) {
+    return false;
+  }
+  catalog->next_topic_id = topic.id + 1;
+  catalog->topics.push_back(std::move(topic));
+  return true;
 }
 
 }  // namespace eventlog::inline v1::internal

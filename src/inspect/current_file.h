@@ -43,7 +43,7 @@ class CurrentFile {
   int64_t version() const { return version_; }
 
  private:
-  // It has a hash of all the rest.
+  // It has a hash of all the rest, and behind that of a catalog is the proof of its last change.
   absl::StatusOr<std::string> ReadHeader() const {
     EVENTLOG_ASSIGN_OR_RETURN(const auto file,
                               file_system_->OpenFile(path_, FileSystem::Open::kReadOnly));

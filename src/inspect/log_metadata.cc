@@ -86,11 +86,7 @@ absl::Status LogMetadata::NoCheckpointError() const {
 }
 
 const internal::CatalogTopic* LogMetadata::FindTopic(int32_t topic_id) const {
-  const auto& topics = catalog().topics;
-  const auto found = std::lower_bound(
-      topics.begin(), topics.end(), topic_id,
-      [](const internal::CatalogTopic& topic, int32_t wanted) { return topic.id < wanted; });
-  return found == topics.end() || found->id != topic_id ? nullptr : &*found;
+  return internal::FindCatalogTopic(catalog(), topic_id);
 }
 
 internal::PartitionCheckpoint LogMetadata::EntryOf(const PartitionKey& partition) const {

@@ -1,1 +1,2 @@
-eventlog_test(catalog topic_catalog_test.cc topic_config_test.cc)
+eventlog_test(catalog large_catalog_test.cc topic_catalog_test.cc topic_config_test.cc)
+target_link_libraries(catalog_tests PRIVATE eventlog_lab)

@@ -14,6 +14,7 @@ eventlog_test(cli
   first_session_test.cc
   group_command_test.cc
   live_test.cc
+  many_topics_test.cc
   offsets_test.cc
   output_test.cc
   place_test.cc

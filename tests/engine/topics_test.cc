@@ -6,7 +6,9 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "client/handle_access.h"
 #include "engine/engine.h"
+#include "engine/topic_state.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
@@ -33,6 +35,33 @@ TEST_CASE("a topic is durable before its creation returns", "[engine]") {
   }
   Log log = OpenLog(&files);
   CHECK(log.DescribeTopic("t")->partitions.size() == 3);
+}
+
+TEST_CASE("topics that are created together share a write and have their own results", "[engine]") {
+  MemoryFileSystem memory;
+  FaultFileSystem files(&memory);
+  Log log = OpenLog(&files);
+  REQUIRE(log.CreateTopic("old").ok());
+  int syncs = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    syncs += call.name == "SyncData" ? 1 : 0;
+    return absl::OkStatus();
+  });
+  std::vector<Engine::NewTopic> wanted;
+  for (const char* name : {"a", "old", "no name", "b", "a"})
+    wanted.emplace_back(name, TopicConfig());
+  const auto made = HandleAccess::State(log)->CreateTopics(wanted);
+  files.Heal();
+  CHECK(syncs == 1);
+  CHECK(*made.at(0).value()->name() == "a");
+  CHECK(ReasonOf(made.at(1).status()) == ErrorReason::kTopicExists);
+  CHECK(ReasonOf(made.at(2).status()) == ErrorReason::kInvalidTopicName);
+  CHECK(*made.at(3).value()->name() == "b");
+  CHECK(ReasonOf(made.at(4).status()) == ErrorReason::kTopicExists);
+  REQUIRE(log.OpenTopic("b")->Append({.value = "x"}).ok());
+  memory.CutPower();
+  log = Log();
+  CHECK(OpenLog(&files).ListTopics().value() == std::vector<std::string>{"a", "b", "old"});
 }
 
 TEST_CASE("a deletion is durable before it returns and leaves no file", "[engine]") {

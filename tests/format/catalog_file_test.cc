@@ -9,7 +9,8 @@ namespace {
 
 absl::Status Decode(std::string_view bytes) { return DecodeCatalog(bytes).status(); }
 
-// With the newest version of the header.
+constexpr HeaderFormat kHandedOverFormat = {"catalog", kCatalogFormat.magic, 2, 56};
+
 CatalogFile HandedOver() {
   CatalogFile catalog = FixtureCatalog();
   catalog.hand_over = HandOver::kDone;
@@ -19,7 +20,7 @@ CatalogFile HandedOver() {
 // Both hashes made good again after the body was changed.
 absl::Status DecodeRehashed(std::string bytes) {
   const uint64_t body_hash = Hash64(std::string_view(bytes).substr(kCatalogHeaderBytes));
-  return Decode(WithField(bytes, 40, body_hash, kCatalogFormat, 0));
+  return Decode(WithField(bytes, 40, body_hash, kHandedOverFormat, 0));
 }
 
 // Of the fixture's first topic, whose name has six letters and which has no configs.
@@ -62,7 +63,7 @@ TEST_CASE("a newer catalog is refused as newer", "[format][promise:newer-format]
 TEST_CASE("catalog headers that cannot be are damage", "[format]") {
   const std::string good = EncodeCatalog(HandedOver());
   const auto with = [&good](std::size_t offset, auto value) {
-    return Decode(WithField(good, offset, value, kCatalogFormat, 0));
+    return Decode(WithField(good, offset, value, kHandedOverFormat, 0));
   };
   CHECK(with(24, int32_t{7}).ok());
   CHECK(IsDamage(with(24, int32_t{5})));  // a topic id that is not given out yet
@@ -102,6 +103,56 @@ TEST_CASE("a topic without a name is damage", "[format]") {
   StoreLe(bytes.data() + kFirst + 32, uint32_t{0});
   StoreLe(bytes.data() + 32, static_cast<uint32_t>(bytes.size() - kCatalogHeaderBytes));
   CHECK(IsDamage(DecodeRehashed(bytes)));
+}
+
+TEST_CASE("the changes of a catalog are made when it is read", "[format]") {
+  const ChangedCatalog changed;
+  CatalogRoom room;
+  CHECK((DecodeCatalogAndRoom(changed.bytes, &room).value() == changed.catalog));
+  CHECK(room.proven == changed.room.next);
+  CHECK(room.next == changed.room.next);
+  CHECK(room.end == std::ssize(changed.bytes));
+  CHECK(room.last_hash == changed.room.last_hash);
+}
+
+TEST_CASE("every flip of a catalog with changes is damage, or changes nothing", "[format]") {
+  const ChangedCatalog changed;
+  const auto end = static_cast<std::size_t>(changed.room.next);
+  constexpr std::size_t kProofEnd = kCatalogHeaderBytes + kCatalogProofBytes;
+  RequireFlipsAreDamage(changed.bytes, 0, kCatalogHeaderBytes, Decode);
+  RequireFlipsAreDamage(changed.bytes, kProofEnd, end, Decode);
+  RequireTruncationsAreDamage(changed.bytes, Decode);
+  for (std::size_t at = kCatalogHeaderBytes; at < changed.bytes.size(); ++at) {
+    if (at == kProofEnd) at = end;
+    std::string bytes = changed.bytes;
+    bytes[at] = static_cast<char>(bytes[at] ^ 4);
+    CatalogRoom room;
+    REQUIRE((DecodeCatalogAndRoom(bytes, &room).value() == changed.catalog));
+    REQUIRE(room.proven == (at < kProofEnd ? static_cast<int64_t>(changed.begin) : room.next));
+    REQUIRE((room.end == room.next) == (at >= end));
+  }
+}
+
+TEST_CASE("changes that cannot be are damage", "[format]") {
+  const CatalogTopic known = ChangedCatalog().catalog.topics[0];
+  const CatalogTopic removed = FixtureCatalog().topics[0];
+  const auto with = [](const CatalogChange& change) {
+    ChangedCatalog changed;
+    changed.Add(change);
+    return Decode(changed.bytes);
+  };
+  const auto with_topic = [&](int32_t id, std::string name, int32_t partitions = 1) {
+    return with({.topics = {{.id = id, .partitions = partitions, .name = std::move(name)}}});
+  };
+  CHECK(with_topic(100, removed.name).ok());
+  CHECK(IsDamage(with_topic(100, known.name)));
+  CHECK(IsDamage(with_topic(100, "")));
+  CHECK(IsDamage(with_topic(100, "new", 0)));
+  CHECK(IsDamage(with_topic(INT32_MAX, "new")));
+  CHECK(IsDamage(with_topic(removed.id, "new")));
+  CHECK(IsDamage(with_topic(known.id - 1, "new")));  // it was given out before
+  CHECK(IsDamage(with({.removed_id = removed.id})));
+  CHECK(IsDamage(with({.removed_id = 100})));
 }
 
 }  // namespace

@@ -104,7 +104,7 @@ inline IndexFile FixtureTimeIndex() {
   return {1000, 70'000, {{1'700'000'000'005, 1000}, {1'700'000'000'900, 1400}}};
 }
 
-// Three pages of entries for 400 keys, the first two of which have 61 records each. Every other one
+// Nine pages of entries for 400 keys, the first two of which have 61 records each. Every other one
 // knows where its record is.
 inline std::vector<KeyEntry> FixtureKeyEntries() {
   std::vector<KeyEntry> entries;
@@ -136,19 +136,19 @@ inline std::string EncodeKeyIndex(KeyIndexHeader header, const std::vector<KeyEn
       .append(rest);
 }
 
-// As version 1 had it.
-inline std::string EncodeKeyIndexWithoutPlaces(KeyIndexHeader header,
-                                               const std::vector<KeyEntry>& entries,
-                                               uint64_t seed) {
-  KeyIndexEncoder encoder(entries.size(), seed, /*has_places=*/false);
+// As version 1 or 2 had it.
+inline std::string EncodeOldKeyIndex(uint16_t version, KeyIndexHeader header,
+                                     const std::vector<KeyEntry>& entries, uint64_t seed) {
+  KeyIndexEncoder encoder(entries.size(), seed, version);
   encoder.Add(entries);
   const std::string rest = encoder.Finish(&header);
+  header.version = kKeyIndexFormat.version;
   std::string bytes = EncodeKeyIndexHeader(header, seed);
   HeaderFormat format = kKeyIndexFormat;
-  format.version = 1;
+  format.version = header.version = version;
   FinishHeader(bytes.data(), format, seed);
   for (const KeyEntry& entry : entries) {
-    bytes.append(Le(entry.hash)).append(Le(entry.check)).append(Le(entry.offset_delta));
+    bytes.append(BytesOf(absl::MakeConstSpan(&entry, 1)).substr(0, header.entry_bytes()));
   }
   return bytes + rest;
 }
@@ -258,6 +258,33 @@ inline CatalogFile FixtureCatalog() {
       {5, UuidFrom(0x20), 1, 1'700'000'000'777, "prices", {{"cleanup.policy", "compact"}}}};
   return catalog;
 }
+
+// FixtureCatalog with room, in which a topic is added, another one altered, and a third removed.
+struct ChangedCatalog {
+  ChangedCatalog() {
+    bytes = EncodeCatalogWithRoom(catalog, 400, &room);
+    begin = static_cast<std::size_t>(room.next);
+    CatalogTopic added = catalog.topics[0];
+    added.id = catalog.next_topic_id++;
+    added.name = "carts";
+    catalog.topics[1].partitions = 9;
+    Add({.topics = {catalog.topics[1], added}});
+    Add({.removed_id = catalog.topics[0].id});
+    catalog.topics = {catalog.topics[1], added};
+  }
+  // To the file only.
+  void Add(const CatalogChange& change) {
+    const auto at = static_cast<std::size_t>(room.next);
+    const std::string encoded = EncodeCatalogChange(change, &room);
+    bytes.replace(at, encoded.size(), encoded);
+    bytes.replace(kCatalogHeaderBytes, kCatalogProofBytes, EncodeCatalogProof(room));
+  }
+
+  CatalogFile catalog = FixtureCatalog();
+  CatalogRoom room;
+  std::size_t begin = 0;  // of the changes
+  std::string bytes;
+};
 
 // The seed of a group's hashes, from docs/format.md and not from the code.
 inline uint64_t JournalSeed(const Uuid& log_id, uint64_t generation) {

@@ -239,7 +239,7 @@ TEST_CASE("the key index lies as drawn", "[format]") {
   const std::string bytes = EncodeKeyIndex(header, entries, PartitionSeed());
   const std::string body = bytes.substr(kKeyIndexHeaderBytes);
   const std::size_t directory_at = entries.size() * 40;
-  const std::string directory = body.substr(directory_at, 3 * 16);
+  const std::string directory = body.substr(directory_at, 9 * 16);
   const std::string filter = body.substr(directory_at + directory.size());
   CHECK(filter.size() == 8 * 64);
   CheckHeaderDrawing("key_index_file.h", bytes, kKeyIndexFormat, PartitionSeed(),
@@ -262,8 +262,8 @@ TEST_CASE("the key index lies as drawn", "[format]") {
                 {"leader_epoch", Le(entries[1].place.leader_epoch)},
                 {"record_hash", Le(entries[1].place.record_hash)}});
   CheckDrawing("key_index_file.h", 3, std::string_view(directory).substr(16, 16),
-               {{"first_hash", Le(entries[256].hash)},
-                {"page_hash", Le(Hash64(body.substr(10'240, 10'240), PartitionSeed()))}});
+               {{"first_hash", Le(entries[64].hash)},
+                {"page_hash", Le(Hash64(body.substr(2560, 2560), PartitionSeed()))}});
   for (const KeyEntry& entry : entries) {  // as the header describes the filter
     const uint64_t block = ((entry.hash >> 32) * 8) >> 32;
     const uint64_t bits = uint64_t{entry.check} << 32 | static_cast<uint32_t>(entry.hash);
@@ -389,17 +389,26 @@ TEST_CASE("the checkpoint lies as drawn", "[format]") {
 }
 
 TEST_CASE("the catalog lies as drawn", "[format]") {
-  CatalogFile catalog = FixtureCatalog();
-  catalog.hand_over = HandOver::kDone;
-  const std::string bytes = EncodeCatalog(catalog);
-  const std::string body = bytes.substr(kCatalogHeaderBytes);
+  const CatalogFile catalog = FixtureCatalog();
+  const ChangedCatalog changed;
+  const std::string& bytes = changed.bytes;
+  const std::string body = bytes.substr(72, changed.begin - 72);
   CheckHeaderDrawing("catalog_file.h", bytes, kCatalogFormat, 0,
                      {{"log_uuid", std::string(catalog.log_id.view())},
                       {"next_topic_id", Le(catalog.next_topic_id)},
                       {"topic_count", Le(2u)},
                       {"body_bytes", Le(static_cast<uint32_t>(body.size()))},
-                      {"hand_over", Le(uint32_t{2})},
+                      {"room_bytes", Le(uint32_t{400})},
                       {"body_hash", Le(Hash64(body))}});
+  const auto header_hash = LoadLe<uint64_t>(bytes.data() + 48);
+  CheckDrawing("catalog_file.h", 2, std::string_view(bytes).substr(56, 16),
+               {{"proven_bytes", Le(changed.room.next)},
+                {"proof_hash", Le(Hash64(Le(changed.room.next), header_hash))}});
+  const std::string removal = Le(4u) + Le(catalog.topics[0].id);
+  const auto last = static_cast<std::size_t>(changed.room.next) - 16;
+  const auto hash_before = LoadLe<uint64_t>(bytes.data() + last - 8);
+  CHECK((bytes.substr(last, 16) == removal + Le(Hash64(removal, hash_before))));
+  CHECK((EncodeCatalog(catalog).substr(56) == body));
   std::string expected;
   for (const CatalogTopic& topic : catalog.topics) {
     expected += Le(topic.id) + std::string(topic.uuid.view()) + Le(topic.partitions) +

@@ -149,14 +149,19 @@ TEST_CASE("the golden indexes stay readable", "[format]") {
 }
 
 TEST_CASE("the golden key indexes stay readable", "[format]") {
-  const std::string golden = Golden("key_index", FixtureKeyIndex(), 2);
+  const std::string golden = Golden("key_index", FixtureKeyIndex(), 3);
   CHECK((golden == FixtureKeyIndex()));
   const auto decoded = DecodeKeyIndexFile(golden, Seed());
   REQUIRE(decoded.ok());
   CHECK((decoded->entries == FixtureKeyEntries()));
 
+  const std::string large_pages = OldGolden("key_index", 2);
+  CHECK(
+      (large_pages == EncodeOldKeyIndex(2, FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
+  CHECK((DecodeKeyIndexFile(large_pages, Seed()).value().entries == FixtureKeyEntries()));
+
   const std::string old = OldGolden("key_index", 1);
-  CHECK((old == EncodeKeyIndexWithoutPlaces(FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
+  CHECK((old == EncodeOldKeyIndex(1, FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
   const auto without_places = DecodeKeyIndexFile(old, Seed());
   REQUIRE(without_places.ok());
   std::vector<KeyEntry> expected = FixtureKeyEntries();
@@ -272,6 +277,10 @@ TEST_CASE("the golden catalog stays readable", "[format]") {
     REQUIRE(decoded.ok());
     CHECK((*decoded == catalog));
   }
+  const ChangedCatalog changed;
+  const std::string golden = Golden("catalog", changed.bytes, 3);
+  CHECK((golden == changed.bytes));
+  CHECK((DecodeCatalog(golden).value() == changed.catalog));
 }
 
 TEST_CASE("the golden offset commit stays readable", "[format]") {

@@ -17,14 +17,14 @@ std::string WithHeaderField(std::size_t offset, T value) {
 }
 
 TEST_CASE("a key index comes back", "[format]") {
-  for (const std::size_t count : {0u, 1u, 255u, 256u, 257u, 520u}) {
+  for (const std::size_t count : {0u, 1u, 63u, 64u, 65u, 520u}) {
     std::vector<KeyEntry> entries = FixtureKeyEntries();
     entries.resize(count);
     const std::string bytes = EncodeKeyIndex(FixtureKeyIndexHeader(), entries, Seed());
     const auto decoded = DecodeKeyIndexFile(bytes, Seed());
     REQUIRE(decoded.ok());
     CHECK((decoded->entries == entries));
-    CHECK(decoded->header.page_count() == (count + 255) / 256);
+    CHECK(decoded->header.page_count() == (count + 63) / 64);
     CHECK(decoded->header.mark == FixtureKeyIndexHeader().mark);
     CHECK(IsDamage(DecodeKeyIndexFile(bytes, Seed() + 1).status()));
   }
@@ -33,8 +33,10 @@ TEST_CASE("a key index comes back", "[format]") {
 TEST_CASE("every flip and cut of a key index is damage", "[format]") {
   std::vector<KeyEntry> entries = FixtureKeyEntries();
   entries.resize(20);
-  for (const auto encode : {EncodeKeyIndex, EncodeKeyIndexWithoutPlaces}) {
-    const std::string good = encode(FixtureKeyIndexHeader(), entries, Seed());
+  const KeyIndexHeader header = FixtureKeyIndexHeader();
+  for (const std::string& good :
+       {EncodeKeyIndex(header, entries, Seed()), EncodeOldKeyIndex(1, header, entries, Seed()),
+        EncodeOldKeyIndex(2, header, entries, Seed())}) {
     RequireFlipsAreDamage(good, 0, good.size(), Decode);
     RequireTruncationsAreDamage(good, Decode);
     CHECK(IsDamage(Decode(good + '\0')));
@@ -69,12 +71,12 @@ TEST_CASE("pages and entries that do not rise are damage", "[format]") {
     return KeyPage{page.front().hash, Hash64(BytesOf(page), Seed())};
   };
   KeyIndexHeader header = FixtureKeyIndexHeader();
-  const absl::Span<const KeyEntry> page = absl::MakeConstSpan(entries).subspan(0, 256);
+  const absl::Span<const KeyEntry> page = absl::MakeConstSpan(entries).subspan(0, 64);
   REQUIRE(CheckKeyPage(header, page_of(page), page, Seed()).ok());
   CHECK(IsDamage(
       CheckKeyPage(header, {page.front().hash + 1, page_of(page).page_hash}, page, Seed())));
   CHECK(IsDamage(CheckKeyPage(header, {0, Hash64("", Seed())}, {}, Seed())));
-  entries[100] = entries[99];
+  entries[50] = entries[49];
   CHECK(IsDamage(CheckKeyPage(header, page_of(page), page, Seed())));
   CHECK(IsDamage(Decode(EncodeKeyIndex(FixtureKeyIndexHeader(), entries, Seed()))));
 

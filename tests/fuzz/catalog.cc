@@ -1,7 +1,10 @@
 // The input: a byte, then a catalog. The byte's lowest bit asks for good hashes, the next one for
-// the length in the header that fits the body.
+// the length in the header that fits the body. With the third one the rest is no file, but the
+// fields of changes, each behind a byte for its length.
+#include <algorithm>
 #include <string>
 
+#include "base/checksum.h"
 #include "catalog/topic_config.h"
 #include "format/catalog_file.h"
 #include "fuzz/allocations.h"
@@ -20,6 +23,26 @@ void MakeGood(std::string* file, bool lengths) {
   MakeHashesGood(file, internal::kCatalogFormat, 0, 40);
 }
 
+// A catalog of two topics with these changes, whose hashes are good.
+std::string WithChanges(std::string_view input) {
+  internal::CatalogRoom room;
+  const internal::CatalogFile catalog = {
+      .next_topic_id = 3, .topics = {{.id = 1, .name = "a"}, {.id = 2, .name = "b"}}};
+  std::string file =
+      EncodeCatalogWithRoom(catalog, static_cast<uint32_t>(13 * input.size()), &room);
+  while (!input.empty()) {
+    const std::size_t size = std::min<std::size_t>(Take<uint8_t>(&input), input.size());
+    std::string change;
+    internal::AppendString(&change, input.substr(0, size));
+    input.remove_prefix(std::min(size, input.size()));
+    room.last_hash = internal::Hash64(change, room.last_hash);
+    internal::AppendLe(&change, room.last_hash);
+    file.replace(static_cast<std::size_t>(room.next), change.size(), change);
+    room.next += std::ssize(change);
+  }
+  return file;
+}
+
 // What a log makes of the configs, if anything, is stored as what means the same.
 void CheckConfigs(const internal::CatalogTopic& topic) {
   const auto config = internal::FromConfigPairs(topic.partitions, topic.configs);
@@ -35,14 +58,16 @@ void CheckConfigs(const internal::CatalogTopic& topic) {
 
 FUZZ_TARGET(catalog) {
   const auto how = Take<uint8_t>(&input);
-  std::string file(input);
-  if ((how & 1) != 0) MakeGood(&file, (how & 2) != 0);
+  std::string file = (how & 4) != 0 ? WithChanges(input) : std::string(input);
+  if ((how & 5) == 1) MakeGood(&file, (how & 2) != 0);
   const auto catalog = WithBudget(16 * file.size(), [&] { return internal::DecodeCatalog(file); });
   if (!catalog.ok()) {
     EVENTLOG_ASSERT(IsRefusal(catalog.status()));
     return Outcome::kRefused;
   }
-  EVENTLOG_ASSERT(EncodeCatalog(*catalog) == file);
+  const std::string again = EncodeCatalog(*catalog);
+  const bool has_room = internal::LoadLe<uint16_t>(file.data() + 4) == 3;
+  EVENTLOG_ASSERT(has_room ? internal::DecodeCatalog(again).value() == *catalog : again == file);
   for (const internal::CatalogTopic& topic : catalog->topics) {
     EVENTLOG_ASSERT(topic.id >= 0 && topic.id < catalog->next_topic_id && topic.partitions > 0);
     CheckConfigs(topic);

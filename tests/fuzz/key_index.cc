@@ -33,7 +33,7 @@ void MakeAllHashesGood(std::string* file, bool fitting) {
   for (std::size_t page = 0; page < header->page_count(); ++page) {
     const auto begin = static_cast<std::size_t>(header->page_position(page));
     const std::size_t size =
-        std::min(internal::kKeyPageEntries * header->entry_bytes(), directory - begin);
+        std::min(header->page_entries() * header->entry_bytes(), directory - begin);
     internal::StoreLe(file->data() + directory + page * sizeof(KeyPage) + 8,
                       internal::Hash64(bytes.substr(begin, size), kSeed));
   }

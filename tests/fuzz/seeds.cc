@@ -148,6 +148,10 @@ void AddFiles(SeedMaker* seeds) {
   seeds->AddHashed("configs", EncodeCatalog(configured), 3);
   configured.topics.clear();
   seeds->AddHashed("no-topics", EncodeCatalog(configured), 3);
+  seeds->AddHashed("changed", internal::ChangedCatalog().bytes, 0);
+  configured.topics = {{.id = 3, .name = "c"}};
+  const std::string topic = EncodeCatalog(configured).substr(internal::kCatalogHeaderBytes);
+  seeds->AddHashed("changes", static_cast<char>(4 + topic.size()) + internal::Le(1) + topic, 4);
 
   seeds->Of("checkpoint").AddHashed("full", EncodeCheckpoint(internal::FixtureCheckpoint()));
   internal::Checkpoint empty;

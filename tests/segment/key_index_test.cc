@@ -145,7 +145,7 @@ TEST_CASE("records that cannot be read alone have no place", "[segment]") {
   }
 }
 
-TEST_CASE("an index of version 1 is used as it is", "[segment]") {
+TEST_CASE("an index of an older version is used as it is", "[segment]") {
   std::mt19937_64 random(12);
   SegmentFixture fixture;
   Places places;
@@ -154,8 +154,8 @@ TEST_CASE("an index of version 1 is used as it is", "[segment]") {
   const std::string today = *internal::ReadWholeFile(&fixture.memory, kIndexPath, 1 << 20);
   const auto index = internal::DecodeKeyIndexFile(today, fixture.seed);
   REQUIRE(index.ok());
-  const std::string old =
-      internal::EncodeKeyIndexWithoutPlaces(index->header, index->entries, fixture.seed);
+  const std::string old = internal::EncodeOldKeyIndex(GENERATE(as<uint16_t>{}, 1, 2), index->header,
+                                                      index->entries, fixture.seed);
   REQUIRE(internal::ReplaceFile(&fixture.memory, kIndexPath, [&](File* file) {
             return file->WriteAt(0, {old});
           }).ok());
@@ -165,7 +165,7 @@ TEST_CASE("an index of version 1 is used as it is", "[segment]") {
                                     segment->next_offset(), /*sealed=*/true);
   CheckAgrees(again->Keys().get(), places);
   KeyIndex::Cursor cursor(again->Keys(), 3);
-  CHECK(cursor.Next()->size() == 3 * internal::kKeyPageEntries);
+  CHECK(cursor.Next()->size() == 3 * internal::kMostKeyPageEntries);
 }
 
 TEST_CASE("a cursor goes through all entries in order", "[segment]") {

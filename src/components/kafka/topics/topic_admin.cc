@@ -70,13 +70,30 @@ ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string*
 
 CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request) {
   CreateTopicsResponse response;
+  std::vector<internal::Engine::NewTopic> wanted;
   response.topics = ChangeEach<CreateTopicsResponse::Topic>(
-      request.topics, [&](const auto& topic) { return CreateTopic(topic, request.validate_only); });
+      request.topics, [&](const auto& topic) { return CheckTopic(topic, &wanted); });
+  if (request.validate_only) return response;
+  const auto made = engine_->CreateTopics(wanted);
+  auto next = made.begin();
+  for (CreateTopicsResponse::Topic& answer : response.topics) {
+    if (answer.error_code != ErrorCode::kNone) continue;
+    const auto& topic = *next++;
+    if (topic.ok()) {
+      answer.topic_id = IdOf(**topic);
+      continue;
+    }
+    CreateTopicsResponse::Topic refused;
+    refused.name = std::move(answer.name);
+    refused.error_code = CodeOfChange(topic.status(), ErrorCode::kInvalidConfig);
+    refused.error_message = MessageOf(topic.status());
+    answer = std::move(refused);
+  }
   return response;
 }
 
-CreateTopicsResponse::Topic TopicAdmin::CreateTopic(const CreateTopicsRequest::Topic& wanted,
-                                                    bool validate_only) {
+CreateTopicsResponse::Topic TopicAdmin::CheckTopic(const CreateTopicsRequest::Topic& wanted,
+                                                   std::vector<internal::Engine::NewTopic>* good) {
   CreateTopicsResponse::Topic answer;
   answer.name = wanted.name;
   const auto fail = [&](ErrorCode code, std::optional<std::string> why) {
@@ -102,23 +119,14 @@ CreateTopicsResponse::Topic TopicAdmin::CreateTopic(const CreateTopicsRequest::T
   }
   const absl::Status status = SetTopicConfigs({}, wanted.configs, &options);
   if (!status.ok()) return fail(ErrorCode::kInvalidConfig, MessageOf(status));
-  absl::StatusOr<internal::TopicConfig> config = internal::ConfigFromOptions(options);
+  const absl::StatusOr<internal::TopicConfig> config = internal::ConfigFromOptions(options);
   if (!config.ok()) return fail(ErrorCode::kInvalidConfig, MessageOf(config.status()));
-  if (validate_only) {
-    const absl::Status name = internal::CheckUserTopicName(wanted.name);
-    if (!name.ok()) return fail(CodeOf(name), MessageOf(name));
-    if (topics_->ByName(wanted.name).topic != nullptr) {
-      return fail(ErrorCode::kTopicAlreadyExists, "the topic exists already");
-    }
-  } else {
-    const auto topic = engine_->OpenTopic(wanted.name, options, /*must_be_new=*/true);
-    if (!topic.ok()) {
-      return fail(CodeOfChange(topic.status(), ErrorCode::kInvalidConfig),
-                  MessageOf(topic.status()));
-    }
-    answer.topic_id = IdOf(**topic);
-    config = (*topic)->config();
+  const absl::Status name = internal::CheckUserTopicName(wanted.name);
+  if (!name.ok()) return fail(CodeOf(name), MessageOf(name));
+  if (topics_->ByName(wanted.name).topic != nullptr) {
+    return fail(ErrorCode::kTopicAlreadyExists, "topic " + wanted.name + " exists already");
   }
+  good->emplace_back(wanted.name, *config);
   answer.num_partitions = partitions;
   answer.replication_factor = 1;
   answer.configs.emplace();

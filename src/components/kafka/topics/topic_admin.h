@@ -19,8 +19,10 @@ class TopicAdmin {
   CreatePartitionsResponse CreatePartitions(const CreatePartitionsRequest& request);
 
  private:
-  CreateTopicsResponse::Topic CreateTopic(const CreateTopicsRequest::Topic& wanted,
-                                          bool validate_only);
+  // The answer but for the id, if the topic is made. Adds it to `good` unless the answer is an
+  // error.
+  CreateTopicsResponse::Topic CheckTopic(const CreateTopicsRequest::Topic& wanted,
+                                         std::vector<internal::Engine::NewTopic>* good);
   DeleteTopicsResponse::Result DeleteTopic(const DeleteTopicsRequest::Topic& wanted);
   CreatePartitionsResponse::Result AddPartitions(const CreatePartitionsRequest::Topic& wanted,
                                                  bool validate_only);

@@ -1,0 +1,87 @@
+#include "catalog/catalog_writer.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "base/error.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kMaxCatalogBytes = int64_t{256} << 20;
+// Up to here a replacement takes no longer than a change, and older programs can open the log.
+constexpr int64_t kSmallCatalogBytes = 32 << 10;
+
+}  // namespace
+
+CatalogWriter::CatalogWriter(FileSystem* file_system, std::string path)
+    : file_system_(file_system), path_(std::move(path)), file_(file_system, path_) {}
+
+absl::StatusOr<CatalogFile> CatalogWriter::Read() {
+  room_ = {};
+  unproven_.clear();
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes,
+                            ReadWholeFile(file_system_, path_, kMaxCatalogBytes));
+  CatalogRoom room;
+  auto catalog = DecodeCatalogAndRoom(bytes, &room);
+  if (!catalog.ok()) return Annotate(catalog.status(), path_);
+  room_ = room;
+  unproven_ = bytes.substr(static_cast<std::size_t>(room.proven),
+                           static_cast<std::size_t>(room.next - room.proven));
+  return catalog;
+}
+
+// The bytes are written again, because after a failed sync the next one would leave them out.
+absl::Status CatalogWriter::Settle() {
+  if (unproven_.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(WriteChanges(unproven_, room_));
+  unproven_.clear();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> CatalogWriter::Add(const CatalogChange& change) {
+  CatalogRoom after = room_;
+  const std::string bytes = EncodeCatalogChange(change, &after);
+  if (after.next > after.end || !unproven_.empty()) return false;
+  const absl::Status written = WriteChanges(bytes, after);
+  room_ = written.ok() ? after : CatalogRoom();
+  // Where a write needs new space although the file has it, the spare may still have some.
+  if (IsDiskFull(written)) return false;
+  EVENTLOG_RETURN_IF_ERROR(written);
+  return true;
+}
+
+absl::Status CatalogWriter::WriteChanges(std::string_view changes, const CatalogRoom& room) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto file,
+                            file_system_->OpenFile(path_, FileSystem::Open::kExisting));
+  EVENTLOG_RETURN_IF_ERROR(file->WriteAt(room.next - std::ssize(changes), {&changes, 1}));
+  EVENTLOG_RETURN_IF_ERROR(AsFailure(file->SyncData()));
+  const std::string proof = EncodeCatalogProof(room);
+  const std::string_view piece = proof;
+  EVENTLOG_RETURN_IF_ERROR(AsFailure(file->WriteAt(kCatalogHeaderBytes, {&piece, 1})));
+  return AsFailure(file->SyncData());
+}
+
+absl::Status CatalogWriter::Replace(const CatalogFile& catalog) {
+  const std::string whole = EncodeCatalog(catalog);
+  const int64_t bytes = std::ssize(whole);
+  if (bytes > kMaxCatalogBytes) {
+    return MakeError(ErrorReason::kInvalidOption,
+                     "the names and configs of all topics take more than 256 MiB");
+  }
+  room_ = {};
+  unproven_.clear();
+  // A half more: so replacements write, on average, a few times as much as the changes.
+  const int64_t room_bytes = bytes / 2;
+  if (bytes > kSmallCatalogBytes && 2 * bytes < kMaxCatalogBytes &&
+      catalog.hand_over == HandOver::kNone) {
+    CatalogRoom room;
+    const absl::Status replaced =
+        file_.Replace(EncodeCatalogWithRoom(catalog, static_cast<uint32_t>(room_bytes), &room));
+    if (replaced.ok()) room_ = room;
+    if (!IsDiskFull(replaced)) return replaced;
+  }
+  return file_.Replace(whole);
+}
+
+}  // namespace eventlog::inline v1::internal
