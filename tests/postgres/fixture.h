@@ -8,10 +8,17 @@
 #include "eventlog/connector.h"
 #include "postgres/server.h"
 #include "support/catch.h"
+#include "support/log_files.h"
+#include "support/paths.h"
 
 namespace eventlog::test {
 
 constexpr absl::Duration kPatience = absl::Seconds(20);
+
+// What PostgresOutboxSchema has returned at 022beb8.
+inline std::string OldOutboxSchema() {
+  return ReadFileText(SourcePath("tests/golden/postgres_outbox_022beb8.sql"));
+}
 
 inline void CatchUp(Connector& connector) {
   const absl::Status caught_up = connector.CatchUp(kPatience);

@@ -97,6 +97,49 @@ void ChangeAccounts(const PostgresServer& server, uint64_t seed) {
   }
 }
 
+// Each event once, and none behind a newer one of its account. Ends the mover.
+void CheckAllArrive(const PostgresServer& server, pid_t mover) {
+  constexpr char kMissing[] =
+      "SELECT count(*) FROM truth WHERE event NOT IN (SELECT event FROM received)";
+  for (int i = 0; i < 3'000 && server.Ask(kMissing) != "0"; ++i) {
+    absl::SleepFor(absl::Milliseconds(10));
+  }
+  Kill(mover);
+  CHECK(server.Ask(kMissing) == "0");
+  CHECK(server.Ask("SELECT event FROM received EXCEPT ALL SELECT event FROM truth") == "");
+  CHECK(server.Ask("SELECT * FROM (SELECT event, split_part(event, ' ', 2)::int - lag(split_part("
+                   "event, ' ', 2)::int) OVER (PARTITION BY split_part(event, ' ', 1) "
+                   "ORDER BY \"offset\") AS step FROM received) AS steps WHERE step <> 1") == "");
+}
+
+TEST_CASE("the events of ten writers stay in order while their table is upgraded") {
+  const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
+  INFO("EVENTLOG_SEED=" << seed);
+  const PostgresServer server;
+  server.Ask(OldOutboxSchema() + kTables);
+  const TempDir directory;
+  std::vector<pid_t> writers;
+  for (uint64_t i = 0; i < 10; ++i)
+    writers.push_back(Fork([&] { ChangeAccounts(server, seed + i); }));
+  const pid_t mover = Fork([&] { Move(server.connection(), directory / "log"); });
+  const auto await_more = [&] {
+    const auto count = [&] { return std::stoi(server.Ask("SELECT count(*) FROM truth")); };
+    const int wanted = count() + 1500;
+    for (int i = 0; i < 3'000 && count() < wanted; ++i) absl::SleepFor(absl::Milliseconds(20));
+    CHECK(count() >= wanted);
+  };
+  await_more();
+  // A writer that waits for the table may have a row that one with an event waits for.
+  std::string upgraded;
+  do {
+    upgraded = server.Ask(PostgresOutboxUpgrade());
+  } while (upgraded == "deadlock detected");
+  CHECK(upgraded == "");
+  await_more();
+  for (const pid_t writer : writers) Kill(writer);
+  CheckAllArrive(server, mover);
+}
+
 TEST_CASE("each committed event arrives once and in order over kills") {
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 12);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
@@ -120,17 +163,7 @@ TEST_CASE("each committed event arrives once and in order over kills") {
     if ((victims & 1) != 0) mover = move();
   }
   for (const pid_t writer : writers) Kill(writer);
-  constexpr char kMissing[] =
-      "SELECT count(*) FROM truth WHERE event NOT IN (SELECT event FROM received)";
-  for (int i = 0; i < 3'000 && server.Ask(kMissing) != "0"; ++i) {
-    absl::SleepFor(absl::Milliseconds(10));
-  }
-  Kill(mover);
-  CHECK(server.Ask(kMissing) == "0");
-  CHECK(server.Ask("SELECT event FROM received EXCEPT ALL SELECT event FROM truth") == "");
-  CHECK(server.Ask("SELECT * FROM (SELECT event, split_part(event, ' ', 2)::int - lag(split_part("
-                   "event, ' ', 2)::int) OVER (PARTITION BY split_part(event, ' ', 1) "
-                   "ORDER BY \"offset\") AS step FROM received) AS steps WHERE step <> 1") == "");
+  CheckAllArrive(server, mover);
   CHECK(std::stoi(server.Ask("SELECT count(*) FROM truth")) > static_cast<int>(kills));
 }
 

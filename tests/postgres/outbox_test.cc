@@ -183,11 +183,72 @@ TEST_CASE("an outbox that cannot be read says why and goes on when it can") {
   server.Ask("ALTER TABLE eventlog_outbox RENAME TO away");
   AwaitError(relay, "the table public.eventlog_outbox, from which the log has events, is gone");
   server.Ask("ALTER TABLE away RENAME TO eventlog_outbox");
-  server.Ask("SET session_replication_role = replica; " + Insert("'b'"));
-  AwaitError(relay, "without the trigger number_at_commit");
-  server.Ask("UPDATE eventlog_outbox SET commit_number = 1000 WHERE commit_number IS NULL");
+  server.Ask("ALTER TABLE eventlog_outbox DISABLE TRIGGER number_at_commit; " + Insert("'b'"));
+  AwaitError(relay, "the trigger number_at_commit of public.eventlog_outbox is gone or disabled");
+  server.Ask(PostgresOutboxSchema());
   CatchUp(relay);
   CHECK(Orders(log) == "a b");
+}
+
+TEST_CASE("an old table is read as it is until its owner upgrades it") {
+  const PostgresServer server;
+  server.Ask(OldOutboxSchema() + "ALTER TABLE eventlog_outbox ADD CHECK (topic <> 'secret')");
+  const std::string constraints =
+      "SELECT count(*) FROM pg_constraint WHERE conrelid = 'eventlog_outbox'::regclass AND "
+      "contype IN ('c', 'u')";
+  CHECK(server.Ask(PostgresOutboxSchema() + constraints) == "5");
+  Log log = NewLog();
+  Connector relay = Relay(log, server.connection());
+  server.Ask("SET session_replication_role = replica; " + Insert("'a'"));
+  AwaitError(relay, "without the trigger number_at_commit");
+  server.Ask("UPDATE eventlog_outbox SET commit_number = nextval('eventlog_outbox_commits')");
+  CatchUp(relay);
+
+  REQUIRE(relay.Close().ok());
+  server.Ask("SELECT setval('eventlog_outbox_commits', 1000); " + Insert("'b'"));
+  const std::string upgrade = "SET timezone = 'America/Lima'; " + PostgresOutboxUpgrade();
+  CHECK(server.Ask(upgrade + upgrade + PostgresOutboxSchema() + constraints) == "1");
+  server.Ask(Insert("'c'"));
+  CHECK(server.Ask("SELECT value FROM eventlog_outbox WHERE commit_number IS NULL") == "c");
+  relay = Relay(log, server.connection());
+  CatchUp(relay);
+  CHECK(Orders(log) == "a b c");
+  CHECK(ReadFileText(SourcePath("docs/reference/outbox_upgrade.sql")) == PostgresOutboxUpgrade());
+}
+
+TEST_CASE("an outbox that was renamed needs only its schema, and the rights that are named") {
+  const PostgresServer server;
+  CHECK(server.Ask(PostgresOutboxSchema("first") + R"(
+    CREATE SCHEMA shop; ALTER TABLE first SET SCHEMA shop; ALTER TABLE shop.first RENAME TO box;)" +
+                   PostgresOutboxSchema("shop.box") + PostgresOutboxSchema("first") + R"(
+    CREATE ROLE app LOGIN; CREATE ROLE relay LOGIN; GRANT USAGE ON SCHEMA shop TO app, relay;
+    GRANT INSERT ON shop.box TO app; GRANT SELECT, DELETE ON shop.box TO relay;
+    GRANT SELECT, UPDATE ON SEQUENCE shop.box_batches TO relay; GRANT CREATE ON SCHEMA public TO app)") ==
+        "");
+  // The trigger runs with the rights of its owner, and takes nothing from the caller's search_path.
+  CHECK(server.Ask(R"(SET ROLE app; SET search_path = pg_temp, public, pg_catalog;
+    CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (false);
+    CREATE FUNCTION public.never(bigint, bigint) RETURNS bool LANGUAGE sql AS 'SELECT 1 / 0 > 0';
+    CREATE OPERATOR public.= (LEFTARG = bigint, RIGHTARG = bigint, FUNCTION = public.never);
+    INSERT INTO shop.box(topic, value) VALUES ('orders', 'a'), ('orders', 'b'))") == "");
+  Log log = NewLog();
+  auto relay = Connector::Start(
+      log, PostgresOutbox({.connection = server.connection("relay"), .table = "shop.box"}),
+      {.name = "shop"});
+  CatchUp(relay.value());
+  CHECK(Orders(log) == "a b");
+}
+
+TEST_CASE("the events of a transaction have one number although it numbers them at once") {
+  const PostgresServer server;
+  const Session session = server.Connect();
+  Ask(session.get(), PostgresOutboxSchema());
+  Ask(session.get(), "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; " + Insert("'a'"));
+  server.Ask(Insert("'other'"));
+  Ask(session.get(), Insert("'b'") + "; COMMIT");
+  CHECK(
+      server.Ask("SELECT value, coalesce(commit_number, id) FROM eventlog_outbox ORDER BY 2, id") ==
+      "a|1 b|1 other|2");
 }
 
 TEST_CASE("a backup of the database or the log does not double or skip events unseen") {

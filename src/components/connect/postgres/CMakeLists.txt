@@ -1,4 +1,4 @@
 # eventlog::postgres: an outbox and a sink, by libpq.
 eventlog_connector(postgres
   PACKAGES PostgreSQL LIBRARIES PostgreSQL::PostgreSQL
-  SOURCES answer.cc outbox.cc session.cc sink.cc values.cc)
+  SOURCES answer.cc outbox.cc outbox_schema.cc session.cc sink.cc values.cc)

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -17,6 +16,7 @@
 #include "base/mistakes.h"
 #include "base/mutex.h"
 #include "base/text.h"
+#include "connect/postgres/outbox_schema.h"
 #include "connect/postgres/session.h"
 #include "eventlog/clock.h"
 #include "eventlog/postgres_outbox.h"
@@ -31,64 +31,10 @@ namespace {
 constexpr int kMaxBatchRows = 1'000;
 constexpr int64_t kMaxBatchBytes = 4 << 20;
 
-// With its schema, so that nobody's search_path matters.
-std::string FullName(std::string_view table) {
-  return absl::StrContains(internal::ToAbsl(table), '.') ? std::string(table)
-                                                         : fmt::format("public.{}", table);
-}
-
-std::string ForTable(std::string_view table, absl::string_view statement) {
-  return absl::StrReplaceAll(statement, {{"OUTBOX", FullName(table)}});
-}
-
-// Ids are not in the order of commits, so a deferred trigger numbers the rows of a transaction when
-// it commits. If that could see the changes of another, the other one has a lower number. The
-// trigger finds the row by its place: a search by id would let SERIALIZABLE transactions fail.
-//
-// After a failover or a restore ids may come again, so a row also has a token.
-constexpr char kSchema[] = R"(CREATE TABLE IF NOT EXISTS OUTBOX (
-  id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  token uuid NOT NULL DEFAULT gen_random_uuid(),
-  commit_number bigint,
-  topic text NOT NULL
-    CHECK (topic ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249 AND topic !~ '^(__|\.\.?$)'),
-  key text,
-  value text,
-  headers jsonb CHECK (jsonb_typeof(headers) = 'object'),
-  timestamp timestamptz NOT NULL DEFAULT now()
-    CHECK (timestamp BETWEEN '1970-01-01Z' AND '9999-12-31Z'),
-  key_bytes bytea,
-  value_bytes bytea,
-  headers_bytes bytea[],
-  UNIQUE (commit_number, id)
-);
-CREATE SEQUENCE IF NOT EXISTS OUTBOX_commits;
-CREATE SEQUENCE IF NOT EXISTS OUTBOX_batches MINVALUE 0 START 0;
-CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-#variable_conflict use_variable
-DECLARE
-  number bigint := nullif(current_setting('eventlog.OUTBOX', true), '');
-BEGIN
-  IF number IS NULL THEN
-    number := nextval('OUTBOX_commits');
-    PERFORM set_config('eventlog.OUTBOX', number::text, true);
-  END IF;
-  UPDATE OUTBOX SET commit_number = number WHERE ctid = NEW.ctid;
-  IF NOT FOUND THEN  -- the transaction has changed it since
-    UPDATE OUTBOX SET commit_number = number WHERE id = NEW.id;
-  END IF;
-  RETURN NULL;
-END $$;
-REVOKE ALL ON FUNCTION OUTBOX_number FROM PUBLIC;
-DROP TRIGGER IF EXISTS number_at_commit ON OUTBOX;
-CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON OUTBOX
-  DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION OUTBOX_number();
-)";
-
-// At most $1 rows, and none behind the first $2 bytes.
+// At most $1 rows, and none behind the first $2 bytes. NUMBER is what the table's index begins
+// with.
 constexpr char kRead[] = R"(
-SELECT id::text, token::text, commit_number::text, size::text, topic,
+SELECT id::text, token::text, number::text, size::text, topic,
        coalesce(key_bytes, convert_to(key, 'UTF8')),
        coalesce(value_bytes, convert_to(value, 'UTF8')),
        floor(extract(epoch FROM timestamp) * 1000)::bigint::text,
@@ -96,12 +42,12 @@ SELECT id::text, token::text, commit_number::text, size::text, topic,
                 (SELECT string_agg(convert_to(name, 'UTF8')::text || ',' ||
                                    coalesce(convert_to(value, 'UTF8')::text, '-'), ',')
                  FROM jsonb_each_text(headers) AS header(name, value)))
-FROM (SELECT *, sum(size) OVER (ORDER BY commit_number, id) - size AS size_before
-      FROM (SELECT id, token, commit_number, topic, key, value, headers, timestamp, key_bytes,
+FROM (SELECT *, sum(size) OVER (ORDER BY number, id) - size AS size_before
+      FROM (SELECT id, token, NUMBER AS number, topic, key, value, headers, timestamp, key_bytes,
                    value_bytes, headers_bytes,
                    coalesce(octet_length(value_bytes), octet_length(value), 0) AS size
-            FROM OUTBOX ORDER BY commit_number, id LIMIT $1) AS next) AS counted
-WHERE size_before < $2 ORDER BY counted.commit_number, counted.id)";
+            FROM OUTBOX ORDER BY NUMBER, id LIMIT $1) AS next) AS counted
+WHERE size_before < $2 ORDER BY counted.number, counted.id)";
 
 constexpr char kForget[] = R"(
 WITH gone AS (DELETE FROM OUTBOX AS here USING unnest($2::bigint[], $3::uuid[]) AS given(id, token)
@@ -172,6 +118,7 @@ class Outbox final : public SourceTask {
     EVENTLOG_RETURN_IF_ERROR(session_.Connect(options_.connection));
     EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
     EVENTLOG_RETURN_IF_ERROR(FindTable());
+    EVENTLOG_RETURN_IF_ERROR(LookAtTable());
     EVENTLOG_ASSIGN_OR_RETURN(
         const Result counted,
         session_.Query(Statement("SELECT last_value::text FROM OUTBOX_batches")));
@@ -237,10 +184,32 @@ class Outbox final : public SourceTask {
         FullName(options_.table), in_log));
   }
 
+  // Without the trigger the rows of a quick table would be taken in the order of their ids.
+  absl::Status LookAtTable() {
+    EVENTLOG_ASSIGN_OR_RETURN(const Result found, session_.Query(Statement(kDescribeOutbox)));
+    is_quick_ = Field(found, 0, 0) == "true";
+    if (!is_quick_ || Field(found, 0, 1) == "true") return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        Statement("the trigger number_at_commit of OUTBOX is gone or disabled, so its events may "
+                  "be out of order. Execute PostgresOutboxSchema again"));
+  }
+
+  // The owner of the table may upgrade it at any time.
+  absl::StatusOr<Result> NextRows() {
+    for (;;) {
+      const bool was_quick = is_quick_;
+      const std::string read = absl::StrReplaceAll(
+          kRead, {{"NUMBER", was_quick ? "coalesce(commit_number, id)" : "commit_number"}});
+      EVENTLOG_ASSIGN_OR_RETURN(Result rows,
+                                session_.Query(Statement(read), {std::to_string(kMaxBatchRows),
+                                                                 std::to_string(kMaxBatchBytes)}));
+      if (PQntuples(rows.get()) > 0) EVENTLOG_RETURN_IF_ERROR(LookAtTable());
+      if (is_quick_ == was_quick) return rows;
+    }
+  }
+
   absl::Status Read(SourceRecords* out) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Result rows,
-                              session_.Query(Statement(kRead), {std::to_string(kMaxBatchRows),
-                                                                std::to_string(kMaxBatchBytes)}));
+    EVENTLOG_ASSIGN_OR_RETURN(const Result rows, NextRows());
     const int count = WholeTransactions(rows, &out->caught_up);
     if (count == 0) return absl::OkStatus();
     Array ids;
@@ -304,8 +273,9 @@ class Outbox final : public SourceTask {
 
   const PostgresOutboxOptions options_;
   Session session_;
-  std::string position_;  // the last that the log has
-  int64_t batches_ = 0;   // that the database has given
+  std::string position_;   // the last that the log has
+  int64_t batches_ = 0;    // that the database has given
+  bool is_quick_ = false;  // see outbox_schema.h
   internal::Mutex mutex_;
   internal::CondVar changed_;
   bool woken_ ABSL_GUARDED_BY(mutex_) = false;
@@ -316,10 +286,6 @@ class Outbox final : public SourceTask {
 
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options) {
   return std::make_unique<postgres::Outbox>(std::move(options));
-}
-
-std::string PostgresOutboxSchema(std::string_view table) {
-  return postgres::ForTable(table, postgres::kSchema);
 }
 
 absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,

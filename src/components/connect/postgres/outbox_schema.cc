@@ -1,0 +1,152 @@
+#include "connect/postgres/outbox_schema.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/text.h"
+#include "eventlog/postgres_outbox.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1 {
+namespace postgres {
+namespace {
+
+// PostgreSQL parses the CHECK of a table for each statement, and that of a domain once a session.
+constexpr char kDomains[] = R"(
+IF to_regtype('OUTBOX_topic') IS NULL THEN
+  CREATE DOMAIN OUTBOX_topic AS text
+    CHECK (VALUE ~ '^[a-zA-Z0-9._-]+$' AND length(VALUE) <= 249 AND VALUE !~ '^(__|\.\.?$)');
+  CREATE DOMAIN OUTBOX_headers AS jsonb CHECK (jsonb_typeof(VALUE) = 'object');
+  CREATE DOMAIN OUTBOX_moment AS timestamptz CHECK (VALUE BETWEEN '1970-01-01Z' AND '9999-12-31Z');
+END IF;
+)";
+
+// After a failover or a restore ids may come again, so a row also has a token.
+constexpr char kTable[] = R"(CREATE TABLE OUTBOX (
+  id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  token uuid NOT NULL DEFAULT gen_random_uuid(),
+  commit_number bigint,
+  topic OUTBOX_topic NOT NULL,
+  key text,
+  value text,
+  headers OUTBOX_headers,
+  timestamp OUTBOX_moment NOT NULL DEFAULT now(),
+  key_bytes bytea,
+  value_bytes bytea,
+  headers_bytes bytea[]
+);
+)";
+
+constexpr char kIndex[] = "CREATE UNIQUE INDEX ON OUTBOX (coalesce(commit_number, id), id);\n";
+
+// It drops its own constraints only, and knows them by what they say: their names may be of a
+// table that was renamed.
+constexpr char kAlteration[] = R"(FOR old IN
+  SELECT conname FROM pg_constraint, pg_get_constraintdef(oid) AS says
+  WHERE conrelid = 'OUTBOX'::regclass AND (says = 'UNIQUE (commit_number, id)' OR
+    says = 'CHECK ((jsonb_typeof(headers) = ''object''::text))' OR
+    says LIKE 'CHECK (((topic ~ ''^[a-zA-Z0-9._-]+$''%' OR
+    says ~ '^CHECK \(\(\("timestamp" >= .*(1969|1970).* <= .*9999')
+LOOP
+  EXECUTE format('ALTER TABLE OUTBOX DROP CONSTRAINT %I', old);
+END LOOP;
+ALTER TABLE OUTBOX ALTER topic TYPE OUTBOX_topic, ALTER headers TYPE OUTBOX_headers,
+  ALTER timestamp TYPE OUTBOX_moment;
+-- From now on ids are numbers, too, so they go on above those that rows have.
+PERFORM setval(ids, greatest(nextval(ids), (SELECT max(commit_number) FROM OUTBOX)))
+FROM pg_get_serial_sequence('OUTBOX', 'id') AS ids;
+)";
+
+// Both functions find the row by its place: a search by id would let SERIALIZABLE transactions
+// fail. This one runs with the search_path of whoever adds an event, because to set one takes a
+// fifth of the time. So every name in it has its schema, also those of types and operators.
+constexpr char kQuickFunction[] = R"(EXECUTE format($function$
+CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+#variable_conflict use_variable
+DECLARE
+  given pg_catalog.text := pg_catalog.current_setting('eventlog.OUTBOX', true);
+  number bigint;
+BEGIN
+  IF given OPERATOR(pg_catalog.<>) '' THEN
+    number := given;
+  ELSIF pg_catalog.pg_sequence_last_value(%1$L) OPERATOR(pg_catalog.=) NEW.id THEN
+    given := pg_catalog.set_config('eventlog.OUTBOX', NEW.id::pg_catalog.text, true);
+    RETURN NULL;
+  ELSE
+    number := pg_catalog.nextval(%1$L);
+    given := pg_catalog.set_config('eventlog.OUTBOX', number::pg_catalog.text, true);
+  END IF;
+  UPDATE OUTBOX SET commit_number = number WHERE ctid OPERATOR(pg_catalog.=) NEW.ctid;
+  IF NOT FOUND THEN  -- the transaction has changed it since
+    UPDATE OUTBOX SET commit_number = number WHERE id OPERATOR(pg_catalog.=) NEW.id;
+  END IF;
+  RETURN NULL;
+END $$
+$function$, pg_get_serial_sequence('OUTBOX', 'id'));
+)";
+
+constexpr char kOldFunction[] = R"(CREATE SEQUENCE IF NOT EXISTS OUTBOX_commits;
+CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+#variable_conflict use_variable
+DECLARE
+  number bigint := nullif(current_setting('eventlog.OUTBOX', true), '');
+BEGIN
+  IF number IS NULL THEN
+    number := nextval('OUTBOX_commits');
+    PERFORM set_config('eventlog.OUTBOX', number::text, true);
+  END IF;
+  UPDATE OUTBOX SET commit_number = number WHERE ctid = NEW.ctid;
+  IF NOT FOUND THEN  -- the transaction has changed it since
+    UPDATE OUTBOX SET commit_number = number WHERE id = NEW.id;
+  END IF;
+  RETURN NULL;
+END $$;
+)";
+
+constexpr char kTrigger[] = R"(CREATE SEQUENCE IF NOT EXISTS OUTBOX_batches MINVALUE 0 START 0;
+REVOKE ALL ON FUNCTION OUTBOX_number FROM PUBLIC;
+DROP TRIGGER IF EXISTS number_at_commit ON OUTBOX;
+CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON OUTBOX
+  DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION OUTBOX_number();
+)";
+
+std::string IsQuick() {
+  return absl::StrCat("(SELECT is_quick::bool FROM (", kDescribeOutbox, ") AS it)");
+}
+
+// One statement, so that it is made whole or not at all, however it is executed.
+std::string InOneBlock(std::string_view table, const std::string& statements) {
+  return ForTable(table, absl::StrCat("DO $outbox$\nDECLARE old name;\nBEGIN\n", statements,
+                                      kTrigger, "END $outbox$;\n"));
+}
+
+}  // namespace
+
+std::string FullName(std::string_view table) {
+  return absl::StrContains(internal::ToAbsl(table), '.') ? std::string(table)
+                                                         : fmt::format("public.{}", table);
+}
+
+std::string ForTable(std::string_view table, absl::string_view statement) {
+  return absl::StrReplaceAll(statement, {{"OUTBOX", FullName(table)}});
+}
+
+}  // namespace postgres
+
+std::string PostgresOutboxSchema(std::string_view table) {
+  using namespace postgres;
+  return InOneBlock(table, absl::StrCat("IF to_regclass('OUTBOX') IS NULL THEN", kDomains, kTable,
+                                        kIndex, "END IF;\nIF ", IsQuick(), " THEN\n",
+                                        kQuickFunction, "ELSE\n", kOldFunction, "END IF;\n"));
+}
+
+std::string PostgresOutboxUpgrade(std::string_view table) {
+  using namespace postgres;
+  // With the lock no transaction with events is under way.
+  return InOneBlock(
+      table, absl::StrCat("LOCK TABLE OUTBOX IN ACCESS EXCLUSIVE MODE;\nIF NOT ", IsQuick(),
+                          " THEN", kDomains, kAlteration, kIndex, "END IF;\n", kQuickFunction));
+}
+
+}  // namespace eventlog::inline v1
