@@ -31,9 +31,10 @@ add_executable(bench
   peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_queue.cc
   peers/sqlite_store.cc
   questions/bulk.cc questions/disk.cc questions/follow.cc questions/footprint.cc questions/groups.cc
-  questions/jobs.cc questions/kafka.cc questions/keys.cc questions/open.cc questions/poll.cc
-  questions/process.cc questions/questions.cc questions/replicas.cc questions/scale.cc
-  questions/shared.cc questions/streams.cc questions/wake_up.cc questions/workload.cc)
+  questions/jobs.cc questions/kafka.cc questions/keys.cc questions/open.cc questions/outbox.cc
+  questions/poll.cc questions/process.cc questions/questions.cc questions/replicas.cc
+  questions/scale.cc questions/shared.cc questions/streams.cc questions/topics.cc
+  questions/wake_up.cc questions/workload.cc)
 add_dependencies(bench eventlog_tool static_example)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}
@@ -46,6 +47,6 @@ target_compile_definitions(bench PRIVATE
   EVENTLOG_BENCH_TOOL="$<TARGET_FILE:eventlog_tool>")
 target_link_libraries(bench PRIVATE
   eventlog::eventlog eventlog::kafka eventlog::replication_tcp eventlog::streams eventlog_compile
-  CLI11::CLI11
+  eventlog::postgres CLI11::CLI11
   nlohmann_json::nlohmann_json LZ4::lz4
   xxHash::xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})

@@ -7,6 +7,7 @@
 #include "format/record.h"
 #include "harness/child.h"
 #include "harness/measure.h"
+#include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/batch.h"
 #include "kafka/protocol/data_messages.h"
 #include "limits/frames.h"
@@ -168,6 +169,30 @@ Figures Fetch(const std::string& parent, int64_t batch, int64_t batches) {
   return {ours, CpuToMove(answer_bytes, FetchFrame(0), answers, 1, batch * batches)};
 }
 
+double SecondsToCreateTopics(const std::string& parent) {
+  constexpr int16_t kVersion = 4;
+  const Scratch scratch(parent);
+  const ServingChild server = ServeLog(scratch / "log");
+  const FrameSocket socket(server.port());
+  return SecondsOf([&] {
+    for (int first = 0; first < 4000; first += 500) {
+      kafka::CreateTopicsRequest request;
+      for (int i = first; i < first + 500; ++i)
+        request.topics.push_back({"topic-" + std::to_string(i), 1, 1});
+      socket.Send(Encoded(std::move(request), kVersion));
+      std::string answer;
+      Check(socket.Receive(&answer), "the server is gone");
+      kafka::Decoder decoder(answer, kVersion, /*flexible=*/false);
+      int32_t correlation_id = 0;
+      kafka::CreateTopicsResponse response;
+      decoder(correlation_id, response);
+      Check(decoder.ok() && response.topics.size() == 500 &&
+                response.topics.back().error_code == kafka::ErrorCode::kNone,
+            "the topics were not created");
+    }
+  });
+}
+
 }  // namespace
 
 Questions KafkaQuestions(const Settings& settings) {
@@ -187,6 +212,11 @@ Questions KafkaQuestions(const Settings& settings) {
       row("kafka_produce_small_cpu_vs_tcp", Produce, kSmallBatch, "the same in batches of 150"),
       row("kafka_fetch_cpu_vs_tcp", Fetch, kLargeBatch, "a megabyte in an answer"),
       row("kafka_fetch_small_cpu_vs_tcp", Fetch, kSmallBatch, "the same in batches of 150"),
+      {.name = "kafka_create_4000_topics_ms",
+       .unit = "milliseconds",
+       .bar = AtMost(4000, 1000),
+       .measure = [=] { return Figures{1e3 * SecondsToCreateTopics(parent)}; },
+       .remark = "500 in a request"},
   };
 }
 

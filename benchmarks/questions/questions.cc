@@ -10,7 +10,8 @@ Questions AllQuestions(const Settings& settings) {
   for (const auto some :
        {ProcessQuestions, BulkQuestions, DiskQuestions, FollowQuestions, SharedQuestions,
         PollQuestions, WakeUpQuestions, OpenQuestions, KeyQuestions, GroupQuestions, JobQuestions,
-        ReplicaQuestions, KafkaQuestions, ScaleQuestions, StreamQuestions, FootprintQuestions}) {
+        ReplicaQuestions, KafkaQuestions, ScaleQuestions, TopicQuestions, OutboxQuestions,
+        StreamQuestions, FootprintQuestions}) {
     Questions asked = some(settings);
     std::move(asked.begin(), asked.end(), std::back_inserter(all));
   }

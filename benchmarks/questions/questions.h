@@ -19,6 +19,8 @@ Questions JobQuestions(const Settings& settings);
 Questions ReplicaQuestions(const Settings& settings);
 Questions KafkaQuestions(const Settings& settings);
 Questions ScaleQuestions(const Settings& settings);
+Questions TopicQuestions(const Settings& settings);
+Questions OutboxQuestions(const Settings& settings);
 Questions StreamQuestions(const Settings& settings);
 Questions FootprintQuestions(const Settings& settings);
 
