@@ -28,6 +28,12 @@ ALTER TABLE public.eventlog_outbox ALTER topic TYPE public.eventlog_outbox_topic
 PERFORM setval(ids, greatest(nextval(ids), (SELECT max(commit_number) FROM public.eventlog_outbox)))
 FROM pg_get_serial_sequence('public.eventlog_outbox', 'id') AS ids;
 CREATE UNIQUE INDEX ON public.eventlog_outbox (coalesce(commit_number, id), id);
+BEGIN
+  DROP SEQUENCE IF EXISTS public.eventlog_outbox_commits;
+  EXECUTE format('ALTER SEQUENCE %s RENAME TO %I', pg_get_serial_sequence('public.eventlog_outbox', 'id'),
+                 split_part('public.eventlog_outbox', '.', 2) || '_commits');
+EXCEPTION WHEN dependent_objects_still_exist THEN  -- it is that of a table that was renamed
+END;
 END IF;
 EXECUTE format($function$
 CREATE OR REPLACE FUNCTION public.eventlog_outbox_number() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$

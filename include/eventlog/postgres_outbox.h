@@ -46,9 +46,10 @@ std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");
 
 // The statement that makes a table of commit 022beb8 like a new one, to which adding an event takes
-// a third of the time. Its owner executes it when no program of that commit reads the table or
-// executes its schema any more. Events that wait stay, and the connector goes on. It waits for the
-// transactions that have added events, and holds up new ones. It can be repeated.
+// a third of the time. Its owner executes it when no connector of that commit reads the table any
+// more. Events that wait stay, and the connector goes on. It waits for the transactions that have
+// added events, and holds up new ones. As with any ALTER TABLE, PostgreSQL may end it or one of
+// them as a deadlock. It can be repeated.
 std::string PostgresOutboxUpgrade(std::string_view table = "eventlog_outbox");
 
 // Adds an event by an INSERT in the transaction that is open on this connection. The key decides

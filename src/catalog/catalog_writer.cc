@@ -34,7 +34,8 @@ absl::StatusOr<CatalogFile> CatalogWriter::Read() {
 // The bytes are written again, because after a failed sync the next one would leave them out.
 absl::Status CatalogWriter::Settle() {
   if (unproven_.empty()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(WriteChanges(unproven_, room_));
+  EVENTLOG_RETURN_IF_ERROR(WriteAndSync(room_.proven, unproven_));
+  EVENTLOG_RETURN_IF_ERROR(WriteAndSync(kCatalogHeaderBytes, EncodeCatalogProof(room_)));
   unproven_.clear();
   return absl::OkStatus();
 }
@@ -43,22 +44,20 @@ absl::StatusOr<bool> CatalogWriter::Add(const CatalogChange& change) {
   CatalogRoom after = room_;
   const std::string bytes = EncodeCatalogChange(change, &after);
   if (after.next > after.end || !unproven_.empty()) return false;
-  const absl::Status written = WriteChanges(bytes, after);
-  room_ = written.ok() ? after : CatalogRoom();
+  // After an error the room is not used again.
+  const absl::Status written = WriteAndSync(std::exchange(room_, {}).next, bytes);
   // Where a write needs new space although the file has it, the spare may still have some.
   if (IsDiskFull(written)) return false;
   EVENTLOG_RETURN_IF_ERROR(written);
+  EVENTLOG_RETURN_IF_ERROR(AsFailure(WriteAndSync(kCatalogHeaderBytes, EncodeCatalogProof(after))));
+  room_ = after;
   return true;
 }
 
-absl::Status CatalogWriter::WriteChanges(std::string_view changes, const CatalogRoom& room) {
+absl::Status CatalogWriter::WriteAndSync(int64_t at, std::string_view bytes) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto file,
                             file_system_->OpenFile(path_, FileSystem::Open::kExisting));
-  EVENTLOG_RETURN_IF_ERROR(file->WriteAt(room.next - std::ssize(changes), {&changes, 1}));
-  EVENTLOG_RETURN_IF_ERROR(AsFailure(file->SyncData()));
-  const std::string proof = EncodeCatalogProof(room);
-  const std::string_view piece = proof;
-  EVENTLOG_RETURN_IF_ERROR(AsFailure(file->WriteAt(kCatalogHeaderBytes, {&piece, 1})));
+  EVENTLOG_RETURN_IF_ERROR(file->WriteAt(at, {&bytes, 1}));
   return AsFailure(file->SyncData());
 }
 

@@ -2,6 +2,7 @@
 // however many topics there are. Otherwise the file is replaced, and a large one gets new room.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -22,7 +23,7 @@ class CatalogWriter {
   // NotFound; DataLoss (kCorruptData); Unimplemented (kNewerFormat).
   absl::StatusOr<CatalogFile> Read();
   // Makes durable what Read has found: a killed process may not have synced its last change (R14).
-  // Needs no space.
+  // Needs space only where blocks are copied when they are written. It can be repeated.
   absl::Status Settle();
   // False, and nothing has changed: there is no room for it.
   absl::StatusOr<bool> Add(const CatalogChange& change);
@@ -30,8 +31,7 @@ class CatalogWriter {
   absl::Status Replace(const CatalogFile& catalog);
 
  private:
-  // Writes `changes`, which end at room.next, and then their proof.
-  absl::Status WriteChanges(std::string_view changes, const CatalogRoom& room);
+  absl::Status WriteAndSync(int64_t at, std::string_view bytes);
 
   FileSystem* const file_system_;
   const std::string path_;

@@ -1,5 +1,7 @@
 #include "catalog/topic_catalog.h"
 
+#include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/assert.h"
@@ -9,6 +11,8 @@
 
 namespace eventlog::inline v1::internal {
 namespace {
+
+constexpr int32_t kNoIdLeft = std::numeric_limits<int32_t>::max();
 
 void MakeChange(CatalogChange change, CatalogFile* catalog) {
   if (change.removed_id.has_value()) {
@@ -103,7 +107,8 @@ absl::Status TopicCatalog::Replace(CatalogFile changed) {
 
 void TopicCatalog::Draft(std::string_view name, const TopicConfig& config, int64_t created_ms,
                          Random* random, std::vector<CatalogTopic>* drafts) const {
-  drafts->push_back({.id = drafts->empty() ? next_topic_id() : drafts->back().id + 1,
+  const int64_t id = int64_t{next_topic_id()} + std::ssize(*drafts);
+  drafts->push_back({.id = static_cast<int32_t>(std::min<int64_t>(id, kNoIdLeft)),
                      .uuid = Uuid::Generate(random),
                      .partitions = config.partitions,
                      .created_ms = created_ms,
@@ -123,6 +128,9 @@ absl::StatusOr<CatalogTopic> TopicCatalog::Altered(int32_t id, const TopicConfig
 
 absl::Status TopicCatalog::Put(std::vector<CatalogTopic> topics) {
   MutexLock change(&change_mutex_);
+  if (!topics.empty() && topics.back().id == kNoIdLeft) {
+    return MakeError(ErrorReason::kInvalidOption, "the log has used up the ids of topics");
+  }
   return Change({.topics = std::move(topics)});
 }
 

@@ -95,6 +95,13 @@ TEST_CASE("a changed config is stored with the partitions that it adds", "[catal
   CHECK(*FromConfigPairs(found.partitions, found.configs) == config);
 }
 
+TEST_CASE("a catalog whose ids are used up takes no more topics", "[catalog]") {
+  TopicCatalog catalog(nullptr, "log");
+  REQUIRE(catalog.SkipIds(INT32_MAX - 1).ok());
+  CHECK(Add(&catalog, "last").ok());
+  CHECK(absl::IsInvalidArgument(Add(&catalog, "one more").status()));
+}
+
 TEST_CASE("a change that fails has changed nothing", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");

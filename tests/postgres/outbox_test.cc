@@ -210,10 +210,28 @@ TEST_CASE("an old table is read as it is until its owner upgrades it") {
   CHECK(server.Ask(upgrade + upgrade + PostgresOutboxSchema() + constraints) == "1");
   server.Ask(Insert("'c'"));
   CHECK(server.Ask("SELECT value FROM eventlog_outbox WHERE commit_number IS NULL") == "c");
+  CHECK(server.Ask(OldOutboxSchema() + Insert("'d'")) == "");  // an old program starts
+  CHECK(server.Ask(PostgresOutboxSchema() + Insert("'e'")) == "");
   relay = Relay(log, server.connection());
   CatchUp(relay);
-  CHECK(Orders(log) == "a b c");
+  CHECK(Orders(log) == "a b c d e");
   CHECK(ReadFileText(SourcePath("docs/reference/outbox_upgrade.sql")) == PostgresOutboxUpgrade());
+}
+
+TEST_CASE("rows whose deletion has waited for an upgrade are gone, whatever the isolation") {
+  const PostgresServer server({"default_transaction_isolation=serializable"});
+  server.Ask(OldOutboxSchema() + Insert("'a'"));
+  const Session owner = server.Connect();
+  Ask(owner.get(), "BEGIN; LOCK TABLE eventlog_outbox IN SHARE MODE");  // lets it read only
+  Log log = NewLog();
+  Connector relay = Relay(log, server.connection());
+  const auto waits = [&] { return server.Ask("SELECT 1 FROM pg_locks WHERE NOT granted") == "1"; };
+  for (int i = 0; i < 2'000 && !waits(); ++i) absl::SleepFor(absl::Milliseconds(10));
+  REQUIRE(waits());
+  CHECK(Ask(owner.get(), PostgresOutboxUpgrade() + "COMMIT") == "");
+  server.Ask(Insert("'b'"));
+  CatchUp(relay);
+  CHECK(Orders(log) == "a b");
 }
 
 TEST_CASE("an outbox that was renamed needs only its schema, and the rights that are named") {

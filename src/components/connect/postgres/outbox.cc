@@ -116,6 +116,9 @@ class Outbox final : public SourceTask {
   absl::Status Start(std::string_view position) override {
     position_ = std::string(position);
     EVENTLOG_RETURN_IF_ERROR(session_.Connect(options_.connection));
+    // An upgrade rewrites the table, which looks empty to a snapshot that has waited for it.
+    EVENTLOG_RETURN_IF_ERROR(
+        session_.Execute("SET default_transaction_isolation = 'read committed'"));
     EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
     EVENTLOG_RETURN_IF_ERROR(FindTable());
     EVENTLOG_RETURN_IF_ERROR(LookAtTable());

@@ -37,7 +37,16 @@ constexpr char kTable[] = R"(CREATE TABLE OUTBOX (
 );
 )";
 
-constexpr char kIndex[] = "CREATE UNIQUE INDEX ON OUTBOX (coalesce(commit_number, id), id);\n";
+// The sequence of the ids gets the name of the old one for numbers. So the order stays right when a
+// program of 022beb8 executes its schema, which brings back the old function.
+constexpr char kOrder[] = R"(CREATE UNIQUE INDEX ON OUTBOX (coalesce(commit_number, id), id);
+BEGIN
+  DROP SEQUENCE IF EXISTS OUTBOX_commits;
+  EXECUTE format('ALTER SEQUENCE %s RENAME TO %I', pg_get_serial_sequence('OUTBOX', 'id'),
+                 split_part('OUTBOX', '.', 2) || '_commits');
+EXCEPTION WHEN dependent_objects_still_exist THEN  -- it is that of a table that was renamed
+END;
+)";
 
 // It drops its own constraints only, and knows them by what they say: their names may be of a
 // table that was renamed.
@@ -137,7 +146,7 @@ std::string ForTable(std::string_view table, absl::string_view statement) {
 std::string PostgresOutboxSchema(std::string_view table) {
   using namespace postgres;
   return InOneBlock(table, absl::StrCat("IF to_regclass('OUTBOX') IS NULL THEN", kDomains, kTable,
-                                        kIndex, "END IF;\nIF ", IsQuick(), " THEN\n",
+                                        kOrder, "END IF;\nIF ", IsQuick(), " THEN\n",
                                         kQuickFunction, "ELSE\n", kOldFunction, "END IF;\n"));
 }
 
@@ -146,7 +155,7 @@ std::string PostgresOutboxUpgrade(std::string_view table) {
   // With the lock no transaction with events is under way.
   return InOneBlock(
       table, absl::StrCat("LOCK TABLE OUTBOX IN ACCESS EXCLUSIVE MODE;\nIF NOT ", IsQuick(),
-                          " THEN", kDomains, kAlteration, kIndex, "END IF;\n", kQuickFunction));
+                          " THEN", kDomains, kAlteration, kOrder, "END IF;\n", kQuickFunction));
 }
 
 }  // namespace eventlog::inline v1
