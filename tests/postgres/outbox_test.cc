@@ -241,8 +241,8 @@ TEST_CASE("an outbox that was renamed needs only its schema, and the rights that
                    PostgresOutboxSchema("shop.box") + PostgresOutboxSchema("first") + R"(
     CREATE ROLE app LOGIN; CREATE ROLE relay LOGIN; GRANT USAGE ON SCHEMA shop TO app, relay;
     GRANT INSERT ON shop.box TO app; GRANT SELECT, DELETE ON shop.box TO relay;
-    GRANT SELECT, UPDATE ON SEQUENCE shop.box_batches TO relay; GRANT CREATE ON SCHEMA public TO app)") ==
-        "");
+    GRANT SELECT, UPDATE ON SEQUENCE shop.box_batches TO relay;
+    GRANT CREATE ON SCHEMA public TO app)") == "");
   // The trigger runs with the rights of its owner, and takes nothing from the caller's search_path.
   CHECK(server.Ask(R"(SET ROLE app; SET search_path = pg_temp, public, pg_catalog;
     CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (false);
