@@ -11,7 +11,7 @@ def send(address: str, text: str, idempotency_key: str) -> None:
 
 
 def relay(log: eventlog.Log) -> None:
-    with log.consumer("relay", "outbox", timeout=1) as mails:  # a service leaves `timeout` out
+    with log.consumer("relay", "outbox", timeout=3) as mails:  # a service leaves `timeout` out
         for mail in mails:
             send(mail.key, mail.text, idempotency_key=f"{mail.partition}-{mail.offset}")
 

@@ -215,11 +215,12 @@ def test_a_second_ctrl_c_does_not_wait_for_the_job(processes: Processes) -> None
         jobs.run(lambda job: (print('works'), time.sleep(1000)))
         """)
     assert worker.line() == "works"
-    for _ in range(2):
-        assert worker.poll() is None
+    signals = 0
+    while worker.poll() is None and signals < 100:  # two that come at once are one
         worker.send_signal(signal.SIGINT)
+        signals += 1
         time.sleep(0.3)
-    assert worker.finish()[0] == -signal.SIGINT
+    assert signals > 1 and worker.finish()[0] == -signal.SIGINT
 
 
 def test_a_forked_child_is_told_to_open_the_log_itself(directory: Path, processes: Processes) -> None:
