@@ -43,7 +43,7 @@ class Reader {
   // The next records, without waiting. None of them: all is read. `batch` is what the caller has of
   // the last call: a Ctrl-C may have come before it could keep that.
   nb::list Poll(nb::handle batch) {
-    if (last_.size() > 0 && !last_.is(batch)) return last_;
+    if (!last_.empty() && !last_.is(batch)) return last_;
     ConsumerRecords records;
     do {
       Run([&] { return consumer_.Poll(absl::ZeroDuration(), &records); });
