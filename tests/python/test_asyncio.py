@@ -63,7 +63,8 @@ def test_a_loop_commits_ends_at_its_timeout_and_at_close(log: Log) -> None:
                 if record.text == "700":
                     break
         assert log.lag("g") == 500
-        assert len([record async for record in log.consumer("g", "t", timeout=0.01)]) == 500
+        async with log.consumer("g", "t", timeout=0.01) as consumer:
+            assert len([record async for record in consumer]) == 500
         async with log.consumer("g", "t") as consumer:
             asyncio.get_running_loop().call_later(0.01, topic.send, "late")
             async for record in consumer:
