@@ -14,7 +14,8 @@ bool IsInterrupted();  // for the waits of the library, without a lock
 // with DeadlineExceeded (kTimedOut), whose message says whether the change may have been made.
 // Later waits then end without asking.
 //
-//     const eventlog::Interruptible interruptible([&] { return stop.stop_requested(); });
+//     static bool is_late = false;  // whatever tells that the caller gives up
+//     const eventlog::Interruptible interruptible([] { return is_late; });
 //     EVENTLOG_RETURN_IF_ERROR(orders.Append({.value = "placed"}).status());
 //
 // `gives_up` runs inside the call that waits, and must not throw or use the consumer whose call
