@@ -30,7 +30,9 @@ class ElasticsearchServer {
     WriteFileText(config + "/jvm.options",
                   "-Xms256m\n-Xmx256m\n-XX:+UseSerialGC\n-XX:TieredStopAtLevel=1\n"
                   "-Djava.io.tmpdir=${ES_TMPDIR}\n");
+    // By default a new index gets no shard unless a tenth of the disk is free, however large it is.
     WriteFileText(config + "/elasticsearch.yml",
+                  "cluster.routing.allocation.disk.threshold_enabled: false\n"
                   "xpack.security.enabled: false\ndiscovery.type: single-node\n"
                   "network.host: 127.0.0.1\nhttp.port: 0\ntransport.port: 0\npath.data: " +
                       directory_ / "data" + "\npath.logs: " + directory_ / "logs" + "\n");

@@ -51,7 +51,6 @@ const json& In(const json& object, const char* name) {
 
 std::string TextOf(const json& value) { return value.is_string() ? value.get<std::string>() : ""; }
 
-// "mapper_parsing_exception: failed to parse field [n] of type [long]"
 // Of the templates that match the index, the one with the highest priority. Null: none does.
 json TemplateOf(const std::string& index, const json& templates) {
   const auto matches = [&](const json& pattern) {
@@ -67,6 +66,7 @@ json TemplateOf(const std::string& index, const json& templates) {
   return best;
 }
 
+// "mapper_parsing_exception: failed to parse field [n] of type [long]"
 std::string WhyIn(const json& error) {
   return absl::StrCat(TextOf(In(error, "type")), ": ", TextOf(In(error, "reason")));
 }
