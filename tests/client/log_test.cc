@@ -49,7 +49,8 @@ TEST_CASE("nothing is appended to a log whose close has begun", "[client]") {
   REQUIRE(quick->Append({.value = "0"}).ok());
   const auto partition = internal::HandleAccess::State(*quick)->partitions().front();
   const ProducerRecord record = {.value = "1"};
-  REQUIRE(partition->TryAppend({&record, 1}, {}) == 1);
+  internal::LogMoment now;
+  REQUIRE(partition->TryAppend({&record, 1}, &now) == 1);
   disk.slow = true;
   absl::Status appended;
   std::thread appender([&] { appended = slow->Append({.value = "v"}).status(); });
@@ -61,9 +62,9 @@ TEST_CASE("nothing is appended to a log whose close has begun", "[client]") {
   CHECK(appended.ok());
   CHECK(ReasonOf(closed) == ErrorReason::kTimedOut);
   CHECK(ReasonOf(late) == ErrorReason::kClosed);
-  REQUIRE(partition->TryAppend({&record, 1}, {}) == 2);  // as one that looked before the close
+  REQUIRE(partition->TryAppend({&record, 1}, &now) == 2);  // as one that looked before the close
   CHECK(log->Close().ok());
-  CHECK(partition->TryAppend({&record, 1}, {}) == -1);
+  CHECK(partition->TryAppend({&record, 1}, &now) == -1);
   auto again = Log::Open({.directory = temp / "log"});
   REQUIRE(again.ok());
   CHECK(again->OpenTopic("quick")->GetWatermarks(0)->high_watermark == 3);
@@ -76,9 +77,10 @@ TEST_CASE("nothing is appended to a log in memory that is closed", "[client]") {
   REQUIRE(topic->Append({.value = "0"}).ok());
   const auto partition = internal::HandleAccess::State(*topic)->partitions().front();
   const ProducerRecord record = {.value = "1"};
-  REQUIRE(partition->TryAppend({&record, 1}, {}) == 1);
+  internal::LogMoment now;
+  REQUIRE(partition->TryAppend({&record, 1}, &now) == 1);
   REQUIRE(log->Close().ok());
-  CHECK(partition->TryAppend({&record, 1}, {}) == -1);
+  CHECK(partition->TryAppend({&record, 1}, &now) == -1);
 }
 
 TEST_CASE("a close that ran out of time lets nobody in and is finished by the next", "[client]") {

@@ -152,7 +152,8 @@ TEST_CASE("an append at once takes an open batch and no hold and a log that goes
   const auto append_at_once = [&](std::size_t bytes = 1) {
     const std::string value(bytes, 'v');
     const ProducerRecord record = {.value = value};
-    return partition->TryAppend({&record, 1}, fixture.time.Now());
+    internal::LogMoment now;
+    return partition->TryAppend({&record, 1}, &now);
   };
   CHECK(append_at_once() == -1);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
