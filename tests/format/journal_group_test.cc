@@ -112,6 +112,11 @@ TEST_CASE("group headers that cannot be are damage", "[format]") {
   CHECK(IsDamage(with(36, uint32_t{1})));
   CHECK(IsDamage(with(36, uint32_t{3})));
   CHECK(IsDamage(with(36, UINT32_MAX)));
+  // The header alone says so: a reader makes room for as many bytes as it names.
+  for (const std::size_t length : {std::size_t{32}, std::size_t{36}}) {
+    const auto group = WithField(FixtureGroup(), length, UINT32_MAX, kJournalGroupFormat, Seed());
+    CHECK(IsDamage(GroupBytes(group, kFixtureGeneration, FixtureLogId())));
+  }
 }
 
 TEST_CASE("frames that cannot be are damage", "[format]") {
