@@ -18,22 +18,33 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "eventlog/log.h"
-#include "eventlog/streams/internal/aggregations.h"         // IWYU pragma: export
-#include "eventlog/streams/internal/joins.h"                // IWYU pragma: export
-#include "eventlog/streams/internal/process.h"              // IWYU pragma: export
-#include "eventlog/streams/internal/stream_operators.h"     // IWYU pragma: export
-#include "eventlog/streams/internal/table_operators.h"      // IWYU pragma: export
-#include "eventlog/streams/internal/window_aggregations.h"  // IWYU pragma: export
-#include "eventlog/streams/kstream.h"                       // IWYU pragma: export
-#include "eventlog/streams/serde.h"                         // IWYU pragma: export
-#include "eventlog/streams/state_store.h"                   // IWYU pragma: export
-#include "eventlog/streams/streams_builder.h"               // IWYU pragma: export
-#include "eventlog/streams/windows.h"                       // IWYU pragma: export
+#include "eventlog/streams/grouped.h"                        // IWYU pragma: export
+#include "eventlog/streams/internal/aggregations.h"          // IWYU pragma: export
+#include "eventlog/streams/internal/cogroup.h"               // IWYU pragma: export
+#include "eventlog/streams/internal/foreign_key_join.h"      // IWYU pragma: export
+#include "eventlog/streams/internal/grouped_table.h"         // IWYU pragma: export
+#include "eventlog/streams/internal/held_results.h"          // IWYU pragma: export
+#include "eventlog/streams/internal/process.h"               // IWYU pragma: export
+#include "eventlog/streams/internal/session_aggregations.h"  // IWYU pragma: export
+#include "eventlog/streams/internal/stream_joins.h"          // IWYU pragma: export
+#include "eventlog/streams/internal/stream_operators.h"      // IWYU pragma: export
+#include "eventlog/streams/internal/stream_table_joins.h"    // IWYU pragma: export
+#include "eventlog/streams/internal/table_joins.h"           // IWYU pragma: export
+#include "eventlog/streams/internal/table_operators.h"       // IWYU pragma: export
+#include "eventlog/streams/internal/versioned_table.h"       // IWYU pragma: export
+#include "eventlog/streams/internal/window_aggregations.h"   // IWYU pragma: export
+#include "eventlog/streams/kstream.h"                        // IWYU pragma: export
+#include "eventlog/streams/ktable.h"                         // IWYU pragma: export
+#include "eventlog/streams/processor_context.h"              // IWYU pragma: export
+#include "eventlog/streams/read_only_store.h"                // IWYU pragma: export
+#include "eventlog/streams/serde.h"                          // IWYU pragma: export
+#include "eventlog/streams/state_store.h"                    // IWYU pragma: export
+#include "eventlog/streams/streams_builder.h"                // IWYU pragma: export
+#include "eventlog/streams/windows.h"                        // IWYU pragma: export
 
 namespace eventlog::inline v1 {
 namespace streams_internal {
@@ -54,11 +65,13 @@ struct StreamsOptions {
   absl::Duration commit_interval = absl::ZeroDuration();
   // A record for which a function or a Serde returns an error is copied to this topic as a
   // DeadLetter, also with Kafka's headers __streams.errors.exception and .message. It has no other
-  // effect. Empty: the program stops at the record.
+  // effect. Empty: the program stops at the record. It also stops at an error for a result that
+  // has waited for its time, such as that of a closed window, which is no record's fault.
   std::string dead_letter_topic = {};
-  // Closes windows also when no records come: the time of a partition that has been read to its end
-  // goes on with the log's clock, so much behind it. A replay may then close windows elsewhere.
-  // Infinite: only records move the time. Default infinite; 1 ms or more.
+  // Closes windows, and ends other waits for a time, also when no records come: the time of a
+  // partition that has been read to its end goes on with the log's clock, so much behind it. A
+  // replay may then close windows elsewhere. Infinite: only records move the time. Default
+  // infinite; 1 ms or more.
   absl::Duration idle_time = absl::InfiniteDuration();
   // The durability of the program's own topics. Default: the weakest of the topics that it reads,
   // because what is lost can be computed again from them.
@@ -81,48 +94,13 @@ struct StreamsDescription {
     int64_t lag = 0;           // records that are still to process
     int64_t records = 0;       // that were processed since the start
     int64_t dropped = 0;       // without effect, because they had no key or value
-    int64_t late = 0;          // without effect, because their window was closed
+    int64_t late = 0;          // without effect, because they were too old for a window or table
     int64_t dead_letters = 0;  // that could not be processed
     absl::Time stream_time = absl::InfinitePast();  // the highest time of its records
   };
   State state = State::kStopped;  // of the whole program
   absl::Status error = {};        // why it does not run
   std::vector<Task> tasks = {};   // by part and partition
-};
-
-// Reads the values of a table while its program runs. It shows what was written to the log, and
-// nothing that a crash could take back. Thread-safe. It may outlive its Streams, and keeps the last
-// values then.
-template <typename K, typename V>
-class ReadOnlyKeyValueStore {
- public:
-  // nullopt: the key has no value. InvalidArgument: the bytes of the value are none of V.
-  [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key) const {
-    const std::optional<std::string> bytes = view_->Get(ToBytes(key));
-    if (!bytes.has_value()) return std::optional<V>();
-    auto value = Serde<V>::Deserialize(*bytes);
-    if (!value.ok()) return std::move(value).status();
-    return std::optional<V>(*std::move(value));
-  }
-  // Every key with its value, in no order, until `visit` returns false. Copies the entries of one
-  // partition at a time, so that they belong together and the program goes on. Errors as Get.
-  [[nodiscard]] absl::Status All(
-      absl::FunctionRef<bool(const K& key, const V& value)> visit) const {
-    absl::Status status;
-    view_->All([&](std::string_view key_bytes, std::string_view value_bytes) {
-      auto key = Serde<K>::Deserialize(key_bytes);
-      auto value = Serde<V>::Deserialize(value_bytes);
-      status = !key.ok() ? key.status() : value.status();
-      return status.ok() && visit(*key, *value);
-    });
-    return status;
-  }
-
- private:
-  friend class Streams;
-  explicit ReadOnlyKeyValueStore(std::shared_ptr<const streams_internal::StoreView> view)
-      : view_(std::move(view)) {}
-  std::shared_ptr<const streams_internal::StoreView> view_;
 };
 
 // A program that runs. Each record has its effect exactly once, whatever crashes: its results, the
@@ -154,13 +132,28 @@ class Streams {
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout = absl::InfiniteDuration());
 
   // The values of a table of this program. InvalidArgument (kInvalidOption: a table of another
-  // program; one that Filter, MapValues or Join has made, which is not kept: give it a name with
-  // ToStream and ToTable); FailedPrecondition (kClosed). Does not block.
+  // program; one that Filter, MapValues, Suppress or a join by key has made, which is not kept:
+  // give it a name with ToStream and ToTable); FailedPrecondition (kClosed). Does not block.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(const KTable<K, V>& table) const {
-    auto view = View(*table.topology_, table.is_stored_ ? table.store_ : -1);
-    if (!view.ok()) return std::move(view).status();
-    return ReadOnlyKeyValueStore<K, V>(*std::move(view));
+    return Open<K, V>(table.topology_.get(), table.is_stored_ ? table.store_ : -1);
+  }
+  // Those of a global table.
+  template <typename K, typename V>
+  [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(
+      const GlobalKTable<K, V>& table) const {
+    return Open<K, V>(table.topology_.get(), table.store_);
+  }
+  // Those of a store that functions of the program fill.
+  template <typename K, typename V>
+  [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(
+      const StateStoreHandle<K, V>& store) const {
+    return Open<K, V>(store.topology_, store.store_);
+  }
+  template <typename K, typename V>
+  [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<Windowed<K>, V>> Store(
+      const WindowStoreHandle<K, V>& store) const {
+    return Open<Windowed<K>, V>(store.topology_, store.store_);
   }
   // Does not wait for records that are being processed.
   [[nodiscard]] StreamsDescription Describe() const;
@@ -176,8 +169,15 @@ class Streams {
                                           std::string_view application_id);
 
  private:
+  template <typename K, typename V>
+  absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Open(const streams_internal::Topology* topology,
+                                                   int store) const {
+    auto view = View(topology, store);
+    if (!view.ok()) return std::move(view).status();
+    return ReadOnlyKeyValueStore<K, V>(*std::move(view));
+  }
   absl::StatusOr<std::shared_ptr<const streams_internal::StoreView>> View(
-      const streams_internal::Topology& topology, int store) const;
+      const streams_internal::Topology* topology, int store) const;
   std::unique_ptr<streams_internal::Runner> runner_;
 };
 

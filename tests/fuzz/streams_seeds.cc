@@ -1,11 +1,13 @@
 // What programs of streams leave in a log.
 #include <string>
 
+#include "eventlog/streams/internal/grouped_table.h"
 #include "eventlog/streams/serde.h"
 #include "eventlog/streams/windows.h"
 #include "fuzz/corpus.h"
 #include "streams/changelog_key.h"
 #include "streams/commit_metadata.h"
+#include "streams/operator_state.h"
 
 namespace eventlog::test {
 
@@ -29,6 +31,11 @@ void AddStreamsSeeds(std::map<std::string, Corpus>* corpora) {
   streams_internal::AppendMember(ToBytes(int64_t{99}), &sale);
   state["seed-sale"] = sale;
   state["seed-sale-cut"] = sale.substr(0, sale.size() - 1);
+  state["seed-held"] =
+      '\7' + streams_internal::EncodeHeld({.key = "key", .value = "value"}, {{"trace", "1"}});
+  state["seed-unjoined"] = '\10' + streams_internal::EncodeUnjoined(true, {"one", "two"});
+  state["seed-change"] = '\11' + ToBytes(streams_internal::Change<std::string>{"new", "old"});
+  state["seed-held-key"] = std::string("\12key") + ToBytes(int32_t{1});
 }
 
 }  // namespace eventlog::test

@@ -1,17 +1,20 @@
 // The input: a number (u8), then bytes that a program of streams finds in a log: the key of a
-// changelog record for each StoreKind, the metadata of a committed offset, or a struct.
+// changelog record for each StoreKind, the metadata of a committed offset, a struct, or what an
+// operator keeps.
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
 #include <string>
 #include <string_view>
 
+#include "eventlog/streams/internal/grouped_table.h"
 #include "eventlog/streams/serde.h"
 #include "fuzz/allocations.h"
 #include "fuzz/bytes.h"
 #include "fuzz/target.h"
 #include "streams/changelog_key.h"
 #include "streams/commit_metadata.h"
+#include "streams/operator_state.h"
 
 namespace eventlog::test {
 namespace {
@@ -49,6 +52,33 @@ Outcome ReadMetadata(std::string_view text) {
   return is_empty ? Outcome::kRefused : Outcome::kDecoded;
 }
 
+// Whatever is decoded can be written and read again.
+Outcome ReadOperatorState(std::size_t what, std::string_view bytes) {
+  using namespace streams_internal;  // NOLINT(build/namespaces)
+  const std::size_t budget = 40 * bytes.size() + 1000;
+  if (what == 0) {
+    const auto item = WithBudget(budget, [&] { return DecodeHeld(bytes); });
+    if (!item.ok()) return Outcome::kRefused;
+    const auto again = DecodeHeld(EncodeHeld(item->held, item->headers.view()));
+    EVENTLOG_ASSERT(again.ok() && again->held.value == item->held.value &&
+                    again->headers.view().size() == item->headers.view().size());
+  } else if (what == 1) {
+    const auto values = WithBudget(budget, [&] { return DecodeUnjoined(bytes); });
+    if (!values.ok()) return Outcome::kRefused;
+    EVENTLOG_ASSERT(*DecodeUnjoined(EncodeUnjoined(true, *values)) == *values);
+  } else if (what == 2) {
+    using Changed = Serde<Change<std::string>>;
+    const auto change = WithBudget(budget, [&] { return Changed::Deserialize(bytes); });
+    if (!change.ok()) return Outcome::kRefused;
+    const auto again = Changed::Deserialize(ToBytes(*change));
+    EVENTLOG_ASSERT(again.ok() && again->added == change->added &&
+                    again->removed == change->removed);
+  } else {
+    return ReadKey(StoreKind::kHeldRecords, bytes);
+  }
+  return Outcome::kDecoded;
+}
+
 }  // namespace
 }  // namespace eventlog::test
 
@@ -63,6 +93,8 @@ FUZZ_TARGET(streams_state) {
   const std::size_t what = Take<uint8_t>(&input);
   if (what < std::size(kStoreKinds)) return ReadKey(kStoreKinds[what], input);
   if (what == std::size(kStoreKinds)) return ReadMetadata(input);
+  constexpr std::size_t kStruct = std::size(kStoreKinds) + 1;
+  if (what > kStruct && what <= kStruct + 4) return ReadOperatorState(what - kStruct - 1, input);
   const auto sale =
       WithBudget(4 * input.size() + 1000, [&] { return Serde<Sale>::Deserialize(input); });
   if (!sale.ok()) return Outcome::kRefused;

@@ -40,7 +40,8 @@ Results Undisturbed(const Input& input, bool is_backlog = false) {
   WholeRun run(input, kPartitions);
   REQUIRE(run.Run(SmallLog(&disk, &clock), is_backlog).ok());
   Results results = run.Read();
-  REQUIRE(results.size() == 7);  // each operator has some
+  REQUIRE(results.size() ==
+          WholeProgram::kOperators + results.count("late"));  // each operator has some
   return results;
 }
 
@@ -190,7 +191,8 @@ TEST_CASE("a program in the guest of a shared log has the same results, over a t
 
 TEST_CASE("a process that is killed again and again loses and doubles nothing") {
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
-  const Input input = RandomInput(seed, 60, 20, kBegin, absl::Seconds(15));
+  const bool is_in_order = GENERATE(false, true);
+  const Input input = RandomInput(seed, 60, 20, kBegin, absl::Seconds(is_in_order ? 0 : 15));
   const Results expected = Undisturbed(input, /*is_backlog=*/true);
   const TempDir directory;
   const LogOptions options = {.directory = directory / "log"};
@@ -216,7 +218,7 @@ TEST_CASE("a process that is killed again and again loses and doubles nothing") 
   CHECK(kills > 3);
   WholeRun last(input, kPartitions);
   REQUIRE(last.Open(options).ok());
-  CHECK(DifferenceByKey(expected, last.Read()) == "");
+  CHECK((is_in_order ? Difference : DifferenceByKey)(expected, last.Read()) == "");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "eventlog/errors.h"
 #include "eventlog/testing/topology_test_driver.h"
 #include "support/catch.h"
 
@@ -25,6 +26,50 @@ inline void Pipe(TopologyTestDriver* driver, std::string_view topic, const std::
   const absl::Status piped = driver->PipeInput(topic, key, value, time);
   INFO(piped);
   REQUIRE(piped.ok());
+}
+
+inline absl::Time At(int64_t second) { return absl::FromUnixSeconds(second); }
+
+inline void Delete(TopologyTestDriver* driver, std::string_view topic, const std::string& key,
+                   std::optional<absl::Time> time = {}) {
+  REQUIRE(driver->PipeInput(topic, key, std::nullopt, time) == absl::OkStatus());
+}
+
+using Lines = std::vector<std::string>;
+
+// "key=value@second" for each new record, then its headers. What it has not is "null".
+inline Lines ReadTimed(TopologyTestDriver* driver, std::string_view topic) {
+  const auto records = driver->ReadRecords(topic);
+  REQUIRE(records.status() == absl::OkStatus());
+  Lines lines;
+  for (const Record& record : *records) {
+    std::string& line =
+        lines.emplace_back(record.key.value_or("null") + "=" + record.value.value_or("null") + "@" +
+                           std::to_string(absl::ToUnixSeconds(record.timestamp)));
+    for (const Header& header : record.headers.view()) {
+      line.append(" ").append(header.key).append(":").append(header.value.view());
+    }
+  }
+  return lines;
+}
+
+// Functions for joins, of which the second may lack one value, and the third either.
+inline std::string Both(const std::string& one, const std::string& other) {
+  return one + "+" + other;
+}
+inline std::string LeftBoth(const std::string& one, const std::optional<std::string>& other) {
+  return Both(one, other.value_or("none"));
+}
+inline std::string OuterBoth(const std::optional<std::string>& one,
+                             const std::optional<std::string>& other) {
+  return LeftBoth(one.value_or("none"), other);
+}
+
+// The message with which Start refuses the program.
+inline std::string MistakesOf(const StreamsBuilder& program) {
+  const absl::Status status = TopologyTestDriver::Start(program).status();
+  CHECK(ReasonOf(status) == ErrorReason::kInvalidOption);
+  return std::string(status.message());
 }
 
 template <typename T>

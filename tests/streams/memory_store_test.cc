@@ -17,7 +17,7 @@ using Entries = std::map<std::string, std::pair<std::string, int64_t>>;
 
 Entries Scanned(MemoryStore* store) {
   Entries found;
-  store->Scan("", [&](std::string_view key, const StoredValue& value) {
+  store->Scan({}, [&](std::string_view key, const StoredValue& value) {
     found[std::string(key)] = {value.bytes, value.timestamp};
     return true;
   });

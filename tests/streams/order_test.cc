@@ -123,21 +123,21 @@ TEST_CASE("a task processes what was written before the records of other tasks")
   const StreamsOptions options = {.application_id = "app"};
   const auto plan = MakePlan(&log, topology, options);
   REQUIRE(plan.ok());
-  const Program program = {topology, options, log.options(), *plan};
+  const Program program = {topology, options, &log, log.options(), *plan};
   Task first(program, 0, 0);
   Task second(program, 0, 1);
-  REQUIRE(first.Open(&log).ok());
-  REQUIRE(second.Open(&log).ok());
+  REQUIRE(first.Open().ok());
+  REQUIRE(second.Open().ok());
 
   Ahead ahead;
-  REQUIRE(first.ReadAhead(1000, &ahead).ok());
+  REQUIRE(first.inputs().ReadAhead(1000, &ahead).ok());
   for (const int32_t partition : {0, 1}) {
     REQUIRE(in.Append({.value = "v",
                        .timestamp = absl::FromUnixSeconds(partition + 1),
                        .partition = partition})
                 .ok());
   }
-  REQUIRE(second.ReadAhead(1000, &ahead).ok());
+  REQUIRE(second.inputs().ReadAhead(1000, &ahead).ok());
   CHECK(ahead.latest == 2'000);
   for (Task* const task : {&first, &second}) {
     REQUIRE(task->Run({.time = ahead.latest}).ok());

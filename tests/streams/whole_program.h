@@ -31,6 +31,9 @@ struct WholeProgram {
   KStream<Text, Text> by_page =
       clicks.SelectKey([](const Text& page) { return page; }).Repartition("by-page");
   KTable<Text, int64_t> counts = by_page.GroupByKey().Count("counts");
+  KTable<Text, Text> last_payments = payments.ToTable("last-payment");
+  // How many operators have results, besides late records.
+  static constexpr std::size_t kOperators = 16;
 
   WholeProgram() {
     Tell("count", counts.ToStream());
@@ -47,16 +50,20 @@ struct WholeProgram {
                         .ToStream());
     const auto both = [](const Text& one, const Text& other) { return one + "+" + other; };
     Tell("join", clicks.Join(payments, {absl::Seconds(2), absl::Seconds(2)}, "join", both));
-    Tell("last", clicks.Join(payments.ToTable("last-payment"), both));
+    Tell("last", clicks.Join(last_payments, both));
     AddTotals();
+    AddTables();
+    AddWaits();
+    AddRecent();
   }
 
  private:
   template <typename K, typename V>
   static void Tell(const char* name, const KStream<K, V>& results) {
     results
-        .Map([name](const K& key, const V& value) {
-          return std::pair(fmt::format("{} {}", name, TextOf(key)), TextOf(value));
+        .Map([name](const K& key, const std::optional<V>& value) {
+          return std::pair(fmt::format("{} {}", name, TextOf(key)),
+                           value.has_value() ? TextOf(*value) : "gone");
         })
         .To("results");
   }
@@ -68,6 +75,64 @@ struct WholeProgram {
   static Text TextOf(const Session<Text>& session) {
     return fmt::format("{}@{}-{}", session.key, absl::ToUnixMillis(session.start),
                        absl::ToUnixMillis(session.end));
+  }
+
+  static Text Outer(const std::optional<Text>& one, const std::optional<Text>& other) {
+    return one.value_or("none") + "+" + other.value_or("none");
+  }
+
+  void AddTables() {
+    const auto pages = clicks.ToTable("last-page");
+    Tell("tables", pages.OuterJoin(last_payments, Outer).ToStream());
+    Tell("group",
+         pages.GroupBy([](const Text& user, const Text& page) { return std::pair(page, user); })
+             .Count("visitors")
+             .ToStream());
+    // Each page belongs to the user with its number.
+    const auto owner = [](const Text& page) { return "user" + page.substr(4); };
+    const auto prices = payments.Repartition("prices").ToTable("prices");
+    Tell("foreign", pages.LeftJoin(prices, "owners", owner, Outer).ToStream());
+    const auto add = [](const Text& value, const Text& all) -> std::optional<Text> {
+      if (all.size() > 20) return std::nullopt;
+      return all + value;
+    };
+    Tell("cogroup", clicks.GroupByKey()
+                        .Cogroup<Text>(add)
+                        .Cogroup(payments.GroupByKey(), add)
+                        .Aggregate("cogroup", "")
+                        .ToStream());
+  }
+
+  void AddWaits() {
+    constexpr absl::Duration kShort = absl::Seconds(2);
+    Tell("outer", clicks.OuterJoin(payments, {kShort, 2 * kShort, kShort}, "outer", Outer));
+    Tell("held", last_payments.Suppress("held", {.time_limit = 3 * kShort}).ToStream());
+    const auto versions = payments.ToTable("versions", {.history_retention = 5 * kShort});
+    Tell("version", clicks.LeftJoin(versions, kShort, "waiting", Outer));
+    const auto users = clicks.GroupByKey();
+    Tell("sliding",
+         users.WindowedBy(SlidingWindows{3 * kShort, kShort}).Count("sliding").ToStream());
+    Tell("offset", users.WindowedBy(TimeWindows{.size = 5 * kShort, .offset = kShort})
+                       .Count("offset")
+                       .ToStream());
+  }
+
+  // The pages of each user in the last seconds.
+  void AddRecent() {
+    using Store = WindowStore<Text, Text>;
+    const auto recent = [](FixedKeyProcessorContext<Text>& context, const Text& user,
+                           const Text& page, Store& store) -> absl::Status {
+      store.Put(user, context.timestamp(), page);
+      Text pages;
+      EVENTLOG_RETURN_IF_ERROR(store.Fetch(user, absl::InfinitePast(), context.timestamp(),
+                                           [&](const Text&, absl::Time, const Text& each) {
+                                             pages += each;
+                                             return true;
+                                           }));
+      return context.Forward(pages);
+    };
+    Tell("recent", clicks.ProcessValues<Text>(
+                       recent, builder.AddWindowStore<Text, Text>("recent", {absl::Seconds(9)})));
   }
 
   // What each user has paid so far, and every few seconds what all have.
@@ -257,13 +322,16 @@ inline std::string Difference(const Results& expected, const Results& found) {
 }
 
 // The same for input that is out of order: how the results of different keys follow each other is
-// then left to chance.
+// then left to chance. So is which of two repartitions is ahead, and thus all but the last result
+// of the join by a foreign key.
 inline std::string DifferenceByKey(const Results& expected, const Results& found) {
   const auto by_key = [](const Results& results) {
     Results divided;
     for (const auto& [name, lines] : results) {
       for (const std::string& line : lines) {
-        divided[name + ": " + line.substr(0, line.find_first_of("@="))].push_back(line);
+        auto& of_key = divided[name + ": " + line.substr(0, line.find_first_of("@="))];
+        of_key.push_back(line);
+        if (name == "foreign") of_key = {line.substr(0, line.find(" at "))};
       }
     }
     return divided;

@@ -1,7 +1,9 @@
 // Stores: what a function remembers from one record to the next. They outlast the process.
 #pragma once
 
+#include <algorithm>
 #include <concepts>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,59 +13,52 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "eventlog/record.h"
+#include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/topology.h"
+#include "eventlog/streams/processor_context.h"  // IWYU pragma: export
 #include "eventlog/streams/serde.h"
+#include "eventlog/streams/windows.h"
 
 namespace eventlog::inline v1 {
 
-// Options of StreamsBuilder::AddStateStore.
+// Options of StreamsBuilder::AddStateStore and AddWindowStore.
 struct StateStoreOptions {
-  // Entries that no record has changed for this long, by the time of the records, are gone. Default
-  // infinite; 1 ms or more.
+  // Entries that no record has changed for this long, by the time of the records, are gone; windows
+  // so long after their start. Default infinite; 1 ms or more.
   absl::Duration retention = absl::InfiniteDuration();
-};
-
-// Names a store while the program is built. Pass it to the operators that use it.
-template <typename K, typename V>
-class StateStoreHandle {
- private:
-  template <typename, typename>
-  friend class KStream;
-  friend class StreamsBuilder;
-  explicit StateStoreHandle(int store) : store_(store) {}
-  int store_;
 };
 
 // The entries of a store in one partition. A change is visible to this function at once, and to
 // everybody else when the output of the same record is. If the record fails, it is undone.
+//
+// Scans visit the entries in the order of the keys' bytes, in which negative numbers are last,
+// until `visit` returns false. They touch no others. `visit` may change the store. Errors as Get.
 template <typename K, typename V>
 class KeyValueStore {
  public:
+  // `changed` is the time of the record that has changed the entry last.
+  using Visitor = absl::FunctionRef<bool(const K& key, const V& value, absl::Time changed)>;
+
   // nullopt: there is none. InvalidArgument: the bytes of the value are none of V.
   [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key) const {
-    const auto* found = store_->Get(ToBytes(key));
-    if (found == nullptr) return std::optional<V>();
-    auto value = Serde<V>::Deserialize(found->bytes);
-    if (!value.ok()) return std::move(value).status();
-    return std::optional<V>(*std::move(value));
+    return streams_internal::LoadValue<V>(store_->Get(ToBytes(key)));
   }
   // Replaces the value of the key.
   void Put(const K& key, const V& value) { store_->Put(ToBytes(key), ToBytes(value), timestamp_); }
   // Does nothing if there is no such key.
   void Delete(const K& key) { store_->Put(ToBytes(key), std::nullopt, timestamp_); }
-  // Every entry, in the order of the keys' bytes, until `visit` returns false. `changed` is the
-  // time of the record that has changed it last. `visit` may change the store. Errors as Get.
-  [[nodiscard]] absl::Status All(
-      absl::FunctionRef<bool(const K& key, const V& value, absl::Time changed)> visit) const {
-    absl::Status status;
-    store_->Scan("", [&](std::string_view key_bytes, const streams_internal::StoredValue& stored) {
-      auto key = Serde<K>::Deserialize(key_bytes);
-      auto value = Serde<V>::Deserialize(stored.bytes);
-      status = !key.ok() ? key.status() : value.status();
-      return status.ok() && visit(*key, *value, absl::FromUnixMillis(stored.timestamp));
-    });
-    return status;
+
+  // Scans every entry.
+  [[nodiscard]] absl::Status All(Visitor visit) const { return Scan({}, visit); }
+  // Scans the keys from `from` to `to`, both included. nullopt: no limit on that side.
+  [[nodiscard]] absl::Status Range(const std::optional<K>& from, const std::optional<K>& to,
+                                   Visitor visit) const {
+    using namespace streams_internal;  // NOLINT(build/namespaces)
+    return Scan(KeysBetween(BytesOf<K>(PointerTo(from)), BytesOf<K>(PointerTo(to))), visit);
+  }
+  // Scans the keys that begin with these bytes: a text, or what ToBytes returns.
+  [[nodiscard]] absl::Status PrefixScan(std::string_view prefix, Visitor visit) const {
+    return Scan(streams_internal::KeysWithPrefix(prefix), visit);
   }
 
  private:
@@ -71,50 +66,99 @@ class KeyValueStore {
   friend class KStream;
   KeyValueStore(streams_internal::StateStore* store, int64_t timestamp)
       : store_(store), timestamp_(timestamp) {}
+  absl::Status Scan(const streams_internal::KeyRange& range, Visitor visit) const {
+    absl::Status status;
+    store_->Scan(range, [&](std::string_view bytes, const streams_internal::StoredValue& stored) {
+      auto key = Serde<K>::Deserialize(bytes);
+      auto value = Serde<V>::Deserialize(stored.bytes);
+      status = !key.ok() ? key.status() : value.status();
+      return status.ok() && visit(*key, *value, absl::FromUnixMillis(stored.timestamp));
+    });
+    return status;
+  }
   streams_internal::StateStore* store_;
   int64_t timestamp_;
 };
 
-// Which time calls a function of KStream::Process.
-enum class PunctuationType {
-  kStreamTime,     // that of the records: stands still when none come, and is the same in a replay
-  kWallClockTime,  // the log's clock
-};
-
-// How often, and by which time.
-struct Punctuation {
-  absl::Duration interval = {};                         // 1 ms or more
-  PunctuationType type = PunctuationType::kStreamTime;  // default: by the records
-};
-
-// Takes the output of a function of KStream::Process.
-template <typename KOut, typename VOut>
-class ProcessorContext {
+// A store with a value for each key and time, the start of a window. Times are rounded down to the
+// millisecond. Changes, scans and errors are as in KeyValueStore.
+template <typename K, typename V>
+class WindowStore {
  public:
-  // Hands a record to the next operators. It has the time of the record that is being processed,
-  // or of the punctuation. Return its error.
-  [[nodiscard]] absl::Status Forward(const KOut& key, const VOut& value) {
-    return next_({.key = &key, .value = &value, .timestamp = timestamp_});
+  // Gets one window of a scan.
+  using Visitor = absl::FunctionRef<bool(const K& key, absl::Time start, const V& value)>;
+
+  // nullopt: there is none.
+  [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key, absl::Time start) const {
+    return streams_internal::LoadValue<V>(store_->Get(KeyOf(key, start)));
   }
-  // Forwards a deletion of the key.
-  [[nodiscard]] absl::Status Forward(const KOut& key, std::nullopt_t) requires(
-      !std::convertible_to<std::nullopt_t, VOut>) {
-    return next_({.key = &key, .timestamp = timestamp_});
+  // Replaces the value of the window. One from before the retention, or before 1970, is not kept.
+  void Put(const K& key, absl::Time start, const V& value) { Write(key, start, ToBytes(value)); }
+  // Does nothing if there is no such window.
+  void Delete(const K& key, absl::Time start) { Write(key, start, std::nullopt); }
+
+  // Scans the windows of a key that start from `from` to `to`, both included, by their start.
+  [[nodiscard]] absl::Status Fetch(const K& key, absl::Time from, absl::Time to,
+                                   Visitor visit) const {
+    return Scan(ToBytes(key), from, to, visit);
   }
-  // The time of the record, or of the punctuation.
-  absl::Time timestamp() const { return absl::FromUnixMillis(timestamp_); }
-  // The record from the topic, with its headers and offset. Null in a punctuation.
-  const RecordView* source() const { return task_->source(); }
+  // Scans those of all keys, by their start and then their key.
+  [[nodiscard]] absl::Status FetchAll(absl::Time from, absl::Time to, Visitor visit) const {
+    return Scan(std::nullopt, from, to, visit);
+  }
 
  private:
   template <typename, typename>
   friend class KStream;
-  ProcessorContext(streams_internal::StreamTask* task, streams_internal::Next next,
-                   int64_t timestamp)
-      : task_(task), next_(next), timestamp_(timestamp) {}
-  streams_internal::StreamTask* task_;
-  streams_internal::Next next_;
+  static constexpr std::size_t kStartBytes = streams_internal::kWindowBytes<Windowed<K>>;
+
+  WindowStore(streams_internal::StateStore* store, int64_t timestamp)
+      : store_(store), timestamp_(timestamp) {}
+  static std::string KeyOf(const K& key, absl::Time start) {
+    return ToBytes(absl::ToUnixMillis(start)) + ToBytes(key);
+  }
+  void Write(const K& key, absl::Time start, std::optional<std::string> value) {
+    if (start < absl::UnixEpoch()) return;
+    // The changelog loses a record when its timestamp is older than every window.
+    const int64_t start_ms = std::min(absl::ToUnixMillis(start), streams_internal::kLatestTime);
+    store_->Put(KeyOf(key, start), std::move(value), std::max(timestamp_, start_ms));
+  }
+  absl::Status Scan(std::optional<std::string> key_bytes, absl::Time from, absl::Time to,
+                    Visitor visit) const {
+    using namespace streams_internal;  // NOLINT(build/namespaces)
+    absl::Status status;
+    store_->Scan(WindowsBetween(std::move(key_bytes), from, to, kStartBytes),
+                 [&](std::string_view bytes, const StoredValue& stored) {
+                   auto key = Serde<K>::Deserialize(bytes.substr(kStartBytes));
+                   auto value = Serde<V>::Deserialize(stored.bytes);
+                   status = !key.ok() ? key.status() : value.status();
+                   return status.ok() &&
+                          visit(*key, absl::FromUnixMillis(FromOrdered(bytes)), *value);
+                 });
+    return status;
+  }
+  streams_internal::StateStore* store_;
   int64_t timestamp_;
 };
+
+// Names a store while the program is built. Pass it to the operators that use it, whose functions
+// then get a `Store`, and to Streams::Store.
+template <typename K, typename V, typename Store = KeyValueStore<K, V>>
+class StateStoreHandle {
+ private:
+  template <typename, typename>
+  friend class KStream;
+  friend class Streams;
+  friend class StreamsBuilder;
+  using Opened = Store;
+  StateStoreHandle(const streams_internal::Topology* topology, int store)
+      : topology_(topology), store_(store) {}
+  const streams_internal::Topology* topology_;  // only to tell programs apart
+  int store_;
+};
+
+// What StreamsBuilder::AddWindowStore returns.
+template <typename K, typename V>
+using WindowStoreHandle = StateStoreHandle<K, V, WindowStore<K, V>>;
 
 }  // namespace eventlog::inline v1

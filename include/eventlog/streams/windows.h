@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,24 @@ struct TimeWindows {
   // How long after its start the table has a window, for joins and Streams::Store. At least until
   // it is closed, which is the default.
   absl::Duration retention = {};
+  // Windows begin so long after the multiples of `advance` since 1970-01-01, a Thursday. So weeks
+  // from Monday on have 4 days here.
+  absl::Duration offset = {};
+  // Windows begin and end by the clocks of this zone, so a day may have 23 or 25 hours. `size` and
+  // `advance` must be whole days then. Default: UTC.
+  std::optional<absl::TimeZone> time_zone = {};
+};
+
+// One window for each set of records of a key that lie within `time_difference` of each other: one
+// ends at each record, and one begins 1 ms after it if it has a record. Both ends belong to a
+// window. It is closed when a record arrives whose time is more than `grace` after its end. The
+// table keeps it for twice `time_difference` more, because new windows are made from old ones.
+struct SlidingWindows {
+  absl::Duration time_difference = {};                // 1 ms or more
+  absl::Duration grace = {};                          // this and the rest are as in TimeWindows
+  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are told
+  std::string late_topic = {};                        // for late records
+  absl::Duration retention = {};                      // after the start of a window
 };
 
 // Windows that last as long as records of a key follow each other within `gap`. One is closed when
@@ -57,7 +76,8 @@ template <typename K>
 struct Windowed {
   K key = {};
   absl::Time start = {};  // inclusive
-  absl::Time end = {};  // exclusive. It is not stored: infinite in a key that was read from a topic
+  // Exclusive, but for SlidingWindows. It is not stored: infinite in a key from a topic or a store.
+  absl::Time end = {};
 
   friend bool operator==(const Windowed&, const Windowed&) = default;
 };
@@ -76,6 +96,14 @@ namespace streams_internal {
 
 // Takes the last of the numbers behind a key, in milliseconds since 1970.
 absl::StatusOr<absl::Time> TakeTime(std::string_view* bytes);
+
+// How many bytes at the end of a key are its window.
+template <typename K>
+inline constexpr std::size_t kWindowBytes = 0;
+template <typename K>
+inline constexpr std::size_t kWindowBytes<Windowed<K>> = 8;
+template <typename K>
+inline constexpr std::size_t kWindowBytes<Session<K>> = 16;
 
 }  // namespace streams_internal
 

@@ -30,7 +30,8 @@ struct TestRecord {
 // 2000-01-01T00:00:00Z until the test or the time of a record moves it. Not thread-safe.
 class TopologyTestDriver {
  public:
-  // Creates the topics that the program names, and starts it. Errors of Streams::Start.
+  // Creates the topics that the program names, and starts it. Create those that records choose in
+  // log(). Errors of Streams::Start.
   [[nodiscard]] static absl::StatusOr<TopologyTestDriver> Start(const StreamsBuilder& program,
                                                                 const StreamsOptions& options = {
                                                                     .application_id = "test"});
@@ -40,25 +41,21 @@ class TopologyTestDriver {
   TopologyTestDriver& operator=(TopologyTestDriver&&) noexcept;
 
   // Appends a record to an input topic and processes it, with all that follows from it. Its time is
-  // that of the clock unless it is given; where that is later, the clock is set to it. No value: a
-  // tombstone. NotFound (kUnknownTopic: the program has no such topic); errors of Topic::Append and
+  // that of the clock unless it is given; where that is later, the clock is set to it. The key may
+  // be nullopt, and so may the value: a tombstone. A topic that a pattern of the program matches is
+  // created. NotFound (kUnknownTopic: the program has no such topic); errors of Topic::Append and
   // Streams::CatchUp.
   template <typename K, typename V>
   [[nodiscard]] absl::Status PipeInput(std::string_view topic, const K& key, const V& value,
-                                       std::optional<absl::Time> timestamp = {}) {
-    using streams_internal::Owned;
-    const std::string key_bytes = ToBytes(Owned<K>(key));
-    if constexpr (std::is_same_v<V, std::nullopt_t>) {
-      return Pipe(topic, key_bytes, BytesView(), timestamp);
-    } else {
-      return Pipe(topic, key_bytes, ToBytes(Owned<V>(value)), timestamp);
-    }
+                                       std::optional<absl::Time> timestamp = {},
+                                       HeadersView headers = {}) {
+    return Pipe(topic, BytesOf(key), BytesOf(value), timestamp, headers);
   }
   // The records of an output topic that no call has returned yet. NotFound (kUnknownTopic);
   // InvalidArgument: the bytes are none of K and V.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<std::vector<TestRecord<K, V>>> ReadRecords(std::string_view topic) {
-    const auto records = Read(topic);
+    const auto records = ReadRecords(topic);
     if (!records.ok()) return records.status();
     std::vector<TestRecord<K, V>> parsed;
     for (const Record& record : *records) {
@@ -74,6 +71,8 @@ class TopologyTestDriver {
     }
     return parsed;
   }
+  // As that, without types: these have their headers, and may have no key.
+  [[nodiscard]] absl::StatusOr<std::vector<Record>> ReadRecords(std::string_view topic);
   // Moves the clock, and calls the functions that wait for it. Errors of Streams::CatchUp.
   [[nodiscard]] absl::Status AdvanceWallClockTime(absl::Duration by);
   // The program, for Store and Describe. Valid as long as this object.
@@ -84,9 +83,17 @@ class TopologyTestDriver {
  private:
   struct State;
   explicit TopologyTestDriver(std::unique_ptr<State> state);
-  absl::Status Pipe(std::string_view topic, BytesView key, BytesView value,
-                    std::optional<absl::Time> timestamp);
-  absl::StatusOr<std::vector<Record>> Read(std::string_view topic);
+  template <typename T>
+  static std::optional<std::string> BytesOf(const T& value) {
+    if constexpr (std::is_same_v<T, std::nullopt_t>) {
+      return std::nullopt;
+    } else {
+      return ToBytes(streams_internal::Owned<T>(value));
+    }
+  }
+  absl::Status Pipe(std::string_view topic, const std::optional<std::string>& key,
+                    const std::optional<std::string>& value, std::optional<absl::Time> timestamp,
+                    HeadersView headers);
   std::unique_ptr<State> state_;
 };
 

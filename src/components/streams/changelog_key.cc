@@ -1,5 +1,6 @@
 #include "streams/changelog_key.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -36,10 +37,21 @@ SessionKey ToSessionKey(std::string_view store_key) {
           .end = FromOrdered(store_key.substr(end))};
 }
 
+KeyPlace KeyOrder::PlaceOf(std::string_view key) const {
+  if (order == KeyRange::Order::kBytes) return {key, {}};
+  if (kind == StoreKind::kSession) key.remove_prefix(kNumber);
+  const std::size_t size = key.size() - std::min(key.size(), window_bytes);
+  KeyPlace place = {key.substr(0, size), key.substr(size)};
+  if (kind == StoreKind::kWindow) place = {key.substr(kNumber), key.substr(0, kNumber)};
+  return order == KeyRange::Order::kKeyThenTime ? place : KeyPlace(place.second, place.first);
+}
+
 std::string ToChangelogKey(StoreKind kind, std::string_view key) {
   switch (kind) {
     case StoreKind::kTable:
     case StoreKind::kKeyValue:
+    case StoreKind::kHeldKeys:
+    case StoreKind::kHeldRecords:
       break;
     case StoreKind::kWindow:
       return TimeLast(key) + std::string(kSequence, '\0');
@@ -54,6 +66,10 @@ std::optional<std::string> FromChangelogKey(StoreKind kind, std::string_view key
   switch (kind) {
     case StoreKind::kTable:
     case StoreKind::kKeyValue:
+    case StoreKind::kHeldKeys:
+      break;
+    case StoreKind::kHeldRecords:
+      if (key.size() < kSequence) return std::nullopt;
       break;
     case StoreKind::kWindow:
       return TimeFirst(key, kSequence);

@@ -2,10 +2,12 @@
 // Kafka Streams writes them, and a table as its Serde does.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "eventlog/streams/internal/topology.h"
 
@@ -18,6 +20,18 @@ struct SessionKey {
   int64_t end = 0;
 };
 SessionKey ToSessionKey(std::string_view store_key);
+
+// What decides about the order of a key: the first part, then the second.
+using KeyPlace = std::pair<std::string_view, std::string_view>;
+
+// An order of the keys that a store of this kind has.
+struct KeyOrder {
+  KeyPlace PlaceOf(std::string_view key) const;
+
+  StoreKind kind = StoreKind::kTable;
+  KeyRange::Order order = KeyRange::Order::kBytes;
+  std::size_t window_bytes = 0;  // as in KeyRange
+};
 
 std::string ToChangelogKey(StoreKind kind, std::string_view key);
 // nullopt: the key is too short for this kind.

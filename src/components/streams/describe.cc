@@ -43,6 +43,7 @@ std::string Text(const Topology& topology, int number, const std::vector<int>& c
   for (const int store : node.stores) {
     stores += (stores.empty() ? "" : ", ") + topology.stores[static_cast<std::size_t>(store)].name;
   }
+  if (node.global >= 0) stores = topology.stores[static_cast<std::size_t>(node.global)].name;
   return fmt::format("    Processor: {} (stores: [{}])\n{}{}", name, stores,
                      Line("-->", topology, children), Line("<--", topology, node.parents));
 }
@@ -61,6 +62,14 @@ std::string StreamsBuilder::Describe() const {
       text += Text(*topology_, node, children[static_cast<std::size_t>(node)]);
     }
     text += "\n";
+  }
+  for (const streams_internal::StoreSpec& store : topology_->stores) {
+    if (store.global_topic < 0) continue;
+    text += fmt::format(
+        "   Sub-topology: {0} for global store (will not generate tasks)\n"
+        "    Source: {1}-source (topics: [{2}])\n      --> {1}\n"
+        "    Processor: {1} (stores: [{1}])\n      --> none\n      <-- {1}-source\n\n",
+        number++, store.name, TopicOf(*topology_, store.global_topic));
   }
   return text;
 }

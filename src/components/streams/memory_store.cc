@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "eventlog/streams/serde.h"
 #include "fmt/format.h"
-#include "streams/changelog_key.h"
 
 namespace eventlog::inline v1::streams_internal {
 namespace {
@@ -15,7 +14,8 @@ using internal::MutexLock;
 
 bool HasTimes(const StoreSpec& spec) {
   const bool expires = spec.retention != absl::InfiniteDuration();
-  return expires && spec.kind != StoreKind::kWindow;
+  const bool holds = spec.kind == StoreKind::kHeldKeys || spec.kind == StoreKind::kHeldRecords;
+  return holds || (expires && spec.kind != StoreKind::kWindow);
 }
 
 // The time of an entry, from its changelog. Kafka Streams gives a session there the time of the
@@ -27,8 +27,12 @@ int64_t TimeOf(StoreKind kind, std::string_view key, const RecordView& record) {
 
 }  // namespace
 
-MemoryStore::MemoryStore(const StoreSpec& spec)
-    : spec_(spec), is_ordered_(spec.kind != StoreKind::kTable), has_times_(HasTimes(spec)) {}
+MemoryStore::MemoryStore(const StoreSpec& spec) : spec_(spec), has_times_(HasTimes(spec)) {
+  if (spec.kind != StoreKind::kWindow && spec.kind != StoreKind::kSession) return;
+  MutexLock lock(&mutex_);
+  IndexFor({});
+}
+
 MemoryStore::~MemoryStore() = default;
 
 const StoredValue* MemoryStore::ValueOf(const Entry& entry) const {
@@ -48,8 +52,7 @@ bool MemoryStore::MayBeJoined(const Entry& session) const {
   if (spec_.kind != StoreKind::kSession) return false;
   const SessionKey here = ToSessionKey(session.key);
   const int64_t latest = here.end + 2 * absl::ToInt64Milliseconds(spec_.size);
-  for (auto next = in_order_.upper_bound(std::string_view(session.key)); next != in_order_.end();
-       ++next) {
+  for (auto next = in_order().upper_bound(&session); next != in_order().end(); ++next) {
     const SessionKey there = ToSessionKey((*next)->key);
     if (there.key != here.key) break;
     if (ValueOf(**next) != nullptr) return there.start <= latest && there.end >= oldest_;
@@ -70,17 +73,33 @@ MemoryStore::Entry* MemoryStore::Find(std::string_view key) {
 
 MemoryStore::Entry* MemoryStore::FindOrAdd(std::string_view key) {
   if (Entry* const found = Find(key)) return found;
-  auto entry = std::make_unique<Entry>();
-  entry->key = key;
-  last_ = entry.get();
-  if (is_ordered_) in_order_.insert(last_);
   MutexLock lock(&mutex_);
-  entries_.insert(std::move(entry));
-  return last_;
+  return last_ = Add(std::string(key));
+}
+
+MemoryStore::Entry* MemoryStore::Add(std::string key) {
+  Entry* const entry = entries_.insert(std::make_unique<Entry>(Entry{std::move(key)})).first->get();
+  for (const auto& index : indexes_) {
+    if (index != nullptr) index->insert(entry);
+  }
+  return entry;
+}
+
+const MemoryStore::Index& MemoryStore::IndexFor(const KeyRange& range) const {
+  using Order = KeyRange::Order;
+  const bool is_own = spec_.kind == StoreKind::kWindow && range.order == Order::kTimeThenKey;
+  const Order order = is_own ? Order::kBytes : range.order;
+  std::unique_ptr<Index>& index = indexes_[static_cast<std::size_t>(order)];
+  if (index != nullptr) return *index;
+  index = std::make_unique<Index>(Less{{spec_.kind, order, range.window_bytes}});
+  for (const auto& entry : entries_) index->insert(entry.get());
+  return *index;
 }
 
 void MemoryStore::Remove(Entry* entry) {
-  if (is_ordered_) in_order_.erase(entry);
+  for (const auto& index : indexes_) {
+    if (index != nullptr) index->erase(entry);
+  }
   last_ = nullptr;
   entries_.erase(entries_.find(std::string_view(entry->key)));
 }
@@ -134,28 +153,30 @@ void MemoryStore::Put(std::string_view key, std::optional<std::string> value, in
   AddTime(entry);
 }
 
-void MemoryStore::Scan(std::string_view from, Visitor visit) {
-  std::string at(from);
-  for (auto next = in_order_.lower_bound(std::string_view(at)); next != in_order_.end();
-       next = in_order_.upper_bound(std::string_view(at))) {
-    at = (*next)->key;
-    // Both may change while they are visited.
-    const StoredValue* const found = Get(at);
-    if (found == nullptr) continue;
-    const StoredValue value = *found;
-    if (!visit(at, value)) return;
+// No entry goes before the record has ended, but `visit` may add some, and change values.
+void MemoryStore::Scan(const KeyRange& range, Visitor visit) {
+  const Index& index = *[&] {
+    MutexLock lock(&mutex_);
+    return &IndexFor(range);
+  }();
+  for (auto next = index.lower_bound(range.from); next != index.end(); ++next) {
+    const Entry* const entry = *next;
+    if (range.until.has_value() && !index.key_comp()(entry, *range.until)) return;
+    const StoredValue* const value = ValueOf(*entry);
+    if (value == nullptr || IsGone(*entry)) continue;
+    const std::size_t size = index.size();
+    if (!visit(entry->key, StoredValue(*value))) return;
+    if (index.size() != size) next = index.find(entry);
   }
 }
 
 void MemoryStore::ScanTimes(int64_t from, int64_t until, Visitor visit) {
-  std::vector<std::pair<std::string, StoredValue>> found;
-  Entry least;
+  const Entry least;
   for (auto next = by_time_.lower_bound({from, &least});
-       next != by_time_.end() && next->first <= until; ++next) {
-    found.emplace_back(next->second->key, *ValueOf(*next->second));
-  }
-  for (const auto& [key, value] : found) {
-    if (!visit(key, value)) return;
+       next != by_time_.end() && next->first <= until;) {
+    const EarlierTime::Timed timed = *next;
+    if (!visit(timed.second->key, StoredValue(*ValueOf(*timed.second)))) return;
+    next = by_time_.upper_bound(timed);
   }
 }
 
@@ -224,8 +245,8 @@ void MemoryStore::Committed() {
 
 void MemoryStore::RemoveExpired() {
   if (spec_.kind == StoreKind::kWindow) {
-    while (!in_order_.empty() && FromOrdered((*in_order_.begin())->key) < oldest_) {
-      Remove(*in_order_.begin());
+    while (!in_order().empty() && FromOrdered((*in_order().begin())->key) < oldest_) {
+      Remove(*in_order().begin());
     }
   }
   std::vector<Entry*> expired;
@@ -245,8 +266,8 @@ void MemoryStore::RemoveExpired() {
 
 // The session before an expired one has waited for it alone.
 void MemoryStore::RemoveBefore(Entry* session) {
-  const auto at = in_order_.find(session);
-  if (at == in_order_.begin()) return;
+  const auto at = in_order().find(session);
+  if (at == in_order().begin()) return;
   Entry* const before = *std::prev(at);
   if (ToSessionKey(before->key).key != ToSessionKey(session->key).key) return;
   RemoveTime(before);
@@ -256,13 +277,14 @@ void MemoryStore::RemoveBefore(Entry* session) {
 absl::Status MemoryStore::Restore(absl::Span<const RecordView> records) {
   MutexLock lock(&mutex_);
   for (const RecordView& record : records) {
+    if (!record.has_key()) continue;  // the topic of a global table may have such
     std::optional<std::string> key = FromChangelogKey(spec_.kind, record.key());
     if (!key.has_value()) {
       return internal::Corrupt(
           fmt::format("{}-{} offset {}", record.topic(), record.partition(), record.offset()),
           "its key is too short for this store");
     }
-    if (spec_.kind == StoreKind::kJoin) {
+    if (spec_.kind == StoreKind::kJoin || spec_.kind == StoreKind::kHeldRecords) {
       const auto number =
           Serde<int32_t>::Deserialize(std::string_view(*key).substr(key->size() - 4));
       next_number_ = std::max(next_number_, int64_t{*number} + 1);
@@ -274,10 +296,7 @@ absl::Status MemoryStore::Restore(absl::Span<const RecordView> records) {
       if (entry != nullptr) Remove(entry);
       continue;
     }
-    if (entry == nullptr) {
-      entry = entries_.insert(std::make_unique<Entry>(Entry{.key = *std::move(key)})).first->get();
-      if (is_ordered_) in_order_.insert(entry);
-    }
+    if (entry == nullptr) entry = Add(*std::move(key));
     entry->value = {std::string(record.value()), TimeOf(spec_.kind, entry->key, record)};
     entry->has_value = true;
     newest_ = std::max(newest_, entry->value.timestamp);
@@ -286,20 +305,46 @@ absl::Status MemoryStore::Restore(absl::Span<const RecordView> records) {
   return absl::OkStatus();
 }
 
+absl::Status MemoryStore::Restore(Consumer* changelog) {
+  ConsumerRecords records;
+  do {
+    EVENTLOG_RETURN_IF_ERROR(changelog->Poll(absl::ZeroDuration(), &records));
+    EVENTLOG_RETURN_IF_ERROR(Restore(absl::MakeConstSpan(records.begin(), records.size())));
+  } while (!records.caught_up());
+  return absl::OkStatus();
+}
+
+const StoredValue* MemoryStore::Peek(std::string_view key) const {
+  const auto found = entries_.find(key);
+  return found == entries_.end() || !(*found)->has_value ? nullptr : &(*found)->value;
+}
+
 std::optional<std::string> MemoryStore::View(std::string_view table_key) const {
   const auto key = FromTableKey(spec_.kind, table_key);
   if (!key.has_value()) return std::nullopt;
   MutexLock lock(&mutex_);
-  const auto found = entries_.find(std::string_view(*key));
-  if (found == entries_.end() || !(*found)->has_value) return std::nullopt;
-  return (*found)->value.bytes;
+  const StoredValue* const value = Peek(*key);
+  return value == nullptr ? std::nullopt : std::optional(value->bytes);
 }
 
-std::vector<std::pair<std::string, std::string>> MemoryStore::Copy() const {
-  std::vector<std::pair<std::string, std::string>> copy;
+StoreView::Entries MemoryStore::Copy() const {
+  StoreView::Entries copy;
   MutexLock lock(&mutex_);
   copy.reserve(entries_.size());
   for (const auto& entry : entries_) {
+    if (entry->has_value) copy.emplace_back(ToTableKey(spec_.kind, entry->key), entry->value.bytes);
+  }
+  return copy;
+}
+
+StoreView::Entries MemoryStore::Copy(const KeyRange& range, std::size_t limit) const {
+  StoreView::Entries copy;
+  MutexLock lock(&mutex_);
+  const Index& index = IndexFor(range);
+  for (auto next = index.lower_bound(range.from); next != index.end() && copy.size() < limit;
+       ++next) {
+    const Entry* const entry = *next;
+    if (range.until.has_value() && !index.key_comp()(entry, *range.until)) break;
     if (entry->has_value) copy.emplace_back(ToTableKey(spec_.kind, entry->key), entry->value.bytes);
   }
   return copy;

@@ -1,6 +1,7 @@
 // A store in memory, with a changelog in the log.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,20 +17,24 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "base/mutex.h"
+#include "eventlog/consumer.h"
 #include "eventlog/log.h"
 #include "eventlog/record.h"
 #include "eventlog/streams/internal/topology.h"
+#include "streams/changelog_key.h"
 
 namespace eventlog::inline v1::streams_internal {
 
 // What a record takes in a write besides its key and value at the most, with the numbers that Kafka
 // Streams adds to some keys.
 inline constexpr int64_t kRecordBytes = 48;
+// The max_poll_records of a consumer for MemoryStore::Restore.
+inline constexpr int32_t kRestoredAtOnce = 10'000;
 
 // Each entry has the value that the log has, which every thread may read. What the task has changed
 // since the last write waits beside it: first for the end of its record, then for the write.
 //
-// One thread at a time uses it, as the task does; only View and Copy may be called by others.
+// One thread at a time uses it, as the task does; only Peek, View and Copy may be called by others.
 class MemoryStore final : public StateStore {
  public:
   explicit MemoryStore(const StoreSpec& spec);
@@ -38,8 +43,9 @@ class MemoryStore final : public StateStore {
   const StoredValue* Get(std::string_view key) override;
   const StoredValue* GetByTableKey(std::string_view key) override;
   void Put(std::string_view key, std::optional<std::string> value, int64_t timestamp) override;
-  void Scan(std::string_view from, Visitor visit) override;
+  void Scan(const KeyRange& range, Visitor visit) override;
   void ScanTimes(int64_t from, int64_t until, Visitor visit) override;
+  std::size_t held() const override { return by_time_.size(); }
   int32_t NextNumber() override { return static_cast<int32_t>(next_number_++ & 0x7FFFFFFF); }
 
   const StoreSpec& spec() const { return spec_; }
@@ -61,16 +67,21 @@ class MemoryStore final : public StateStore {
   void Committed();
   // Takes over records of the changelog. DataLoss: the key of one is impossible.
   absl::Status Restore(absl::Span<const RecordView> records);
+  // All that the consumer has, up to the end.
+  absl::Status Restore(Consumer* changelog);
 
-  // The value that the log has, by the key of a table.
+  // The value that the log has. Takes no lock: for a store that nobody changes meanwhile.
+  const StoredValue* Peek(std::string_view key) const;
+  // That value, by the key of a table.
   std::optional<std::string> View(std::string_view table_key) const;
-  // All keys and values.
-  std::vector<std::pair<std::string, std::string>> Copy() const;
+  // All keys and values, and the first `limit` of a range.
+  StoreView::Entries Copy() const;
+  StoreView::Entries Copy(const KeyRange& range, std::size_t limit) const;
 
  private:
   struct Entry {
-    std::string key;
-    StoredValue value;       // that the log has
+    std::string key = {};
+    StoredValue value = {};  // that the log has
     bool has_value = false;  // it has one
     int32_t change = -1;     // the place in changes_. −1: none
   };
@@ -88,9 +99,16 @@ class MemoryStore final : public StateStore {
   struct Equal : ByKey {
     bool operator()(const auto& one, const auto& other) const { return KeyOf(one) == KeyOf(other); }
   };
-  struct Less : ByKey {
-    bool operator()(const auto& one, const auto& other) const { return KeyOf(one) < KeyOf(other); }
+  struct Less {
+    using is_transparent = void;
+    KeyPlace PlaceOf(const Entry* entry) const { return order.PlaceOf(entry->key); }
+    static KeyPlace PlaceOf(const KeyRange::Bound& bound) { return bound; }
+    bool operator()(const auto& one, const auto& other) const {
+      return PlaceOf(one) < PlaceOf(other);
+    }
+    KeyOrder order;
   };
+  using Index = absl::btree_set<Entry*, Less>;
   struct EarlierTime {
     using Timed = std::pair<int64_t, const Entry*>;
     bool operator()(const Timed& one, const Timed& other) const {
@@ -116,7 +134,12 @@ class MemoryStore final : public StateStore {
   bool MayBeJoined(const Entry& session) const;
   Entry* Find(std::string_view key);
   Entry* FindOrAdd(std::string_view key);
+  Entry* Add(std::string key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Remove(Entry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // The entries in the order of a range. The first call sorts them.
+  const Index& IndexFor(const KeyRange& range) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Of a store of windows or sessions, which has it from the beginning.
+  const Index& in_order() const { return *indexes_.front(); }
   // Keep by_time_ as ValueOf says.
   void AddTime(Entry* entry);
   void RemoveTime(Entry* entry);
@@ -124,14 +147,14 @@ class MemoryStore final : public StateStore {
   void RemoveBefore(Entry* session) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const StoreSpec spec_;
-  const bool is_ordered_;
   const bool has_times_;  // by_time_ is kept
   mutable internal::Mutex mutex_;
 
   // The task's thread changes these under the mutex, and so may read them without it.
   absl::flat_hash_set<std::unique_ptr<Entry>, Hash, Equal> entries_;
-  // Only that thread uses all below.
-  absl::btree_set<Entry*, Less> in_order_;
+  // By KeyRange::Order. Any thread may make one, under the mutex; then it is as entries_.
+  mutable std::array<std::unique_ptr<Index>, 3> indexes_;
+  // Only the task's thread uses all below.
   absl::btree_set<EarlierTime::Timed, EarlierTime> by_time_;
   std::vector<Change> changes_;
   std::vector<Undone> undone_;  // by the current record

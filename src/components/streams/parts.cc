@@ -6,6 +6,8 @@
 #include <numeric>
 #include <utility>
 
+#include "streams/topic_pattern.h"
+
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
@@ -47,6 +49,14 @@ std::vector<int> LevelsOf(std::size_t count, const Ways& ways) {
   return levels;
 }
 
+// Whether the one topic, or pattern, has the records of the other. −1: none.
+bool Includes(const Topology& topology, int source, int sink) {
+  if (sink < 0 || source == sink) return source == sink;
+  const TopicSpec& read = topology.topics[static_cast<std::size_t>(source)];
+  const TopicSpec& written = topology.topics[static_cast<std::size_t>(sink)];
+  return read.is_pattern && !written.is_repartition && Matches(read.name, written.name);
+}
+
 void SetLevels(const Topology& topology, std::vector<Part>* parts) {
   Ways ways;  // from the part that writes
   for (std::size_t from = 0; from < parts->size(); ++from) {
@@ -54,13 +64,19 @@ void SetLevels(const Topology& topology, std::vector<Part>* parts) {
       const int sink = topology.nodes[static_cast<std::size_t>(node)].sink;
       for (std::size_t to = 0; to < parts->size(); ++to) {
         const auto& sources = (*parts)[to].sources;
-        const bool reads = std::find(sources.begin(), sources.end(), sink) != sources.end();
+        const bool reads = std::any_of(sources.begin(), sources.end(), [&](int source) {
+          return Includes(topology, source, sink);
+        });
         if (reads && from != to) ways.emplace_back(from, to);
+        if (reads && from == to) (*parts)[to].is_in_circle = true;
       }
     }
   }
   const std::vector<int> levels = LevelsOf(parts->size(), ways);
   for (std::size_t i = 0; i < parts->size(); ++i) (*parts)[i].level = levels[i];
+  for (const auto& [from, to] : ways) {
+    if (levels[to] <= levels[from]) (*parts)[to].is_in_circle = true;
+  }
 }
 
 // The topics whose records reach each node within its part.

@@ -15,6 +15,7 @@ struct Part {
   std::vector<int> stores = {};
   // Above those of all parts that write what it reads; in a circle one of them is not.
   int level = 0;
+  bool is_in_circle = false;  // it is that one, or it reads its own results
 };
 
 std::vector<Part> PartsOf(const Topology& topology);

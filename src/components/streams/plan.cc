@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
 #include "base/mistakes.h"
 #include "fmt/format.h"
+#include "streams/topic_pattern.h"
 
 namespace eventlog::inline v1::streams_internal {
 namespace {
@@ -23,6 +25,22 @@ void CheckOptions(const StreamsOptions& options, Mistakes* mistakes) {
       options.commit_interval >= absl::ZeroDuration() && options.commit_interval <= absl::Hours(1),
       "commit_interval must be 0 to 1 h");
   mistakes->Require(options.idle_time >= absl::Milliseconds(1), "idle_time must be 1 ms or more");
+}
+
+// Of all `names`, in their order.
+std::vector<std::string> MatchesOf(const TopicSpec& pattern, const std::vector<std::string>& names,
+                                   const StreamsOptions& options) {
+  std::vector<std::string> matches;
+  std::copy_if(names.begin(), names.end(), std::back_inserter(matches), [&](const auto& name) {
+    return Matches(pattern.name, name) && !IsOwnTopic(name, options.application_id) &&
+           name != options.dead_letter_topic;
+  });
+  return matches;
+}
+
+bool HasPatterns(const Topology& topology) {
+  return std::any_of(topology.topics.begin(), topology.topics.end(),
+                     [](const TopicSpec& topic) { return topic.is_pattern; });
 }
 
 class Planner {
@@ -45,29 +63,33 @@ class Planner {
   absl::Status FindTopics() {
     partitions_.resize(topology_.topics.size(), 0);
     plan_.topics.resize(topology_.topics.size());
+    plan_.inputs.resize(topology_.topics.size());
     for (std::size_t i = 0; i < topology_.topics.size(); ++i) {
       const TopicSpec& spec = topology_.topics[i];
       if (spec.is_repartition || spec.name.empty()) continue;
-      EVENTLOG_ASSIGN_OR_RETURN(plan_.topics[i], Find(spec.name));
-      partitions_[i] = plan_.topics[i].topic.partitions();
+      std::vector<std::string> names = {spec.name};
+      if (spec.is_pattern) {
+        EVENTLOG_ASSIGN_OR_RETURN(names, log_->ListTopics());
+        names = MatchesOf(spec, names, options_);
+      }
+      for (const std::string& name : names) {
+        EVENTLOG_ASSIGN_OR_RETURN(plan_.inputs[i].emplace_back(), Find(name));
+        partitions_[i] = std::max(partitions_[i], plan_.inputs[i].back().partitions);
+      }
+      if (!spec.is_pattern) plan_.topics[i] = plan_.inputs[i].front();
     }
     if (options_.dead_letter_topic.empty()) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(plan_.dead_letters, Find(options_.dead_letter_topic));
     return absl::OkStatus();
   }
   absl::StatusOr<PlannedTopic> Find(const std::string& name) {
-    const auto description = log_->DescribeTopic(name);
-    if (ReasonOf(description.status()) == ErrorReason::kUnknownTopic) {
+    absl::StatusOr<PlannedTopic> found = FindTopic(log_, name);
+    if (ReasonOf(found.status()) == ErrorReason::kUnknownTopic) {
       missing_ += (missing_.empty() ? "" : ", ") + name;
       return PlannedTopic{name};
     }
-    EVENTLOG_RETURN_IF_ERROR(description.status());
-    EVENTLOG_ASSIGN_OR_RETURN(Topic topic, log_->OpenTopic(name));
-    if (description->options.durability != Durability::kProcess) {
-      only_process_ = false;
-    }
-    return PlannedTopic{name, std::move(topic),
-                        description->options.cleanup_policy != CleanupPolicy::kDelete};
+    if (found.ok() && found->is_safe) only_process_ = false;
+    return found;
   }
 
   // A repartition topic has as many partitions as the topics that it meets, or else as those that
@@ -94,7 +116,12 @@ class Planner {
       if (reads) beside = std::max(beside, largest);
       if (writes) before = std::max(before, largest);
     }
-    return beside > 0 ? beside : before;
+    if (beside > 0) return beside;
+    if (!HasPatterns(topology_)) return before;
+    // Topics come and go, and keys have to stay with their state.
+    const auto kept = log_->DescribeTopic(
+        NameOf(topology_.topics[static_cast<std::size_t>(topic)], options_.application_id));
+    return kept.ok() ? static_cast<int32_t>(kept->partitions.size()) : before;
   }
   int32_t PartitionsOf(int topic) const { return partitions_[static_cast<std::size_t>(topic)]; }
 
@@ -105,32 +132,50 @@ class Planner {
     for (const std::string& mistake : topology_.mistakes) mistakes.Add(mistake);
     mistakes.Require(!plan_.dead_letters.needs_key,
                      "dead_letter_topic is compacted, so it would lose records");
+    std::set<std::string> read;
     for (const Part& part : plan_.parts) {
-      std::string sizes;
-      int32_t least = 0, most = 0;
+      plan_.partitions.push_back(CheckPartitions(part, &mistakes));
       for (const int source : part.sources) {
-        const int32_t size = PartitionsOf(source);
-        if (size == 0) continue;  // it is missing
-        sizes += fmt::format("{}{}: {}", sizes.empty() ? "" : ", ",
-                             topology_.topics[static_cast<std::size_t>(source)].name, size);
-        least = least == 0 ? size : std::min(least, size);
-        most = std::max(most, size);
+        for (const PlannedTopic& topic : plan_.inputs[static_cast<std::size_t>(source)]) {
+          mistakes.Require(read.insert(topic.name).second,
+                           topic.name + " is read twice, because a pattern matches it");
+        }
       }
-      plan_.partitions.push_back(most);
-      if (least == most) continue;
-      mistakes.Add("topics that are joined or merged need equally many partitions, but have " +
-                   sizes);
     }
     EVENTLOG_RETURN_IF_ERROR(mistakes.Check("the program"));
     if (missing_.empty()) return absl::OkStatus();
     return MakeError(ErrorReason::kUnknownTopic, "there are no topics " + missing_);
   }
 
+  // Returns how many tasks the part has.
+  int32_t CheckPartitions(const Part& part, Mistakes* mistakes) const {
+    std::string sizes;
+    int32_t least = 0, most = 0;
+    const auto note = [&](const std::string& name, int32_t size) {
+      if (size == 0) return;  // it is missing
+      sizes += fmt::format("{}{}: {}", sizes.empty() ? "" : ", ", name, size);
+      least = least == 0 ? size : std::min(least, size);
+      most = std::max(most, size);
+    };
+    for (const int source : part.sources) {
+      const auto number = static_cast<std::size_t>(source);
+      const TopicSpec& spec = topology_.topics[number];
+      if (spec.is_repartition) note(spec.name, partitions_[number]);
+      for (const PlannedTopic& topic : plan_.inputs[number]) note(topic.name, topic.partitions);
+    }
+    mistakes->Require(least == most || part.stores.empty(),
+                      "topics whose records reach one store need equally many partitions, or a "
+                      "Repartition before it, but have " +
+                          sizes);
+    return most;
+  }
+
+  // What lies behind a pattern that matches nothing has no partitions, and gets its topics later.
   absl::Status OpenOwnTopics() {
     const Durability durability =
         options_.durability.value_or(only_process_ ? Durability::kProcess : Durability::kDisk);
     for (std::size_t i = 0; i < topology_.topics.size(); ++i) {
-      if (!topology_.topics[i].is_repartition) continue;
+      if (!topology_.topics[i].is_repartition || partitions_[i] == 0) continue;
       // What every task has read is deleted at once.
       EVENTLOG_ASSIGN_OR_RETURN(plan_.topics[i],
                                 OpenOwn(NameOf(topology_.topics[i], options_.application_id),
@@ -138,9 +183,11 @@ class Planner {
                                          .durability = durability,
                                          .retention = absl::Milliseconds(1),
                                          .retain_for_groups = {options_.application_id}}));
+      plan_.inputs[i] = {plan_.topics[i]};
     }
     plan_.changelogs.resize(topology_.stores.size());
     for (std::size_t i = 0; i < plan_.parts.size(); ++i) {
+      if (plan_.partitions[i] == 0) continue;
       for (const int store : plan_.parts[i].stores) {
         const StoreSpec& spec = topology_.stores[static_cast<std::size_t>(store)];
         EVENTLOG_ASSIGN_OR_RETURN(plan_.changelogs[static_cast<std::size_t>(store)],
@@ -163,7 +210,7 @@ class Planner {
                                 "Streams::Reset");
     }
     EVENTLOG_RETURN_IF_ERROR(topic.status());
-    return PlannedTopic{name, *std::move(topic)};
+    return PlannedTopic{.name = name, .topic = *topic, .partitions = topic->partitions()};
   }
 
   Log* const log_;
@@ -186,8 +233,48 @@ std::string ChangelogOf(const StoreSpec& store, const std::string& application_i
   return fmt::format("{}-{}-changelog", application_id, store.name);
 }
 
+bool IsOwnTopic(std::string_view name, const std::string& application_id) {
+  return name.starts_with(application_id + "-") &&
+         (name.ends_with("-changelog") || name.ends_with("-repartition"));
+}
+
+absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name) {
+  // Opening it would create it.
+  EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription description, log->DescribeTopic(name));
+  EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log->OpenTopic(name));
+  return PlannedTopic{.name = name,
+                      .topic = topic,
+                      .needs_key = description.options.cleanup_policy != CleanupPolicy::kDelete,
+                      .is_safe = description.options.durability != Durability::kProcess,
+                      .partitions = topic.partitions()};
+}
+
 absl::StatusOr<Plan> MakePlan(Log* log, const Topology& topology, const StreamsOptions& options) {
   return Planner(log, topology, options).Run();
+}
+
+bool IsOutdated(const Plan& plan, const Log& log, const Topology& topology,
+                const StreamsOptions& options) {
+  const auto has_grown = [&](int topic) {
+    const auto& inputs = plan.inputs[static_cast<std::size_t>(topic)];
+    return std::any_of(inputs.begin(), inputs.end(), [](const PlannedTopic& input) {
+      return input.topic.partitions() > input.partitions;
+    });
+  };
+  for (const Part& part : plan.parts) {
+    if (std::any_of(part.sources.begin(), part.sources.end(), has_grown)) return true;
+  }
+  if (!HasPatterns(topology)) return false;
+  const auto names = log.ListTopics();
+  for (std::size_t i = 0; names.ok() && i < topology.topics.size(); ++i) {
+    if (!topology.topics[i].is_pattern) continue;
+    const std::vector<std::string> now = MatchesOf(topology.topics[i], *names, options);
+    const bool is_same =
+        std::equal(now.begin(), now.end(), plan.inputs[i].begin(), plan.inputs[i].end(),
+                   [](const std::string& name, const auto& input) { return name == input.name; });
+    if (!is_same) return true;
+  }
+  return false;
 }
 
 }  // namespace eventlog::inline v1::streams_internal

@@ -19,7 +19,8 @@ constexpr absl::Duration kFirstPause = absl::Milliseconds(100);
 constexpr absl::Duration kLongestPause = absl::Minutes(1);
 // How often a program looks whether its log leads now.
 constexpr absl::Duration kFollowInterval = absl::Milliseconds(100);
-// How long a turn waits for records. In between the program looks whether its log still leads.
+// How long a turn waits for records. In between the program looks whether its log still leads, and
+// whether there are new topics or partitions.
 constexpr absl::Duration kLongestWait = absl::Seconds(1);
 
 }  // namespace
@@ -33,7 +34,7 @@ Runner::Runner(const Log& log, std::shared_ptr<const Topology> program,
       clock_(log.options().clock),
       worker_(clock_) {
   for (std::size_t i = 0; i < topology_.stores.size(); ++i) {
-    views_.push_back(std::make_shared<StoreParts>());
+    views_.push_back(std::make_shared<StoreParts>(commit_mutex_));
   }
 }
 
@@ -64,7 +65,7 @@ absl::Status Runner::TakeTurn(absl::Duration wait) {
   EVENTLOG_RETURN_IF_ERROR(Prepare());
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_done, manager_->Pass());
   EVENTLOG_RETURN_IF_ERROR(Serve());
-  if (has_done) {
+  if (has_done || manager_ == nullptr) {
     has_set_bell_ = false;
     return absl::OkStatus();
   }
@@ -83,29 +84,22 @@ absl::Status Runner::Prepare() {
   if (manager_ == nullptr) EVENTLOG_RETURN_IF_ERROR(Open());
   if (manager_->has_begun()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(follows ? manager_->Restore() : manager_->Begin(bell_.GroupMetadata()));
-  ShowStores();
+  for (std::size_t i = 0; i < views_.size(); ++i) views_[i]->Replace(manager_->PartsOfStore(i));
   return writable;
 }
 
-void Runner::ShowStores() {
-  for (std::size_t i = 0; i < views_.size(); ++i) {
-    StoreParts::Parts parts;
-    for (const auto& task : manager_->tasks()) {
-      if (task->stores()[i] != nullptr) parts.push_back(task->stores()[i]);
-    }
-    views_[i]->Replace(std::move(parts));
-  }
-}
-
 absl::Status Runner::Open() {
-  EVENTLOG_ASSIGN_OR_RETURN(manager_, TaskManager::Open(&log_, topology_, options_, &workers_));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      manager_, TaskManager::Open(&log_, topology_, options_, &workers_, commit_mutex_.get()));
   has_set_bell_ = false;
   EVENTLOG_RETURN_IF_ERROR(bell_.Assign(manager_->Partitions()));
   std::vector<std::vector<std::string>> topics;
   for (const Part& part : manager_->plan().parts) {
     auto& names = topics.emplace_back();
     for (const int topic : part.sources) {
-      names.push_back(manager_->plan().topics[static_cast<std::size_t>(topic)].name);
+      for (const auto& input : manager_->plan().inputs[static_cast<std::size_t>(topic)]) {
+        names.push_back(input.name);
+      }
     }
   }
   MutexLock lock(&mutex_);
@@ -127,7 +121,15 @@ absl::Status Runner::Await(absl::Duration wait) {
 }
 
 absl::Status Runner::Serve() {
-  if (worker_.BeginServing()) manager_->BeginCatchUp();
+  const bool is_asked = worker_.BeginServing();
+  if (is_asked) manager_->BeginCatchUp();
+  if (const absl::Duration now = clock_->Monotonic(); is_asked || now >= next_look_) {
+    next_look_ = now + kLongestWait / 2;
+    if (IsOutdated(manager_->plan(), log_, topology_, options_)) {
+      manager_.reset();  // the next one serves the request
+      return absl::OkStatus();
+    }
+  }
   if (!worker_.is_serving()) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_caught_up, manager_->HasCaughtUp());
   if (has_caught_up) worker_.FinishServing();
@@ -259,9 +261,9 @@ absl::Status Runner::Close() {
   return error;
 }
 
-absl::StatusOr<std::shared_ptr<const StoreView>> Runner::View(const Topology& topology,
+absl::StatusOr<std::shared_ptr<const StoreView>> Runner::View(const Topology* topology,
                                                               int store) const {
-  if (&topology != program_.get()) {
+  if (topology != program_.get()) {
     return MakeError(ErrorReason::kInvalidOption, "the table belongs to another program");
   }
   if (store < 0) {

@@ -37,7 +37,7 @@ class Runner {
   absl::Status CatchUp(absl::Duration timeout);
   StreamsDescription Describe();
   absl::Status Close();
-  absl::StatusOr<std::shared_ptr<const StoreView>> View(const Topology& topology, int store) const;
+  absl::StatusOr<std::shared_ptr<const StoreView>> View(const Topology* topology, int store) const;
   // In a child of the process that opened the log nothing of it may be used.
   bool Forked() const { return ReasonOf(log_.CheckWritable()) == ErrorReason::kForked; }
 
@@ -49,10 +49,10 @@ class Runner {
   // Begins if the log leads. Otherwise brings the stores up to date, and returns kNotLeader.
   absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
   absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  void ShowStores() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
   absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
   // Notes how a turn has ended. Returns how long to wait before the next one.
   absl::Duration Note(const absl::Status& turn) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
+  // Answers CatchUp. Drops the manager if its plan is not that of the topics any more.
   absl::Status Serve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
   absl::Status CatchUpHere(absl::Duration end);
   void Enter(State state, const absl::Status& error);
@@ -66,6 +66,7 @@ class Runner {
   const Topology topology_;                        // as it was at the start
   const StreamsOptions options_;
   Clock* const clock_;
+  const std::shared_ptr<internal::Mutex> commit_mutex_ = std::make_shared<internal::Mutex>();
   std::vector<std::shared_ptr<StoreParts>> views_;  // by store
   Workers workers_;
   internal::Worker worker_;
@@ -78,6 +79,7 @@ class Runner {
   std::unique_ptr<TaskManager> manager_ ABSL_GUARDED_BY(turn_mutex_);
   bool has_set_bell_ ABSL_GUARDED_BY(turn_mutex_) = false;
   absl::Duration pause_ ABSL_GUARDED_BY(turn_mutex_) = absl::ZeroDuration();  // the last one
+  absl::Duration next_look_ ABSL_GUARDED_BY(turn_mutex_);  // at the topics, by the monotonic clock
 
   internal::Mutex mutex_;
   State state_ ABSL_GUARDED_BY(mutex_) = State::kRunning;

@@ -1,5 +1,6 @@
 #include "eventlog/streams/serde.h"
 
+#include "base/error.h"
 #include "eventlog/streams/internal/functions.h"
 #include "eventlog/streams/windows.h"
 #include "fmt/format.h"
@@ -17,6 +18,10 @@ absl::Status NumberError(std::size_t expected, std::size_t found) {
 
 absl::Status NoKeyError() {
   return absl::InvalidArgumentError("the record has no key, and the function takes one");
+}
+
+absl::Status GlobalValueError(const absl::Status& why) {
+  return internal::Annotate(why, "the value that the global table has");
 }
 
 void AppendMember(std::string_view bytes, std::string* out) {

@@ -2,6 +2,7 @@
 // again from the log.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,7 +11,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "eventlog/streams/internal/topology.h"
+#include "eventlog/streams/internal/store.h"
 #include "streams/memory_store.h"
 
 namespace eventlog::inline v1::streams_internal {
@@ -20,30 +21,21 @@ class StoreParts final : public StoreView {
  public:
   using Parts = std::vector<std::shared_ptr<const MemoryStore>>;
 
-  void Replace(Parts parts) {
-    internal::MutexLock lock(&mutex_);
-    parts_ = std::move(parts);
-  }
-  std::optional<std::string> Get(std::string_view key) const override {
-    for (const auto& part : parts()) {
-      if (auto found = part->View(key)) return found;
-    }
-    return std::nullopt;
-  }
-  void All(Visitor visit) const override {
-    for (const auto& part : parts()) {
-      for (const auto& [key, value] : part->Copy()) {
-        if (!visit(key, value)) return;
-      }
-    }
-  }
+  // The program holds `commit_mutex` while its stores take over a write.
+  explicit StoreParts(std::shared_ptr<internal::Mutex> commit_mutex)
+      : commit_mutex_(std::move(commit_mutex)) {}
+
+  void Replace(Parts parts);
+  std::optional<std::string> Get(std::string_view key) const override;
+  void All(Visitor visit) const override;
+  std::vector<std::optional<std::string>> GetAll(
+      const std::vector<std::string>& keys) const override;
+  Entries Scan(const KeyRange& range, std::size_t limit) const override;
 
  private:
-  Parts parts() const {
-    internal::MutexLock lock(&mutex_);
-    return parts_;
-  }
+  Parts parts() const;
 
+  const std::shared_ptr<internal::Mutex> commit_mutex_;
   mutable internal::Mutex mutex_;
   Parts parts_ ABSL_GUARDED_BY(mutex_);
 };

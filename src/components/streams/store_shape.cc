@@ -24,12 +24,18 @@ std::string KindOf(const StoreSpec& store) {
     case StoreKind::kKeyValue:
       break;
     case StoreKind::kWindow:
-      if (store.advance == store.size) return size + " windows";
-      return fmt::format("{} windows every {}", size, absl::FormatDuration(store.advance));
+      if (store.size == absl::ZeroDuration()) return "windows";
+      if (store.advance == absl::ZeroDuration()) return size + " sliding windows";
+      if (store.advance == store.size) return size + " windows" + store.origin;
+      return fmt::format("{} windows every {}{}", size, absl::FormatDuration(store.advance),
+                         store.origin);
     case StoreKind::kSession:
       return size + " sessions";
     case StoreKind::kJoin:
       return "records";
+    case StoreKind::kHeldKeys:
+    case StoreKind::kHeldRecords:
+      return "held";
   }
   return "entries";
 }

@@ -53,7 +53,7 @@ absl::Status Streams::CatchUp(absl::Duration timeout) {
 }
 
 absl::StatusOr<std::shared_ptr<const streams_internal::StoreView>> Streams::View(
-    const streams_internal::Topology& topology, int store) const {
+    const streams_internal::Topology* topology, int store) const {
   if (runner_ != nullptr) return runner_->View(topology, store);
   return internal::MakeError(ErrorReason::kClosed, "the program is closed");
 }
@@ -72,7 +72,7 @@ absl::Status Streams::Reset(Log& log, const StreamsBuilder& program,
   // Not by the beginning of names: "shop" must not delete what "shop-eu" has.
   std::vector<std::string> own;
   for (const auto& store : program.topology_->stores) {
-    own.push_back(streams_internal::ChangelogOf(store, id));
+    if (store.global_topic < 0) own.push_back(streams_internal::ChangelogOf(store, id));
   }
   for (const auto& topic : program.topology_->topics) {
     if (topic.is_repartition) own.push_back(streams_internal::NameOf(topic, id));

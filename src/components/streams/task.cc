@@ -1,13 +1,10 @@
 #include "streams/task.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "base/error.h"
-#include "base/text.h"
 #include "eventlog/clock.h"
-#include "eventlog/dead_letter.h"
 #include "fmt/format.h"
 #include "streams/commit_metadata.h"
 #include "streams/store_shape.h"
@@ -15,13 +12,8 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-constexpr int64_t kAnyTime = std::numeric_limits<int64_t>::max();
 // Kafka's brokers refuse records that are further ahead (log.message.timestamp.after.max.ms).
 constexpr absl::Duration kMostAhead = absl::Hours(1);
-// In the place of the number of a topic.
-constexpr int kDeadLetters = -1;
-// What a header takes besides its key and value at the most.
-constexpr int64_t kHeaderBytes = 10;
 
 // That one Run processes. So it ends, however fast others append what has no results.
 constexpr int kMostRecords = 100'000;
@@ -44,11 +36,6 @@ int64_t TimeOf(const ClockSpec& clock, const CommitMetadata& metadata) {
   return told < 0 || told > kAnyTime - *clock.told ? time : std::max(time, told + *clock.told);
 }
 
-// What it takes in a write at the most, without headers.
-int64_t SizeOf(const RecordView& record) {
-  return kRecordBytes + static_cast<int64_t>(record.key().size() + record.value().size());
-}
-
 std::string PlaceOf(const RecordView& record) {
   return fmt::format("{}-{} offset {}", record.topic(), record.partition(), record.offset());
 }
@@ -60,7 +47,8 @@ Task::Task(const Program& program, int part, int32_t partition)
       part_(part),
       partition_(partition),
       stores_(program.topology.stores.size()),
-      times_(program.topology.clocks.size(), -1) {
+      times_(program.topology.clocks.size(), -1),
+      outputs_(program) {
   description_.part = part;
   description_.partition = partition;
   const Part& plan = program.plan.parts[static_cast<std::size_t>(part)];
@@ -75,29 +63,19 @@ Task::Task(const Program& program, int part, int32_t partition)
   }
   for (const int number : plan.nodes) {
     const Node& node = program.topology.nodes[static_cast<std::size_t>(number)];
-    if (!node.punctuate) continue;
-    punctuated_.push_back(number);
-    has_time_ = has_time_ || !node.by_clock;
+    reads_global_ = reads_global_ || node.global >= 0;
+    for (const Timer& timer : node.timers) {
+      timers_.push_back({number, &timer});
+      has_time_ = has_time_ || !timer.by_clock;
+    }
   }
-  due_.resize(punctuated_.size(), -1);
 }
 
 // --- reading
 
-absl::Status Task::Open(Log* log) {
+absl::Status Task::Open() {
   const Part& part = program_.plan.parts[static_cast<std::size_t>(part_)];
-  for (const int topic : part.sources) {
-    Source& source = sources_.emplace_back();
-    source.partition = {program_.plan.topics[static_cast<std::size_t>(topic)].name, partition_};
-    for (const int number : part.nodes) {
-      const Node& node = program_.topology.nodes[static_cast<std::size_t>(number)];
-      if (node.source == topic) source.nodes.push_back(number);
-    }
-    EVENTLOG_ASSIGN_OR_RETURN(
-        source.consumer, log->NewConsumer({.assignment = {source.partition},
-                                           .max_poll_records = 4000,
-                                           .isolation_level = IsolationLevel::kReadCommitted}));
-  }
+  EVENTLOG_RETURN_IF_ERROR(inputs_.Open(program_, part, partition_));
   for (const int store : part.stores) {
     const auto number = static_cast<std::size_t>(store);
     Changelog& changelog = changelogs_.emplace_back();
@@ -105,27 +83,23 @@ absl::Status Task::Open(Log* log) {
     changelog.topic = program_.plan.changelogs[number].topic;
     EVENTLOG_ASSIGN_OR_RETURN(
         changelog.consumer,
-        log->NewConsumer({.assignment = {{program_.plan.changelogs[number].name, partition_}},
-                          .max_poll_records = 10'000,
-                          .isolation_level = IsolationLevel::kReadCommitted}));
+        program_.log->NewConsumer(
+            {.assignment = {{program_.plan.changelogs[number].name, partition_}},
+             .max_poll_records = kRestoredAtOnce,
+             .isolation_level = IsolationLevel::kReadCommitted}));
   }
   return absl::OkStatus();
 }
 
 absl::Status Task::Restore() {
   for (Changelog& changelog : changelogs_) {
-    ConsumerRecords records;
-    do {
-      EVENTLOG_RETURN_IF_ERROR(changelog.consumer.Poll(absl::ZeroDuration(), &records));
-      EVENTLOG_RETURN_IF_ERROR(
-          changelog.store->Restore(absl::MakeConstSpan(records.begin(), records.size())));
-    } while (!records.caught_up());
+    EVENTLOG_RETURN_IF_ERROR(changelog.store->Restore(&changelog.consumer));
   }
   return absl::OkStatus();
 }
 
 void Task::SetPosition(const OffsetsByPartition& committed) {
-  for (Source& source : sources_) {
+  for (Source& source : inputs_.sources()) {
     const auto found = committed.find(source.partition);
     if (found == committed.end()) continue;
     const TopicPartitionOffset& offset = found->second;
@@ -142,99 +116,28 @@ void Task::SetPosition(const OffsetsByPartition& committed) {
   for (MemoryStore* const store : own_stores_) store->Committed();
 }
 
-absl::Status Task::Seek() {
-  for (Source& source : sources_) {
-    const TopicPartitionOffset offset = {source.partition.topic, partition_, source.offset,
-                                         source.leader_epoch};
-    const absl::Status moved = source.consumer.Seek(absl::MakeConstSpan(&offset, 1));
-    // The records there were deleted before the program could read them.
-    if (ReasonOf(moved) == ErrorReason::kBelowLogStart) {
-      EVENTLOG_RETURN_IF_ERROR(source.consumer.Seek(OffsetSpec::Earliest()));
-      continue;
-    }
-    EVENTLOG_RETURN_IF_ERROR(moved);
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Task::Fill(Source* source) {
-  source->next = 0;
-  source->filled = ++fills_;
-  do {
-    EVENTLOG_RETURN_IF_ERROR(source->consumer.Poll(absl::ZeroDuration(), &source->records));
-  } while (source->records.empty() && !source->records.caught_up());
-  return absl::OkStatus();
-}
-
-absl::Status Task::ReadAhead(int64_t most_bytes, Ahead* ahead) {
-  for (Source& source : sources_) {
-    if (!source.has_next()) EVENTLOG_RETURN_IF_ERROR(Fill(&source));
-    int64_t latest = 0;
-    std::size_t next = source.next;
-    for (int64_t left = most_bytes; next < source.records.size() && left > 0; ++next) {
-      const RecordView& record = source.records[next];
-      latest = std::max(latest, absl::ToUnixMillis(record.timestamp()));
-      left -= SizeOf(record);
-    }
-    ahead->latest = std::max(ahead->latest, latest);
-    const bool is_all = next == source.records.size() && source.records.caught_up();
-    if (!is_all) ahead->full = std::min(ahead->full, latest);
-  }
-  return absl::OkStatus();
-}
-
-Task::Source* Task::Oldest() {
-  Source* oldest = nullptr;
-  for (Source& source : sources_) {
-    if (!source.has_next()) continue;
-    if (oldest == nullptr || source.next_time() < oldest->next_time()) oldest = &source;
-  }
-  return oldest;
-}
-
-// Between two readings somebody may write a customer and then his order: who has read the customers
-// first sees the order alone.
-absl::StatusOr<Task::Source*> Task::Next(int64_t began) {
-  for (;;) {
-    Source* const oldest = Oldest();
-    const int64_t least = oldest == nullptr ? began : std::max(began, oldest->filled);
-    bool has_read = false;
-    for (Source& source : sources_) {
-      if (source.has_next()) continue;
-      if (source.records.caught_up() && source.filled > least) continue;
-      EVENTLOG_RETURN_IF_ERROR(Fill(&source));
-      has_read = true;
-    }
-    if (!has_read) return oldest;
-  }
-}
-
-std::optional<int64_t> Task::NextTime() const {
-  std::optional<int64_t> time;
-  for (const Source& source : sources_) {
-    if (source.has_next()) time = std::min(time.value_or(kAnyTime), source.next_time());
-  }
-  return time;
-}
-
 // --- processing
 
 absl::Status Task::Run(const Limits& limits) {
   failure_ = absl::OkStatus();
-  const int64_t began = fills_;
-  for (int i = 0; i < kMostRecords; ++i) {
-    EVENTLOG_ASSIGN_OR_RETURN(Source* const next, Next(began));
+  const int64_t began = inputs_.fills();
+  bool goes_on = true;
+  for (int i = 0; goes_on && i < kMostRecords; ++i) {
+    EVENTLOG_ASSIGN_OR_RETURN(Source* const next, inputs_.Next(began));
     if (next == nullptr || next->next_time() > limits.time) break;
-    if (!Process(next)) return absl::OkStatus();
+    // The global tables were read before this record, and may lack what was written with it.
+    if (reads_global_ && next->filled > began) break;
+    goes_on = Process(next);
   }
-  if (limits.may_be_idle && !NextTime().has_value()) GoOnWithoutRecords();
-  if (failure_.ok()) PunctuateByClock();
-  return absl::OkStatus();
+  if (goes_on && limits.may_be_idle && !inputs_.NextTime().has_value()) GoOnWithoutRecords();
+  if (goes_on && failure_.ok()) PunctuateByClock();
+  if (!log_error_.ok()) failure_ = absl::OkStatus();
+  return std::exchange(log_error_, absl::OkStatus());
 }
 
 bool Task::Process(Source* source) {
   const RecordView& record = source->records[source->next];
-  const int64_t time = absl::ToUnixMillis(record.timestamp());
+  const int64_t time = source->next_time();
   order_ = std::max(order_, time);
   Begin(&record);
   absl::Status status = CallOperators(*source, record, time);
@@ -246,14 +149,14 @@ bool Task::Process(Source* source) {
       return false;
     }
     status = fits.status();
+    if (!status.ok() && record_.releasing >= 0) status = OfHeldResults(record_.releasing, status);
   }
   if (status.ok()) {
     Keep();
     source->time = std::max(source->time, time);
     stream_time_ = std::max(stream_time_, time);
-  } else {
-    Undo();
-    if (!SetAside(record, status)) return false;
+  } else if (!SetAside(record, status)) {
+    return false;
   }
   source->offset = record.offset() + 1;
   source->leader_epoch = record.leader_epoch();
@@ -265,15 +168,18 @@ bool Task::Process(Source* source) {
 }
 
 absl::StatusOr<bool> Task::Fits() const {
-  const int64_t most = program_.log.max_write_bytes / 2;
+  const int64_t most = program_.log_options.max_write_bytes / 2;
   if (bytes() <= most) return true;
   if (is_changed_) return false;
   return absl::InvalidArgumentError(
       fmt::format("the results take {} bytes; half of max_write_bytes, which is {}, is the most",
-                  bytes(), program_.log.max_write_bytes));
+                  bytes(), program_.log_options.max_write_bytes));
 }
 
 absl::Status Task::CallOperators(const Source& source, const RecordView& record, int64_t time) {
+  if (time < 0 && source.own_time != nullptr) {
+    EVENTLOG_RETURN_IF_ERROR((*source.own_time)(record));  // once more, for the reason
+  }
   EVENTLOG_RETURN_IF_ERROR(CheckTime(time));
   AgeStores(std::max(stream_time_, time));
   for (const int node : source.nodes) {
@@ -283,9 +189,11 @@ absl::Status Task::CallOperators(const Source& source, const RecordView& record,
 }
 
 absl::Status Task::CheckTime(int64_t time) {
-  if (time < 0) return absl::InvalidArgumentError("the record has no time");
+  if (time < 0 || time > kLatestTime) {
+    return absl::InvalidArgumentError("the record has no time from 1970 to 9999");
+  }
   if (!has_time_ || time <= latest_time_) return absl::OkStatus();
-  latest_time_ = absl::ToUnixMillis(program_.log.clock->Now() + kMostAhead);
+  latest_time_ = absl::ToUnixMillis(program_.log_options.clock->Now() + kMostAhead);
   if (time <= latest_time_) return absl::OkStatus();
   return absl::InvalidArgumentError(
       "the record is more than an hour ahead of the clock, and would close all windows");
@@ -294,36 +202,22 @@ absl::Status Task::CheckTime(int64_t time) {
 absl::Status Task::CheckChanges() const {
   EVENTLOG_RETURN_IF_ERROR(record_.refused);
   for (const MemoryStore* const store : own_stores_) {
-    if (store->largest_change() <= program_.log.max_record_bytes) continue;
-    return absl::InvalidArgumentError(
-        fmt::format("an entry of the store \"{}\" takes {} bytes; max_record_bytes is {}",
-                    store->spec().name, store->largest_change(), program_.log.max_record_bytes));
+    if (store->largest_change() <= program_.log_options.max_record_bytes) continue;
+    return absl::InvalidArgumentError(fmt::format(
+        "an entry of the store \"{}\" takes {} bytes; max_record_bytes is {}", store->spec().name,
+        store->largest_change(), program_.log_options.max_record_bytes));
   }
   return absl::OkStatus();
 }
 
 bool Task::SetAside(const RecordView& record, const absl::Status& why) {
-  const std::string_view message = internal::ToStd(why.message());
-  if (program_.options.dead_letter_topic.empty()) {
+  const bool is_its_fault = !record_.has_held_error && log_error_.ok();
+  Undo();
+  if (!is_its_fault || program_.options.dead_letter_topic.empty()) {
     failure_ = internal::Annotate(why, PlaceOf(record));
     return false;
   }
-  DeadLetter letter(record, program_.options.application_id, 1, message);
-  letter.Add("__streams.errors.exception", absl::StatusCodeToString(why.code()));
-  letter.Add("__streams.errors.message", message);
-  letter.Add("__streams.errors.topic", record.topic());
-  letter.Add("__streams.errors.partition", std::to_string(record.partition()));
-  letter.Add("__streams.errors.offset", std::to_string(record.offset()));
-  Begin(&record);
-  const Result result = {.topic = kDeadLetters,
-                         .timestamp = absl::ToUnixMillis(record.timestamp()),
-                         .key_begin = results_.size(),
-                         .value_begin = results_.size() + record.key().size(),
-                         .end = results_.size() + record.key().size() + record.value().size(),
-                         .has_key = record.has_key(),
-                         .has_value = !record.is_tombstone()};
-  results_.append(record.key()).append(record.value());
-  AddOutput(result, AddHeaders(letter.record().headers));
+  outputs_.AddDeadLetter(record, why, order_);
   if (!Fits().value_or(true)) {
     Undo();
     return false;
@@ -335,22 +229,19 @@ bool Task::SetAside(const RecordView& record, const absl::Status& why) {
 
 void Task::Begin(const RecordView* source) {
   record_.source = source;
-  record_.outputs = outputs_.size();
-  record_.results = results_.size();
-  record_.header_bytes = header_bytes_;
+  outputs_.SetHeaders(source == nullptr ? HeadersView() : source->headers());
 }
 
 void Task::Keep() {
   description_.dropped += record_.dropped;
   description_.late += record_.late;
+  outputs_.Keep();
   for (MemoryStore* const store : own_stores_) store->Keep();
   record_ = {};
 }
 
 void Task::Undo() {
-  outputs_.resize(record_.outputs);
-  results_.resize(record_.results);
-  header_bytes_ = record_.header_bytes;
+  outputs_.Undo();
   for (MemoryStore* const store : own_stores_) store->Undo();
   for (auto old = record_.old_times.rbegin(); old != record_.old_times.rend(); ++old) {
     times_[static_cast<std::size_t>(old->first)] = old->second;
@@ -366,45 +257,31 @@ void Task::AgeStores(int64_t stream_time) {
   }
 }
 
-void Task::AddResult(const Result& result) {
-  const PlannedTopic& topic = program_.plan.topics[static_cast<std::size_t>(result.topic)];
-  const int headers = HeadersOfResults();
-  const int64_t bytes =
-      static_cast<int64_t>(result.end - result.key_begin) + kRecordBytes + BytesOf(headers);
-  if (bytes > program_.log.max_record_bytes) {
-    record_.refused = absl::InvalidArgumentError(
-        fmt::format("a result for {} takes {} bytes; max_record_bytes is {}", topic.name, bytes,
-                    program_.log.max_record_bytes));
-  }
-  if (topic.needs_key && !result.has_key) {
-    record_.refused = absl::InvalidArgumentError(
-        fmt::format("a result for {} has no key, and the topic is compacted", topic.name));
-  }
-  AddOutput(result, headers);
+const StoredValue* Task::FindGlobal(int store, std::string_view key) const {
+  return program_.globals.stores()[static_cast<std::size_t>(store)]->Peek(key);
 }
 
-void Task::AddOutput(const Result& result, int headers) {
-  outputs_.push_back({.order = order_, .result = result, .headers = headers});
-  header_bytes_ += BytesOf(headers);
+absl::StatusOr<int> Task::FindTopic(const std::string& name) {
+  absl::StatusOr<int> topic = outputs_.FindTopic(name);
+  const ErrorReason reason = ReasonOf(topic.status());
+  const bool is_of_name = reason == ErrorReason::kUnknownTopic ||
+                          reason == ErrorReason::kInvalidTopicName ||
+                          reason == ErrorReason::kReservedTopic;
+  if (!is_of_name) log_error_.Update(topic.status());
+  return topic;
 }
 
-int Task::AddHeaders(HeadersView headers) {
-  int64_t bytes = 0;
-  for (const Header& header : headers) {
-    bytes += kHeaderBytes + static_cast<int64_t>(header.key.size() + header.value.view().size());
-  }
-  headers_.push_back({Headers(headers), bytes});
-  return static_cast<int>(headers_.size()) - 1;
+absl::Status Task::AddResult(const Result& result) {
+  absl::Status status = outputs_.Add(result, order_);
+  if (!status.ok()) record_.refused = status;
+  return status;
 }
 
-int Task::HeadersOfResults() {
-  if (record_.source == nullptr || record_.source->headers().empty()) return -1;
-  if (record_.headers < 0) record_.headers = AddHeaders(record_.source->headers());
-  return record_.headers;
-}
-
-int64_t Task::BytesOf(int headers) const {
-  return headers < 0 ? 0 : headers_[static_cast<std::size_t>(headers)].bytes;
+absl::Status Task::OfHeldResults(int store, absl::Status status) {
+  record_.releasing = store;
+  if (status.ok() || std::exchange(record_.has_held_error, true)) return status;
+  const std::string& name = program_.topology.stores[static_cast<std::size_t>(store)].name;
+  return internal::Annotate(status, fmt::format("results that have waited in \"{}\"", name));
 }
 
 void Task::Observe(int clock, int64_t timestamp) {
@@ -428,30 +305,27 @@ absl::Status Task::CallChildren(int node, const Item& item) {
 
 // --- time
 
-absl::Status Task::CallPunctuation(int node, int64_t time) {
-  const Node& spec = program_.topology.nodes[static_cast<std::size_t>(node)];
-  absl::Status status = spec.punctuate(
-      *this, time, [this, node](const Item& result) { return CallChildren(node, result); });
+absl::Status Task::CallPunctuation(const OwnTimer& own, int64_t time) {
+  absl::Status status = own.timer->punctuate(
+      *this, time, [&](const Item& result) { return CallChildren(own.node, result); });
   if (status.ok()) status = CheckChanges();
   if (status.ok()) return status;
   Undo();
-  failure_ = internal::Annotate(status, fmt::format("a punctuation of {}-{}", spec.name, node));
+  const std::string& name = program_.topology.nodes[static_cast<std::size_t>(own.node)].name;
+  failure_ = internal::Annotate(status, fmt::format("a punctuation of {}-{}", name, own.node));
   return failure_;
 }
 
-bool Task::PunctuateAlone(int node, int64_t time) {
+bool Task::PunctuateAlone(const OwnTimer& own, int64_t time) {
   Begin(nullptr);
-  if (!CallPunctuation(node, time).ok()) return false;
+  if (!CallPunctuation(own, time).ok()) return false;
   const absl::StatusOr<bool> fits = Fits();
   if (!fits.ok() || !*fits) {
     Undo();
     failure_ = fits.status();
     return false;
   }
-  is_changed_ = is_changed_ || outputs_.size() > record_.outputs;
-  for (const MemoryStore* const store : own_stores_) {
-    is_changed_ = is_changed_ || store->changed_bytes() > 0;
-  }
+  is_changed_ = is_changed_ || bytes() > 0;
   Keep();
   return true;
 }
@@ -459,37 +333,34 @@ bool Task::PunctuateAlone(int node, int64_t time) {
 // It is due at the multiples of its interval, as in Kafka Streams, and so at the same times after a
 // restart. It belongs to the record: if it fails, the next version of the program takes both again.
 bool Task::PunctuateByRecords(int64_t time) {
-  if (punctuated_.empty()) return true;
+  if (timers_.empty()) return true;
   int64_t before = -1;
-  for (const Source& source : sources_) before = std::max(before, source.time);
-  record_.source = nullptr;
-  for (const int number : punctuated_) {
-    const Node& node = program_.topology.nodes[static_cast<std::size_t>(number)];
-    if (node.by_clock || node.interval == absl::ZeroDuration()) continue;
-    const int64_t interval = absl::ToInt64Milliseconds(node.interval);
-    if (before >= 0 && time / interval <= before / interval) continue;
-    if (!CallPunctuation(number, time).ok()) return false;
-  }
-  return true;
+  for (const Source& source : inputs_.sources()) before = std::max(before, source.time);
+  Begin(nullptr);
+  return std::all_of(timers_.begin(), timers_.end(), [&](const OwnTimer& own) {
+    const int64_t interval = absl::ToInt64Milliseconds(own.timer->interval);
+    if (own.timer->by_clock || interval == 0) return true;
+    const bool is_due = before < 0 || time / interval > before / interval;
+    return !is_due || CallPunctuation(own, time).ok();
+  });
 }
 
 void Task::PunctuateByClock() {
-  const int64_t now = absl::ToUnixMillis(program_.log.clock->Now());
-  for (std::size_t i = 0; i < punctuated_.size(); ++i) {
-    const Node& node = program_.topology.nodes[static_cast<std::size_t>(punctuated_[i])];
-    if (!node.by_clock) continue;
-    const int64_t interval = absl::ToInt64Milliseconds(node.interval);
-    if (due_[i] < 0) due_[i] = now + interval;
-    if (now < due_[i]) continue;
-    if (!PunctuateAlone(punctuated_[i], now)) return;
-    due_[i] += ((now - due_[i]) / interval + 1) * interval;
+  const int64_t now = absl::ToUnixMillis(program_.log_options.clock->Now());
+  for (OwnTimer& own : timers_) {
+    if (!own.timer->by_clock) continue;
+    const int64_t interval = ToMilliseconds(own.timer->interval);
+    if (own.due < 0) own.due = now + interval;
+    if (now < own.due) continue;
+    if (!PunctuateAlone(own, now)) return;
+    own.due += ((now - own.due) / interval + 1) * interval;
   }
 }
 
 absl::Time Task::NextPunctuation() const {
   absl::Time next = absl::InfiniteFuture();
-  for (const int64_t due : due_) {
-    if (due >= 0) next = std::min(next, absl::FromUnixMillis(due));
+  for (const OwnTimer& own : timers_) {
+    if (own.due >= 0) next = std::min(next, absl::FromUnixMillis(own.due));
   }
   return next;
 }
@@ -497,12 +368,11 @@ absl::Time Task::NextPunctuation() const {
 void Task::GoOnWithoutRecords() {
   const absl::Duration idle_time = program_.options.idle_time;
   if (idle_time == absl::InfiniteDuration() || stream_time_ < 0) return;
-  const int64_t time = absl::ToUnixMillis(program_.log.clock->Now() - idle_time);
+  const int64_t time = absl::ToUnixMillis(program_.log_options.clock->Now() - idle_time);
   if (time <= stream_time_) return;
   order_ = std::max(order_, time);
-  for (const int node : punctuated_) {
-    const Node& spec = program_.topology.nodes[static_cast<std::size_t>(node)];
-    if (spec.interval == absl::ZeroDuration() && !PunctuateAlone(node, time)) return;
+  for (const OwnTimer& own : timers_) {
+    if (own.timer->interval == absl::ZeroDuration() && !PunctuateAlone(own, time)) return;
   }
   stream_time_ = time;
 }
@@ -510,36 +380,9 @@ void Task::GoOnWithoutRecords() {
 // --- writing
 
 int64_t Task::bytes() const {
-  auto bytes = static_cast<int64_t>(results_.size()) + header_bytes_ +
-               kRecordBytes * static_cast<int64_t>(outputs_.size());
+  int64_t bytes = outputs_.bytes();
   for (const MemoryStore* const store : own_stores_) bytes += store->changed_bytes();
   return bytes;
-}
-
-void Task::AppendOutput(const Output& output, WriteBatch* batch) const {
-  const Result& result = output.result;
-  const std::string_view bytes = results_;
-  const std::string_view key =
-      bytes.substr(result.key_begin, result.value_begin - result.key_begin);
-  ProducerRecord record;
-  if (result.has_key) record.key = key;
-  if (result.has_value) {
-    record.value = bytes.substr(result.value_begin, result.end - result.value_begin);
-  }
-  if (result.timestamp >= 0) record.timestamp = absl::FromUnixMillis(result.timestamp);
-  if (output.headers >= 0) {
-    record.headers = headers_[static_cast<std::size_t>(output.headers)].headers.view();
-  }
-  if (result.topic == kDeadLetters) {
-    batch->Append(program_.plan.dead_letters.topic, record);
-    return;
-  }
-  const Topic& topic = program_.plan.topics[static_cast<std::size_t>(result.topic)].topic;
-  if (result.has_key && result.window_bytes > 0) {
-    record.partition =
-        PartitionForKey(key.substr(0, key.size() - result.window_bytes), topic.partitions());
-  }
-  batch->Append(topic, record);
 }
 
 void Task::AppendChanges(WriteBatch* batch) const {
@@ -559,10 +402,10 @@ std::vector<TopicPartitionOffset> Task::Offsets() const {
       metadata.times[clock.name] = times_[i] - *clock.told;
     }
   }
-  const bool has_moved = std::any_of(sources_.begin(), sources_.end(),
+  const bool has_moved = std::any_of(inputs_.sources().begin(), inputs_.sources().end(),
                                      [](const Source& source) { return source.has_moved; });
   std::vector<TopicPartitionOffset> offsets;
-  for (const Source& source : sources_) {
+  for (const Source& source : inputs_.sources()) {
     // A punctuation moves none, but time.
     if (has_moved && !source.has_moved) continue;
     metadata.stream_time = source.time;
@@ -575,11 +418,8 @@ std::vector<TopicPartitionOffset> Task::Offsets() const {
 void Task::Committed() {
   is_changed_ = false;
   order_ = 0;
-  results_.clear();
-  outputs_.clear();
-  headers_.clear();
-  header_bytes_ = 0;
-  for (Source& source : sources_) source.has_moved = false;
+  outputs_.Clear();
+  for (Source& source : inputs_.sources()) source.has_moved = false;
   AgeStores(stream_time_);
   for (MemoryStore* const store : own_stores_) store->Committed();
 }
@@ -595,25 +435,6 @@ void Task::DeleteExpired() {
     changelog.offset = ends->high_watermark;
     changelog.newest = changelog.store->newest();
   }
-}
-
-// --- how it stands
-
-absl::Status Task::MarkEnds() {
-  for (Source& source : sources_) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto ends, source.consumer.ListOffsets(OffsetSpec::Latest()));
-    source.end = ends.front().offset;
-  }
-  return absl::OkStatus();
-}
-
-bool Task::HasReachedEnds() const {
-  return std::all_of(sources_.begin(), sources_.end(), [](const Source& source) {
-    if (source.offset >= source.end) return true;
-    // The ends of transactions have offsets, too.
-    const auto position = source.consumer.Position(source.partition);
-    return !source.has_next() && position.ok() && *position >= source.end;
-  });
 }
 
 StreamsDescription::Task Task::Describe() const {

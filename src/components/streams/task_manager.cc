@@ -1,9 +1,9 @@
 #include "streams/task_manager.h"
 
 #include <algorithm>
-#include <limits>
 #include <optional>
 #include <queue>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -49,24 +49,28 @@ absl::Status CheckShapes(const Topology& topology, const TopicPartitionOffset& c
 }  // namespace
 
 TaskManager::TaskManager(Log* log, const Topology& topology, const StreamsOptions& options,
-                         Workers* workers)
+                         Workers* workers, internal::Mutex* commit_mutex)
     : log_(log),
       workers_(workers),
-      program_{topology, options, log->options(), {}},
+      commit_mutex_(commit_mutex),
+      program_{topology, options, log, log->options()},
       pass_bytes_(std::min(kMostBytes, log->options().max_write_bytes / 4) / kFirstShare) {}
 
 absl::StatusOr<std::unique_ptr<TaskManager>> TaskManager::Open(Log* log, const Topology& topology,
                                                                const StreamsOptions& options,
-                                                               Workers* workers) {
-  std::unique_ptr<TaskManager> manager(new TaskManager(log, topology, options, workers));
+                                                               Workers* workers,
+                                                               internal::Mutex* commit_mutex) {
+  std::unique_ptr<TaskManager> manager(
+      new TaskManager(log, topology, options, workers, commit_mutex));
   EVENTLOG_ASSIGN_OR_RETURN(manager->program_.plan, MakePlan(log, topology, options));
+  EVENTLOG_RETURN_IF_ERROR(manager->program_.globals.Open(log, topology));
   const Plan& plan = manager->program_.plan;
   for (std::size_t i = 0; i < plan.parts.size(); ++i) {
     const auto level = static_cast<std::size_t>(plan.parts[i].level);
     if (manager->levels_.size() <= level) manager->levels_.resize(level + 1);
     for (int32_t partition = 0; partition < plan.partitions[i]; ++partition) {
       auto task = std::make_unique<Task>(manager->program_, static_cast<int>(i), partition);
-      EVENTLOG_RETURN_IF_ERROR(task->Open(log));
+      EVENTLOG_RETURN_IF_ERROR(task->Open());
       manager->levels_[level].push_back(task.get());
       manager->tasks_.push_back(std::move(task));
     }
@@ -96,13 +100,13 @@ absl::Status TaskManager::Restore() {
     EVENTLOG_RETURN_IF_ERROR(ForAll(level, [](Task* task) { return task->Restore(); }));
   }
   for (const auto& task : tasks_) task->SetPosition(committed);
-  return absl::OkStatus();
+  return program_.globals.Read();
 }
 
 absl::Status TaskManager::Begin(const ConsumerGroupMetadata& group) {
   EVENTLOG_RETURN_IF_ERROR(Restore());
   group_ = group;
-  for (const auto& task : tasks_) EVENTLOG_RETURN_IF_ERROR(task->Seek());
+  for (const auto& task : tasks_) EVENTLOG_RETURN_IF_ERROR(task->inputs().Seek());
   has_begun_ = true;
   return absl::OkStatus();
 }
@@ -116,11 +120,10 @@ bool TaskManager::IsCurrent() const {
 }
 
 absl::StatusOr<bool> TaskManager::Pass() {
-  constexpr int64_t kAnyTime = std::numeric_limits<int64_t>::max();
   for (const auto& level : levels_) EVENTLOG_RETURN_IF_ERROR(Write(level));  // after a full disk
   Ahead ahead;
   for (const auto& task : tasks_) {
-    EVENTLOG_RETURN_IF_ERROR(task->ReadAhead(pass_bytes_, &ahead));
+    EVENTLOG_RETURN_IF_ERROR(task->inputs().ReadAhead(pass_bytes_, &ahead));
   }
   const bool has_more = ahead.full != kAnyTime;
   // What comes from now on waits for the next pass: not every task would see it.
@@ -128,6 +131,7 @@ absl::StatusOr<bool> TaskManager::Pass() {
   int64_t written_bytes = 0;  // by the level that wrote most
   bool has_done = false;
   for (std::size_t level = 0; level < levels_.size(); ++level) {
+    EVENTLOG_RETURN_IF_ERROR(ReadGlobalTables());
     const absl::Status run = ForAll(levels_[level], [&](Task* task) { return task->Run(limits); });
     int64_t bytes = 0;
     for (const Task* const task : levels_[level]) {
@@ -142,12 +146,18 @@ absl::StatusOr<bool> TaskManager::Pass() {
     }
     EVENTLOG_RETURN_IF_ERROR(run);
     for (const Task* const task : levels_[level]) {
-      const std::optional<int64_t> next = task->NextTime();
+      const std::optional<int64_t> next = task->inputs().NextTime();
       if (next.has_value()) limits = {.time = std::min(limits.time, *next)};
     }
   }
+  if (levels_.empty()) EVENTLOG_RETURN_IF_ERROR(ReadGlobalTables());
   SizeNextPass(written_bytes, has_more);
   return has_done;
+}
+
+absl::Status TaskManager::ReadGlobalTables() {
+  internal::MutexLock lock(commit_mutex_);
+  return program_.globals.Read();
 }
 
 void TaskManager::SizeNextPass(int64_t written_bytes, bool has_more) {
@@ -173,10 +183,11 @@ absl::Status TaskManager::Write(absl::Span<Task* const> tasks) {
     return Write(halves.subspan(changed.size() / 2));
   }
   EVENTLOG_RETURN_IF_ERROR(log_->Write(batch_));
-  for (Task* const task : changed) {
-    task->Committed();
-    task->DeleteExpired();
+  {
+    internal::MutexLock lock(commit_mutex_);
+    for (Task* const task : changed) task->Committed();
   }
+  for (Task* const task : changed) task->DeleteExpired();
   EVENTLOG_ASSIGN_OR_RETURN(committed_, log_->CommittedOffsets(group_.group));
   return absl::OkStatus();
 }
@@ -185,15 +196,16 @@ void TaskManager::FillBatch(absl::Span<Task* const> tasks) {
   batch_.Clear();
   std::priority_queue<Cursor, std::vector<Cursor>, IsLater> next;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    if (!tasks[i]->outputs().empty()) next.push({tasks[i]->outputs().front().order, i, 0});
+    const auto& outputs = tasks[i]->outputs().all();
+    if (!outputs.empty()) next.push({outputs.front().order, i, 0});
   }
   while (!next.empty()) {
     Cursor cursor = next.top();
     next.pop();
-    const auto& outputs = tasks[cursor.task]->outputs();
+    const auto& outputs = tasks[cursor.task]->outputs().all();
     // All up to the next one of another task.
     do {
-      tasks[cursor.task]->AppendOutput(outputs[cursor.output++], &batch_);
+      tasks[cursor.task]->outputs().AppendTo(outputs[cursor.output++], &batch_);
       if (cursor.output == outputs.size()) break;
       cursor.order = outputs[cursor.output].order;
     } while (next.empty() || !IsLater()(cursor, next.top()));
@@ -211,17 +223,23 @@ void TaskManager::BeginCatchUp() {
 }
 
 absl::StatusOr<bool> TaskManager::HasCaughtUp() {
-  for (; awaited_ < levels_.size(); ++awaited_) {
-    const auto& level = levels_[awaited_];
+  // In a circle a record comes back to a level, at most once for each topic.
+  const auto& parts = program_.plan.parts;
+  const bool has_circle =
+      std::any_of(parts.begin(), parts.end(), [](const Part& part) { return part.is_in_circle; });
+  const std::size_t rounds = has_circle ? program_.topology.topics.size() : 1;
+  for (; awaited_ < rounds * levels_.size(); ++awaited_) {
+    const auto& level = levels_[awaited_ % levels_.size()];
     if (!std::exchange(has_ends_, true)) {
-      for (Task* const task : level) EVENTLOG_RETURN_IF_ERROR(task->MarkEnds());
+      for (Task* const task : level) EVENTLOG_RETURN_IF_ERROR(task->inputs().MarkEnds());
     }
     if (!std::all_of(level.begin(), level.end(),
-                     [](const Task* task) { return task->HasReachedEnds(); })) {
+                     [](const Task* task) { return task->inputs().HasReachedEnds(); })) {
       return false;
     }
     has_ends_ = false;
   }
+  EVENTLOG_RETURN_IF_ERROR(ReadGlobalTables());
   return true;
 }
 
@@ -232,14 +250,25 @@ absl::Time TaskManager::NextPunctuation() const {
 }
 
 std::vector<TopicPartition> TaskManager::Partitions() const {
-  std::vector<TopicPartition> partitions;
+  std::set<TopicPartition> partitions;
   for (const auto& task : tasks_) {
-    for (const int topic : program_.plan.parts[static_cast<std::size_t>(task->part())].sources) {
-      partitions.push_back(
-          {program_.plan.topics[static_cast<std::size_t>(topic)].name, task->partition()});
-    }
+    for (const auto& source : task->inputs().sources()) partitions.insert(source.partition);
   }
-  return partitions;
+  for (const StoreSpec& store : program_.topology.stores) {
+    if (store.global_topic < 0) continue;
+    const PlannedTopic& topic = program_.plan.topics[static_cast<std::size_t>(store.global_topic)];
+    for (int32_t i = 0; i < topic.partitions; ++i) partitions.insert({topic.name, i});
+  }
+  return {partitions.begin(), partitions.end()};
+}
+
+StoreParts::Parts TaskManager::PartsOfStore(std::size_t store) const {
+  if (const auto& global = program_.globals.stores()[store]) return {global};
+  StoreParts::Parts parts;
+  for (const auto& task : tasks_) {
+    if (task->stores()[store] != nullptr) parts.push_back(task->stores()[store]);
+  }
+  return parts;
 }
 
 }  // namespace eventlog::inline v1::streams_internal

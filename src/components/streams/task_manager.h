@@ -11,8 +11,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "base/mutex.h"
 #include "eventlog/consumer.h"
 #include "eventlog/log.h"
+#include "streams/store_parts.h"
 #include "streams/task.h"
 #include "streams/workers.h"
 
@@ -27,12 +29,14 @@ namespace eventlog::inline v1::streams_internal {
 // ResourceExhausted (kDiskFull): then the next Pass writes first.
 class TaskManager {
  public:
-  // Opens the topics and tasks of a program. Errors as those of Streams::Start.
+  // Opens the topics and tasks of a program. It holds `commit_mutex` while what queries see of the
+  // stores changes. Errors as those of Streams::Start.
   static absl::StatusOr<std::unique_ptr<TaskManager>> Open(Log* log, const Topology& topology,
                                                            const StreamsOptions& options,
-                                                           Workers* workers);
+                                                           Workers* workers,
+                                                           internal::Mutex* commit_mutex);
 
-  // Reads the changelogs up to their end. May be called again, until Begin.
+  // Reads the changelogs and global tables up to their end. May be called again, until Begin.
   absl::Status Restore();
   // Goes on behind the last write. `group` commits from now on.
   absl::Status Begin(const ConsumerGroupMetadata& group);
@@ -53,21 +57,26 @@ class TaskManager {
 
   // When time alone gives something to do.
   absl::Time NextPunctuation() const;
+  // All that it reads.
   std::vector<TopicPartition> Partitions() const;
+  StoreParts::Parts PartsOfStore(std::size_t store) const;
   const std::vector<std::unique_ptr<Task>>& tasks() const { return tasks_; }
   const Plan& plan() const { return program_.plan; }
 
  private:
-  TaskManager(Log* log, const Topology& topology, const StreamsOptions& options, Workers* workers);
+  TaskManager(Log* log, const Topology& topology, const StreamsOptions& options, Workers* workers,
+              internal::Mutex* commit_mutex);
 
   absl::Status ForAll(absl::Span<Task* const> tasks,
                       absl::FunctionRef<absl::Status(Task* task)> work);
+  absl::Status ReadGlobalTables();
   absl::Status Write(absl::Span<Task* const> tasks);
   void FillBatch(absl::Span<Task* const> tasks);
   void SizeNextPass(int64_t written_bytes, bool has_more);
 
   Log* const log_;
   Workers* const workers_;
+  internal::Mutex* const commit_mutex_;
   Program program_;
   ConsumerGroupMetadata group_;
   std::vector<std::unique_ptr<Task>> tasks_;
@@ -77,8 +86,8 @@ class TaskManager {
   bool has_begun_ = false;
   std::vector<TopicPartitionOffset> committed_;  // the last time
   bool is_stuck_ = false;
-  std::size_t awaited_ = 0;  // the level that HasCaughtUp waits for
-  bool has_ends_ = false;    // of that level
+  std::size_t awaited_ = 0;  // the levels that HasCaughtUp has waited for
+  bool has_ends_ = false;    // of the next one
 };
 
 }  // namespace eventlog::inline v1::streams_internal

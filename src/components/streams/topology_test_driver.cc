@@ -1,11 +1,13 @@
 #include "eventlog/testing/topology_test_driver.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <set>
 
 #include "base/error.h"
 #include "eventlog/testing/manual_clock.h"
+#include "streams/topic_pattern.h"
 
 namespace eventlog::inline v1 {
 
@@ -13,6 +15,7 @@ struct TopologyTestDriver::State {
   ManualClock clock;
   Log log;
   Streams streams;
+  std::vector<std::string> patterns;
   std::map<std::string, Consumer, std::less<>> outputs;
 };
 
@@ -30,7 +33,11 @@ absl::StatusOr<TopologyTestDriver> TopologyTestDriver::Start(const StreamsBuilde
   EVENTLOG_ASSIGN_OR_RETURN(state->log, Log::Open({.memory = true, .clock = &state->clock}));
   std::set<std::string> topics;
   for (const auto& topic : program.topology_->topics) {
-    if (!topic.is_repartition && !topic.name.empty()) topics.insert(topic.name);
+    if (topic.is_pattern) {
+      state->patterns.push_back(topic.name);
+    } else if (!topic.is_repartition && !topic.name.empty()) {
+      topics.insert(topic.name);
+    }
   }
   if (!options.dead_letter_topic.empty()) topics.insert(options.dead_letter_topic);
   for (const std::string& topic : topics) EVENTLOG_RETURN_IF_ERROR(state->log.OpenTopic(topic));
@@ -38,17 +45,24 @@ absl::StatusOr<TopologyTestDriver> TopologyTestDriver::Start(const StreamsBuilde
   return TopologyTestDriver(std::move(state));
 }
 
-absl::Status TopologyTestDriver::Pipe(std::string_view topic, BytesView key, BytesView value,
-                                      std::optional<absl::Time> timestamp) {
+absl::Status TopologyTestDriver::Pipe(std::string_view topic, const std::optional<std::string>& key,
+                                      const std::optional<std::string>& value,
+                                      std::optional<absl::Time> timestamp, HeadersView headers) {
+  const bool is_matched = std::any_of(
+      state_->patterns.begin(), state_->patterns.end(),
+      [&](const auto& pattern) { return streams_internal::Matches(pattern, std::string(topic)); });
   // Opening a topic would create it: a wrong name is an error.
-  EVENTLOG_RETURN_IF_ERROR(state_->log.DescribeTopic(topic).status());
+  if (!is_matched) EVENTLOG_RETURN_IF_ERROR(state_->log.DescribeTopic(topic).status());
   if (timestamp.has_value() && *timestamp > state_->clock.Now()) state_->clock.SetWall(*timestamp);
   EVENTLOG_ASSIGN_OR_RETURN(const Topic input, state_->log.OpenTopic(topic));
-  EVENTLOG_RETURN_IF_ERROR(input.Append({.key = key, .value = value, .timestamp = timestamp}));
+  ProducerRecord record = {.headers = headers, .timestamp = timestamp};
+  if (key.has_value()) record.key = *key;
+  if (value.has_value()) record.value = *value;
+  EVENTLOG_RETURN_IF_ERROR(input.Append(record));
   return state_->streams.CatchUp();
 }
 
-absl::StatusOr<std::vector<Record>> TopologyTestDriver::Read(std::string_view topic) {
+absl::StatusOr<std::vector<Record>> TopologyTestDriver::ReadRecords(std::string_view topic) {
   auto output = state_->outputs.find(topic);
   if (output == state_->outputs.end()) {
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,

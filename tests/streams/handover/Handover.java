@@ -12,6 +12,7 @@ import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.kstream.Consumed;
@@ -23,20 +24,26 @@ import org.apache.kafka.streams.kstream.KTable;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 import org.apache.kafka.streams.kstream.SessionWindows;
+import org.apache.kafka.streams.kstream.SlidingWindows;
 import org.apache.kafka.streams.kstream.StreamJoined;
 import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.kstream.Windowed;
 import org.apache.kafka.streams.kstream.WindowedSerdes;
+import org.apache.kafka.streams.processor.api.ContextualFixedKeyProcessor;
+import org.apache.kafka.streams.processor.api.FixedKeyRecord;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.SessionStore;
+import org.apache.kafka.streams.state.Stores;
 import org.apache.kafka.streams.state.WindowStore;
 
 /** The program of handover.cc in Kafka Streams. Ends when everything is processed. */
 final class Handover {
   private static final String ID = "handover";
-  private static final String REPARTITION = ID + "-counts-repartition";
+  private static final List<String> TOPICS =
+      List.of("left", "right", ID + "-counts-repartition", ID + "-groups-repartition");
   private static final Duration RETENTION = Duration.ofHours(5);
   private static final Serde<String> TEXT = Serdes.String();
+  private static final Produced<String, Long> NUMBERS = Produced.with(TEXT, Serdes.Long());
 
   private Handover() {}
 
@@ -64,6 +71,65 @@ final class Handover {
     return one + "+" + other;
   }
 
+  private static <V> Materialized<String, V, KeyValueStore<Bytes, byte[]>> store(
+      String name, Serde<V> value) {
+    return Materialized.<String, V, KeyValueStore<Bytes, byte[]>>as(name)
+        .withKeySerde(TEXT)
+        .withValueSerde(value);
+  }
+
+  private static StreamJoined<String, String, String> joined(String name) {
+    return StreamJoined.with(TEXT, TEXT, TEXT).withName(name).withStoreName(name);
+  }
+
+  private static Long add(String key, String value, Long sum) {
+    return sum + value.length();
+  }
+
+  private static void tellGroups(
+      KStream<String, String> left, KStream<String, String> right, KTable<String, String> latest) {
+    var grouped = left.groupByKey();
+    var windows =
+        SlidingWindows.ofTimeDifferenceAndGrace(Duration.ofSeconds(2), Duration.ofSeconds(2));
+    tellWindows(grouped.windowedBy(windows).count(windowStore("sliding")), "sliding");
+    tellWindows(
+        grouped
+            .windowedBy(windows)
+            .emitStrategy(EmitStrategy.onWindowClose())
+            .count(windowStore("final-sliding")),
+        "final-sliding");
+    grouped
+        .cogroup(Handover::add)
+        .cogroup(right.groupByKey(), Handover::add)
+        .aggregate(() -> 0L, store("cogroup", Serdes.Long()))
+        .toStream()
+        .to("cogroup", NUMBERS);
+    latest
+        .outerJoin(left.toTable(store("latest-left", TEXT)), Handover::pair)
+        .toStream()
+        .to("tables", Produced.with(TEXT, TEXT));
+    latest
+        .groupBy((key, value) -> KeyValue.pair(key + "!", value), Grouped.with("groups", TEXT, TEXT))
+        .aggregate(
+            () -> 0L, Handover::add, (key, value, sum) -> sum - 1, store("groups", Serdes.Long()))
+        .toStream()
+        .to("groups", NUMBERS);
+  }
+
+  /** How many values the key has had in the last two seconds. */
+  private static final class Recent extends ContextualFixedKeyProcessor<String, String, Long> {
+    @Override
+    public void process(FixedKeyRecord<String, String> record) {
+      WindowStore<String, String> store = context().getStateStore("recent");
+      store.put(record.key(), record.value(), record.timestamp());
+      long found = 0;
+      try (var values = store.fetch(record.key(), record.timestamp() - 2000, record.timestamp())) {
+        for (; values.hasNext(); values.next()) ++found;
+      }
+      context().forward(record.withValue(found));
+    }
+  }
+
   private static Topology topology() {
     var builder = new StreamsBuilder();
     KStream<String, String> left = builder.stream("left", Consumed.with(TEXT, TEXT));
@@ -85,17 +151,25 @@ final class Handover {
     tellSessions(
         grouped.windowedBy(gap).emitStrategy(once).count(sessionStore("final-sessions")),
         "final-sessions");
-    var latest =
-        right.toTable(
-            Materialized.<String, String, KeyValueStore<Bytes, byte[]>>as("latest")
-                .withKeySerde(TEXT)
-                .withValueSerde(TEXT));
+    var latest = right.toTable(store("latest", TEXT));
+    tellGroups(left, right, latest);
+    builder.addStateStore(
+        Stores.windowStoreBuilder(
+            Stores.persistentWindowStore("recent", RETENTION, Duration.ofMillis(1), false),
+            TEXT,
+            TEXT));
+    left.processValues(Recent::new, "recent").to("recent", NUMBERS);
+    var near = JoinWindows.ofTimeDifferenceAndGrace(Duration.ofMillis(500), Duration.ofSeconds(2));
+    left.leftJoin(right, Handover::pair, near, joined("left-pairs"))
+        .to("left-pairs", Produced.with(TEXT, TEXT));
+    left.outerJoin(right, Handover::pair, near, joined("outer-pairs"))
+        .to("outer-pairs", Produced.with(TEXT, TEXT));
     left.join(latest, Handover::pair).to("joined", Produced.with(TEXT, TEXT));
     left.join(
             right,
             Handover::pair,
             JoinWindows.ofTimeDifferenceAndGrace(Duration.ofSeconds(1), Duration.ofSeconds(2)),
-            StreamJoined.with(TEXT, TEXT, TEXT).withName("pairs").withStoreName("pairs"))
+            joined("pairs"))
         .to("pairs", Produced.with(TEXT, TEXT));
     return builder.build();
   }
@@ -104,7 +178,7 @@ final class Handover {
   private static boolean hasCaughtUp(Admin admin) throws ExecutionException, InterruptedException {
     var committed = admin.listConsumerGroupOffsets(ID).partitionsToOffsetAndMetadata().get();
     Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-    for (String topic : List.of("left", "right", REPARTITION)) {
+    for (String topic : TOPICS) {
       for (int partition = 0; partition < 3; ++partition) {
         latest.put(new TopicPartition(topic, partition), OffsetSpec.latest());
       }
@@ -112,7 +186,7 @@ final class Handover {
     for (var end : admin.listOffsets(latest).all().get().entrySet()) {
       var offset = committed.get(end.getKey());
       // The last offset may be that of the end of a transaction.
-      long open = end.getKey().topic().equals(REPARTITION) ? 1 : 0;
+      long open = end.getKey().topic().startsWith(ID) ? 1 : 0;
       if (end.getValue().offset() - (offset == null ? 0 : offset.offset()) > open) return false;
     }
     return true;
@@ -130,6 +204,7 @@ final class Handover {
             "auto.offset.reset", "earliest",
             "statestore.cache.max.bytes", 0,
             "__emit.interval.ms.kstreams.windowed.aggregation__", 0,
+            "__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", 0,
             "state.dir", args[0]));
     try (var admin = Admin.create(Map.of("bootstrap.servers", address));
         var streams = new KafkaStreams(topology(), options)) {

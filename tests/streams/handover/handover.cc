@@ -1,10 +1,12 @@
 // The program that Handover.java has for Kafka Streams, and what goes in and comes out.
 //   handover append LOG FROM TO   appends the records of these numbers
 //   handover run LOG              processes what there is
-//   handover print LOG            writes the results
+//   handover print LOG RECORDS    writes the results of so many records
 #include <algorithm>
 #include <cstdint>
 #include <iostream>
+#include <iterator>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,19 +25,24 @@ namespace {
 
 using Text = std::string;
 
-constexpr const char* kResults[] = {"counts",         "windows", "final-windows", "sessions",
-                                    "final-sessions", "joined",  "pairs"};
+constexpr const char* kResults[] = {"counts",         "windows",       "final-windows", "sessions",
+                                    "final-sessions", "joined",        "pairs",         "groups",
+                                    "sliding",        "final-sliding", "cogroup",       "tables",
+                                    "left-pairs",     "outer-pairs",   "recent"};
 
-// Record `i` is always the same. No two have the same time, and none is so late that it would be
-// dropped.
+// No two records have the same time, and none is so late that it would be dropped.
+absl::Time TimeOf(int i) {
+  const int delay = i % 7 == 0 ? 1000 : 0;
+  return absl::FromUnixMillis(1'700'000'000'000 + int64_t{i} * 40 + i % 40 - delay);
+}
+
+// Record `i` is always the same.
 absl::Status Append(Log* log, int from, int to) {
   for (int i = from; i < to; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log->OpenTopic(i % 4 == 3 ? "right" : "left"));
-    const int delay = i % 7 == 0 ? 1000 : 0;
-    const int64_t time = 1'700'000'000'000 + i * 40 + i % 40 - delay;
     EVENTLOG_RETURN_IF_ERROR(topic.Append({.key = fmt::format("k{}", i * 31 % 11),
                                            .value = fmt::format("v{}-v{}", i, i % 13),
-                                           .timestamp = absl::FromUnixMillis(time)}));
+                                           .timestamp = TimeOf(i)}));
   }
   return absl::OkStatus();
 }
@@ -53,6 +60,44 @@ void TellCounts(const KStream<Text, Text>& left) {
   grouped.WindowedBy(sessions).Count("final-sessions").ToStream().To("final-sessions");
 }
 
+Text Outer(const std::optional<Text>& one, const std::optional<Text>& other) {
+  return one.value_or("null") + "+" + other.value_or("null");
+}
+
+void TellGroups(const KStream<Text, Text>& left, const KStream<Text, Text>& right,
+                const KTable<Text, Text>& latest) {
+  const auto grouped = left.GroupByKey();
+  SlidingWindows windows = {.time_difference = absl::Seconds(2), .grace = absl::Seconds(2)};
+  grouped.WindowedBy(windows).Count("sliding").ToStream().To("sliding");
+  windows.emit = EmitStrategy::kOnWindowClose;
+  grouped.WindowedBy(windows).Count("final-sliding").ToStream().To("final-sliding");
+  const auto add = [](const Text& value, int64_t sum) { return sum + std::ssize(value); };
+  const auto sums =
+      grouped.Cogroup<int64_t>(add).Cogroup(right.GroupByKey(), add).Aggregate("cogroup", 0);
+  sums.ToStream().To("cogroup");
+  latest.OuterJoin(left.ToTable("latest-left"), Outer).ToStream().To("tables");
+  // By the key, so that the order in a group is not up to the threads.
+  latest.GroupBy([](const Text& key, const Text& value) { return std::pair(key + "!", value); })
+      .Aggregate("groups", int64_t{0}, add, [](const Text&, int64_t sum) { return sum - 1; })
+      .ToStream()
+      .To("groups");
+}
+
+// How many values the key has had in the last two seconds.
+void TellRecent(StreamsBuilder* builder, const KStream<Text, Text>& left) {
+  const auto count = [](FixedKeyProcessorContext<int64_t>& context, const Text& key,
+                        const Text& value, WindowStore<Text, Text>& store) -> absl::Status {
+    const absl::Time now = context.timestamp();
+    store.Put(key, now, value);
+    int64_t found = 0;
+    EVENTLOG_RETURN_IF_ERROR(
+        store.Fetch(key, now - absl::Seconds(2), now,
+                    [&](const Text&, absl::Time, const Text&) { return ++found > 0; }));
+    return context.Forward(found);
+  };
+  left.ProcessValues<int64_t>(count, builder->AddWindowStore<Text, Text>("recent")).To("recent");
+}
+
 absl::Status Process(Log* log) {
   StreamsBuilder builder;
   const auto left = builder.Stream<Text, Text>("left");
@@ -64,7 +109,13 @@ absl::Status Process(Log* log) {
   TellCounts(left);
   const auto right = builder.Stream<Text, Text>("right");
   const auto pair = [](const Text& one, const Text& other) { return one + "+" + other; };
-  left.Join(right.ToTable("latest"), pair).To("joined");
+  const auto latest = right.ToTable("latest");
+  left.Join(latest, pair).To("joined");
+  TellGroups(left, right, latest);
+  TellRecent(&builder, left);
+  const JoinWindows near = {absl::Milliseconds(500), absl::Milliseconds(500), absl::Seconds(2)};
+  left.LeftJoin(right, near, "left-pairs", Outer).To("left-pairs");
+  left.OuterJoin(right, near, "outer-pairs", Outer).To("outer-pairs");
   left.Join(right,
             {.before = absl::Seconds(1), .after = absl::Seconds(1), .grace = absl::Seconds(2)},
             "pairs", pair)
@@ -75,9 +126,12 @@ absl::Status Process(Log* log) {
   return streams.Close();
 }
 
-absl::StatusOr<std::vector<Text>> ReadResults(Log* log, const Text& topic, int32_t partition) {
+absl::StatusOr<std::vector<Text>> ReadResults(Log* log, const Text& topic, int32_t partition,
+                                              absl::Time settled) {
   // How records are mixed on their way through a repartition topic is up to the threads.
   const bool is_mixed = topic == "counts";
+  // Kafka Streams tells a record without a partner some time after its wait has ended.
+  const bool is_delayed = topic.ends_with("-pairs");
   EVENTLOG_ASSIGN_OR_RETURN(auto consumer,
                             log->NewConsumer({.assignment = {{topic, partition}},
                                               .isolation_level = IsolationLevel::kReadCommitted}));
@@ -86,20 +140,22 @@ absl::StatusOr<std::vector<Text>> ReadResults(Log* log, const Text& topic, int32
   do {
     EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
     for (const RecordView& record : records) {
+      if (is_delayed && record.timestamp() > settled) continue;
       results.push_back(
           fmt::format("{}-{} {} {} {}\n", topic, partition, absl::CHexEscape(Text(record.key())),
                       record.is_tombstone() ? "null" : absl::CHexEscape(Text(record.value())),
                       is_mixed ? 0 : absl::ToUnixMillis(record.timestamp())));
     }
   } while (!records.caught_up());
-  if (is_mixed) std::sort(results.begin(), results.end());
+  if (is_mixed || is_delayed || topic == "groups") std::sort(results.begin(), results.end());
   return results;
 }
 
-absl::Status Print(Log* log) {
+absl::Status Print(Log* log, int records) {
+  const absl::Time settled = TimeOf(records) - absl::Seconds(10);
   for (const char* topic : kResults) {
     for (int32_t partition = 0; partition < 3; ++partition) {
-      EVENTLOG_ASSIGN_OR_RETURN(const auto results, ReadResults(log, topic, partition));
+      EVENTLOG_ASSIGN_OR_RETURN(const auto results, ReadResults(log, topic, partition, settled));
       for (const Text& result : results) std::cout << result;
     }
   }
@@ -115,7 +171,7 @@ absl::Status Main(const std::vector<Text>& arguments) {
     EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(result, {.partitions = 3}));
   }
   if (arguments[1] == "run") return Process(&log);
-  if (arguments[1] == "print") return Print(&log);
+  if (arguments[1] == "print") return Print(&log, std::stoi(arguments[3]));
   return Append(&log, std::stoi(arguments[3]), std::stoi(arguments[4]));
 }
 

@@ -24,7 +24,7 @@ for turn in java eventlog java eventlog; do
   from=$((from + records))
   "$program" run "$scratch/alone"
   if [ $turn = java ]; then with_java "$scratch/shared"; else "$program" run "$scratch/shared"; fi
-  for log in alone shared; do "$program" print "$scratch/$log" >"$work/$log"; done
+  for log in alone shared; do "$program" print "$scratch/$log" $from >"$work/$log"; done
   if ! diff "$work/alone" "$work/shared" >"$work/differences"; then
     echo "after $from records, the last by $turn: < is eventlog alone, > with Kafka Streams"
     head -n 20 "$work/differences"

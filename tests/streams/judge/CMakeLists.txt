@@ -1,5 +1,6 @@
 # Kafka Streams as the judge of eventlog::streams. Skipped where it is missing.
-add_executable(streams_judge judge.cc)
+add_executable(streams_judge basic_topologies.cc judge.cc more_topologies.cc)
+target_include_directories(streams_judge PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(streams_judge PRIVATE
   eventlog_compile eventlog_streams eventlog_testing absl::strings fmt::fmt-header-only)
 add_test(NAME "streams: Kafka Streams has the same results"

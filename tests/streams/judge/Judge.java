@@ -48,23 +48,23 @@ import org.apache.kafka.streams.state.WindowStore;
 import org.apache.kafka.streams.test.TestRecord;
 
 /**
- * Runs the program of judge.cc in Kafka Streams: reads the records that judge.cc has made, and
- * writes the results in the same form.
+ * Runs the topologies of basic_topologies.cc and of Operators in Kafka Streams: reads the records
+ * that judge.cc has made, and writes the results in the same form.
  */
 final class Judge {
   /** Kafka Streams forgets windows before it tells them if this is not more than the default. */
-  private static final Duration RETENTION = Duration.ofHours(5);
+  static final Duration RETENTION = Duration.ofHours(5);
 
-  private static final Serde<String> TEXT = Serdes.String();
-  private static final Serde<Long> NUMBER = Serdes.Long();
-  private static final Serde<Double> DECIMAL = Serdes.Double();
+  static final Serde<String> TEXT = Serdes.String();
+  static final Serde<Long> NUMBER = Serdes.Long();
+  static final Serde<Double> DECIMAL = Serdes.Double();
 
-  private final StreamsBuilder builder = new StreamsBuilder();
-  private final KStream<String, String> left = builder.stream("left", Consumed.with(TEXT, TEXT));
-  private final KStream<String, String> right = builder.stream("right", Consumed.with(TEXT, TEXT));
-  private final KStream<String, String> values = left.filter((key, value) -> value != null);
-  private final KTable<String, String> table1 = table("table1");
-  private final KTable<String, String> table2 = table("table2");
+  final StreamsBuilder builder = new StreamsBuilder();
+  final KStream<String, String> left = builder.stream("left", Consumed.with(TEXT, TEXT));
+  final KStream<String, String> right = builder.stream("right", Consumed.with(TEXT, TEXT));
+  final KStream<String, String> values = left.filter((key, value) -> value != null);
+  final KTable<String, String> table1 = table("table1");
+  final KTable<String, String> table2 = table("table2");
 
   private Judge() {
     streams();
@@ -84,47 +84,47 @@ final class Judge {
     return builder.table(topic, Consumed.with(TEXT, TEXT), Materialized.as(topic));
   }
 
-  private <K, V> void tell(KStream<K, V> stream, String topic, Serde<K> key, Serde<V> value) {
+  <K, V> void tell(KStream<K, V> stream, String topic, Serde<K> key, Serde<V> value) {
     stream.to(topic, Produced.with(key, value));
   }
 
-  private void tell(KStream<String, String> stream, String topic) {
+  void tell(KStream<String, String> stream, String topic) {
     tell(stream, topic, TEXT, TEXT);
   }
 
-  private static <K> Serde<Windowed<K>> windowed(Serde<K> key) {
+  static <K> Serde<Windowed<K>> windowed(Serde<K> key) {
     return new WindowedSerdes.TimeWindowedSerde<>(key, 1);
   }
 
-  private static <K> Serde<Windowed<K>> session(Serde<K> key) {
+  static <K> Serde<Windowed<K>> session(Serde<K> key) {
     return new WindowedSerdes.SessionWindowedSerde<>(key);
   }
 
-  private static <K, V> Materialized<K, V, WindowStore<Bytes, byte[]>> windowStore(
+  static <K, V> Materialized<K, V, WindowStore<Bytes, byte[]>> windowStore(
       String name, Serde<V> value) {
     return Materialized.<K, V, WindowStore<Bytes, byte[]>>as(name)
         .withRetention(RETENTION)
         .withValueSerde(value);
   }
 
-  private static <K, V> Materialized<K, V, SessionStore<Bytes, byte[]>> sessionStore(
+  static <K, V> Materialized<K, V, SessionStore<Bytes, byte[]>> sessionStore(
       String name, Serde<V> value) {
     return Materialized.<K, V, SessionStore<Bytes, byte[]>>as(name)
         .withRetention(RETENTION)
         .withValueSerde(value);
   }
 
-  private static String pair(String one, String other) {
+  static String pair(String one, String other) {
     return one + "+" + other;
   }
 
   /** The end of all values so far, so that their order matters. */
-  private static String append(String soFar, String value) {
+  static String append(String soFar, String value) {
     String text = soFar + value;
     return text.substring(Math.max(0, text.length() - 12));
   }
 
-  private static boolean isLarge(String value) {
+  static boolean isLarge(String value) {
     return value.compareTo("v5") >= 0;
   }
 
@@ -132,7 +132,7 @@ final class Judge {
     return value.charAt(1) - '5';
   }
 
-  private static Duration seconds(double seconds) {
+  static Duration seconds(double seconds) {
     return Duration.ofMillis((long) (seconds * 1000));
   }
 
@@ -412,7 +412,7 @@ final class Judge {
         "value-pairs");
   }
 
-  private static StreamJoined<String, String, String> joined(String name) {
+  static StreamJoined<String, String, String> joined(String name) {
     return StreamJoined.with(TEXT, TEXT, TEXT).withName(name).withStoreName(name);
   }
 
@@ -441,7 +441,7 @@ final class Judge {
       context().forward(record.withValue(pair(record.value(), memory.get(record.key()))));
     }
 
-    private void tellAll(long time) {
+    void tellAll(long time) {
       var keys = new ArrayList<String>();
       try (var all = memory.all()) {
         all.forEachRemaining(
@@ -471,6 +471,7 @@ final class Judge {
             "default.key.serde", Serdes.StringSerde.class,
             "default.value.serde", Serdes.StringSerde.class,
             "statestore.cache.max.bytes", 0,
+            "__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", 0,
             "__emit.interval.ms.kstreams.windowed.aggregation__", 0));
     var results = new ArrayList<String>();
     try (var driver = new TopologyTestDriver(builder.build(), options, Instant.EPOCH)) {
@@ -486,10 +487,13 @@ final class Judge {
                     record.get(1), record.get(2), headers, Long.parseLong(record.get(3))));
       }
       for (String output : new TreeSet<>(driver.producedTopicNames())) {
+        if (output.startsWith("judge-own-")) continue;
         if (output.startsWith("judge-")) {
           results.add(output);
           continue;
         }
+        boolean isDelayed = output.startsWith("unjoined-");
+        int first = results.size();
         var bytes = new ByteArrayDeserializer();
         for (var record : driver.createOutputTopic(output, bytes, bytes).readRecordsToList()) {
           var header = record.headers().lastHeader("trace");
@@ -500,8 +504,9 @@ final class Judge {
                   text(record.key()),
                   text(record.value()),
                   record.timestamp().toString(),
-                  text(header == null ? null : header.value())));
+                  text(header == null || isDelayed ? null : header.value())));
         }
+        if (isDelayed) results.subList(first, results.size()).sort(null);
       }
     }
     return results;
@@ -509,6 +514,8 @@ final class Judge {
 
   /** Arguments: the file with the records, and the one for the results. */
   public static void main(String[] args) throws IOException {
-    Files.write(Path.of(args[1]), new Judge().run(Files.readAllLines(Path.of(args[0]))));
+    var judge = new Judge();
+    new Operators(judge).addAll();
+    Files.write(Path.of(args[1]), judge.run(Files.readAllLines(Path.of(args[0]))));
   }
 }

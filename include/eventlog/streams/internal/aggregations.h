@@ -9,20 +9,25 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "eventlog/streams/grouped.h"
+#include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/functions.h"
-#include "eventlog/streams/internal/table_operators.h"
 #include "eventlog/streams/internal/topology.h"
 #include "eventlog/streams/kstream.h"
 
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
+// The next result of an aggregation. nullopt: there is none any more.
+template <typename A>
+using Aggregated = absl::StatusOr<std::optional<A>>;
+
 // These three return what all aggregations are made of: f(item, result so far) returns the next
 // result.
 
-inline auto CountOne() {
-  return [](const Item&, std::optional<int64_t> so_far) -> absl::StatusOr<int64_t> {
-    return so_far.value_or(0) + 1;
+inline auto CountBy(int64_t step) {
+  return [step](const Item&, std::optional<int64_t> so_far) -> Aggregated<int64_t> {
+    return std::optional(so_far.value_or(0) + step);
   };
 }
 
@@ -30,9 +35,9 @@ template <typename K, typename V, typename F>
 auto ReduceWith(F f) {
   static_assert(TakesOther<F, K, V, V>,
                 "this function must take (const V&, V), or the key before both");
-  return [f = std::move(f)](const Item& item, std::optional<V> so_far) -> absl::StatusOr<V> {
-    if (!so_far.has_value()) return *static_cast<const V*>(item.value);
-    return CallWith<V, K, V>(f, item, *std::move(so_far));
+  return [f = std::move(f)](const Item& item, std::optional<V> so_far) -> Aggregated<V> {
+    if (!so_far.has_value()) return std::optional<V>(*static_cast<const V*>(item.value));
+    return CallWith<std::optional<V>, K, V>(f, item, *std::move(so_far));
   };
 }
 
@@ -45,9 +50,24 @@ auto AggregateWith(A initial, F f) {
                 "this function must take (const V&, A), or the key before both, where A is the "
                 "type of the initial value");
   return [initial = std::move(initial), f = std::move(f)](
-             const Item& item, std::optional<A> so_far) -> absl::StatusOr<A> {
-    return CallWith<A, K, V>(f, item, so_far.has_value() ? *std::move(so_far) : A(initial));
+             const Item& item, std::optional<A> so_far) -> Aggregated<A> {
+    return CallWith<std::optional<A>, K, V>(f, item,
+                                            so_far.has_value() ? *std::move(so_far) : A(initial));
   };
+}
+
+// Replaces the entry of a store by what `f` makes of it and of the item, and tells the change with
+// `key`.
+template <typename A, typename F>
+absl::Status Accumulate(StateStore& store, const std::string& store_key, const void* key,
+                        const Item& item, const F& f, Next next) {
+  const auto old = Load<A>(store.Get(store_key));
+  if (!old.ok()) return old.status();
+  const auto result = f(item, old->value);
+  if (!result.ok()) return result.status();
+  const int64_t time = std::max(old->timestamp, item.timestamp);
+  store.Put(store_key, BytesOf<A>(PointerTo(*result)), time);
+  return next({key, PointerTo(*result), old->pointer(), time});
 }
 
 }  // namespace streams_internal
@@ -72,32 +92,17 @@ KTable<K, A> KGroupedStream<K, V>::Keep(const char* what, const std::string& nam
   const KStream<K, V> stream = stream_.ByKey(name);
   Topology& topology = *stream.topology_;
   const int store = topology.AddStore({.name = name, .types = kEntryTypes<K, A>});
-  const int node = topology.AddNode(
-      {.name = what,
-       .parents = {stream.node_},
-       .stores = {store},
-       .step = [store, f = std::move(f)](StreamTask& task, const Item& item,
-                                         Next next) -> absl::Status {
-         if (item.key == nullptr || item.value == nullptr) {
-           task.Drop();
-           return absl::OkStatus();
-         }
-         const std::string key = ToBytes(*static_cast<const K*>(item.key));
-         const auto old = Load<A>(task.store(store), key);
-         if (!old.ok()) return old.status();
-         const auto result = f(item, old->value);
-         if (!result.ok()) return result.status();
-         const int64_t time = std::max(old->timestamp, item.timestamp);
-         task.store(store).Put(key, ToBytes(*result), time);
-         return next(
-             {.key = item.key, .value = &*result, .old_value = old->pointer(), .timestamp = time});
-       }});
-  return KTable<K, A>(stream.topology_, node, store);
+  const auto step = [store, f = std::move(f)](StreamTask& task, const Item& item, Next next) {
+    if (item.key == nullptr || item.value == nullptr) return Dropped(task);
+    const std::string key = ToBytes(*static_cast<const K*>(item.key));
+    return Accumulate<A>(task.store(store), key, item.key, item, f, next);
+  };
+  return KTable<K, A>(stream.topology_, topology.AddStep(what, stream.node_, step, {store}), store);
 }
 
 template <typename K, typename V>
 KTable<K, int64_t> KGroupedStream<K, V>::Count(const std::string& name) const {
-  return Keep<int64_t>("Count", name, streams_internal::CountOne());
+  return Keep<int64_t>("Count", name, streams_internal::CountBy(1));
 }
 
 template <typename K, typename V>

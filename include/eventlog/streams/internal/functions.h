@@ -142,6 +142,8 @@ requires(!TakesValue<F, K, V>) && TakesKeyAndValue<F, K, V> struct ResultOf<F, K
 };
 
 absl::Status NoKeyError();
+// Says that the bytes which are no value are not those of the record.
+absl::Status GlobalValueError(const absl::Status& why);
 
 template <typename T, typename R>
 absl::StatusOr<T> AsOwned(R&& result) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <concepts>
 #include <cstddef>
 #include <string>
 #include <type_traits>
@@ -103,10 +104,7 @@ auto KStream<K, V>::FlatMapValues(F f) const {
     return Then<K, typename R::Type>(
         "FlatMapValues",
         [f = std::move(f)](StreamTask& task, const Item& item, Next next) -> absl::Status {
-          if (IsNotFor<F, V>(item)) {
-            task.Drop();
-            return absl::OkStatus();
-          }
+          if (IsNotFor<F, V>(item)) return Dropped(task);
           const auto& taken = ValueOf<kTakesDeletions<F, V>, V>(item);
           const auto range = CallOn<Range, K, V>(f, item, taken);
           if (!range.ok()) return range.status();
@@ -133,10 +131,7 @@ auto KStream<K, V>::Map(F f) const {
     return Then<K2, typename R::Type>(
         "Map",
         [f = std::move(f)](StreamTask& task, const Item& item, Next next) -> absl::Status {
-          if (IsNotFor<F, V>(item)) {
-            task.Drop();
-            return absl::OkStatus();
-          }
+          if (IsNotFor<F, V>(item)) return Dropped(task);
           const auto pair = Call<std::pair<K2, typename R::Kept>, K, V>(f, item);
           if (!pair.ok()) return pair.status();
           return next({.key = &pair->first,
@@ -159,10 +154,7 @@ auto KStream<K, V>::FlatMap(F f) const {
     return Then<K2, typename R::Type>(
         "FlatMap",
         [f = std::move(f)](StreamTask& task, const Item& item, Next next) -> absl::Status {
-          if (IsNotFor<F, V>(item)) {
-            task.Drop();
-            return absl::OkStatus();
-          }
+          if (IsNotFor<F, V>(item)) return Dropped(task);
           const auto& taken = ValueOf<kTakesDeletions<F, V>, V>(item);
           const auto range = CallOn<Range, K, V>(f, item, taken);
           if (!range.ok()) return range.status();
@@ -188,10 +180,7 @@ auto KStream<K, V>::SelectKey(F f) const {
     return Then<K2, V>(
         "SelectKey",
         [f = std::move(f)](StreamTask& task, const Item& item, Next next) -> absl::Status {
-          if (IsNotFor<F, V>(item)) {
-            task.Drop();
-            return absl::OkStatus();
-          }
+          if (IsNotFor<F, V>(item)) return Dropped(task);
           const auto key = Call<K2, K, V>(f, item);
           if (!key.ok()) return key.status();
           return next({.key = &*key, .value = item.value, .timestamp = item.timestamp});
@@ -226,12 +215,8 @@ KStream<K, V> KStream<K, V>::Peek(F f) const {
 
 template <typename K, typename V>
 KStream<K, V> KStream<K, V>::Merge(const KStream& other) const {
-  using namespace streams_internal;  // NOLINT(build/namespaces)
-  topology_->Require(topology_ == other.topology_, "Merge takes a stream of another program");
-  const int node = topology_->AddNode(
-      {.name = "Merge",
-       .parents = {node_, other.node_},
-       .step = [](StreamTask&, const Item& item, Next next) { return next(item); }});
+  if (!topology_->RequireOwn(other.topology_.get(), "Merge")) return *this;
+  const int node = topology_->AddMerge("Merge", {node_, other.node_});
   return KStream(topology_, node, key_changed_ || other.key_changed_);
 }
 
@@ -241,10 +226,17 @@ void KStream<K, V>::To(const std::string& topic) const {
   static_assert(Serializable<V>, "the value of this stream has no Serde, so it cannot be stored");
   if constexpr (Serializable<K> && Serializable<V>) {
     const int sink = topology_->AddTopic(topic);
-    topology_->AddNode({.name = "Sink",
-                        .parents = {node_},
-                        .step = streams_internal::SinkStep<K, V>(sink),
-                        .sink = sink});
+    topology_->AddSink(sink, node_, streams_internal::SinkStep<K, V>(sink));
+  }
+}
+
+template <typename K, typename V>
+template <typename F>
+requires(!std::convertible_to<F, std::string>) void KStream<K, V>::To(F f) const {
+  using namespace streams_internal;  // NOLINT(build/namespaces)
+  static_assert(Serializable<K> && Serializable<V>, "the key or the value has no Serde");
+  if constexpr (CheckFunction<F, K, V>() && Serializable<K> && Serializable<V>) {
+    topology_->AddStep("SinkByRecord", node_, ChoosingSinkStep<K, V>(std::move(f)));
   }
 }
 
@@ -253,13 +245,7 @@ KStream<K, V> KStream<K, V>::Repartition(const std::string& name) const {
   static_assert(Serializable<K>, "the key of this stream has no Serde, so it cannot be grouped");
   static_assert(Serializable<V>, "the value of this stream has no Serde, so it cannot be grouped");
   if constexpr (Serializable<K> && Serializable<V>) {
-    const int topic = topology_->AddTopic(name, /*is_repartition=*/true);
-    topology_->AddNode({.name = "Sink",
-                        .parents = {node_},
-                        .step = streams_internal::SinkStep<K, V>(topic),
-                        .sink = topic});
-    const int node = topology_->AddNode(
-        {.name = "Source", .step = streams_internal::SourceStep<K, V>(), .source = topic});
+    const int node = streams_internal::AddRepartition<K, V>(*topology_, name, node_);
     return KStream(topology_, node, /*key_changed=*/false);
   }
 }

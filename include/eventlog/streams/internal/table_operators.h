@@ -1,4 +1,4 @@
-// KTable: where tables come from, and what can be done with them.
+// KTable: where tables come from, and the operators that keep nothing.
 #pragma once
 
 #include <cstdint>
@@ -8,31 +8,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "eventlog/streams/internal/bytes.h"
 #include "eventlog/streams/internal/functions.h"
 #include "eventlog/streams/internal/topology.h"
 #include "eventlog/streams/kstream.h"
+#include "eventlog/streams/ktable.h"
 
 namespace eventlog::inline v1 {
-namespace streams_internal {
-
-// A value of a store, with its timestamp. An empty one: the store has none.
-template <typename A>
-struct Loaded {
-  std::optional<A> value = {};
-  int64_t timestamp = -1;
-  const A* pointer() const { return value.has_value() ? &*value : nullptr; }
-};
-
-template <typename A>
-absl::StatusOr<Loaded<A>> Load(StateStore& store, const std::string& key) {
-  const StoredValue* const found = store.Get(key);
-  if (found == nullptr) return Loaded<A>();
-  auto value = Serde<A>::Deserialize(found->bytes);
-  if (!value.ok()) return std::move(value).status();
-  return Loaded<A>{*std::move(value), found->timestamp};
-}
-
-}  // namespace streams_internal
 
 template <typename K, typename V>
 KTable<K, V> KStream<K, V>::ToTable(std::string name) const {
@@ -40,27 +22,18 @@ KTable<K, V> KStream<K, V>::ToTable(std::string name) const {
   const KStream by_key = ByKey(name);
   constexpr EntryTypes kTypes = kEntryTypes<K, V>;
   const int store = topology_->AddStore({.name = std::move(name), .types = kTypes});
-  const int node = topology_->AddNode(
-      {.name = "ToTable",
-       .parents = {by_key.node_},
-       .stores = {store},
-       .step = [store](StreamTask& task, const Item& item, Next next) -> absl::Status {
-         if (item.key == nullptr) {
-           task.Drop();
-           return absl::OkStatus();
-         }
-         const std::string key = ToBytes(*static_cast<const K*>(item.key));
-         const auto old = Load<V>(task.store(store), key);
-         if (!old.ok()) return old.status();
-         std::optional<std::string> bytes;
-         if (item.value != nullptr) bytes = ToBytes(*static_cast<const V*>(item.value));
-         task.store(store).Put(key, std::move(bytes), item.timestamp);
-         return next({.key = item.key,
-                      .value = item.value,
-                      .old_value = old->pointer(),
-                      .timestamp = item.timestamp});
-       }});
-  return KTable<K, V>(topology_, node, store);
+  const auto keep = [store](StreamTask& task, const Item& item, Next next) -> absl::Status {
+    if (item.key == nullptr) return Dropped(task);
+    const std::string key = ToBytes(*static_cast<const K*>(item.key));
+    const auto old = Load<V>(task.store(store).Get(key));
+    if (!old.ok()) return old.status();
+    task.store(store).Put(key, BytesOf<V>(item.value), item.timestamp);
+    return next({.key = item.key,
+                 .value = item.value,
+                 .old_value = old->pointer(),
+                 .timestamp = item.timestamp});
+  };
+  return KTable<K, V>(topology_, topology_->AddStep("ToTable", by_key.node_, keep, {store}), store);
 }
 
 template <typename K, typename V>
@@ -77,31 +50,26 @@ KTable<K, V> KTable<K, V>::Filter(F f) const {
       if (!kept.ok()) return kept.status();
       return *kept ? value : nullptr;
     };
-    const int node = topology_->AddNode(
-        {.name = "TableFilter",
-         .parents = {node_},
-         .step = [keep](StreamTask&, const Item& item, Next next) -> absl::Status {
-           const auto value = keep(item.key, item.value);
-           if (!value.ok()) return value.status();
-           const auto old_value = keep(item.key, item.old_value);
-           if (!old_value.ok()) return old_value.status();
-           // Nothing has changed for those behind the filter.
-           if (*value == nullptr && *old_value == nullptr) return absl::OkStatus();
-           return next({.key = item.key,
-                        .value = *value,
-                        .old_value = *old_value,
-                        .timestamp = item.timestamp});
-         }});
-    const auto find = [keep, lookup = lookup_](
-                          StreamTask& task, const K& key) -> absl::StatusOr<std::optional<Found>> {
-      auto found = lookup(task, key);
-      if (!found.ok() || !found->has_value()) return found;
-      const auto value = keep(&key, &(*found)->value);
+    const auto step = [keep, is_versioned = history_.has_value()](StreamTask&, const Item& item,
+                                                                  Next next) -> absl::Status {
+      const auto value = keep(item.key, item.value);
       if (!value.ok()) return value.status();
-      if (*value == nullptr) return std::optional<Found>();
+      const auto old_value = keep(item.key, item.old_value);
+      if (!old_value.ok()) return old_value.status();
+      // Nothing has changed for those behind the filter, unless they keep versions.
+      if (*value == nullptr && *old_value == nullptr && !is_versioned) return absl::OkStatus();
+      return next({item.key, *value, *old_value, item.timestamp, item.is_latest});
+    };
+    const auto find = [keep, lookup = lookup_](StreamTask& task, const K& key,
+                                               int64_t time) -> absl::StatusOr<Loaded<V>> {
+      auto found = lookup(task, key, time);
+      if (!found.ok()) return found;
+      const auto value = keep(&key, found->pointer());
+      if (!value.ok()) return value.status();
+      if (*value == nullptr) return Loaded<V>();
       return found;
     };
-    return KTable(topology_, node, store_, find, /*is_stored=*/false);
+    return KTable(*this, topology_->AddStep("TableFilter", node_, step), find, history_);
   }
 }
 
@@ -117,32 +85,23 @@ auto KTable<K, V>::MapValues(F f) const {
       if (!mapped.ok()) return std::move(mapped).status();
       return std::optional<R>(*std::move(mapped));
     };
-    const int node = topology_->AddNode(
-        {.name = "TableMapValues",
-         .parents = {node_},
-         .step = [map](StreamTask&, const Item& item, Next next) -> absl::Status {
-           const auto value = map(item.key, item.value);
-           if (!value.ok()) return value.status();
-           const auto old_value = map(item.key, item.old_value);
-           if (!old_value.ok()) return old_value.status();
-           return next({.key = item.key,
-                        .value = value->has_value() ? &**value : nullptr,
-                        .old_value = old_value->has_value() ? &**old_value : nullptr,
-                        .timestamp = item.timestamp});
-         }});
-    using Result = KTable<K, R>;
-    using FoundResult = typename Result::Found;
-    const auto find = [map, lookup = lookup_](
-                          StreamTask& task,
-                          const K& key) -> absl::StatusOr<std::optional<FoundResult>> {
-      const auto found = lookup(task, key);
-      if (!found.ok()) return found.status();
-      if (!found->has_value()) return std::optional<FoundResult>();
-      auto value = map(&key, &(*found)->value);
-      if (!value.ok()) return std::move(value).status();
-      return std::optional<FoundResult>({**std::move(value), (*found)->timestamp});
+    const auto step = [map](StreamTask&, const Item& item, Next next) -> absl::Status {
+      const auto value = map(item.key, item.value);
+      if (!value.ok()) return value.status();
+      const auto old_value = map(item.key, item.old_value);
+      if (!old_value.ok()) return old_value.status();
+      return next(
+          {item.key, PointerTo(*value), PointerTo(*old_value), item.timestamp, item.is_latest});
     };
-    return Result(topology_, node, store_, find, /*is_stored=*/false);
+    const auto find = [map, lookup = lookup_](StreamTask& task, const K& key,
+                                              int64_t time) -> absl::StatusOr<Loaded<R>> {
+      const auto found = lookup(task, key, time);
+      if (!found.ok()) return found.status();
+      auto value = map(&key, found->pointer());
+      if (!value.ok()) return std::move(value).status();
+      return Loaded<R>{*std::move(value), found->timestamp};
+    };
+    return KTable<K, R>(*this, topology_->AddStep("TableMapValues", node_, step), find, history_);
   }
 }
 

@@ -1,0 +1,57 @@
+// From the types of a program to bytes and back, where there may be no value.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "eventlog/streams/internal/store.h"
+#include "eventlog/streams/serde.h"
+
+namespace eventlog::inline v1::streams_internal {
+
+template <typename T>
+const T* PointerTo(const std::optional<T>& value) {
+  return value.has_value() ? &*value : nullptr;
+}
+
+// Of the key or a value of an Item.
+template <typename T>
+std::optional<std::string> BytesOf(const void* value) {
+  if (value == nullptr) return std::nullopt;
+  return ToBytes(*static_cast<const T*>(value));
+}
+
+template <typename T>
+absl::StatusOr<std::optional<T>> Parse(std::optional<std::string_view> bytes) {
+  if (!bytes.has_value()) return std::optional<T>();
+  auto value = Serde<T>::Deserialize(*bytes);
+  if (!value.ok()) return std::move(value).status();
+  return std::optional<T>(*std::move(value));
+}
+
+// A value of a store, with its timestamp. An empty one: the store has none.
+template <typename V>
+struct Loaded {
+  std::optional<V> value = {};
+  int64_t timestamp = -1;
+  const V* pointer() const { return PointerTo(value); }
+};
+
+template <typename V>
+absl::StatusOr<Loaded<V>> Load(const StoredValue* stored) {
+  if (stored == nullptr) return Loaded<V>();
+  auto value = Serde<V>::Deserialize(stored->bytes);
+  if (!value.ok()) return std::move(value).status();
+  return Loaded<V>{*std::move(value), stored->timestamp};
+}
+
+// The value alone.
+template <typename V>
+absl::StatusOr<std::optional<V>> LoadValue(const StoredValue* stored) {
+  return stored == nullptr ? std::optional<V>() : Parse<V>(stored->bytes);
+}
+
+}  // namespace eventlog::inline v1::streams_internal

@@ -1,0 +1,46 @@
+#include "eventlog/streams/internal/store.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "eventlog/streams/serde.h"
+
+namespace eventlog::inline v1::streams_internal {
+
+KeyRange KeysBetween(std::optional<std::string> from, std::optional<std::string> to) {
+  KeyRange range = {.from = {std::move(from).value_or(""), ""}};
+  if (to.has_value()) range.until = {*std::move(to) + '\0', ""};
+  return range;
+}
+
+KeyRange KeysWithPrefix(std::string_view prefix) {
+  KeyRange range = {.from = {std::string(prefix), ""}};
+  std::string behind(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+  if (behind.empty()) return range;
+  behind.back() = static_cast<char>(static_cast<unsigned char>(behind.back()) + 1);
+  range.until = {std::move(behind), ""};
+  return range;
+}
+
+KeyRange WindowsBetween(std::optional<std::string> key, absl::Time from, absl::Time to,
+                        std::size_t window_bytes) {
+  constexpr int64_t kLast = std::numeric_limits<int64_t>::max() - 1;
+  const std::string first = Ordered(std::max<int64_t>(absl::ToUnixMillis(from), 0));
+  const std::string behind = Ordered(std::clamp<int64_t>(absl::ToUnixMillis(to), -1, kLast) + 1);
+  if (!key.has_value()) {
+    return {KeyRange::Order::kTimeThenKey, window_bytes, {first, ""}, {{behind, ""}}};
+  }
+  return {KeyRange::Order::kKeyThenTime, window_bytes, {*key, first}, {{*key, behind}}};
+}
+
+std::string Ordered(int64_t value) { return ToBytes(value); }
+
+int64_t FromOrdered(std::string_view bytes) {
+  return *Serde<int64_t>::Deserialize(bytes.substr(0, sizeof(int64_t)));
+}
+
+std::string SizedKey(std::string_view key) {
+  return Ordered(static_cast<int64_t>(key.size())).append(key);
+}
+
+}  // namespace eventlog::inline v1::streams_internal

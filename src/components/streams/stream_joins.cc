@@ -1,0 +1,135 @@
+#include "eventlog/streams/internal/stream_joins.h"
+
+#include "base/error.h"
+#include "fmt/format.h"
+#include "streams/operator_state.h"
+
+namespace eventlog::inline v1::streams_internal {
+namespace {
+
+// The key of records that wait has their time, their side, and their own key.
+constexpr std::size_t kSideAt = sizeof(int64_t);
+
+std::string UnjoinedKey(const JoinStores::Record& record) {
+  return Ordered(record.timestamp).append(ToBytes(record.is_left)).append(record.key);
+}
+
+absl::Status TellEach(std::string_view key, const StoredValue& stored,
+                      absl::FunctionRef<absl::Status(const JoinStores::Record&)> tell) {
+  if (key.size() <= kSideAt) {
+    return absl::InvalidArgumentError("the key of records that wait in a join is too short");
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const auto values, DecodeUnjoined(stored.bytes));
+  for (const std::string_view value : values) {
+    EVENTLOG_RETURN_IF_ERROR(
+        tell({key[kSideAt] != 0, key.substr(kSideAt + 1), value, stored.timestamp}));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+JoinStores::JoinStores(Topology& topology, const std::string& name, const JoinWindows& windows,
+                       JoinKind kind, const EntryTypes& left, const EntryTypes& right)
+    : grace_(ToMilliseconds(windows.grace)), is_outer_(kind == JoinKind::kOuter) {
+  topology.Require(std::min({windows.before, windows.after, windows.grace}) >= absl::ZeroDuration(),
+                   fmt::format("JoinWindows of \"{}\": no duration is negative", name));
+  const auto add_side = [&](const char* clock_name, const char* store_name, const EntryTypes& types,
+                            absl::Duration reach) -> Side {
+    const int clock = topology.AddClock({name + clock_name});
+    const int store =
+        topology.AddStore({.name = name + store_name,
+                           .types = types,
+                           .kind = StoreKind::kJoin,
+                           .retention = windows.before + windows.after + windows.grace,
+                           .clock = clock});
+    return {store, clock, ToMilliseconds(reach)};
+  };
+  const bool is_inner = kind == JoinKind::kInner;
+  left_ = add_side("-left", is_outer_ ? "-outer-this-join-store" : "-this-join-store", left,
+                   windows.after);
+  right_ = add_side("-right", is_inner ? "-other-join-store" : "-outer-other-join-store", right,
+                    windows.before);
+  if (is_inner) return;
+  clock_ = topology.AddClock({name + "-shared"});
+  unjoined_ = topology.AddStore(
+      {.name = name + (is_outer_ ? "-outer-shared-join-store" : "-left-shared-join-store"),
+       .kind = StoreKind::kHeldKeys});
+}
+
+std::vector<int> JoinStores::numbers() const {
+  if (unjoined_ < 0) return {left_.store, right_.store};
+  return {left_.store, right_.store, unjoined_};
+}
+
+std::vector<StoredValue> JoinStores::Add(StreamTask& task, const Record& record) const {
+  const Side& own = SideOf(record.is_left);
+  const Side& other = SideOf(!record.is_left);
+  task.Observe(own.clock, record.timestamp);
+  const std::string prefix = SizedKey(record.key);
+  StateStore& store = task.store(own.store);
+  store.Put(prefix + Ordered(record.timestamp) + ToBytes(store.NextNumber()),
+            std::string(record.value), record.timestamp);
+  // A record that is late still meets what the other side keeps, by the time of that side.
+  const int64_t retention = own.reach + other.reach + grace_;
+  const int64_t oldest = std::max<int64_t>(
+      {0, record.timestamp - other.reach, task.Time(other.clock) - retention + 1});
+  std::vector<StoredValue> partners;
+  task.store(other.store)
+      .Scan({.from = {prefix + Ordered(oldest), ""},
+             .until = {{prefix + Ordered(record.timestamp + own.reach + 1), ""}}},
+            [&](std::string_view, const StoredValue& value) {
+              partners.push_back(value);
+              return true;
+            });
+  return partners;
+}
+
+absl::StatusOr<bool> JoinStores::LetWait(StreamTask& task, const Record& record) const {
+  if (record.timestamp + SideOf(record.is_left).reach < task.Time(clock_)) return false;
+  StateStore& store = task.store(unjoined_);
+  const std::string key = UnjoinedKey(record);
+  std::vector<std::string_view> values;
+  if (const StoredValue* const stored = store.Get(key)) {
+    EVENTLOG_ASSIGN_OR_RETURN(values, DecodeUnjoined(stored->bytes));
+  }
+  values.push_back(record.value);
+  store.Put(key, EncodeUnjoined(record.is_left, values), record.timestamp);
+  return true;
+}
+
+void JoinStores::EndWait(StreamTask& task, const Record& record) const {
+  StateStore& store = task.store(unjoined_);
+  const std::string key = UnjoinedKey(record);
+  if (store.Get(key) != nullptr) store.Put(key, std::nullopt, record.timestamp);
+}
+
+absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
+                                      absl::FunctionRef<absl::Status(const Record&)> tell) const {
+  const int64_t before = task.Time(clock_);
+  if (time <= before) return absl::OkStatus();
+  task.Observe(clock_, time);
+  // The wait is over for the records of a side from before this.
+  const auto limit = [&](bool is_left, int64_t now) {
+    return now - grace_ - SideOf(is_left).reach;
+  };
+  StateStore& store = task.store(unjoined_);
+  absl::Status status;
+  const auto visit = [&](std::string_view key, const StoredValue& stored) {
+    const bool is_left = key.size() <= kSideAt || key[kSideAt] != 0;
+    if (stored.timestamp >= limit(is_left, time)) return true;
+    store.Put(key, std::nullopt, stored.timestamp);
+    status = task.OfHeldResults(unjoined_, TellEach(key, stored, tell));
+    return status.ok();
+  };
+  const bool left_waits_longer = !is_outer_ || left_.reach >= right_.reach;
+  const int64_t both = limit(left_waits_longer, time);
+  store.ScanTimes(0, both - 1, visit);
+  if (!status.ok() || !is_outer_) return status;
+  // Only what has become due: the records of the other side stay between these for long.
+  store.ScanTimes(std::max(both, limit(!left_waits_longer, before)),
+                  limit(!left_waits_longer, time) - 1, visit);
+  return status;
+}
+
+}  // namespace eventlog::inline v1::streams_internal

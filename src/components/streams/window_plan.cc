@@ -1,0 +1,157 @@
+#include "eventlog/streams/internal/window_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/time/civil_time.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::streams_internal {
+namespace {
+
+constexpr absl::Duration kDay = absl::Hours(24);
+
+bool IsWindowSize(absl::Duration size) {
+  return size >= absl::Milliseconds(1) && size <= 365 * 100 * kDay;
+}
+
+// The highest multiple of `step` that is not above `number`.
+int64_t FloorTo(int64_t number, int64_t step) { return number - (number % step + step) % step; }
+
+// What the clocks of the zone show, as if they were those of UTC.
+int64_t ToLocal(const absl::TimeZone& zone, int64_t time) {
+  return time + int64_t{1000} * zone.At(absl::FromUnixMillis(time)).offset;
+}
+
+// When they show this, or more, for the first time.
+int64_t FromLocal(const absl::TimeZone& zone, int64_t local) {
+  const int64_t second = FloorTo(local, 1000);
+  const absl::TimeZone::TimeInfo found = zone.At(absl::CivilSecond(1970) + second / 1000);
+  if (found.kind == absl::TimeZone::TimeInfo::SKIPPED) return absl::ToUnixMillis(found.trans);
+  return absl::ToUnixMillis(found.pre) + local - second;
+}
+
+// The last start of a window that is not after `time`.
+int64_t GridBelow(const WindowPlan& plan, int64_t time) {
+  return FloorTo(time - plan.offset, plan.advance) + plan.offset;
+}
+
+// What all kinds of windows have. `store` comes without a clock.
+template <typename Windows>
+WindowPlan Complete(Topology& topology, WindowPlan plan, const Windows& windows,
+                    int64_t told_before, StoreSpec store) {
+  plan.is_final = windows.emit == EmitStrategy::kOnWindowClose;
+  plan.clock =
+      topology.AddClock({store.name, plan.is_final ? std::optional(told_before) : std::nullopt});
+  store.clock = plan.clock;
+  store.retention =
+      std::max(store.retention, absl::Milliseconds(ToMilliseconds(windows.retention)));
+  plan.store = topology.AddStore(std::move(store));
+  if (!windows.late_topic.empty()) plan.late_topic = topology.AddTopic(windows.late_topic);
+  return plan;
+}
+
+std::string OriginOf(const WindowPlan& plan) {
+  std::string origin;
+  if (plan.offset != 0) origin = " at " + absl::FormatDuration(absl::Milliseconds(plan.offset));
+  if (plan.zone.has_value()) origin += " in " + plan.zone->name();
+  return origin;
+}
+
+}  // namespace
+
+int64_t WindowPlan::First(int64_t time) const {
+  time = std::max<int64_t>(time, -1);
+  if (!zone.has_value()) return std::max(GridBelow(*this, time - size) + advance, offset);
+  // One earlier than the clocks say, because they may have been set back.
+  int64_t local = GridBelow(*this, std::max(ToLocal(*zone, time) - size, -advance)) - advance;
+  while (FromLocal(*zone, local + size) <= time || FromLocal(*zone, local) < 0) local += advance;
+  return FromLocal(*zone, local);
+}
+
+int64_t WindowPlan::After(int64_t start) const {
+  if (!zone.has_value()) return start + advance;
+  return FromLocal(*zone, GridBelow(*this, ToLocal(*zone, start)) + advance);
+}
+
+int64_t WindowPlan::EndOf(int64_t start) const {
+  if (!zone.has_value()) return start + size;
+  return FromLocal(*zone, GridBelow(*this, ToLocal(*zone, start)) + size);
+}
+
+WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
+                       const TimeWindows& windows) {
+  const absl::Duration advance =
+      windows.advance == absl::ZeroDuration() ? windows.size : windows.advance;
+  const bool valid = IsWindowSize(windows.size) && advance >= absl::Milliseconds(1) &&
+                     advance <= windows.size && windows.grace >= absl::ZeroDuration();
+  topology.Require(
+      valid, fmt::format("TimeWindows of \"{}\": size must be 1 ms to 100 years, advance 1 ms "
+                         "to size, and grace not negative",
+                         name));
+  const bool has_zone = windows.time_zone.has_value();
+  topology.Require(
+      !has_zone ||
+          (windows.size % kDay == absl::ZeroDuration() && advance % kDay == absl::ZeroDuration()),
+      fmt::format("TimeWindows of \"{}\": with a time_zone size and advance must be days", name));
+  WindowPlan plan = {.size = valid ? ToMilliseconds(windows.size) : 1,
+                     .advance = valid ? ToMilliseconds(advance) : 1,
+                     .zone = windows.time_zone,
+                     .grace = ToMilliseconds(windows.grace)};
+  plan.offset = ToMilliseconds(windows.offset);
+  plan.offset -= FloorTo(plan.offset, plan.advance);
+  // Clocks have been set back by as much as a day.
+  const absl::Duration longest = windows.size + (has_zone ? kDay : absl::ZeroDuration());
+  return Complete(topology, plan, windows, plan.grace,
+                  {.name = name,
+                   .types = types,
+                   .kind = StoreKind::kWindow,
+                   .retention = longest + windows.grace,
+                   .size = windows.size,
+                   .advance = advance,
+                   .origin = OriginOf(plan)});
+}
+
+WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
+                       const SlidingWindows& windows) {
+  topology.Require(IsWindowSize(windows.time_difference) && windows.grace >= absl::ZeroDuration(),
+                   fmt::format("SlidingWindows of \"{}\": time_difference must be 1 ms to 100 "
+                               "years, and grace not negative",
+                               name));
+  const int64_t grace = ToMilliseconds(windows.grace);
+  // The latest record that counts looks at the windows which start twice the difference before it.
+  return Complete(topology, {.size = ToMilliseconds(windows.time_difference), .grace = grace + 1},
+                  windows, grace,
+                  {.name = name,
+                   .types = types,
+                   .kind = StoreKind::kWindow,
+                   .retention = 3 * windows.time_difference + windows.grace,
+                   .size = windows.time_difference});
+}
+
+WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
+                       const SessionWindows& windows) {
+  topology.Require(
+      IsWindowSize(windows.gap) && windows.grace >= absl::ZeroDuration(),
+      fmt::format("SessionWindows of \"{}\": gap must be 1 ms to 100 years, and grace not negative",
+                  name));
+  const WindowPlan plan = {.size = ToMilliseconds(windows.gap),
+                           .grace = ToMilliseconds(windows.grace)};
+  // A late record may still join a closed session to an open one.
+  return Complete(topology, plan, windows, plan.grace + plan.size,
+                  {.name = name,
+                   .types = types,
+                   .kind = StoreKind::kSession,
+                   .retention = 2 * windows.gap + windows.grace,
+                   .size = windows.gap});
+}
+
+int AddWindows(Topology& topology, std::string_view name, int parent, const WindowPlan& plan,
+               Step step, Punctuate close) {
+  const int node = topology.AddStep(name, parent, std::move(step), {plan.store});
+  topology.nodes.back().sink = plan.late_topic;
+  if (plan.is_final) topology.nodes.back().timers = {{std::move(close)}};
+  return node;
+}
+
+}  // namespace eventlog::inline v1::streams_internal
