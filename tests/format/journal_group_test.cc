@@ -115,7 +115,7 @@ TEST_CASE("group headers that cannot be are damage", "[format]") {
   // The header alone says so: a reader makes room for as many bytes as it names.
   for (const std::size_t length : {std::size_t{32}, std::size_t{36}}) {
     const auto group = WithField(FixtureGroup(), length, UINT32_MAX, kJournalGroupFormat, Seed());
-    CHECK(IsDamage(GroupBytes(group, kFixtureGeneration, FixtureLogId())));
+    CHECK(IsDamage(GroupBytes(group, kFixtureGeneration, FixtureLogId()).status()));
   }
 }
 

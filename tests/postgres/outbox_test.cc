@@ -183,6 +183,7 @@ TEST_CASE("an outbox that cannot be read says why and goes on when it can") {
   server.Ask("ALTER TABLE eventlog_outbox RENAME TO away");
   AwaitError(relay, "the table public.eventlog_outbox, from which the log has events, is gone");
   server.Ask("ALTER TABLE away RENAME TO eventlog_outbox");
+  CatchUp(relay);  // it has looked at the table when it began again
   server.Ask("ALTER TABLE eventlog_outbox DISABLE TRIGGER number_at_commit; " + Insert("'b'"));
   AwaitError(relay, "the trigger number_at_commit of public.eventlog_outbox is gone or disabled");
   server.Ask(PostgresOutboxSchema());
