@@ -2,6 +2,7 @@
 // Streams makes of the same is in kafka_streams/.
 #include "eventlog/streams.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,9 @@ using Text = std::string;
 
 constexpr int64_t kKeys = 10'000;
 constexpr char kResults[] = "results";
+constexpr char kTable[] = "table";  // has each key
 
-// `count` records, which have so many different keys.
+// `count` records, which have so many different keys. Their times are 1 ms apart.
 OpenedTopic Filled(int64_t count, int64_t keys) {
   OpenedTopic opened({.memory = true}, {.partitions = 1});
   Check(opened.log.OpenTopic(kResults).status());
@@ -26,7 +28,7 @@ OpenedTopic Filled(int64_t count, int64_t keys) {
   for (int64_t i = 0; i < count;) {
     for (std::size_t j = 0; j < records.size(); ++j, ++i) {
       names[j] = std::to_string(i * 7919 % keys);  // a prime, so that neighbours differ
-      records[j] = {.key = names[j], .value = kValue};
+      records[j] = {.key = names[j], .value = kValue, .timestamp = absl::FromUnixMillis(i)};
     }
     Check(opened.topic.AppendAll(records));
   }
@@ -39,6 +41,10 @@ Streams Start(Log* log, const StreamsBuilder& program) {
 
 double Rate(const StreamsBuilder& program, int64_t count) {
   OpenedTopic opened = Filled(count, kKeys);
+  const Topic table = Value(opened.log.OpenTopic(kTable));
+  for (int64_t key = 0; key < kKeys; ++key) {
+    Check(table.Append({.key = std::to_string(key), .value = kValue}).status());
+  }
   Streams streams = Start(&opened.log, program);
   return Millions(count, SecondsOf([&] { Check(streams.CatchUp()); }));
 }
@@ -57,6 +63,46 @@ StreamsBuilder Count(bool moves) {
   const auto records = builder.Stream<Text, Text>(kTopic);
   const auto key = [](const Text& old_key, const Text&) { return old_key; };
   (moves ? records.SelectKey(key) : records).GroupByKey().Count("counts");
+  return builder;
+}
+
+// Half of the records have a partner, and the others wait for one.
+StreamsBuilder LeftJoin() {
+  StreamsBuilder builder;
+  const auto records = builder.Stream<Text, Text>(kTopic);
+  const auto even = [](const Text& key, const Text&) { return key.back() % 2 == 0; };
+  records
+      .LeftJoin(
+          records.Filter(even), {absl::Seconds(1), absl::Seconds(1)}, "join",
+          [](const Text& value, const std::optional<Text>& other) { return other.value_or(value); })
+      .To(kResults);
+  return builder;
+}
+
+StreamsBuilder GlobalJoin() {
+  StreamsBuilder builder;
+  builder.Stream<Text, Text>(kTopic)
+      .Join(
+          builder.GlobalTable<Text, Text>(kTable), [](const Text& key, const Text&) { return key; },
+          [](const Text&, const Text& found) { return found; })
+      .To(kResults);
+  return builder;
+}
+
+StreamsBuilder PutAndScan() {
+  StreamsBuilder builder;
+  const auto scan = [](FixedKeyProcessorContext<int64_t>& context, const Text& key,
+                       const Text& value, KeyValueStore<Text, Text>& store) {
+    const Text padded = Text(4 - key.size(), '0') + key;
+    store.Put(padded, value);
+    int64_t found = 0;
+    Check(store.PrefixScan(padded.substr(0, 3),
+                           [&](const Text&, const Text&, absl::Time) { return ++found > 0; }));
+    return context.Forward(found);
+  };
+  builder.Stream<Text, Text>(kTopic)
+      .ProcessValues<int64_t>(scan, builder.AddStateStore<Text, Text>("store"))
+      .To(kResults);
   return builder;
 }
 
@@ -85,6 +131,9 @@ Questions StreamQuestions(const Settings& settings) {
       rate(
           "streams_count_repartitioned", [] { return Count(true); }, 0.4,
           "each record goes through one more topic"),
+      rate("streams_left_join", LeftJoin, 0.2, "of two streams; half of the records find none"),
+      rate("streams_global_join", GlobalJoin, 1, "10,000 keys"),
+      rate("streams_put_and_scan", PutAndScan, 0.3, "each scan finds ten of 10,000 keys"),
       {.name = "streams_restore_million_keys_ms",
        .unit = "milliseconds",
        .bar = AtMost(1000, 500),

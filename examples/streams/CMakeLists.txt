@@ -12,8 +12,8 @@ eventlog_example_test("windowed_sums runs on a directory"
   ${tests}/prints.sh $<TARGET_FILE:windowed_sums> ${runs}/windowed_sums
   "The result of Rome comes in some minutes, in this process or in the next one.\\n")
 
-foreach(name alerts deduplication order_matching poison_records sessions stream_table_join view
-             windowed_sums_test)
+foreach(name alerts deduplication order_matching poison_records regional_sales sessions
+             stream_table_join view windowed_sums_test)
   eventlog_streams_example(${name})
   eventlog_example_test("${name} has the results that it promises" ${name})
 endforeach()
