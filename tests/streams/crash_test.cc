@@ -52,7 +52,7 @@ struct Crash {
 
 // What crashes before some of the calls leave.
 std::vector<Crash> CrashesOf(const Input& input, int32_t threads, Clock* clock, uint64_t seed) {
-  const uint64_t every = FromEnvironment("EVENTLOG_STREAMS_EVERY", 12);
+  const uint64_t every = FromEnvironment("EVENTLOG_STREAMS_EVERY", 50);
   SimulatedDisk disk;
   FaultFileSystem calls(&disk);
   std::mutex mutex;

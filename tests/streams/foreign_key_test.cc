@@ -49,6 +49,26 @@ TEST_CASE("a join by a foreign key follows both tables") {
   expect({"2="}, {"2="});
 }
 
+TEST_CASE("a row that cannot be joined stops the program, and is joined by its next version") {
+  Log log = OpenLog({.memory = true});
+  REQUIRE(log.OpenTopic("orders")->Append({.key = "1", .value = "a tea"}).ok());
+  for (const char* topic : {"customers", "dead"}) REQUIRE(log.OpenTopic(topic).ok());
+  for (const bool is_mended : {false, true}) {
+    StreamsBuilder builder;
+    const auto joined =
+        builder.Table<Text, Text>("orders", "orders")
+            .LeftJoin(builder.Table<Text, Text>("customers", "customers"), "joined", CustomerOf,
+                      [=](const Text& order, const std::optional<Text>&) -> absl::StatusOr<Text> {
+                        if (!is_mended) return absl::InternalError("not yet");
+                        return order;
+                      });
+    auto streams =
+        Streams::Start(log, builder, {.application_id = "app", .dead_letter_topic = "dead"});
+    CHECK(streams->CatchUp().ok() == is_mended);
+    CHECK(streams->Store(joined)->Get("1")->has_value() == is_mended);
+  }
+}
+
 // With times in any order the partitions overtake each other. Then only the end is certain.
 TEST_CASE("a join by a foreign key ends with the join of the tables, and keeps nothing else") {
   const bool is_self_join = GENERATE(false, true);

@@ -8,6 +8,7 @@
 #include "eventlog/streams.h"
 #include "streams/driver.h"
 #include "support/catch.h"
+#include "support/worlds.h"
 
 namespace eventlog::test {
 namespace {
@@ -59,6 +60,52 @@ TEST_CASE("a window that was suppressed has its end, and is told when no record 
   for (int i = 0; i < 3; ++i) Pipe(&driver, "in", "k", "v");
   REQUIRE(driver.AdvanceWallClockTime(absl::Seconds(11)).ok());
   CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"1h=3"});
+}
+
+TEST_CASE("results that are due together take as many writes as they need") {
+  Log log = OpenLog({.memory = true, .max_write_bytes = 256 << 10, .max_record_bytes = 16 << 10});
+  const Topic in = *log.OpenTopic("in");
+  for (const char* topic : {"other", "out"}) REQUIRE(log.OpenTopic(topic).ok());
+  constexpr int kKeys = 5000;
+  constexpr absl::Duration kWait = absl::Seconds(10);
+  for (int i = 0; i <= kKeys; ++i) {
+    const absl::Time time = At(i < kKeys ? 100 : 200);
+    REQUIRE(in.Append({.key = TextOf(i), .value = Text(100, 'v'), .timestamp = time}).ok());
+  }
+  StreamsBuilder builder;
+  const auto stream = builder.Stream<Text, Text>("in");
+  const auto other = builder.Stream<Text, Text>("other");
+  const int kind = GENERATE(0, 1, 2, 3);
+  if (kind == 0) stream.ToTable("table").Suppress("held", {kWait}).ToStream().To("out");
+  if (kind == 1) stream.LeftJoin(other, {kWait, kWait}, "held", LeftBoth).To("out");
+  if (kind == 2) stream.OuterJoin(other, {100 * kWait, kWait}, "held", OuterBoth).To("out");
+  if (kind == 3)
+    stream.LeftJoin(other.ToTable("table", {kWait}), kWait, "held", LeftBoth).To("out");
+  REQUIRE(Streams::Start(log, builder, {.application_id = "app"})->CatchUp() == absl::OkStatus());
+  CHECK(log.OpenTopic("out")->GetWatermarks(0)->high_watermark == kKeys);
+}
+
+TEST_CASE("what one record makes due by itself is told with it") {
+  Log log = OpenLog({.memory = true, .max_write_bytes = 256 << 10, .max_record_bytes = 16 << 10});
+  REQUIRE(log.OpenTopic("in")->Append({.key = "k", .value = Text(1000, 'v')}).ok());
+  const Topic out = *log.OpenTopic("out");
+  StreamsBuilder builder;
+  builder.Stream<Text, Text>("in")
+      .FlatMapValues([](const Text& value) { return Lines(30, value); })
+      .ToTable("table")
+      .Suppress("held", {absl::ZeroDuration()})
+      .ToStream()
+      .To("out");
+  REQUIRE(Streams::Start(log, builder, {.application_id = "app"})->CatchUp() == absl::OkStatus());
+  CHECK(out.GetWatermarks(0)->high_watermark == 30);
+}
+
+TEST_CASE("a record far ahead does not make a history without end too short") {
+  StreamsBuilder builder;
+  builder.Table<Text, Text>("in", "table", {absl::InfiniteDuration()});
+  auto driver = StartDriver(builder);
+  REQUIRE(driver.log().OpenTopic("in")->Append({.key = "k", .timestamp = At(1LL << 37)}).ok());
+  CHECK_THAT(driver.streams().CatchUp().ToString(), Contains("more than an hour ahead"));
 }
 
 TEST_CASE("an error for a result that has waited stops the program, and blames no record") {

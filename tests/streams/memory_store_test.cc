@@ -165,5 +165,15 @@ TEST_CASE("a changelog with an impossible key is refused") {
   CHECK(ReasonOf(restored) == ErrorReason::kCorruptData);
 }
 
+TEST_CASE("a changelog has no session whose times cannot be") {
+  const auto key = [](int64_t end, int64_t start) {
+    return FromChangelogKey(StoreKind::kSession, "k" + Ordered(end) + Ordered(start));
+  };
+  CHECK(key(5, 0).has_value());
+  CHECK(!key(-5, -5).has_value());
+  CHECK(!key(5, 6).has_value());
+  CHECK(!key(INT64_MAX, 0).has_value());
+}
+
 }  // namespace
 }  // namespace eventlog::streams_internal

@@ -90,6 +90,17 @@ TEST_CASE("a record chooses its topic, and is a dead letter if it cannot have th
   CHECK(ReadLines(&driver, "dead") == Lines{"k=us"});
 }
 
+TEST_CASE("a topic that is missing fails its record, though a function ignores the error") {
+  StreamsBuilder builder;
+  builder.Stream<Text, Text>("in")
+      .ProcessValues<Text>([](FixedKeyProcessorContext<Text>& context, const Text& value) {
+        context.Forward(value).IgnoreError();
+        return absl::OkStatus();
+      })
+      .To([](const Text& value) { return value; });
+  CHECK(ReasonOf(StartDriver(builder).PipeInput("in", "k", "asia")) == ErrorReason::kUnknownTopic);
+}
+
 TEST_CASE("several topics are one stream, and a pattern leaves out the program's own") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>({"a", "b", "c.*"}).GroupByKey().Count("counts").ToStream().To("out");
@@ -128,6 +139,25 @@ TEST_CASE("a pattern follows the topics that come and go while the program runs"
   CHECK(streams->Describe().state == StreamsDescription::State::kRunning);
 }
 
+TEST_CASE("the time does not go back when the topic that has moved it is deleted") {
+  StreamsBuilder builder;
+  builder.Stream<Text, Text>("in.*")
+      .GroupByKey()
+      .WindowedBy(TimeWindows{.size = absl::Minutes(1), .emit = EmitStrategy::kOnWindowClose})
+      .Count("counts")
+      .ToStream()
+      .SelectKey([](const Windowed<Text>& window, int64_t) { return window.key; })
+      .To("out");
+  auto driver = StartDriver(builder);
+  Pipe(&driver, "in.a", "k", "v", At(1));
+  Pipe(&driver, "in.b", "j", "v", At(70));
+  REQUIRE(driver.log().DeleteTopic("in.b").ok());
+  if (GENERATE(false, true)) REQUIRE(driver.log().DeleteTopic("in.a").ok());
+  driver.streams().CatchUp().IgnoreError();  // the program begins again
+  Pipe(&driver, "in.a", "j", "v", At(71));
+  CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"k=1"});
+}
+
 TEST_CASE("a running program says when the partitions of its topics do not fit any more") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("shop.1", {.partitions = 2}).ok());
@@ -161,6 +191,8 @@ TEST_CASE("sources that cannot work are mistakes") {
   builder.Stream<Text, Text>("timed", TimeIn);
   builder.Stream<Text, Text>("timed");
   builder.Stream<Text, Text>("ti*");
+  builder.Stream<Text, Text>("round.*").Repartition("on").To("round.again");
+  CHECK_THAT(MistakesOf(builder), Contains("round.again matches the pattern"));
   CHECK_THAT(MistakesOf(builder), Contains("a stream has no topic") && Contains("names a twice") &&
                                       Contains("only * is special") &&
                                       Contains("only one call may read it") &&

@@ -128,7 +128,8 @@ class KStream {
             F f) const;
   // As Join; `f` takes the other value as a std::optional. A record here that finds none is kept
   // once more, and gets nullopt when a record of either stream is more than `after` and `grace`
-  // later. One without a key, or more than `after` late, gets it at once.
+  // later. One without a key, or more than `after` late, gets it at once. Those with the same key
+  // and time wait in one entry, which must fit into LogOptions::max_record_bytes.
   template <typename VOther, typename F>
   auto LeftJoin(const KStream<K, VOther>& other, const JoinWindows& windows,
                 const std::string& name, F f) const;
@@ -138,7 +139,8 @@ class KStream {
                  const std::string& name, F f) const;
 
   // For all else. Calls f(ProcessorContext<KOut, VOut>&, key, value, store&...) for each record,
-  // with a KeyValueStore or WindowStore for each handle. `f` returns a Status.
+  // with a KeyValueStore or WindowStore for each handle. `f` returns a Status, such as that of
+  // `context.Forward(key, value)`: see processor_context.h.
   template <typename KOut, typename VOut, typename F, typename... KS, typename... VS,
             typename... Stores>
   KStream<KOut, VOut> Process(F f, const StateStoreHandle<KS, VS, Stores>&... stores) const;

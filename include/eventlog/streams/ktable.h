@@ -63,7 +63,8 @@ class KTable {
   template <typename F>
   auto GroupBy(F f) const;
 
-  // For each key that both tables have: f(value, other value), or with the key before both.
+  // For each key that both tables have: f(value, other value), or with the key before both. As in
+  // Kafka Streams, a GroupBy behind it goes wrong if both tables are computed from the same one.
   template <typename VOther, typename F>
   auto Join(const KTable<K, VOther>& other, F f) const;
   // For each key here: f(value, std::optional of the other value).
@@ -77,7 +78,8 @@ class KTable {
   // `foreign_key` returns that key, or a std::optional of it. The result has the keys of this table
   // and follows changes of both, which need not have equally many partitions. Keeps each value of
   // this table once more, and each result. A change of `other` has a result for each value that
-  // refers to it, and all must fit into half of LogOptions::max_write_bytes.
+  // refers to it, and all must fit into half of LogOptions::max_write_bytes. An error of `f` for
+  // a change of this table stops the program, because the table has that change by then.
   template <typename KOther, typename VOther, typename ForeignKey, typename F>
   auto Join(const KTable<KOther, VOther>& other, const std::string& name, ForeignKey foreign_key,
             F f) const;

@@ -88,7 +88,7 @@ class ReadOnlyKeyValueStore {
   }
 
   // The first `limit` windows of a key that start from `from` to `to`, both included, or sessions
-  // that end then, in the order of these times.
+  // that end then, in the order of these times. A table has closed ones only with a `retention`.
   template <typename Window = K>
   [[nodiscard]] absl::StatusOr<Entries> Fetch(const decltype(Window::key)& key, absl::Time from,
                                               absl::Time to, std::size_t limit = kAll) const

@@ -93,9 +93,9 @@ class WindowStore {
     return streams_internal::LoadValue<V>(store_->Get(KeyOf(key, start)));
   }
   // Replaces the value of the window. One from before the retention, or before 1970, is not kept.
-  void Put(const K& key, absl::Time start, const V& value) { Write(key, start, ToBytes(value)); }
+  void Put(const K& key, absl::Time start, const V& value) { Write(key, start, &value); }
   // Does nothing if there is no such window.
-  void Delete(const K& key, absl::Time start) { Write(key, start, std::nullopt); }
+  void Delete(const K& key, absl::Time start) { Write(key, start, nullptr); }
 
   // Scans the windows of a key that start from `from` to `to`, both included, by their start.
   [[nodiscard]] absl::Status Fetch(const K& key, absl::Time from, absl::Time to,
@@ -117,11 +117,12 @@ class WindowStore {
   static std::string KeyOf(const K& key, absl::Time start) {
     return ToBytes(absl::ToUnixMillis(start)) + ToBytes(key);
   }
-  void Write(const K& key, absl::Time start, std::optional<std::string> value) {
+  void Write(const K& key, absl::Time start, const V* value) {
     if (start < absl::UnixEpoch()) return;
     // The changelog loses a record when its timestamp is older than every window.
     const int64_t start_ms = std::min(absl::ToUnixMillis(start), streams_internal::kLatestTime);
-    store_->Put(KeyOf(key, start), std::move(value), std::max(timestamp_, start_ms));
+    store_->Put(KeyOf(key, start), streams_internal::BytesOf<V>(value),
+                std::max(timestamp_, start_ms));
   }
   absl::Status Scan(std::optional<std::string> key_bytes, absl::Time from, absl::Time to,
                     Visitor visit) const {

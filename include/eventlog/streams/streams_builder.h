@@ -23,15 +23,17 @@ class StreamsBuilder {
  public:
   StreamsBuilder();
 
-  // The records of a topic, which exists, or of all that match a pattern such as "shop.*", see
-  // ConsumerOptions::topics. No pattern includes the program's own topics or its dead letters. The
-  // program notices a new topic within a second, reads its stores again, and then that topic from
-  // its beginning. Topics whose records reach one store need equally many partitions; if they have
-  // not, call Repartition.
+  // The records of a topic, which exists, or of all that match a pattern such as "shop.*", which
+  // may be none yet: see ConsumerOptions::topics. No pattern includes the program's own topics or
+  // its dead letters. The program notices a new topic within a second. It then restores its stores
+  // as at its start, while Streams::Store goes on answering, and reads that topic from its
+  // beginning. Topics whose records reach one store need equally many partitions; if they may not
+  // have, call Repartition.
   //
   // `time` is a function that returns the absl::Time of a record, in place of its timestamp, for
   // everything behind it. A tombstone that it does not take keeps its timestamp. It is called
-  // before other functions, and perhaps more than once. No other call may read such a topic.
+  // before other functions, and perhaps more than once. No second Stream or Table of the program
+  // may name such a topic: use the returned stream twice.
   template <typename K, typename V, typename F = std::nullptr_t>
   KStream<K, V> Stream(const std::string& topic, F time = nullptr) {
     return Stream<K, V>(std::vector{topic}, std::move(time));

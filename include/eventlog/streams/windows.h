@@ -1,4 +1,4 @@
-// Windows over the time of records. Their time is the timestamp of the record, not the clock.
+// Windows over the time of records, not of the clock. All keys of a partition share that time.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,9 @@ namespace eventlog::inline v1 {
 // When a windowed aggregation tells its result.
 enum class EmitStrategy {
   kOnWindowUpdate,  // after each record that changes it
-  kOnWindowClose,   // once, when the window is closed and the result final
+  // Once, when the window is closed and the result final. All that close together in a partition
+  // must fit into half of LogOptions::max_write_bytes.
+  kOnWindowClose,
 };
 
 // Windows of one size at fixed places: tumbling, or hopping if `advance` is set. A window is closed

@@ -4,10 +4,13 @@ if(NOT TARGET absl::btree OR NOT TARGET absl::flat_hash_set)
                  "absl::flat_hash_set")
   return()
 endif()
+# Each is compiled alone, so that only the programs which use it have it.
+set(optional_sources
+  describe.cc foreign_key_join.cc held_results.cc operator_state.cc processor_context.cc sessions.cc
+  sliding_windows.cc stream_joins.cc topology_test_driver.cc versioned_table.cc window_plan.cc)
+set_source_files_properties(${optional_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 eventlog_component(streams
   PRIVATE eventlog_testing absl::btree absl::flat_hash_set absl::strings
-  SOURCES changelog_key.cc commit_metadata.cc describe.cc foreign_key_join.cc global_tables.cc
-          held_results.cc memory_store.cc operator_state.cc parts.cc plan.cc processor_context.cc
-          runner.cc serde.cc sessions.cc sliding_windows.cc store.cc store_parts.cc store_shape.cc
-          stream_joins.cc streams.cc task.cc task_inputs.cc task_manager.cc task_outputs.cc
-          topology.cc topology_test_driver.cc versioned_table.cc window_plan.cc workers.cc)
+  SOURCES ${optional_sources} changelog_key.cc commit_metadata.cc global_tables.cc memory_store.cc
+          parts.cc plan.cc runner.cc serde.cc store.cc store_parts.cc store_shape.cc streams.cc
+          task.cc task_inputs.cc task_manager.cc task_outputs.cc topology.cc workers.cc)

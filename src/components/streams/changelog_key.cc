@@ -24,6 +24,14 @@ std::optional<std::string> TimeFirst(std::string_view key, std::size_t suffix) {
   return std::string(key.substr(size, kNumber)) + std::string(key.substr(0, size));
 }
 
+// A store relies on it that the order of these bytes is that of the times.
+bool HasSessionTimes(std::string_view key) {
+  if (key.size() < 2 * kNumber) return false;
+  const int64_t end = FromOrdered(key.substr(key.size() - 2 * kNumber));
+  const int64_t start = FromOrdered(key.substr(key.size() - kNumber));
+  return 0 <= start && start <= end && end <= kLatestTime;
+}
+
 std::string TimeLast(std::string_view key) {
   return std::string(key.substr(kNumber)) + std::string(key.substr(0, kNumber));
 }
@@ -74,7 +82,7 @@ std::optional<std::string> FromChangelogKey(StoreKind kind, std::string_view key
     case StoreKind::kWindow:
       return TimeFirst(key, kSequence);
     case StoreKind::kSession:
-      return WithSize(key, 2 * kNumber);
+      return HasSessionTimes(key) ? WithSize(key, 2 * kNumber) : std::nullopt;
     case StoreKind::kJoin:
       return WithSize(key, kNumber + kSequence);
   }

@@ -34,7 +34,7 @@ struct KeyOrder {
 };
 
 std::string ToChangelogKey(StoreKind kind, std::string_view key);
-// nullopt: the key is too short for this kind.
+// nullopt: no store of this kind has such a key.
 std::optional<std::string> FromChangelogKey(StoreKind kind, std::string_view key);
 
 // Not for StoreKind::kJoin, which no table has.

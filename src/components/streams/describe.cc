@@ -1,4 +1,4 @@
-// StreamsBuilder, and what it tells people.
+// StreamsBuilder::Describe.
 #include <string>
 #include <vector>
 
@@ -49,8 +49,6 @@ std::string Text(const Topology& topology, int number, const std::vector<int>& c
 }
 
 }  // namespace
-
-StreamsBuilder::StreamsBuilder() : topology_(std::make_shared<Topology>()) {}
 
 std::string StreamsBuilder::Describe() const {
   std::string text = "Topologies:\n";

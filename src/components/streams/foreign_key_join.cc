@@ -56,9 +56,13 @@ class ForeignKeyParts {
     return send(moves ? Subscription::kMoveIn : Subscription::kSet, now);
   }
 
-  // Part 2, for a change of the left table.
+  // Part 2, for a change of the left table. As a dead letter it would leave an old result, and come
+  // back behind newer changes.
   absl::Status Receive(StreamTask& task, const Item& item, Next next) const {
     if (item.value == nullptr) return Dropped(task);
+    return task.OfHeldResults(rows, KeepAndJoin(task, item, next));
+  }
+  absl::Status KeepAndJoin(StreamTask& task, const Item& item, Next next) const {
     const auto& row = *static_cast<const Subscription*>(item.value);
     const bool stays = row.action == Subscription::kSet || row.action == Subscription::kMoveIn;
     const auto answer = [&](const void* right, int64_t right_time) -> absl::Status {

@@ -282,7 +282,7 @@ absl::Status MemoryStore::Restore(absl::Span<const RecordView> records) {
     if (!key.has_value()) {
       return internal::Corrupt(
           fmt::format("{}-{} offset {}", record.topic(), record.partition(), record.offset()),
-          "its key is too short for this store");
+          "its key is too short for this store, or has no time");
     }
     if (spec_.kind == StoreKind::kJoin || spec_.kind == StoreKind::kHeldRecords) {
       const auto number =

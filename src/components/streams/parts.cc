@@ -145,6 +145,25 @@ std::vector<Part> PartsOf(const Topology& topology) {
   return parts;
 }
 
+std::vector<int> LoopsOf(const Topology& topology) {
+  std::vector<int> loops;
+  const std::vector<std::vector<int>> topics = TopicsOf(topology);
+  for (std::size_t pattern = 0; pattern < topology.topics.size(); ++pattern) {
+    if (!topology.topics[pattern].is_pattern) continue;
+    std::vector<int> reached = {static_cast<int>(pattern)};
+    // The sink of a repartition comes before its source.
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      const int sink = topology.nodes[i].sink;
+      const auto from =
+          std::find_first_of(topics[i].begin(), topics[i].end(), reached.begin(), reached.end());
+      if (sink < 0 || from == topics[i].end()) continue;
+      reached.push_back(sink);
+      if (Includes(topology, reached.front(), sink)) AddOnce(&loops, sink);
+    }
+  }
+  return loops;
+}
+
 std::vector<std::vector<int>> ChildrenOf(const Topology& topology) {
   std::vector<std::vector<int>> children(topology.nodes.size());
   for (std::size_t i = 0; i < topology.nodes.size(); ++i) {

@@ -19,6 +19,8 @@ struct Part {
 };
 
 std::vector<Part> PartsOf(const Topology& topology);
+// The topics that records of a pattern reach, and that it matches: they would go round for ever.
+std::vector<int> LoopsOf(const Topology& topology);
 // By node.
 std::vector<std::vector<int>> ChildrenOf(const Topology& topology);
 

@@ -132,6 +132,10 @@ class Planner {
     for (const std::string& mistake : topology_.mistakes) mistakes.Add(mistake);
     mistakes.Require(!plan_.dead_letters.needs_key,
                      "dead_letter_topic is compacted, so it would lose records");
+    for (const int topic : LoopsOf(topology_)) {
+      mistakes.Add(topology_.topics[static_cast<std::size_t>(topic)].name +
+                   " matches the pattern that its records come from");
+    }
     std::set<std::string> read;
     for (const Part& part : plan_.parts) {
       plan_.partitions.push_back(CheckPartitions(part, &mistakes));

@@ -108,16 +108,18 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
                                       absl::FunctionRef<absl::Status(const Record&)> tell) const {
   const int64_t before = task.Time(clock_);
   if (time <= before) return absl::OkStatus();
-  task.Observe(clock_, time);
   // The wait is over for the records of a side from before this.
   const auto limit = [&](bool is_left, int64_t now) {
     return now - grace_ - SideOf(is_left).reach;
   };
   StateStore& store = task.store(unjoined_);
   absl::Status status;
+  bool has_room = true;
   const auto visit = [&](std::string_view key, const StoredValue& stored) {
     const bool is_left = key.size() <= kSideAt || key[kSideAt] != 0;
     if (stored.timestamp >= limit(is_left, time)) return true;
+    has_room = task.HasRoomFor(unjoined_, time);
+    if (!has_room) return false;
     store.Put(key, std::nullopt, stored.timestamp);
     status = task.OfHeldResults(unjoined_, TellEach(key, stored, tell));
     return status.ok();
@@ -125,10 +127,12 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
   const bool left_waits_longer = !is_outer_ || left_.reach >= right_.reach;
   const int64_t both = limit(left_waits_longer, time);
   store.ScanTimes(0, both - 1, visit);
-  if (!status.ok() || !is_outer_) return status;
-  // Only what has become due: the records of the other side stay between these for long.
-  store.ScanTimes(std::max(both, limit(!left_waits_longer, before)),
-                  limit(!left_waits_longer, time) - 1, visit);
+  if (status.ok() && is_outer_) {
+    // Only what has become due: the records of the other side stay between these for long.
+    store.ScanTimes(std::max(both, limit(!left_waits_longer, before)),
+                    limit(!left_waits_longer, time) - 1, visit);
+  }
+  if (has_room) task.Observe(clock_, time);
   return status;
 }
 

@@ -13,6 +13,8 @@ namespace eventlog::inline v1 {
 
 using streams_internal::Runner;
 
+StreamsBuilder::StreamsBuilder() : topology_(std::make_shared<streams_internal::Topology>()) {}
+
 absl::StatusOr<Streams> Streams::Start(Log& log, const StreamsBuilder& program,
                                        const StreamsOptions& options) {
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "Streams"));

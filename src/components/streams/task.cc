@@ -61,6 +61,9 @@ Task::Task(const Program& program, int part, int32_t partition)
     stores_[static_cast<std::size_t>(number)] = std::move(store);
     has_time_ = has_time_ || spec.retention != absl::InfiniteDuration();
   }
+  for (const int topic : plan.sources) {
+    may_lose_topics_ |= program.topology.topics[static_cast<std::size_t>(topic)].is_pattern;
+  }
   for (const int number : plan.nodes) {
     const Node& node = program.topology.nodes[static_cast<std::size_t>(number)];
     reads_global_ = reads_global_ || node.global >= 0;
@@ -112,6 +115,12 @@ void Task::SetPosition(const OffsetsByPartition& committed) {
       times_[i] = std::max(times_[i], TimeOf(program_.topology.clocks[i], metadata));
     }
   }
+  for (const MemoryStore* const store : own_stores_) {
+    // All topics that had its time were deleted. The record that moved it last has left an entry.
+    const int clock = store->spec().clock;
+    if (!may_lose_topics_ || clock < 0 || Time(clock) >= 0) continue;
+    times_[static_cast<std::size_t>(clock)] = std::min(store->newest(), kLatestTime);
+  }
   AgeStores(stream_time_);
   for (MemoryStore* const store : own_stores_) store->Committed();
 }
@@ -142,6 +151,13 @@ bool Task::Process(Source* source) {
   Begin(&record);
   absl::Status status = CallOperators(*source, record, time);
   if (status.ok() && !PunctuateByRecords(time)) return false;
+  if (record_.full_store >= 0) {
+    if (TellHeldResults()) return false;
+    takes_all_ = true;  // the record itself makes them, so they cannot be told before it
+    const bool is_done = Process(source);
+    takes_all_ = false;
+    return is_done;
+  }
   if (status.ok()) {
     const absl::StatusOr<bool> fits = Fits();
     if (fits.ok() && !*fits) {
@@ -167,6 +183,26 @@ bool Task::Process(Source* source) {
   return true;
 }
 
+bool Task::HasRoomFor(int store, int64_t time) {
+  if (takes_all_ || bytes() - record_.bytes_before < program_.log_options.max_write_bytes / 4) {
+    return true;
+  }
+  record_.full_store = store;
+  record_.full_time = time;
+  return false;
+}
+
+bool Task::TellHeldResults() {
+  const int64_t time = record_.full_time;
+  const auto own = std::find_if(timers_.begin(), timers_.end(), [&](const OwnTimer& timer) {
+    const auto& stores = program_.topology.nodes[static_cast<std::size_t>(timer.node)].stores;
+    return std::find(stores.begin(), stores.end(), record_.full_store) != stores.end();
+  });
+  Undo();
+  const int64_t before = bytes();
+  return !PunctuateAlone(*own, time) || bytes() > before;
+}
+
 absl::StatusOr<bool> Task::Fits() const {
   const int64_t most = program_.log_options.max_write_bytes / 2;
   if (bytes() <= most) return true;
@@ -178,7 +214,9 @@ absl::StatusOr<bool> Task::Fits() const {
 
 absl::Status Task::CallOperators(const Source& source, const RecordView& record, int64_t time) {
   if (time < 0 && source.own_time != nullptr) {
-    EVENTLOG_RETURN_IF_ERROR((*source.own_time)(record));  // once more, for the reason
+    // Once more, for the reason.
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t own, (*source.own_time)(record));
+    EVENTLOG_RETURN_IF_ERROR(CheckTime(own));
   }
   EVENTLOG_RETURN_IF_ERROR(CheckTime(time));
   AgeStores(std::max(stream_time_, time));
@@ -190,7 +228,8 @@ absl::Status Task::CallOperators(const Source& source, const RecordView& record,
 
 absl::Status Task::CheckTime(int64_t time) {
   if (time < 0 || time > kLatestTime) {
-    return absl::InvalidArgumentError("the record has no time from 1970 to 9999");
+    return absl::InvalidArgumentError(
+        fmt::format("the record has no time from 1970 to 9999, but {} ms since 1970", time));
   }
   if (!has_time_ || time <= latest_time_) return absl::OkStatus();
   latest_time_ = absl::ToUnixMillis(program_.log_options.clock->Now() + kMostAhead);
@@ -229,6 +268,7 @@ bool Task::SetAside(const RecordView& record, const absl::Status& why) {
 
 void Task::Begin(const RecordView* source) {
   record_.source = source;
+  if (!timers_.empty()) record_.bytes_before = bytes();
   outputs_.SetHeaders(source == nullptr ? HeadersView() : source->headers());
 }
 
@@ -268,6 +308,7 @@ absl::StatusOr<int> Task::FindTopic(const std::string& name) {
                           reason == ErrorReason::kInvalidTopicName ||
                           reason == ErrorReason::kReservedTopic;
   if (!is_of_name) log_error_.Update(topic.status());
+  record_.refused.Update(topic.status());
   return topic;
 }
 
@@ -305,6 +346,12 @@ absl::Status Task::CallChildren(int node, const Item& item) {
 
 // --- time
 
+int64_t Task::TimeOfRecords() const {
+  int64_t time = -1;
+  for (const Source& source : inputs_.sources()) time = std::max(time, source.time);
+  return time;
+}
+
 absl::Status Task::CallPunctuation(const OwnTimer& own, int64_t time) {
   absl::Status status = own.timer->punctuate(
       *this, time, [&](const Item& result) { return CallChildren(own.node, result); });
@@ -334,8 +381,7 @@ bool Task::PunctuateAlone(const OwnTimer& own, int64_t time) {
 // restart. It belongs to the record: if it fails, the next version of the program takes both again.
 bool Task::PunctuateByRecords(int64_t time) {
   if (timers_.empty()) return true;
-  int64_t before = -1;
-  for (const Source& source : inputs_.sources()) before = std::max(before, source.time);
+  const int64_t before = TimeOfRecords();
   Begin(nullptr);
   return std::all_of(timers_.begin(), timers_.end(), [&](const OwnTimer& own) {
     const int64_t interval = absl::ToInt64Milliseconds(own.timer->interval);
@@ -404,11 +450,12 @@ std::vector<TopicPartitionOffset> Task::Offsets() const {
   }
   const bool has_moved = std::any_of(inputs_.sources().begin(), inputs_.sources().end(),
                                      [](const Source& source) { return source.has_moved; });
+  const bool all_keep_time = may_lose_topics_ && has_time_;
   std::vector<TopicPartitionOffset> offsets;
   for (const Source& source : inputs_.sources()) {
     // A punctuation moves none, but time.
-    if (has_moved && !source.has_moved) continue;
-    metadata.stream_time = source.time;
+    if (has_moved && !source.has_moved && !all_keep_time) continue;
+    metadata.stream_time = all_keep_time ? TimeOfRecords() : source.time;
     offsets.push_back({source.partition.topic, partition_, source.offset, source.leader_epoch,
                        EncodeCommitMetadata(metadata)});
   }

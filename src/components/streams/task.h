@@ -88,6 +88,7 @@ class Task final : public StreamTask {
   void Drop() override { ++record_.dropped; }
   void DropLate() override { ++record_.late; }
   absl::Status OfHeldResults(int store, absl::Status status) override;
+  bool HasRoomFor(int store, int64_t time) override;
   const RecordView* source() const override { return record_.source; }
 
  private:
@@ -114,11 +115,16 @@ class Task final : public StreamTask {
     absl::Status refused = {};  // why a result cannot be written
     int releasing = -1;         // the store whose held results it has told. −1: none
     bool has_held_error = false;
+    int64_t bytes_before = 0;  // of the task. Only where it has timers
+    int full_store = -1;       // that had more results due than a write has room for. −1: none
+    int64_t full_time = 0;
   };
 
   // False: its results need a write of their own, so it waits for the next pass; or `failure_` says
   // why the program stops.
   bool Process(Source* source);
+  // Undoes the record, and tells a part of the results that had no room. False: none waits.
+  bool TellHeldResults();
   absl::Status CallOperators(const Source& source, const RecordView& record, int64_t time);
   // Undoes a record that has failed, and makes it a dead letter. False as above.
   bool SetAside(const RecordView& record, const absl::Status& why);
@@ -132,6 +138,8 @@ class Task final : public StreamTask {
 
   absl::Status CallNode(int node, const Item& item);
   absl::Status CallChildren(int node, const Item& item);
+  // The highest, without what idle_time adds.
+  int64_t TimeOfRecords() const;
   // One function that time calls. After an error all is undone, and `failure_` is set.
   absl::Status CallPunctuation(const OwnTimer& own, int64_t time);
   // Without a record. False as in Process.
@@ -150,7 +158,8 @@ class Task final : public StreamTask {
   std::map<std::string, std::string> shapes_;  // of these, by name
   std::vector<OwnTimer> timers_;
   bool reads_global_ = false;
-  bool has_time_;  // one of its operators goes by the time of records
+  bool may_lose_topics_ = false;  // a pattern names them, and offsets go with their topic
+  bool has_time_;                 // one of its operators goes by the time of records
 
   std::vector<int64_t> times_;  // by clock
   int64_t stream_time_ = -1;
@@ -160,6 +169,7 @@ class Task final : public StreamTask {
   absl::Status failure_;
   absl::Status log_error_;  // that an operator has met. It may pass, so Run returns it
   bool is_changed_ = false;
+  bool takes_all_ = false;  // HasRoomFor refuses nothing
   TaskOutputs outputs_;
   RecordState record_;
   StreamsDescription::Task description_;

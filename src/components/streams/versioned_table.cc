@@ -34,7 +34,7 @@ Versions::Versions(Topology& topology, const std::string& name, const EntryTypes
       history_(topology.AddStore({.name = name + "-history",
                                   .types = types,
                                   .kind = StoreKind::kKeyValue,
-                                  .retention = retention,
+                                  .retention = absl::Milliseconds(ToMilliseconds(retention)),
                                   .clock = clock_})),
       retention_(ToMilliseconds(retention)) {
   topology.Require(retention >= absl::ZeroDuration(),

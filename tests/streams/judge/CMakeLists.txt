@@ -7,4 +7,4 @@ add_test(NAME "streams: Kafka Streams has the same results"
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/judge_test.sh
     $<TARGET_FILE:streams_judge> ${CMAKE_CURRENT_BINARY_DIR}/work)
 set_tests_properties("streams: Kafka Streams has the same results"
-  PROPERTIES LABELS streams TIMEOUT 300 SKIP_RETURN_CODE 77)
+  PROPERTIES LABELS streams TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -157,6 +157,8 @@ final class Operators {
     in.tell(outer.toStream(), "tables-outer");
     in.tell(in.left.leftJoin(outer, Judge::pair), "join-tables-outer");
     tellGroups(outer, "outer-groups", "tables-outer-groups");
+    var own = in.table1.join(in.table1.mapValues(value -> value + "!"), Judge::pair);
+    tellGroups(own, "self-groups", "tables-self-groups");
     KTable<String, String> foreign =
         in.table1.join(
             in.table2,

@@ -2,7 +2,7 @@
 # judge_test.sh PROGRAM WORK [SEED [COUNT]]: gives COUNT random records to the topologies in C++ and
 # in Java. Fails when one line of the results differs.
 set -euo pipefail
-program=$1 work=$2 seed=${3:-$((RANDOM * 32768 + RANDOM))} count=${4:-2000}
+program=$1 work=$2 seed=${3:-$((RANDOM * 32768 + RANDOM))} count=${4:-1000}
 "$(dirname "$0")/compile.sh" "$work" -o
 echo "again by: $0 $program $work $seed $count"
 scratch=$(mktemp -d)

@@ -68,6 +68,8 @@ void JoinTablesOuter(const Inputs& in) {
   outer.ToStream().To("tables-outer");
   in.left.LeftJoin(outer, LeftPair).To("join-tables-outer");
   outer.GroupBy(ByValue).Count("outer-groups").ToStream().To("tables-outer-groups");
+  const auto own = in.table1.Join(in.table1.MapValues(Mark), Pair);
+  own.GroupBy(ByValue).Count("self-groups").ToStream().To("tables-self-groups");
   const auto foreign = in.table1.Join(in.table2, "own-foreign", KeyIn, Pair);
   foreign.ToStream().To("foreign-key");
   foreign.GroupBy(ByValue).Count("foreign-groups").ToStream().To("foreign-key-groups");

@@ -55,7 +55,7 @@ class StreamTask {
   virtual StateStore& store(int store) = 0;
   // The value of a key in a global table. Null: there is none.
   virtual const StoredValue* FindGlobal(int store, std::string_view key) const = 0;
-  // The number for Result::topic of a topic that a record has chosen.
+  // The number for Result::topic of a topic that a record has chosen. An error is as of AddResult.
   virtual absl::StatusOr<int> FindTopic(const std::string& name) = 0;
   // An operator appends the bytes of a key and a value here, and says so to AddResult. Its error
   // fails the record, whatever the operator returns.
@@ -75,6 +75,9 @@ class StreamTask {
   // Returns `status`, which is that of results that have waited in `store` for their time. An error
   // stops the program: it is not the fault of this record, and would come again with the next one.
   virtual absl::Status OfHeldResults(int store, absl::Status status) = 0;
+  // Whether the write has room for one more of those that are due at `time`. If not, stop: the task
+  // calls the timer of the operator with that time, write after write, and then this record again.
+  virtual bool HasRoomFor(int store, int64_t time) = 0;
   // The record that is being processed. Null in a punctuation.
   virtual const RecordView* source() const = 0;
 };
