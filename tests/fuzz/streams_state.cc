@@ -67,7 +67,7 @@ Outcome ReadOperatorState(std::size_t what, std::string_view bytes) {
     if (!values.ok()) return Outcome::kRefused;
     EVENTLOG_ASSERT(*DecodeUnjoined(EncodeUnjoined(true, *values)) == *values);
   } else if (what == 2) {
-    using Changed = Serde<Change<std::string>>;
+    using Changed = Serde<streams_internal::Change<std::string>>;
     const auto change = WithBudget(budget, [&] { return Changed::Deserialize(bytes); });
     if (!change.ok()) return Outcome::kRefused;
     const auto again = Changed::Deserialize(ToBytes(*change));

@@ -102,12 +102,13 @@ class KStream {
   // For each record here: f(value, std::optional of the table value).
   template <typename VTable, typename F>
   auto LeftJoin(const KTable<K, VTable>& table, F f) const;
-  // As these two, but each record waits in the store "<name>-Buffer" until one comes that is
+  // As Join, but each record waits in the store "<name>-Buffer" until one comes that is
   // `grace` later, so that changes of the table which come out of order still count. The table must
   // be versioned, with a history_retention of `grace` or more.
   template <typename VTable, typename F>
   auto Join(const KTable<K, VTable>& table, absl::Duration grace, const std::string& name,
             F f) const;
+  // As LeftJoin, with that wait.
   template <typename VTable, typename F>
   auto LeftJoin(const KTable<K, VTable>& table, absl::Duration grace, const std::string& name,
                 F f) const;

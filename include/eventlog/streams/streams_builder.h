@@ -43,6 +43,7 @@ class StreamsBuilder {
   KStream<K, V> Stream(std::initializer_list<std::string> topics, F time = nullptr) {
     return Stream<K, V>(std::vector(topics), std::move(time));
   }
+  // As that, for names that are known when the program runs.
   template <typename K, typename V, typename F = std::nullptr_t>
   KStream<K, V> Stream(const std::vector<std::string>& topics, F time = nullptr) {
     using namespace streams_internal;  // NOLINT(build/namespaces)
@@ -58,6 +59,7 @@ class StreamsBuilder {
   KTable<K, V> Table(const std::string& topic, std::string name) {
     return Stream<K, V>(topic).ToTable(std::move(name));
   }
+  // As that, or with older values too.
   template <typename K, typename V>
   KTable<K, V> Table(const std::string& topic, const std::string& name,
                      const TableOptions& options) {

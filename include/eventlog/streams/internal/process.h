@@ -33,8 +33,9 @@ auto HandlesIn(const Punctuation&, const G&, const Rest&... rest) {
 template <typename K, typename V>
 template <typename... Handles>
 std::vector<int> KStream<K, V>::NumbersOf(const Handles&... stores) const {
-  const bool are_own = (topology_->RequireOwn(stores.topology_, "Process") && ...);
-  return are_own ? std::vector<int>{stores.store_...} : std::vector<int>();
+  std::vector<int> numbers = {stores.store_...};
+  if (!(topology_->RequireOwn(stores.topology_, "Process") && ...)) numbers.clear();
+  return numbers;
 }
 
 template <typename K, typename V>
