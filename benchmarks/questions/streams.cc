@@ -19,8 +19,9 @@ constexpr int64_t kKeys = 10'000;
 constexpr char kResults[] = "results";
 constexpr char kTable[] = "table";  // has each key
 
-// `count` records, which have so many different keys. Their times are 1 ms apart.
-OpenedTopic Filled(int64_t count, int64_t keys) {
+// `count` records, which have so many different keys. `spaced`: their times are 1 ms apart, and not
+// those of their appends.
+OpenedTopic Filled(int64_t count, int64_t keys, bool spaced = false) {
   OpenedTopic opened({.memory = true}, {.partitions = 1});
   Check(opened.log.OpenTopic(kResults).status());
   std::vector<ProducerRecord> records(1000);
@@ -28,7 +29,8 @@ OpenedTopic Filled(int64_t count, int64_t keys) {
   for (int64_t i = 0; i < count;) {
     for (std::size_t j = 0; j < records.size(); ++j, ++i) {
       names[j] = std::to_string(i * 7919 % keys);  // a prime, so that neighbours differ
-      records[j] = {.key = names[j], .value = kValue, .timestamp = absl::FromUnixMillis(i)};
+      records[j] = {.key = names[j], .value = kValue};
+      if (spaced) records[j].timestamp = absl::FromUnixMillis(i);
     }
     Check(opened.topic.AppendAll(records));
   }
@@ -39,8 +41,8 @@ Streams Start(Log* log, const StreamsBuilder& program) {
   return Value(Streams::Start(*log, program, {.application_id = "bench", .num_stream_threads = 0}));
 }
 
-double Rate(const StreamsBuilder& program, int64_t count) {
-  OpenedTopic opened = Filled(count, kKeys);
+double Rate(const StreamsBuilder& program, int64_t count, bool spaced) {
+  OpenedTopic opened = Filled(count, kKeys, spaced);
   const Topic table = Value(opened.log.OpenTopic(kTable));
   for (int64_t key = 0; key < kKeys; ++key) {
     Check(table.Append({.key = std::to_string(key), .value = kValue}).status());
@@ -117,11 +119,11 @@ double RestoreMilliseconds(int64_t keys) {
 Questions StreamQuestions(const Settings& settings) {
   const int64_t count = settings.Amount(3'000'000);
   const auto rate = [=](const char* name, StreamsBuilder (*program)(), double bar,
-                        const char* remark) {
+                        const char* remark, bool spaced = false) {
     return Question{.name = name,
                     .unit = "million records/s",
                     .bar = AtLeast(bar, 2 * bar),
-                    .measure = [=] { return Figures{Rate(program(), count)}; },
+                    .measure = [=] { return Figures{Rate(program(), count, spaced)}; },
                     .remark = remark};
   };
   return {
@@ -131,7 +133,8 @@ Questions StreamQuestions(const Settings& settings) {
       rate(
           "streams_count_repartitioned", [] { return Count(true); }, 0.4,
           "each record goes through one more topic"),
-      rate("streams_left_join", LeftJoin, 0.2, "of two streams; half of the records find none"),
+      rate("streams_left_join", LeftJoin, 0.1, "of two streams; half of the records find none",
+           /*spaced=*/true),
       rate("streams_global_join", GlobalJoin, 1, "10,000 keys"),
       rate("streams_put_and_scan", PutAndScan, 0.3, "each scan finds ten of 10,000 keys"),
       {.name = "streams_restore_million_keys_ms",

@@ -91,7 +91,7 @@ const MemoryStore::Index& MemoryStore::IndexFor(const KeyRange& range) const {
   const Order order = is_own ? Order::kBytes : range.order;
   std::unique_ptr<Index>& index = indexes_[static_cast<std::size_t>(order)];
   if (index != nullptr) return *index;
-  index = std::make_unique<Index>(Less{{spec_.kind, order, range.window_bytes}});
+  index = std::make_unique<Index>(Less{{}, {spec_.kind, order, range.window_bytes}});
   for (const auto& entry : entries_) index->insert(entry.get());
   return *index;
 }

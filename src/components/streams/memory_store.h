@@ -90,6 +90,7 @@ class MemoryStore final : public StateStore {
     static std::string_view KeyOf(std::string_view key) { return key; }
     static std::string_view KeyOf(const std::unique_ptr<Entry>& entry) { return entry->key; }
     static std::string_view KeyOf(const Entry* entry) { return entry->key; }
+    static std::string_view KeyOf(const KeyRange::Bound& bound) { return bound.first; }
   };
   struct Hash : ByKey {
     std::size_t operator()(const auto& key) const {
@@ -99,11 +100,12 @@ class MemoryStore final : public StateStore {
   struct Equal : ByKey {
     bool operator()(const auto& one, const auto& other) const { return KeyOf(one) == KeyOf(other); }
   };
-  struct Less {
-    using is_transparent = void;
+  struct Less : ByKey {
     KeyPlace PlaceOf(const Entry* entry) const { return order.PlaceOf(entry->key); }
     static KeyPlace PlaceOf(const KeyRange::Bound& bound) { return bound; }
     bool operator()(const auto& one, const auto& other) const {
+      // The order that windows and joins need for each record is the quick one.
+      if (order.order == KeyRange::Order::kBytes) return KeyOf(one) < KeyOf(other);
       return PlaceOf(one) < PlaceOf(other);
     }
     KeyOrder order;
