@@ -25,7 +25,7 @@ class KGroupedTable;
 // Options of StreamsBuilder::Table and KStream::ToTable.
 struct TableOptions {
   // Makes it a versioned table: the newest value of a key is that with the latest time, and older
-  // ones are kept for so long after they were replaced, in the store "<name>-history". A stream
+  // ones are kept for so long after they were replaced, in a store of their own. A stream
   // that joins the table finds the value of its record's time. Joins of tables and GroupBy pass
   // over changes that come out of order; ToStream has them. Records that are older than this are
   // late. Default: the table has no versions, and the last record of a key counts. Not negative.

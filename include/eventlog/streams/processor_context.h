@@ -28,7 +28,8 @@ struct Punctuation {
 struct ForwardOptions {
   // Rounded down to the millisecond. The result fails as a record with that time would.
   std::optional<absl::Time> timestamp = {};
-  std::optional<HeadersView> headers = {};  // in place of all others
+  // In place of all others.
+  std::optional<HeadersView> headers = {};
 };
 
 // What a function knows of its call. Valid until it returns, and only on its thread.
