@@ -66,7 +66,9 @@ TEST_CASE("a global table is read to its end before the first record, also after
     REQUIRE(streams->CatchUp() == absl::OkStatus());
     CHECK(out.GetWatermarks(0)->high_watermark == 2 * run);
     // Nobody commits there, and nothing is behind.
-    for (const auto& partition : log.DescribeGroup("shop")->partitions) CHECK(partition.lag == 0);
+    const auto group = log.DescribeGroup("shop");
+    REQUIRE(!group->partitions.empty());
+    for (const auto& partition : group->partitions) CHECK(partition.lag == 0);
   }
 }
 
