@@ -1,4 +1,4 @@
-// error: this function must take .* a KeyValueStore& for each store
+// error: this function must take .* a KeyValueStore& or WindowStore& for each store
 #include "eventlog/streams.h"
 
 using eventlog::KeyValueStore;
