@@ -19,4 +19,5 @@ target_sources(eventlog PRIVATE
   replica_status.cc
   segment_header.cc
   share_state.cc
-  transactions.cc)
+  transactions.cc
+  watermark_note.cc)

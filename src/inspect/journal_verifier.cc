@@ -1,5 +1,6 @@
 #include "inspect/journal_verifier.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "format/journal_list.h"
+#include "format/watermark_note.h"
 #include "inspect/journal_scan.h"
 #include "inspect/stored_file.h"
 #include "io/durable_file.h"
@@ -76,8 +78,11 @@ absl::Status VerifyJournal(FileSystem* file_system, const std::string& log_direc
     }
     for (FoundGroup& found : FindGroups(bytes, checkpoint->generation, checkpoint->log_id)) {
       if (found.group.sequence < checkpoint->sequence) continue;
-      if (!found.group.frames.empty()) ++report->journal_groups;  // else it only marks an opening
-      found.group.frames.clear();                                 // views into `bytes`
+      std::vector<internal::JournalFrame>& frames = found.group.frames;
+      if (!std::all_of(frames.begin(), frames.end(), internal::IsWatermarkNote)) {
+        ++report->journal_groups;  // it has records to replay
+      }
+      frames.clear();  // views into `bytes`
       groups.push_back(std::move(found));
     }
   }

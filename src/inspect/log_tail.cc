@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/clock.h"
 #include "base/error.h"
+#include "format/watermark_note.h"
 #include "inspect/journal_verifier.h"
 #include "inspect/verify_report.h"
 #include "io/directory_lock.h"
@@ -108,6 +109,7 @@ void LogTail::ShowChunks() {
 bool LogTail::HasFrame(const StoredGroup& group, bool is_durable) const {
   const auto& frames = group.group.frames;
   return std::any_of(frames.begin(), frames.end(), [&](const internal::JournalFrame& frame) {
+    if (internal::IsWatermarkNote(frame)) return false;
     const internal::CatalogTopic* const topic = metadata_->FindTopic(frame.topic_id);
     return (topic == nullptr || IsDurable(*topic)) == is_durable;
   });
@@ -152,6 +154,7 @@ void LogTail::ShowProven() {
 // records of the other, so FindBehind needs to look at one only.
 void LogTail::Show(const Group& group) {
   for (const internal::JournalFrame& frame : group->group.frames) {
+    if (internal::IsWatermarkNote(frame)) continue;
     auto& frames = journaled_[{frame.topic_id, frame.partition}];
     const auto end = frame.end_offset();
     const auto holder = frames.lower_bound(end);

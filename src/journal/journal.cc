@@ -181,6 +181,7 @@ absl::Status Journal::WriteGroup(const JournalClients& members, bool sync) {
     member->Collect(&group_);
   }
   if (group_.empty()) return absl::OkStatus();
+  has_note_ = watermarks_->Collect(&group_);
 
   bool left = false;
   bool sync_failed = false;
@@ -211,6 +212,7 @@ absl::Status Journal::WriteReserved(const JournalClients& members, bool sync) {
     return GroupFailed(members, replicate_ == nullptr ? written : AsFailure(written));
   }
   ++next_sequence_;
+  if (has_note_) watermarks_->OnWritten();
   for (const auto& member : members) member->OnWritten(sequence);
   if (sync) {  // requests that need no sync can return now
     Wakeups wakeups;
@@ -266,6 +268,23 @@ absl::StatusOr<Journal::Mark> Journal::SyncAndMark(Carry carry) {
   const auto marker = std::make_shared<Marker>(this, std::move(carry));
   EVENTLOG_RETURN_IF_ERROR(Commit({marker}, true, [&] { return marker->marked.load(); }));
   return marker->mark;
+}
+
+// A member without records that makes the leader write a group, and so a watermark note.
+class Journal::NoteRequest final : public JournalClient {
+ public:
+  void Collect(GroupBuilder* group) override { group->Mark(); }
+  void OnWritten(uint64_t) override { is_done.store(true, std::memory_order_release); }
+  void OnSynced() override {}
+  void OnRefused(const absl::Status&) override { is_done.store(true, std::memory_order_release); }
+
+  std::atomic<bool> is_done{false};
+};
+
+absl::Status Journal::NoteWatermarks(const WatermarkTracker::Source* except) {
+  if (!watermarks_->HasUnnoted(except)) return absl::OkStatus();
+  const auto request = std::make_shared<NoteRequest>();
+  return Commit({request}, /*sync=*/false, [&] { return request->is_done.load(); });
 }
 
 void Journal::PoisonWith(const absl::Status& cause) {

@@ -33,6 +33,7 @@
 #include "format/journal_group.h"
 #include "journal/journal_files.h"
 #include "journal/sync_proof.h"
+#include "journal/watermark_tracker.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -104,8 +105,14 @@ class Journal {
   // is that was written for it (R11, second step). Without disk space there is no such group.
   absl::StatusOr<Mark> SyncAndMark(Carry carry = nullptr);
 
-  // The same before the log is closed. Syncs even if there is nothing new, because an error then
-  // shows that the disk is gone. No other call may be under way.
+  // Writes a watermark note, without a sync, if partitions other than `except` need one (R22). A
+  // full disk is no error: the next group that is written carries the note. FailedPrecondition
+  // (kPoisoned). Blocks like Commit.
+  absl::Status NoteWatermarks(const WatermarkTracker::Source* except = nullptr);
+  const std::shared_ptr<WatermarkTracker>& watermarks() const { return watermarks_; }
+
+  // The same as SyncAndMark before the log is closed. Syncs even if there is nothing new, because
+  // an error then shows that the disk is gone. No other call may be under way.
   absl::Status SyncToClose();
 
   // Call it when a checkpoint that starts at `mark` is durable (R4).
@@ -151,6 +158,7 @@ class Journal {
   static constexpr uint32_t kSettled = 3;
 
   class Marker;
+  class NoteRequest;
 
   // Leads groups while the request needs it and there is no other leader. True: the request must
   // wait for its word.
@@ -180,11 +188,13 @@ class Journal {
   const int64_t max_bytes_;
   Health* const health_;
   JournalFiles files_;
+  const std::shared_ptr<WatermarkTracker> watermarks_ = std::make_shared<WatermarkTracker>();
   Replicate replicate_;                               // null: there are no replicas
   SyncProof* proof_ = nullptr;                        // null: the log is not shared
   Uuid log_id_;                                       // constant after Start
   uint64_t generation_ = 0;                           // constant after Start
   GroupBuilder group_;                                // leader's
+  bool has_note_ = false;                             // leader's: group_ has a watermark note
   JournalClients members_;                            // leader's: it has the memory of the last one
   uint64_t next_sequence_ = 1;                        // leader's
   absl::Duration last_group_ = absl::ZeroDuration();  // leader's: how long one of several took

@@ -17,6 +17,7 @@ std::unique_ptr<ArenaChunk> Partition::BeginChunk(int64_t base_timestamp_ms) {
   header.base_timestamp_ms = base_timestamp_ms;
   header.leader_epoch = leader_epoch_.load(std::memory_order_relaxed);
   spare_chunk_->Begin(header);
+  bypass_.TrackUntil(WatermarkTracker::Source::kOpenEnded);
   return std::move(spare_chunk_);
 }
 

@@ -21,6 +21,7 @@ class PartitionEnds {
 
   int64_t log_start() const { return log_start_.load(std::memory_order_acquire); }
   int64_t high_watermark() const { return high_watermark_.load(std::memory_order_acquire); }
+  const std::atomic<int64_t>* shared_high_watermark() const { return &high_watermark_; }
   WaitSet* waiters() { return &waiters_; }
 
   // --- under the partition's lock

@@ -12,6 +12,7 @@
 #include "format/file_names.h"
 #include "format/journal_group.h"
 #include "format/journal_list.h"
+#include "format/watermark_note.h"
 #include "fuzz/allocations.h"
 #include "fuzz/bytes.h"
 #include "fuzz/records.h"
@@ -82,6 +83,8 @@ void CheckGroup(const internal::JournalGroup& group, std::string_view bytes) {
     EVENTLOG_ASSERT(Within(bytes, records, records + frame.records.size()));
     EVENTLOG_ASSERT(CheckRecords(frame.records) == frame.record_count);
     builder.Add(frame);
+    const auto note = internal::DecodeWatermarkNote(frame);
+    EVENTLOG_ASSERT(note.ok() || IsRefusal(note.status()));
   }
   EVENTLOG_ASSERT(builder.Finish(group.generation, group.sequence, group.synced_upto,
                                  JournalLogId()) == bytes.substr(0, builder.bytes()));

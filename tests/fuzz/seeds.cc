@@ -13,6 +13,7 @@
 #include "format/compression.h"
 #include "format/fixtures.h"
 #include "format/journal_list.h"
+#include "format/watermark_note.h"
 #include "fuzz/corpus.h"
 #include "replication/messages.h"
 #include "support/batch_factory.h"
@@ -217,6 +218,7 @@ std::string Piece(int where, uint64_t sequence, uint64_t synced_upto, int frames
     internal::JournalFrame frame = internal::FixtureFrames(records)[i % 2 == 0 ? 0 : 1];
     builder.Add(frame);
   }
+  if (frames > 1) internal::AddWatermarkNote({{1, 0, 5}, {2, 1, 9}}, &builder);
   const std::string_view group = builder.Finish(7, sequence, synced_upto, LogId());
   return static_cast<char>(where) + Le(static_cast<uint16_t>(group.size())) + std::string(group);
 }

@@ -5,6 +5,7 @@
 #include "cli/result.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "format/watermark_note.h"
 #include "inspect/log_file.h"
 
 namespace eventlog::inline v1::cli {
@@ -55,6 +56,7 @@ class Dump {
     return output_->Append(
         fmt::vformat(fmt::string_view(format), fmt::make_format_args(arguments...)));
   }
+  absl::Status PrintNote(const internal::JournalFrame& frame) const;
   absl::Status PrintFrame(const internal::JournalFrame& frame) const;
   absl::Status PrintBatch(const SegmentPart& part) const;
 
@@ -121,7 +123,17 @@ absl::StatusOr<int> Dump::operator()(const internal::Checkpoint& checkpoint) con
   return kExitGood;
 }
 
+absl::Status Dump::PrintNote(const internal::JournalFrame& frame) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto watermarks, internal::DecodeWatermarkNote(frame));
+  for (const internal::NotedWatermark& each : watermarks) {
+    EVENTLOG_RETURN_IF_ERROR(Print("  note of {}-{}: high_watermark {}\n", each.topic_id,
+                                   each.partition, each.high_watermark));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Dump::PrintFrame(const internal::JournalFrame& frame) const {
+  if (internal::IsWatermarkNote(frame)) return PrintNote(frame);
   EVENTLOG_RETURN_IF_ERROR(
       Print("  frame of {}-{}: offsets {} to {}, bytes {}, batch_base_offset {}, leader_epoch {}\n",
             frame.topic_id, frame.partition, frame.first_offset, frame.end_offset() - 1,

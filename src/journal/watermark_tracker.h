@@ -1,0 +1,77 @@
+// Tracks the partitions whose acknowledged records have bypassed the journal, by a bulk write or
+// through the arena. The next journal group then carries their high watermarks in a note (R22).
+// Appends do no work for this: the tracker reads the high watermarks when a group is built.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <limits>
+#include <list>
+#include <memory>
+#include <utility>
+
+#include "base/mutex.h"
+#include "format/journal_group.h"
+
+namespace eventlog::inline v1::internal {
+
+// Thread-safe. No other lock is taken while its lock is held.
+class WatermarkTracker {
+ public:
+  // The tracker's view of one partition.
+  class Source {
+   public:
+    static constexpr int64_t kOpenEnded = std::numeric_limits<int64_t>::max();
+
+    // `high_watermark` must outlive this object. `tracker` is null if there is no journal.
+    Source(std::shared_ptr<WatermarkTracker> tracker, int32_t topic_id, int32_t partition,
+           const std::atomic<int64_t>* high_watermark)
+        : tracker_(std::move(tracker)),
+          topic_id_(topic_id),
+          partition_(partition),
+          high_watermark_(high_watermark) {}
+    ~Source() { StopTracking(); }
+    Source(const Source&) = delete;
+    Source& operator=(const Source&) = delete;
+
+    // Tracks the partition until a written note reaches `end_offset`. Call it before records that
+    // bypass the journal become visible. Replaces the offset of an earlier call.
+    void TrackUntil(int64_t end_offset);
+    void StopTracking();
+
+   private:
+    friend class WatermarkTracker;
+
+    const std::shared_ptr<WatermarkTracker> tracker_;
+    const int32_t topic_id_;
+    const int32_t partition_;
+    const std::atomic<int64_t>* const high_watermark_;
+    // Guarded by the tracker's lock.
+    bool is_tracked_ = false;
+    std::list<Source*>::iterator place_;
+    int64_t until_ = 0;
+    int64_t noted_ = 0;      // the journal covers the records below it
+    int64_t collected_ = 0;  // in the group that is being written
+  };
+
+  // Whether a partition other than `except`, which may be null, has acknowledged records that the
+  // journal does not cover.
+  bool HasUnnoted(const Source* except) const;
+
+  // For the journal's leader. Call Collect after the group's other frames were added, and OnWritten
+  // only if Collect returned true and the group was written.
+  bool Collect(GroupBuilder* group) {
+    return !is_empty_.load(std::memory_order_acquire) && CollectTracked(group);
+  }
+  void OnWritten();
+
+ private:
+  bool CollectTracked(GroupBuilder* group);
+  void Remove(Source* source) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  mutable Mutex mutex_;
+  std::list<Source*> tracked_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> is_empty_{true};
+};
+
+}  // namespace eventlog::inline v1::internal
