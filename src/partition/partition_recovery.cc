@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/error.h"
@@ -11,6 +12,7 @@
 #include "partition/segment_repair.h"
 #include "partition/segment_set.h"
 #include "partition/tail.h"
+#include "segment/segment_end.h"
 #include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::internal {
@@ -51,6 +53,8 @@ class Recovery final : public PartitionRecovery {
   absl::Status RemoveSegment(const SegmentName& segment);
   absl::Status RemoveLeftovers();
   absl::Status CheckCheckpointedFile();
+  absl::Status CheckNoneMissing() const;
+  std::optional<int64_t> EndOffsetOf(const FoundSegment& found) const;
   absl::Status ScanSegments();
   absl::StatusOr<bool> ScanOne(FoundSegment* found);
   absl::Status FindTransactions();
@@ -168,6 +172,35 @@ absl::Status Recovery::CheckCheckpointedFile() {
         ErrorReason::kDurableDataMissing,
         fmt::format("{}: {} bytes long, but {} bytes (offsets below {}) are proven durable", path,
                     named->bytes, start_.position, start_.end_offset));
+  }
+  return absl::OkStatus();
+}
+
+// nullopt: the file is corrupt or unreadable, which a reader of its records reports.
+std::optional<int64_t> Recovery::EndOffsetOf(const FoundSegment& found) const {
+  if (found.name.is_replacement()) return found.name.end_offset;
+  const auto file = input_.files->Open(PathOf(found));
+  if (!file.ok()) return std::nullopt;
+  const std::optional<int64_t> indexed =
+      LastIndexedPosition(file_system_, input_.name.directory, found.name, found.bytes);
+  return ReadEndOffset(file->get(), input_.name.identity.Seed(),
+                       indexed.value_or(kSegmentHeaderBytes), found.bytes);
+}
+
+// The segments up to the checkpointed one must cover all offsets from the log start on.
+absl::Status Recovery::CheckNoneMissing() const {
+  std::optional<int64_t> expected = start_.log_start_offset;
+  for (const FoundSegment& found : found_) {
+    if (found.name.base_offset > start_.segment_base_offset) break;
+    if (expected.has_value() && *expected < found.name.base_offset) {
+      return MakeError(
+          ErrorReason::kDurableDataMissing,
+          fmt::format("{}: the segment with offsets {} to {} is missing; copy it from a backup, "
+                      "or recover with mode skip",
+                      SegmentPath(input_.name.directory, *expected), *expected,
+                      found.name.base_offset - 1));
+    }
+    if (IsBeforeCheckpoint(found)) expected = EndOffsetOf(found);
   }
   return absl::OkStatus();
 }
@@ -438,6 +471,7 @@ absl::Status Recovery::Examine() {
     EVENTLOG_RETURN_IF_ERROR(FindTransactions());
   }
   EVENTLOG_RETURN_IF_ERROR(CheckCheckpointedFile());
+  EVENTLOG_RETURN_IF_ERROR(CheckNoneMissing());
   EVENTLOG_RETURN_IF_ERROR(ScanSegments());
   EVENTLOG_RETURN_IF_ERROR(ReplayFrames());
   return JudgeEnd();
