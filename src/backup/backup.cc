@@ -3,67 +3,160 @@
 #include <memory>
 #include <utility>
 
-#include "backup/log_source.h"
+#include "backup/copier.h"
+#include "backup/loss_check.h"
+#include "backup/restore_target.h"
 #include "backup/target.h"
 #include "base/error.h"
+#include "base/log_time.h"
+#include "fmt/format.h"
 #include "format/file_names.h"
+#include "format/leader_epoch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-// How often the log may change while it is read, or delete a file before it is copied.
-constexpr int kMostTries = 1000;
+constexpr int kMostAttempts = 1000;
 
-absl::Status CheckLog(const BackupInput& input) {
-  const std::string& directory = input.log_directory;
-  const auto has = [&input](const std::string& path) {
-    return !absl::IsNotFound(
-        input.file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
+absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) {
+  const auto has = [file_system](const std::string& path) {
+    return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
-  if (!has(CatalogPath(directory)) && !has(CheckpointPath(directory))) {
-    return MakeError(ErrorReason::kDirectoryNotFound, directory + ": there is no log");
-  }
-  const std::string replica = SegmentsDirectory(ReplicaDirectory(directory));
-  if (!input.file_system->List(replica).ok()) return absl::OkStatus();
-  return MakeError(ErrorReason::kNotLeader,
-                   directory + " belongs to a replica: a copy would be another one of its name");
+  if (has(CatalogPath(directory)) || has(CheckpointPath(directory))) return absl::OkStatus();
+  return MakeError(ErrorReason::kDirectoryNotFound, directory + ": there is no log");
 }
 
-// What looks missing or damaged may have been written or replaced just now. Then it looks different
-// the next time.
-absl::StatusOr<LogSource> ReadSource(const BackupInput& input) {
-  absl::StatusOr<LogSource> source;
-  for (int i = 0; i < kMostTries; ++i) {
-    const absl::Status last = source.status();
-    input.hold_still([&] { source = ReadLogSource(input.file_system, input.log_directory); });
-    const bool may_pass = absl::IsNotFound(source.status()) || absl::IsDataLoss(source.status());
-    if (absl::IsUnavailable(source.status()) || (may_pass && source.status() != last)) continue;
-    if (!absl::IsNotFound(source.status())) return source;
-    return MakeError(ErrorReason::kDurableDataMissing, std::string(source.status().message()));
+// A file that looks missing or corrupt may be one that the writer is replacing. Then the next
+// attempt ends differently.
+absl::Status RetryWhileChanging(absl::FunctionRef<absl::Status()> attempt) {
+  absl::Status status;
+  for (int i = 0; i < kMostAttempts; ++i) {
+    const absl::Status last = std::exchange(status, attempt());
+    const bool may_pass = absl::IsNotFound(status) || absl::IsDataLoss(status);
+    if (!absl::IsUnavailable(status) && !(may_pass && status != last)) break;
   }
-  return source;
+  if (!absl::IsNotFound(status)) return status;
+  return MakeError(ErrorReason::kDurableDataMissing, std::string(status.message()));
+}
+
+absl::StatusOr<LogMetadataFiles> ReadSourceMetadata(FileSystem* file_system,
+                                                    const std::string& directory) {
+  EVENTLOG_RETURN_IF_ERROR(CheckHasLog(file_system, directory));
+  LogMetadataFiles metadata;
+  const auto read = [&]() -> absl::Status {
+    EVENTLOG_ASSIGN_OR_RETURN(metadata, ReadMetadataFiles(file_system, directory));
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(RetryWhileChanging(read));
+  return metadata;
+}
+
+// What a backup and a restore have in common.
+class CopyRun {
+ public:
+  explicit CopyRun(const BackupInput& input) : input_(input), time_(input.clock) {}
+
+  absl::Status Start();
+  const Uuid& log_id() const { return log_id_; }
+  const CutSource& source() const { return source_; }
+  // Returns the metadata of the cut that was copied.
+  absl::StatusOr<LogMetadataFiles> CopyWith(LogCopier* copier);
+
+ private:
+  const BackupInput& input_;
+  LogTime time_;
+  LogMoment started_;
+  Uuid log_id_;
+  CutSource source_;
+};
+
+absl::Status CopyRun::Start() {
+  FileSystem* const file_system = input_.file_system;
+  const std::string& directory = input_.log_directory;
+  if (input_.directory.empty()) {
+    return MakeError(ErrorReason::kInvalidOption, "the name of the target directory is empty");
+  }
+  if (file_system->List(SegmentsDirectory(ReplicaDirectory(directory))).ok()) {
+    return MakeError(
+        ErrorReason::kNotLeader,
+        fmt::format("cannot copy {}: a copy of a replica would duplicate its identity", directory));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const auto metadata, ReadSourceMetadata(file_system, directory));
+  time_.ContinueFrom(metadata.checkpoint.made);
+  started_ = time_.Now();
+  log_id_ = metadata.checkpoint.log_id;
+  source_ = {file_system, directory, input_.hold_metadata, metadata.catalog.next_topic_id};
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LogMetadataFiles> CopyRun::CopyWith(LogCopier* copier) {
+  LogMetadataFiles copied;
+  const auto copy = [&]() -> absl::Status {
+    EVENTLOG_RETURN_IF_ERROR(input_.on_copied(0));
+    EVENTLOG_ASSIGN_OR_RETURN(LogCut cut, FindCut(source_));
+    if (cut.metadata.checkpoint.log_id != log_id_) {
+      return absl::FailedPreconditionError(input_.log_directory +
+                                           " was replaced by another log during the copy");
+    }
+    EVENTLOG_RETURN_IF_ERROR(copier->Copy(cut, started_));
+    copied = std::move(cut.metadata);
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(RetryWhileChanging(copy));
+  return copied;
+}
+
+absl::Status WithRemedy(const absl::Status& status, std::string_view remedy) {
+  if (!absl::IsDataLoss(status)) return status;
+  return MakeError(ReasonOf(status), fmt::format("{}; {}", std::string(status.message()), remedy));
 }
 
 }  // namespace
 
 absl::Status BackUp(const BackupInput& input) {
-  if (input.directory.empty()) {
-    return MakeError(ErrorReason::kInvalidOption, "the backup needs a directory");
-  }
-  EVENTLOG_RETURN_IF_ERROR(CheckLog(input));
-  EVENTLOG_ASSIGN_OR_RETURN(LogSource source, ReadSource(input));
+  CopyRun run(input);
+  EVENTLOG_RETURN_IF_ERROR(run.Start());
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
-      BackupTarget::Open(input.file_system, input.directory, source.checkpoint.log_id));
-  LogCopier copier(input.file_system, target->new_directory(), target->directory(),
-                   input.on_copied);
-  absl::Status copied = copier.Copy(std::move(source));
-  for (int i = 1; absl::IsNotFound(copied) && i < kMostTries; ++i) {
-    EVENTLOG_ASSIGN_OR_RETURN(source, ReadSource(input));
-    copied = copier.Copy(std::move(source));
+      BackupTarget::Open(input.file_system, input.directory, input.log_directory, run.log_id()));
+  LogCopier copier(run.source(), target->staging(), target->previous(),
+                   {.verify_all = input.options.verify, .on_copied = input.on_copied});
+  const auto source = run.CopyWith(&copier);
+  EVENTLOG_RETURN_IF_ERROR(
+      WithRemedy(source.status(),
+                 "no backup was made or replaced. Repair the log, then run the backup again"));
+  if (!target->previous().empty() && !input.options.force) {
+    EVENTLOG_RETURN_IF_ERROR(WithRemedy(
+        CheckNothingIsLost(
+            {input.file_system, target->previous(), target->staging(), &*source, &copier}),
+        fmt::format("{} was not replaced. Back up to another directory, or discard its records "
+                    "with the option force",
+                    input.directory)));
   }
-  EVENTLOG_RETURN_IF_ERROR(copied);
-  return target->Replace();
+  return target->Publish();
+}
+
+absl::Status Restore(const BackupInput& input) {
+  CopyRun run(input);
+  EVENTLOG_RETURN_IF_ERROR(run.Start());
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const auto target,
+      RestoreTarget::Open(input.file_system, input.directory, input.log_directory));
+  LogCopier copier(run.source(), target->staging(), /*previous=*/"",
+                   {.may_link = false, .on_copied = input.on_copied});
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(
+      run.CopyWith(&copier).status(),
+      "nothing was restored. Use another backup, or copy this one and run a repair on the copy"));
+  return target->Publish();
+}
+
+absl::StatusOr<absl::Time> ReadBackupTime(FileSystem* file_system, const std::string& directory) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto metadata, ReadSourceMetadata(file_system, directory));
+  if (IsBackupEpoch(metadata.checkpoint.leader_epoch)) {
+    return absl::FromUnixMillis(metadata.checkpoint.made.wall_ms);
+  }
+  return absl::FailedPreconditionError(
+      directory + " is not a backup: it is a log that has been opened for writing");
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,49 +1,64 @@
-// Makes a log of its own from what a log has. When a file is gone before it is copied, the next
-// call, with a newer source, does not copy finished segments again.
+// Writes a cut of a log as a log directory of its own. If the source removes a file before it is
+// copied, the next call with a newer cut keeps the segments that are already in place.
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <set>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "backup/log_source.h"
-#include "eventlog/file_system.h"
+#include "backup/cut.h"
+#include "backup/segment_copier.h"
+#include "format/journal_group.h"
 
 namespace eventlog::inline v1::internal {
 
-// Called with the number of bytes that the copy has got, copied or linked. An error ends the copy.
-using OnCopied = std::function<absl::Status(int64_t bytes)>;
-
 class LogCopier {
  public:
-  // `to`: an empty directory; `older`: that of an older backup, perhaps missing.
-  LogCopier(FileSystem* file_system, std::string to, std::string older, OnCopied on_copied)
-      : file_system_(file_system),
-        to_(std::move(to)),
-        older_(std::move(older)),
-        on_copied_(std::move(on_copied)) {}
+  // `target`: an empty directory. `previous`: the previous backup, or empty if there is none.
+  LogCopier(const CutSource& source, std::string target, std::string previous, CopyPolicy policy)
+      : source_(source),
+        file_system_(source.file_system),
+        target_(std::move(target)),
+        previous_(std::move(previous)),
+        policy_(std::move(policy)) {}
 
-  // When it returns OK, the copy is complete and durable. NotFound: a file of the source is gone.
-  absl::Status Copy(LogSource source);
+  // After OK the copy is complete, verified and durable. `started`: when the backup run began.
+  // Errors as FindCut.
+  absl::Status Copy(const LogCut& cut, const LogMoment& started);
+
+  // Whether the copy shares this file with the previous backup.
+  bool IsReused(const PartitionKey& partition, const SegmentName& segment) const;
 
  private:
-  absl::Status CopyPartition(const LogSource::Key& key, const PartitionSource& partition);
-  absl::Status CopyFinished(const PartitionSource& partition, const SegmentName& segment,
-                            const std::string& to, const std::string& older);
-  bool HasSame(const PartitionSource& partition, const SegmentName& segment, File* file,
-               int64_t bytes, const std::string& older) const;
-  absl::Status WriteJournal(std::vector<GroupBuilder>* groups, Checkpoint* checkpoint);
+  struct CopiedSegment {
+    bool is_complete = false;
+    bool is_reused = false;
+    int64_t bytes = 0;  // as in SegmentExtent
+    int64_t end_offset = 0;
+  };
+  using CopiedSegments = std::map<SegmentName, CopiedSegment>;
 
+  absl::Status CopyTopic(const LogCut& cut, const CatalogTopic& topic);
+  absl::Status CopyPartition(const LogCut& cut, const PartitionKey& key);
+  absl::Status CheckComplete(const LogCut& cut, const PartitionCut& partition,
+                             int64_t end_offset) const;
+  absl::Status CopySegments(const LogCut& cut, const PartitionKey& key,
+                            const std::vector<SegmentExtent>& segments);
+  bool WasDeleted(const CatalogTopic& topic) const;
+  absl::Status RemoveOtherPartitions(const CatalogFile& catalog);
+  absl::Status WriteJournal(Checkpoint* checkpoint);
+
+  const CutSource& source_;
   FileSystem* const file_system_;
-  const std::string to_;
-  const std::string older_;
-  const OnCopied on_copied_;
-  uint64_t generation_ = 0;         // of the log when its files were copied
-  std::set<std::string> finished_;  // segments that the copy has whole, by path
+  const std::string target_;
+  const std::string previous_;
+  const CopyPolicy policy_;
+  uint64_t generation_ = 0;  // of the source when `copied_` was filled
+  std::map<PartitionKey, CopiedSegments> copied_;
+  std::vector<GroupBuilder> journal_;  // the records of this cut that no copied segment has
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -1,5 +1,5 @@
-// The directory that gets a backup. The copy is made beside it, and takes its place when it is
-// complete. Until then an older backup stays where it is.
+// The directory that receives a backup. The copy is assembled in a sibling directory, which
+// replaces the previous backup when it is complete.
 #pragma once
 
 #include <memory>
@@ -15,41 +15,41 @@ namespace eventlog::inline v1::internal {
 
 class BackupTarget {
  public:
-  // `log_id`: of the log that is copied. AlreadyExists: `directory` has something else than an
-  // older backup of the log, or lies in a log, or another backup is being made there.
+  // `source`, `log_id`: of the log that is copied. AlreadyExists: `directory` has anything but a
+  // backup of this log, lies inside a log, or is in use by another backup run.
   static absl::StatusOr<std::unique_ptr<BackupTarget>> Open(FileSystem* file_system,
-                                                            std::string directory,
+                                                            const std::string& directory,
+                                                            const std::string& source,
                                                             const Uuid& log_id);
-  // Removes a copy that was not put in place.
+  // Removes a copy that was not published.
   ~BackupTarget();
   BackupTarget(const BackupTarget&) = delete;
   BackupTarget& operator=(const BackupTarget&) = delete;
 
   // An empty directory for the copy.
-  const std::string& new_directory() const { return new_directory_; }
-  // Where the older backup is, if there is one.
-  const std::string& directory() const { return directory_; }
-  // Puts the copy, which must be durable, in place, and removes the older backup.
-  absl::Status Replace();
+  const std::string& staging() const { return staging_; }
+  // The previous backup. Empty if there is none.
+  std::string previous() const { return has_previous_ ? directory_ : std::string(); }
+  // Renames the copy, which must be durable, into place, and removes the previous backup.
+  absl::Status Publish();
 
  private:
   BackupTarget(FileSystem* file_system, std::string directory, const Uuid& log_id)
       : file_system_(file_system),
         directory_(std::move(directory)),
-        new_directory_(directory_ + ".tmp"),
+        staging_(directory_ + ".tmp"),
         aside_(directory_ + ".old.tmp"),
         log_id_(log_id) {}
-  absl::StatusOr<bool> HasOlder() const;
-  absl::Status CheckParents() const;
-  absl::Status CheckPlace();
-  absl::Status MakeNew();
+  absl::StatusOr<bool> HasPrevious() const;
+  absl::Status Prepare(const std::string& source);
 
   FileSystem* const file_system_;
   const std::string directory_;
-  const std::string new_directory_;
-  const std::string aside_;
+  const std::string staging_;
+  const std::string aside_;  // has the previous backup between the two renames of Publish
   const Uuid log_id_;
-  std::unique_ptr<File> lock_;  // of the new directory; null: that is not, or no longer, this one's
+  bool has_previous_ = false;
+  std::unique_ptr<File> lock_;  // of the staging directory; null: this object does not own it
 };
 
 }  // namespace eventlog::inline v1::internal

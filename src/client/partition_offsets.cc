@@ -5,7 +5,9 @@
 
 #include "base/error.h"
 #include "client/offset_spec.h"
+#include "engine/engine.h"
 #include "fmt/format.h"
+#include "format/leader_epoch.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -42,27 +44,64 @@ absl::StatusOr<TopicPartitionOffset> PartitionOffsets::WithEpoch(int64_t offset)
   return TopicPartitionOffset{*topic_->name(), number_, offset, epoch, ""};
 }
 
-// Leader epochs never decrease from one record to the next, so a binary search finds the cut.
+absl::StatusOr<int64_t> PartitionOffsets::EndOfEpoch(int32_t leader_epoch, int64_t limit) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const int32_t found, EpochBefore(limit));
+  if (IsFromOtherRestore(leader_epoch, found)) leader_epoch = EpochBlockStart(leader_epoch);
+  // Leader epochs never decrease from one record to the next, so a binary search finds the end.
+  int64_t end = limit;
+  for (int64_t below = found > leader_epoch ? partition()->log_start_offset() : end; below < end;) {
+    const int64_t middle = below + (end - below) / 2;
+    EVENTLOG_ASSIGN_OR_RETURN(const int32_t epoch, EpochBefore(middle + 1));
+    if (epoch > leader_epoch) {
+      end = middle;
+    } else {
+      below = middle + 1;
+    }
+  }
+  return end;
+}
+
+// The epochs of replicas rise with elections, which the generation does not count.
+bool PartitionOffsets::IsFromOtherRestore(int32_t leader_epoch, int32_t record_epoch) const {
+  const Engine& engine = *topic_->engine();
+  return engine.kind() == LogKind::kDisk &&
+         internal::IsFromOtherRestore(
+             leader_epoch, {partition()->leader_epoch(), record_epoch, engine.generation()});
+}
+
 absl::Status PartitionOffsets::CheckNotTruncated(int64_t offset, int32_t leader_epoch) const {
   int64_t cut = std::min(offset, partition()->high_watermark());
   if (leader_epoch >= 0) {
-    EVENTLOG_ASSIGN_OR_RETURN(const int32_t found, EpochBefore(cut));
-    int64_t below = found > leader_epoch ? partition()->log_start_offset() : cut;
-    while (below < cut) {
-      const int64_t middle = below + (cut - below) / 2;
-      EVENTLOG_ASSIGN_OR_RETURN(const int32_t epoch, EpochBefore(middle + 1));
-      if (epoch > leader_epoch) {
-        cut = middle;
-      } else {
-        below = middle + 1;
-      }
-    }
+    EVENTLOG_ASSIGN_OR_RETURN(cut, EndOfEpoch(leader_epoch, cut));
   }
-  if (cut == offset) return absl::OkStatus();
+  return cut == offset ? absl::OkStatus() : TruncatedAt(cut, offset);
+}
+
+absl::Status PartitionOffsets::CheckExternalPosition(int64_t offset, int32_t leader_epoch) const {
+  EVENTLOG_RETURN_IF_ERROR(CheckNotTruncated(offset, leader_epoch));
+  if (!IsRestoredEpoch(leader_epoch)) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(int32_t record_epoch, EpochBefore(offset));
+  if (record_epoch < 0) return absl::OkStatus();
+  // If the log has been restored again since that epoch, only a record can confirm it.
+  const int32_t block = EpochBlockStart(leader_epoch);
+  const bool needs_record =
+      record_epoch < block && block < EpochBlockStart(partition()->leader_epoch());
+  if (needs_record) {
+    const int64_t end = partition()->high_watermark();
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t first, EndOfEpoch(block, end));
+    EVENTLOG_ASSIGN_OR_RETURN(record_epoch, EpochBefore(std::min(first + 1, end)));
+  }
+  const bool is_confirmed = !needs_record || EpochBlockStart(record_epoch) == block;
+  if (is_confirmed && !IsFromOtherRestore(leader_epoch, record_epoch)) return absl::OkStatus();
+  // The reader may come from an older backup than this log, and nothing shows where that ended.
+  return TruncatedAt(partition()->log_start_offset(), offset);
+}
+
+absl::Status PartitionOffsets::TruncatedAt(int64_t cut, int64_t position) const {
   return WithActualOffset(
       MakeError(ErrorReason::kLogTruncated,
                 fmt::format("{}-{}: the log was cut at offset {}, and the position {} is beyond it",
-                            *topic_->name(), number_, cut, offset)),
+                            *topic_->name(), number_, cut, position)),
       cut);
 }
 

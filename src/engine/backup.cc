@@ -8,17 +8,18 @@
 
 namespace eventlog::inline v1::internal {
 
-absl::Status Engine::Backup(std::string_view directory) {
+absl::Status Engine::Backup(std::string_view directory, const BackupOptions& options) {
   if (kind() != LogKind::kDisk) {
     return absl::FailedPreconditionError(
-        kind() == LogKind::kMemory ? "a log in memory has no files to copy"
-                                   : "a copy of a replica would be another one of its name");
+        kind() == LogKind::kMemory
+            ? "cannot back up an in-memory log: it has no files"
+            : "cannot back up a replica: the copy would duplicate its identity");
   }
-  // Then little is left in the journal that has to be copied, and the journal has room until the
-  // state is read. Without space for it the backup does without it.
+  // A checkpoint leaves little in the journal to copy, and makes room for appends while the journal
+  // is read. On a full disk the backup continues without it.
   const absl::Status checkpoint = is_read_only() ? absl::OkStatus() : MakeCheckpoint();
   if (!checkpoint.ok() && !IsDiskFull(checkpoint)) return checkpoint;
-  const auto hold_still = [this](absl::FunctionRef<void()> read) {
+  const auto hold_metadata = [this](absl::FunctionRef<void()> read) {
     MutexLock changing(&topic_change_mutex_);
     MutexLock checkpointing(&checkpoint_mutex_);
     read();
@@ -34,7 +35,9 @@ absl::Status Engine::Backup(std::string_view directory) {
   return BackUp({.file_system = has_own_files ? file_system_ : options_.file_system,
                  .log_directory = options_.directory,
                  .directory = std::string(directory),
-                 .hold_still = hold_still,
+                 .options = options,
+                 .clock = clock(),
+                 .hold_metadata = hold_metadata,
                  .on_copied = check_open});
 }
 

@@ -80,6 +80,7 @@ absl::Status Engine::ReadWritten(LogFollower* follower) {
     EVENTLOG_RETURN_IF_ERROR(TakeTopics(*catalog, follower));
   }
   if (auto checkpoint = follower->TakeNewCheckpoint(); checkpoint.has_value()) {
+    generation_ = checkpoint->generation;
     // Records that the checkpoint covers may be deleted.
     bool is_ahead = false;
     for (FoldedTopic* each : folded_) {

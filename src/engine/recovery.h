@@ -31,6 +31,7 @@ struct RecoveryInput {
   RecoveryMode mode = RecoveryMode::kRefuse;
   LogTime* time = nullptr;
   LogKind kind = LogKind::kDisk;  // kReplicated: the leader epoch stays, because nobody leads yet
+  Random* random = nullptr;       // for the first leader epoch of a restored log
 };
 
 struct RecoveredLog {

@@ -118,14 +118,6 @@ struct ShareSnapshot {
   friend bool operator==(const ShareSnapshot&, const ShareSnapshot&) = default;
 };
 
-// A backup has a leader epoch that is a multiple of this, and a next topic id. Both are at least so
-// much above those of its log, which never reaches them.
-//
-// A reader that keeps an offset elsewhere, as a relay does, also keeps the epoch of its record.
-// When the copy is opened in the place of the log, its new records have other epochs than those
-// that the log has got meanwhile. So the relay learns that it has read what is no longer there.
-inline constexpr int32_t kBackupEpochs = 1 << 20;
-
 struct Checkpoint {
   Uuid log_id;
   uint64_t generation = 0;

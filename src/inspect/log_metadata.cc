@@ -7,6 +7,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "format/leader_epoch.h"
 
 namespace eventlog::inline v1::inspect {
 
@@ -52,8 +53,8 @@ absl::Status LogMetadata::Refresh() {
 // A log never goes back, and never reaches the epochs of its backups.
 bool LogMetadata::HasCopy() const {
   return std::pair(checkpoint().generation, checkpoint().sequence) < place_ ||
-         checkpoint().leader_epoch / internal::kBackupEpochs !=
-             leader_epoch_ / internal::kBackupEpochs;
+         internal::EpochBlockStart(checkpoint().leader_epoch) !=
+             internal::EpochBlockStart(leader_epoch_);
 }
 
 void LogMetadata::NotePlace() {

@@ -3,16 +3,16 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <map>
 #include <string>
 #include <utility>
 
+#include "backup/backed_up_log.h"
 #include "backup/copied_log.h"
 #include "base/error.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/catalog_file.h"
-#include "format/checkpoint.h"
 #include "format/file_names.h"
+#include "format/leader_epoch.h"
 #include "io/durable_file.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
@@ -22,23 +22,9 @@ namespace eventlog::internal {
 namespace {
 
 using test::Acknowledged;
+using test::AllFiles;
 using test::CopiedLog;
 using test::TempDir;
-
-// The names and contents of all files in `directory`, or nothing when it is missing.
-std::map<std::string, std::string> AllFiles(FileSystem* files, const std::string& directory) {
-  std::map<std::string, std::string> all;
-  const auto names = files->List(directory);
-  for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
-    const std::string path = directory + "/" + name;
-    if (files->List(path).ok()) {
-      all.merge(AllFiles(files, path));
-    } else {
-      all[path] = ReadWholeFile(files, path, int64_t{1} << 30).value();
-    }
-  }
-  return all;
-}
 
 // A disk on which files of the log cannot get a second name elsewhere, as if they were on another.
 class OtherDisk {
@@ -127,7 +113,7 @@ TEST_CASE("segments of another history are not taken from an older backup", "[ba
   log = open("early");
   topic = *log.OpenTopic("t");
   append('b');
-  REQUIRE(log.Backup("copy").ok());
+  REQUIRE(log.Backup("copy", {.force = true}).ok());
   Log copy = open("copy");
   const auto values = test::ReadTopic(&copy, "t");
   CHECK(values.size() == 30);
@@ -156,7 +142,7 @@ TEST_CASE("who keeps offsets elsewhere notices that a backup has taken the place
     const auto bytes = ReadWholeFile(&files, CatalogPath(directory), 1 << 20);
     return DecodeCatalog(*bytes)->next_topic_id;
   };
-  CHECK(ids_of("copy") >= ids_of("log") + kBackupEpochs - 1);
+  CHECK(ids_of("copy") >= ids_of("log") + kEpochsPerBlock - 1);
 
   log = test::OpenLog({.directory = "copy", .file_system = &files});
   for (int i = 0; i < 3; ++i) REQUIRE(log.OpenTopic("t")->Append({.value = "other"}).ok());
@@ -244,10 +230,10 @@ TEST_CASE("appends go on while a backup holds checkpoints back", "[backup]") {
   FaultFileSystem files(&memory);
   CopiedLog log(&files, "log");
   const Acknowledged before = log.acknowledged();
-  bool reads = false;  // the state of the log, from the catalog on
+  bool reads = false;  // the journal, during which no checkpoint is made
   int64_t appends = 0;
   files.Intercept([&](const FaultFileSystem::Call& call) {
-    reads = reads || call.path == "log/catalog";
+    reads = reads || (call.name == "List" && call.path == "log/journal");
     if (std::exchange(reads, false)) {  // not at the calls of this append
       log.Append("disk", 1);
       ++appends;

@@ -11,6 +11,7 @@ eventlog_test(format
   journal_group_test.cc
   journal_list_test.cc
   key_index_file_test.cc
+  leader_epoch_test.cc
   mutation_test.cc
   offset_commit_test.cc
   preamble_test.cc
@@ -19,4 +20,5 @@ eventlog_test(format
   record_views_test.cc
   segment_header_test.cc
   share_state_test.cc
-  transactions_test.cc)
+  transactions_test.cc
+  watermark_note_test.cc)

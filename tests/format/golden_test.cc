@@ -9,6 +9,7 @@
 #include <iterator>
 
 #include "fixtures.h"
+#include "format/watermark_note.h"
 #include "support/catch.h"
 #include "support/paths.h"
 
@@ -191,6 +192,20 @@ TEST_CASE("the golden group that marks a place stays readable", "[format]") {
   REQUIRE(group.ok());
   CHECK(group->sequence == 345);
   CHECK(group->frames.empty());
+}
+
+TEST_CASE("the golden watermark note stays readable", "[format]") {
+  const std::vector<NotedWatermark> watermarks = {{3, 7, 1000}, {1 << 21, 0, int64_t{1} << 40}};
+  GroupBuilder builder;
+  AddWatermarkNote(watermarks, &builder);
+  const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
+  const std::string golden = Golden("journal_note", encoded);
+  CHECK((golden == encoded));
+  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
+  REQUIRE(group.ok());
+  REQUIRE(group->frames.size() == 1);
+  CHECK(IsWatermarkNote(group->frames[0]));
+  CHECK((*DecodeWatermarkNote(group->frames[0]) == watermarks));
 }
 
 TEST_CASE("the golden arena chunk stays readable", "[format]") {

@@ -22,6 +22,7 @@
 #include "lab/damage.h"
 #include "lab/ext4_cuts.h"
 #include "lab/kills.h"
+#include "lab/mixed_backups.h"
 #include "lab/power_cuts.h"
 #include "lab/random_history.h"
 #include "lab/scenarios.h"
@@ -120,6 +121,19 @@ std::string BackUp(uint64_t seed, const Place& place, Figures* figures) {
   return wrong;
 }
 
+#ifdef EVENTLOG_HAS_MIXED_LOAD
+std::string BackUpUnderMixedLoad(uint64_t seed, const Place& place, Figures* figures) {
+  MixedBackupFigures found;
+  std::string wrong = RunMixedBackups(
+      {.directory = fmt::format("{}/cuts-{}", seed % 4 == 0 ? place.disk : place.memory, seed),
+       .seed = seed,
+       .backups = 25},
+      &found);
+  figures->backups += found.backups;
+  return wrong;
+}
+#endif
+
 std::string KillOwners(uint64_t seed, const Place& place, Figures* figures) {
   TakeOverFigures found;
   std::string wrong = RunTakeOvers(
@@ -164,6 +178,9 @@ std::vector<Campaign> Campaigns() {
       {"faults", "fault points", &Figures::fault_points, FailCalls},
       {"kills", "SIGKILLs", &Figures::sigkills, Kill},
       {"backups", "backups", &Figures::backups, BackUp},
+#ifdef EVENTLOG_HAS_MIXED_LOAD
+      {"cuts", "backups", &Figures::backups, BackUpUnderMixedLoad},
+#endif
       {"shared", "take-overs", &Figures::take_overs, KillOwners},
       {"damage", "corruptions", &Figures::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Figures::ext4_cuts, CutExt4},

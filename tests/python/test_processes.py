@@ -36,6 +36,22 @@ def test_a_log_is_shared_had_alone_or_only_read(directory: Path, processes: Proc
         assert [record.text for record in copy.read("t")] == ["before", "after"]
 
 
+def test_restore_recreates_a_log_and_backup_protects_newer_records(directory: Path) -> None:
+    monday, tuesday, restored = (directory.parent / name for name in ("monday", "tuesday", "restored"))
+    with eventlog.open(directory) as log:
+        for backup in (monday, tuesday):
+            log.topic("t").append(backup.name)
+            log.backup(backup, verify=True)
+    eventlog.restore(monday, restored)
+    with eventlog.open(restored) as log:
+        assert [record.text for record in log.read("t")] == ["monday"]
+        with raises("DURABLE_DATA_MISSING"):
+            log.backup(tuesday)
+        log.backup(tuesday, force=True)
+    with eventlog.open(tuesday, mode="read") as copy:
+        assert [record.text for record in copy.read("t")] == ["monday"]
+
+
 def test_a_log_stays_open_as_long_as_anything_of_it(directory: Path) -> None:
     threads = threading.active_count()
     topic = eventlog.open(directory, shared=False).topic("t")

@@ -28,7 +28,7 @@ from eventlog._consumer import Consumer
 from eventlog._core import DELETE, Record
 from eventlog._errors import Closed, Conflict, Error, Reason, Reject
 from eventlog._job import Job
-from eventlog._log import Log, memory, open
+from eventlog._log import Log, memory, open, restore
 from eventlog._queue import Queue
 from eventlog._task import Task
 from eventlog._time import Duration
@@ -61,6 +61,7 @@ __all__ = [
     "Write",
     "memory",
     "open",
+    "restore",
 ]
 
 # Tracebacks and `help` show the names that users import.

@@ -160,9 +160,16 @@ class Log:
         """Moves a group that nobody uses now, so that it reads records again or leaves some out."""
         self._native.reset(check_name(group, "group"), check_name(topic, "topic"), to_place(to))
 
-    def backup(self, directory: str | PathLike[str]) -> None:
-        """Copies the log while it is in use. A second backup to the same place copies only what is new."""
-        self._native.backup(to_path(directory))
+    def backup(self, directory: str | PathLike[str], *, verify: bool = False, force: bool = False) -> None:
+        """Copies a consistent state of the log while it is in use, and replaces a previous backup atomically.
+
+        Unchanged segments are reused; `verify` reads them too, and repairs the backup from the log. If the log is
+        corrupt or has lost records of the previous backup, this raises `Error` ("CORRUPT_DATA" or
+        "DURABLE_DATA_MISSING") and keeps that backup. `force` accepts the loss of those records.
+        """
+        check_choice(verify, "verify", True, False)
+        check_choice(force, "force", True, False)
+        self._native.backup(to_path(directory), verify, force)
 
     def advance(self, by: Duration) -> None:
         """Moves the time of a log from `memory(now=...)`, and does what is due then."""
@@ -225,6 +232,11 @@ def open(
     shares = shared and mode != "read" and repair is None
     session = Session(lambda events: _core.Log.open(events, path, mode, shares, seconds, repair or ""))
     return Log(session, is_read_only=mode == "read")
+
+
+def restore(backup: str | PathLike[str], directory: str | PathLike[str]) -> None:
+    """Verifies `backup` and copies it to `directory`, which must be missing or empty. The backup does not change."""
+    _core.Log.restore(to_path(backup), to_path(directory))
 
 
 def memory(*, now: datetime | None = None) -> Log:

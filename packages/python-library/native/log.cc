@@ -132,9 +132,14 @@ void BindLog(nb::module_& module) {
       .def("lag", Lag)
       .def("reset", Reset)
       .def("backup",
-           [](OpenLog& open, const nb::bytes& to) {
-             Run([&, path = ToPath(to)] { return open.log.Backup(path); });
+           [](OpenLog& open, const nb::bytes& to, bool verify, bool force) {
+             Run([&, path = ToPath(to)] { return open.log.Backup(path, {verify, force}); });
            })
+      .def_static(
+          "restore",
+          [](const nb::bytes& backup, const nb::bytes& directory) {
+            Run([from = ToPath(backup), to = ToPath(directory)] { return Log::Restore(from, to); });
+          })
       .def("advance", Advance)
       .def("now_millis", NowMillis)
       .def("losses", Losses)

@@ -11,6 +11,7 @@ eventlog_component(cli
   PRIVATE nlohmann_json::nlohmann_json
   SOURCES
     backup_command.cc
+    backup_status_command.cc
     bench_command.cc
     consume_as_reader.cc
     consume_command.cc
@@ -46,6 +47,7 @@ eventlog_component(cli
     verify_command.cc)
 
 add_executable(eventlog_tool
+  command_line_backup.cc
   command_line_group.cc
   command_line_log.cc
   command_line_mirror.cc

@@ -14,6 +14,7 @@
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "inspect/stored_log.h"
+#include "text/time_text.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -44,24 +45,29 @@ int64_t CountNew(Ends older, const Ends& ends) {
   return count;
 }
 
-absl::Status MakeBackup(const BackupCommand& command) {
+// Runs internal::BackUp or internal::Restore with a progress line.
+absl::Status Copy(absl::Status (*copy)(const internal::BackupInput&), internal::BackupInput input,
+                  const std::string& activity, bool shows_progress) {
   Progress progress(
-      {.what = "backing up " + command.directory, .total = SegmentBytes(command.directory)},
-      command.progress);
-  return internal::BackUp({.file_system = FileSystem::Posix(),
-                           .log_directory = command.directory,
-                           .directory = command.target,
-                           .on_copied = [&progress](int64_t bytes) {
-                             progress.Add(bytes);
-                             return absl::OkStatus();
-                           }});
+      {.what = activity + " " + input.log_directory, .total = SegmentBytes(input.log_directory)},
+      shows_progress);
+  input.file_system = FileSystem::Posix();
+  input.on_copied = [&progress](int64_t bytes) {
+    progress.Add(bytes);
+    return absl::OkStatus();
+  };
+  return copy(input);
 }
 
 }  // namespace
 
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
   const auto older = EndsOf(command.target);
-  EVENTLOG_RETURN_IF_ERROR(MakeBackup(command));
+  EVENTLOG_RETURN_IF_ERROR(Copy(internal::BackUp,
+                                {.log_directory = command.directory,
+                                 .directory = command.target,
+                                 .options = {.verify = command.verify, .force = command.force}},
+                                "backing up", command.progress));
   std::string text = fmt::format("{} has a backup of {}", command.target,
                                  HumanBytes(SegmentBytes(command.target)));
   if (older.ok()) {
@@ -69,6 +75,18 @@ absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
     text += fmt::format(", new records since the last one: {}", CountNew(*older, ends));
   }
   EVENTLOG_RETURN_IF_ERROR(output->Append(text + "\n"));
+  return kExitGood;
+}
+
+absl::StatusOr<int> RunRestore(const RestoreCommand& command, Output* output) {
+  EVENTLOG_RETURN_IF_ERROR(Copy(internal::Restore,
+                                {.log_directory = command.backup, .directory = command.directory},
+                                "restoring", command.progress));
+  EVENTLOG_ASSIGN_OR_RETURN(const absl::Time time,
+                            internal::ReadBackupTime(FileSystem::Posix(), command.directory));
+  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
+      "restored {} as of {}: {} verified\n", command.directory,
+      text::TimeText(absl::ToUnixMillis(time)), HumanBytes(SegmentBytes(command.directory)))));
   return kExitGood;
 }
 

@@ -28,7 +28,7 @@ void AddStats(CLI::App* app, Action* action);
 void AddTop(CLI::App* app, Action* action);
 void AddVerify(CLI::App* app, Action* action);
 void AddDump(CLI::App* app, Action* action);
-void AddBackup(CLI::App* app, Action* action);
+void AddBackupCommands(CLI::App* app, Action* action);
 void AddRecover(CLI::App* app, Action* action);
 void AddMirror(CLI::App* app, Action* action);
 void AddHandOver(CLI::App* app, Action* action);

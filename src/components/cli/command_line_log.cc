@@ -1,4 +1,4 @@
-// stats, top, verify, dump, backup, recover and bench: commands about a whole log or its files.
+// stats, top, verify, dump, recover and bench: commands about a whole log or its files.
 #include <limits>
 #include <map>
 
@@ -70,23 +70,6 @@ void AddDump(CLI::App* app, Action* action) {
                  RunDump, &command, action);
   sub->add_option("FILE", command.file, "The file")->required();
   sub->add_flag("--records", command.records, "Print every record too");
-  AddNoProgress(sub, &command.progress);
-}
-
-void AddBackup(CLI::App* app, Action* action) {
-  static BackupCommand command;
-  CLI::App* sub = AddLogCommand(
-      app, "backup", "Copy a log while it is used, with its groups and queues",
-      "Works beside a process that has the log open, and that does not notice. The copy has\n"
-      "everything that was acknowledged before. A later backup to the same place copies only\n"
-      "what is new, and replaces the older one when it is complete. On the log's own disk it\n"
-      "links finished segments instead of copying them: that helps against mistakes, but not\n"
-      "when the disk dies.\n"
-      "Examples:\n"
-      "  eventlog backup shop /backup/shop\n"
-      "  eventlog verify /backup/shop",
-      RunBackup, &command, action);
-  sub->add_option("TARGET", command.target, "The directory that gets the backup")->required();
   AddNoProgress(sub, &command.progress);
 }
 

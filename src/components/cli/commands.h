@@ -159,10 +159,26 @@ absl::StatusOr<int> RunRecover(const RecoverCommand& command, Output* output);
 
 struct BackupCommand {
   std::string directory = {};
-  std::string target = {};  // that gets the backup
+  std::string target = {};  // receives the backup
+  bool verify = false;      // as in BackupOptions
+  bool force = false;       // likewise
   bool progress = true;
 };
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output);
+
+struct RestoreCommand {
+  std::string backup = {};
+  std::string directory = {};
+  bool progress = true;
+};
+absl::StatusOr<int> RunRestore(const RestoreCommand& command, Output* output);
+
+struct BackupStatusCommand {
+  std::string backup = {};
+  std::string max_age = {};  // such as "26h"; empty: no limit
+  bool json = false;
+};
+absl::StatusOr<int> RunBackupStatus(const BackupStatusCommand& command, Output* output);
 
 struct MaintainCommand {
   std::string directory = {};

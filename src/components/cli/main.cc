@@ -74,7 +74,7 @@ int Main(int argc, char** argv) {
   AddTop(&app, &action);
   AddVerify(&app, &action);
   AddDump(&app, &action);
-  AddBackup(&app, &action);
+  AddBackupCommands(&app, &action);
   AddMirror(&app, &action);
   AddHandOver(&app, &action);
   AddRecover(&app, &action);

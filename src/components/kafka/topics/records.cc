@@ -305,10 +305,8 @@ OffsetForLeaderEpochResponse Records::FindEpochs(const OffsetForLeaderEpochReque
       if (answer.error_code != ErrorCode::kNone) continue;
       if (partition.leader_epoch > of->leader_epoch()) continue;
       answer.leader_epoch = partition.leader_epoch;
-      answer.end_offset = of->high_watermark();
-      const absl::Status status =
-          offsets.CheckNotTruncated(of->high_watermark(), partition.leader_epoch);
-      if (const auto cut = ActualOffset(status)) answer.end_offset = *cut;
+      const int64_t end = of->high_watermark();
+      answer.end_offset = offsets.EndOfEpoch(partition.leader_epoch, end).value_or(end);
     }
   }
   return response;

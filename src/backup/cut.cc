@@ -1,0 +1,281 @@
+#include "backup/cut.h"
+
+#include <algorithm>
+#include <limits>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "backup/referenced_ends.h"
+#include "base/error.h"
+#include "catalog/topic_config.h"
+#include "fmt/format.h"
+#include "format/watermark_note.h"
+#include "group/share_groups.h"
+#include "io/durable_file.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int kArenaReads = 3;
+constexpr int64_t kNoEndLimit = std::numeric_limits<int64_t>::max();
+
+template <typename Contents>
+absl::StatusOr<Contents> ReadLiveFile(FileSystem* file_system, const std::string& path,
+                                      absl::StatusOr<Contents> (*decode)(std::string_view)) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes,
+                            ReadReplacedFile(file_system, path, kMaxListBytes));
+  absl::StatusOr<Contents> contents = decode(bytes);
+  if (!contents.ok()) return Annotate(contents.status(), path);
+  return contents;
+}
+
+absl::Status ChangedDuringCut() {
+  return absl::UnavailableError("the log changes faster than its journal can be read");
+}
+
+class CutFinder {
+ public:
+  CutFinder(const CutSource& source, LogCut* cut)
+      : source_(source), file_system_(source.file_system), cut_(*cut) {}
+
+  absl::Status Run();
+
+ private:
+  using Selection = absl::FunctionRef<bool(int32_t topic_id)>;
+
+  absl::StatusOr<ArenaContents> ReadLiveArena(const Checkpoint& checkpoint) const;
+  absl::Status Scan(LogMetadataFiles metadata, Selection is_selected);
+  absl::Status ScanAll(LogMetadataFiles metadata);
+  absl::Status ReadJournalAndMetadata();
+  bool IsScanOutdated(const LogMetadataFiles& before_scan) const;
+  absl::StatusOr<PartitionCut*> FindPartition(const PartitionKey& key);
+  absl::Status AddJournal();
+  absl::Status AddReferenced();
+  void AddArena();
+  absl::Status ExtendTo(const PartitionKey& key, int64_t end_offset);
+
+  const CutSource& source_;
+  FileSystem* const file_system_;
+  LogCut& cut_;
+  std::map<PartitionKey, int64_t> scanned_ends_;
+};
+
+// A chunk that is recycled during the read fails its checksum. Its records are in a segment then.
+absl::StatusOr<ArenaContents> CutFinder::ReadLiveArena(const Checkpoint& checkpoint) const {
+  for (int i = 1;; ++i) {
+    EVENTLOG_ASSIGN_OR_RETURN(ArenaContents arena,
+                              ReadArena(file_system_, source_.log_directory, checkpoint));
+    if (arena.damaged.empty() || i == kArenaReads) return arena;
+  }
+}
+
+// Step 1, in the order in which records move: from the arena to segments.
+absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
+  EVENTLOG_ASSIGN_OR_RETURN(const ArenaContents arena, ReadLiveArena(metadata.checkpoint));
+  for (const JournalFrame& chunk : arena.frames) {
+    if (!is_selected(chunk.topic_id)) continue;
+    int64_t& end = scanned_ends_[{chunk.topic_id, chunk.partition}];
+    end = std::max(end, chunk.end_offset());
+  }
+  // After a newer checkpoint, retention or compaction may remove a segment ahead of the scan. Such
+  // a partition is scanned again from the segment that the newer checkpoint names.
+  std::map<PartitionKey, int64_t> reached_segments;
+  for (;;) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto partitions,
+                              CheckpointedPartitions(source_.log_directory, metadata));
+    for (const auto& [key, partition] : partitions) {
+      const int64_t named = partition.checkpoint.segment_base_offset;
+      const auto [reached, is_first] = reached_segments.try_emplace(key, named);
+      if (!is_selected(key.first) || (!is_first && named <= reached->second)) continue;
+      reached->second = named;
+      const auto tail = ScanAfterCheckpoint(file_system_, partition, kNoEndLimit);
+      if (absl::IsNotFound(tail.status())) continue;  // removed, or the copy reports it as missing
+      EVENTLOG_RETURN_IF_ERROR(tail);
+      if (!tail->segments.empty()) reached->second = tail->segments.back().name.base_offset;
+      scanned_ends_[key] = std::max(scanned_ends_[key], tail->end_offset);
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(Checkpoint now,
+                              ReadLiveCheckpoint(file_system_, source_.log_directory));
+    const auto was_passed = [&reached_segments](const PartitionCheckpoint& entry) {
+      const auto reached = reached_segments.find({entry.topic_id, entry.partition});
+      return reached != reached_segments.end() && entry.segment_base_offset > reached->second;
+    };
+    std::erase_if(now.partitions, [&](const auto& entry) { return !is_selected(entry.topic_id); });
+    if (std::none_of(now.partitions.begin(), now.partitions.end(), was_passed)) {
+      return absl::OkStatus();
+    }
+    metadata.checkpoint = std::move(now);
+  }
+}
+
+// Step 2. The catalog is read last, so that it has every topic of the journal.
+absl::Status CutFinder::ReadJournalAndMetadata() {
+  const std::string& directory = source_.log_directory;
+  EVENTLOG_ASSIGN_OR_RETURN(const Checkpoint before, ReadLiveCheckpoint(file_system_, directory));
+  auto journal = ReadJournal(file_system_, directory, before, RecoveryMode::kRefuse,
+                             /*in_use=*/true);
+  EVENTLOG_ASSIGN_OR_RETURN(cut_.metadata, ReadMetadataFiles(file_system_, directory));
+  // Journal files may be reused as soon as there is another checkpoint.
+  if (cut_.metadata.checkpoint != before) return ChangedDuringCut();
+  EVENTLOG_ASSIGN_OR_RETURN(cut_.journal, std::move(journal));
+  return absl::OkStatus();
+}
+
+// A recovery may have truncated what the scan has found. And no note precedes the deletion of a
+// topic, whose records may have moved to a topic that was scanned before.
+bool CutFinder::IsScanOutdated(const LogMetadataFiles& before_scan) const {
+  const auto is_deleted = [this](const CatalogTopic& topic) {
+    return topic.id < source_.first_new_topic_id &&
+           FindCatalogTopic(cut_.metadata.catalog, topic.id) == nullptr;
+  };
+  const std::vector<CatalogTopic>& topics = before_scan.catalog.topics;
+  return cut_.metadata.checkpoint.generation != before_scan.checkpoint.generation ||
+         std::any_of(topics.begin(), topics.end(), is_deleted);
+}
+
+// Null: the topic is deleted. The catalog has a partition before any other file names it (R13).
+absl::StatusOr<PartitionCut*> CutFinder::FindPartition(const PartitionKey& key) {
+  const auto found = cut_.partitions.find(key);
+  if (found != cut_.partitions.end()) return &found->second;
+  const CatalogFile& catalog = cut_.metadata.catalog;
+  if (key.first < catalog.next_topic_id && FindCatalogTopic(catalog, key.first) == nullptr) {
+    return nullptr;
+  }
+  return MakeError(ErrorReason::kCorruptData,
+                   fmt::format("{}: is older than the log's other files, which have a partition "
+                               "{}-{}",
+                               CatalogPath(source_.log_directory), key.first, key.second));
+}
+
+absl::Status CutFinder::ExtendTo(const PartitionKey& key, int64_t end_offset) {
+  EVENTLOG_ASSIGN_OR_RETURN(PartitionCut* const partition, FindPartition(key));
+  if (partition != nullptr) partition->end_offset = std::max(partition->end_offset, end_offset);
+  return absl::OkStatus();
+}
+
+// Step 3.
+absl::Status CutFinder::AddJournal() {
+  for (const JournalFrame& frame : cut_.journal.frames) {
+    if (IsWatermarkNote(frame)) {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto watermarks, DecodeWatermarkNote(frame));
+      for (const NotedWatermark& each : watermarks) {
+        EVENTLOG_RETURN_IF_ERROR(ExtendTo({each.topic_id, each.partition}, each.high_watermark));
+      }
+      continue;
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(PartitionCut* const partition,
+                              FindPartition({frame.topic_id, frame.partition}));
+    if (partition == nullptr) continue;
+    partition->frames.push_back(frame);
+    partition->end_offset = std::max(partition->end_offset, frame.end_offset());
+  }
+  return absl::OkStatus();
+}
+
+// These chunks only supply records. They do not extend the cut.
+void CutFinder::AddArena() {
+  for (const JournalFrame& chunk : cut_.arena.frames) {
+    const auto partition = cut_.partitions.find({chunk.topic_id, chunk.partition});
+    if (partition != cut_.partitions.end()) partition->second.frames.push_back(chunk);
+  }
+}
+
+// For writers of released versions that write no notes. An offset that the partition does not
+// reach refers to no record: a group may commit any offset.
+absl::Status CutFinder::AddReferenced() {
+  const std::vector<JournalFrame>& frames = cut_.journal.frames;
+  if (std::any_of(frames.begin(), frames.end(), IsWatermarkNote)) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(const auto ends, FindReferencedEnds(cut_.metadata.catalog, frames));
+  for (const auto& [key, end_offset] : ends) {
+    const auto partition = cut_.partitions.find(key);
+    if (partition == cut_.partitions.end() || end_offset <= partition->second.end_offset) continue;
+    PartitionCut extended = partition->second;
+    extended.end_offset = end_offset;
+    EVENTLOG_ASSIGN_OR_RETURN(const auto contents, ReadPartitionContents(file_system_, extended));
+    if (contents.end_offset >= end_offset) partition->second.end_offset = end_offset;
+  }
+  return absl::OkStatus();
+}
+
+// A job may be acknowledged through the arena, where no note precedes it. So the state of queues is
+// scanned first, and the topics that have the jobs' output after it.
+absl::Status CutFinder::ScanAll(LogMetadataFiles metadata) {
+  const int32_t queues = FindTopicId(metadata.catalog, kShareStateTopic);
+  if (queues >= 0) {
+    EVENTLOG_RETURN_IF_ERROR(Scan(std::move(metadata), [=](int32_t id) { return id == queues; }));
+    EVENTLOG_ASSIGN_OR_RETURN(metadata, ReadMetadataFiles(file_system_, source_.log_directory));
+  }
+  return Scan(std::move(metadata), [=](int32_t id) { return id != queues; });
+}
+
+absl::Status CutFinder::Run() {
+  EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles before_scan,
+                            ReadMetadataFiles(file_system_, source_.log_directory));
+  EVENTLOG_RETURN_IF_ERROR(ScanAll(before_scan));
+  absl::Status read;
+  source_.hold_metadata([&] { read = ReadJournalAndMetadata(); });
+  EVENTLOG_RETURN_IF_ERROR(read);
+  if (IsScanOutdated(before_scan)) return ChangedDuringCut();
+  EVENTLOG_ASSIGN_OR_RETURN(cut_.arena, ReadLiveArena(cut_.metadata.checkpoint));
+  EVENTLOG_ASSIGN_OR_RETURN(cut_.partitions,
+                            CheckpointedPartitions(source_.log_directory, cut_.metadata));
+  for (const PartitionCheckpoint& entry : cut_.metadata.checkpoint.partitions) {
+    EVENTLOG_RETURN_IF_ERROR(FindPartition({entry.topic_id, entry.partition}));
+  }
+  for (const auto& [key, end_offset] : scanned_ends_) {
+    EVENTLOG_RETURN_IF_ERROR(ExtendTo(key, end_offset));
+  }
+  EVENTLOG_RETURN_IF_ERROR(AddJournal());
+  AddArena();
+  return AddReferenced();
+}
+
+}  // namespace
+
+absl::StatusOr<Checkpoint> ReadLiveCheckpoint(FileSystem* file_system,
+                                              const std::string& log_directory) {
+  return ReadLiveFile(file_system, CheckpointPath(log_directory), DecodeCheckpoint);
+}
+
+absl::StatusOr<LogMetadataFiles> ReadMetadataFiles(FileSystem* file_system,
+                                                   const std::string& log_directory) {
+  LogMetadataFiles files;
+  EVENTLOG_ASSIGN_OR_RETURN(files.checkpoint, ReadLiveCheckpoint(file_system, log_directory));
+  EVENTLOG_ASSIGN_OR_RETURN(files.catalog,
+                            ReadLiveFile(file_system, CatalogPath(log_directory), DecodeCatalog));
+  if (files.catalog.log_id == files.checkpoint.log_id) return files;
+  return MakeError(ErrorReason::kCorruptData,
+                   fmt::format("{} and {} belong to different logs", CatalogPath(log_directory),
+                               CheckpointPath(log_directory)));
+}
+
+absl::StatusOr<std::map<PartitionKey, PartitionCut>> CheckpointedPartitions(
+    const std::string& log_directory, const LogMetadataFiles& metadata) {
+  std::map<PartitionKey, PartitionCut> partitions;
+  for (const CatalogTopic& topic : metadata.catalog.topics) {
+    EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig config,
+                              FromConfigPairs(topic.partitions, topic.configs));
+    for (int32_t number = 0; number < topic.partitions; ++number) {
+      partitions[{topic.id, number}] = {
+          .directory = PartitionDirectory(log_directory, topic.id, number),
+          .identity = {topic.uuid, number},
+          .is_durable = config.durability != Durability::kProcess};
+    }
+  }
+  for (const PartitionCheckpoint& entry : metadata.checkpoint.partitions) {
+    const auto partition = partitions.find({entry.topic_id, entry.partition});
+    if (partition == partitions.end()) continue;
+    partition->second.checkpoint = entry;
+    partition->second.end_offset = entry.end_offset;
+  }
+  return partitions;
+}
+
+absl::StatusOr<LogCut> FindCut(const CutSource& source) {
+  LogCut cut;
+  EVENTLOG_RETURN_IF_ERROR(CutFinder(source, &cut).Run());
+  return cut;
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,62 @@
+#include "backup/fingerprints.h"
+
+#include "base/checksum.h"
+#include "base/error.h"
+#include "format/record.h"
+#include "segment/segment_scan.h"
+
+namespace eventlog::inline v1::internal {
+
+void Fingerprints::Add(int64_t offset, uint64_t hash) {
+  if (offset < next_offset_ || offset >= end_offset_) return;
+  all_.push_back({offset, hash});
+  next_offset_ = offset + 1;
+}
+
+void Fingerprints::AddRecords(std::string_view records, int64_t base_offset,
+                              int64_t base_timestamp_ms, int32_t leader_epoch) {
+  EncodedRecord record;
+  while (!records.empty() && DecodeRecord(&records, &record).ok()) {
+    const char* const headers =
+        record.headers_with_count == nullptr ? record.headers_end : record.headers_with_count;
+    const int64_t timestamp_ms = TimestampAt(base_timestamp_ms, record.timestamp_delta_ms);
+    uint64_t hash = static_cast<uint64_t>(timestamp_ms) ^ static_cast<uint64_t>(leader_epoch) << 32;
+    hash = Hash64({record.key, record.key_size}, hash);
+    hash = Hash64({record.value, record.value_size}, hash);
+    hash = Hash64({headers, static_cast<std::size_t>(record.headers_end - headers)}, hash);
+    Add(base_offset + record.offset_delta, hash);
+  }
+}
+
+void Fingerprints::AddFrame(const JournalFrame& frame) {
+  AddRecords(frame.records, frame.batch_base_offset, frame.base_timestamp_ms, frame.leader_epoch);
+}
+
+absl::Status Fingerprints::AddSegment(FileSystem* file_system, const std::string& path,
+                                      uint64_t identity_seed) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto file,
+                            file_system->OpenFile(path, FileSystem::Open::kReadOnly));
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t bytes, file->Size());
+  const auto add = [this](const StoredBatch& batch) {
+    const BatchHeader& header = batch.header;
+    if (header.base_offset >= end_offset_) return absl::CancelledError();
+    if (header.next_offset() <= next_offset_) return absl::OkStatus();
+    if (batch.records.empty() && header.record_count > 0) {
+      // This program lacks the codec. Such a batch is never encoded anew.
+      Add(header.last_offset(), header.body_hash);
+    }
+    AddRecords(batch.records, header.base_offset, header.base_timestamp_ms, header.leader_epoch);
+    return absl::OkStatus();
+  };
+  for (int64_t position = kSegmentHeaderBytes; position >= 0;) {
+    const auto scan = ScanSegment(file.get(), path, identity_seed, position, /*next_offset=*/0,
+                                  kAnyEpoch, /*allow_gaps=*/true, add, /*needs_records=*/false);
+    if (absl::IsCancelled(scan.status())) break;
+    EVENTLOG_RETURN_IF_ERROR(scan);
+    EVENTLOG_ASSIGN_OR_RETURN(position, FindNextBatch(file.get(), identity_seed,
+                                                      scan->end_position + 1, bytes, next_offset_));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,44 @@
+// Hashes records one by one, so that two copies of a partition can be compared even if they group
+// their records into different batches.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "eventlog/file_system.h"
+#include "format/journal_group.h"
+
+namespace eventlog::inline v1::internal {
+
+struct RecordFingerprint {
+  int64_t offset = 0;
+  uint64_t hash = 0;  // of leader epoch, timestamp, key, value and headers
+};
+
+// Collects the fingerprints of the records in a range of offsets. Add sources in offset order.
+class Fingerprints {
+ public:
+  Fingerprints(int64_t first_offset, int64_t end_offset)
+      : next_offset_(first_offset), end_offset_(end_offset) {}
+
+  // Skips corrupt batches. Errors as FileSystem.
+  absl::Status AddSegment(FileSystem* file_system, const std::string& path, uint64_t identity_seed);
+  void AddFrame(const JournalFrame& frame);
+
+  // Sorted by offset.
+  const std::vector<RecordFingerprint>& all() const { return all_; }
+
+ private:
+  void AddRecords(std::string_view records, int64_t base_offset, int64_t base_timestamp_ms,
+                  int32_t leader_epoch);
+  void Add(int64_t offset, uint64_t hash);
+
+  int64_t next_offset_;
+  const int64_t end_offset_;
+  std::vector<RecordFingerprint> all_;
+};
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,181 @@
+#include "backup/loss_check.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "backup/fingerprints.h"
+#include "base/error.h"
+#include "fmt/format.h"
+#include "group/offset_store.h"
+#include "group/share_groups.h"
+#include "segment/list_segments.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kAllOffsets = std::numeric_limits<int64_t>::max();
+
+// Reads as much of a backup as is intact.
+absl::StatusOr<LogCut> ReadBackup(FileSystem* file_system, const std::string& directory) {
+  LogCut backup;
+  auto metadata = ReadMetadataFiles(file_system, directory);
+  if (absl::IsNotFound(metadata.status())) {
+    return MakeError(ErrorReason::kCorruptData, std::string(metadata.status().message()));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(backup.metadata, std::move(metadata));
+  EVENTLOG_ASSIGN_OR_RETURN(backup.partitions, CheckpointedPartitions(directory, backup.metadata));
+  auto journal = ReadJournal(file_system, directory, backup.metadata.checkpoint,
+                             RecoveryMode::kSkipDamaged, /*in_use=*/true);
+  if (absl::IsNotFound(journal.status()) || absl::IsDataLoss(journal.status())) return backup;
+  EVENTLOG_ASSIGN_OR_RETURN(backup.journal, std::move(journal));
+  for (const JournalFrame& frame : backup.journal.frames) {
+    const auto partition = backup.partitions.find({frame.topic_id, frame.partition});
+    if (partition != backup.partitions.end()) partition->second.frames.push_back(frame);
+  }
+  return backup;
+}
+
+// Compares one partition of the two backups.
+class PartitionComparison {
+ public:
+  // `next` has no directory if the new backup lacks the partition.
+  PartitionComparison(const BackupPair& backups, PartitionKey key, const PartitionCut& previous,
+                      const PartitionCut& next)
+      : backups_(backups),
+        key_(std::move(key)),
+        previous_(previous),
+        next_(next),
+        log_start_(
+            std::max(previous.checkpoint.log_start_offset, next.checkpoint.log_start_offset)) {}
+
+  // The offset of a record that only the previous backup has.
+  absl::StatusOr<std::optional<int64_t>> FindLost();
+
+ private:
+  bool IsCompactedSince(int64_t offset) const;
+  bool IsPrefixOfNext(const SegmentName& segment) const;
+  absl::StatusOr<std::optional<int64_t>> FindLostAmong(const Fingerprints& previous) const;
+
+  const BackupPair& backups_;
+  const PartitionKey key_;
+  const PartitionCut& previous_;
+  const PartitionCut& next_;
+  const int64_t log_start_;
+  std::vector<SegmentName> previous_segments_;
+  std::vector<SegmentName> next_segments_;
+};
+
+bool PartitionComparison::IsCompactedSince(int64_t offset) const {
+  const auto after =
+      std::partition_point(next_segments_.begin(), next_segments_.end(),
+                           [=](const auto& each) { return each.base_offset <= offset; });
+  if (after == next_segments_.begin()) return false;
+  const SegmentName& segment = *std::prev(after);
+  return offset < segment.end_offset &&
+         !std::binary_search(previous_segments_.begin(), previous_segments_.end(), segment);
+}
+
+bool PartitionComparison::IsPrefixOfNext(const SegmentName& segment) const {
+  if (!std::binary_search(next_segments_.begin(), next_segments_.end(), segment)) return false;
+  if (backups_.copier->IsReused(key_, segment)) return true;
+  const auto open = [&](const PartitionCut& partition) {
+    return backups_.file_system->OpenFile(SegmentPath(partition.directory, segment),
+                                          FileSystem::Open::kReadOnly);
+  };
+  const auto previous = open(previous_);
+  const auto next = open(next_);
+  const int64_t bytes = previous.ok() ? (*previous)->Size().value_or(-1) : -1;
+  return bytes >= 0 && next.ok() && HaveSameBytes(previous->get(), next->get(), 0, bytes);
+}
+
+absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLostAmong(
+    const Fingerprints& previous) const {
+  if (previous.all().empty()) return std::nullopt;
+  const int64_t first = previous.all().front().offset;
+  const int64_t end = previous.all().back().offset + 1;
+  Fingerprints next(first, end);
+  for (std::size_t i = 0; i < next_segments_.size() && next_segments_[i].base_offset < end; ++i) {
+    if (i + 1 < next_segments_.size() && next_segments_[i + 1].base_offset <= first) continue;
+    EVENTLOG_RETURN_IF_ERROR(next.AddSegment(backups_.file_system,
+                                             SegmentPath(next_.directory, next_segments_[i]),
+                                             next_.identity.Seed()));
+  }
+  for (const JournalFrame& frame : next_.frames) next.AddFrame(frame);
+  auto kept = next.all().begin();
+  for (const RecordFingerprint& record : previous.all()) {
+    while (kept != next.all().end() && kept->offset < record.offset) ++kept;
+    const bool has_offset = kept != next.all().end() && kept->offset == record.offset;
+    if (has_offset ? kept->hash != record.hash : !IsCompactedSince(record.offset)) {
+      return record.offset;
+    }
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
+  FileSystem* const file_system = backups_.file_system;
+  EVENTLOG_ASSIGN_OR_RETURN(previous_segments_, ListSegments(file_system, previous_.directory));
+  if (!next_.directory.empty() && (!previous_segments_.empty() || !previous_.frames.empty())) {
+    EVENTLOG_ASSIGN_OR_RETURN(next_segments_, ListSegments(file_system, next_.directory));
+  }
+  for (std::size_t i = 0; i < previous_segments_.size(); ++i) {
+    const SegmentName& segment = previous_segments_[i];
+    const bool is_last = i + 1 == previous_segments_.size();
+    // Of compacted segments only the last is read. It shows whether the histories have diverged.
+    const bool is_removed = !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
+                                         IsCompactedSince(segment.base_offset));
+    if (is_removed || IsPrefixOfNext(segment)) continue;
+    Fingerprints records(log_start_, kAllOffsets);
+    EVENTLOG_RETURN_IF_ERROR(records.AddSegment(
+        file_system, SegmentPath(previous_.directory, segment), previous_.identity.Seed()));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, FindLostAmong(records));
+    if (lost.has_value()) return lost;
+  }
+  Fingerprints journaled(log_start_, kAllOffsets);
+  for (const JournalFrame& frame : previous_.frames) journaled.AddFrame(frame);
+  return FindLostAmong(journaled);
+}
+
+// A log that went back to an older state lacks topics that nobody has deleted. After a restore the
+// two cases look alike, so a missing topic counts as lost.
+bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, const LogCut& next,
+                          const LogMetadataFiles& source) {
+  const Checkpoint& before = previous.metadata.checkpoint;
+  const Checkpoint& now = next.metadata.checkpoint;
+  return now.leader_epoch == before.leader_epoch && now.generation >= before.generation &&
+         topic.id < source.catalog.next_topic_id &&
+         FindCatalogTopic(next.metadata.catalog, topic.id) == nullptr;
+}
+
+}  // namespace
+
+absl::Status CheckNothingIsLost(const BackupPair& backups) {
+  const auto previous = ReadBackup(backups.file_system, backups.previous);
+  if (!previous.ok()) return Annotate(previous.status(), "cannot read the previous backup");
+  EVENTLOG_ASSIGN_OR_RETURN(const LogCut next, ReadBackup(backups.file_system, backups.next));
+  const PartitionCut missing;
+  for (const auto& [key, partition] : previous->partitions) {
+    const CatalogTopic& topic = *FindCatalogTopic(previous->metadata.catalog, key.first);
+    // Each checkpoint deletes the records of these topics. They only describe other records.
+    if (topic.name == kConsumerOffsetsTopic || topic.name == kShareStateTopic) continue;
+    if (WasDeletedFromSource(topic, *previous, next, *backups.source)) continue;
+    const auto found = next.partitions.find(key);
+    const bool exists =
+        found != next.partitions.end() && found->second.identity == partition.identity;
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const std::optional<int64_t> lost,
+        PartitionComparison(backups, key, partition, exists ? found->second : missing).FindLost());
+    if (!lost.has_value()) continue;
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     fmt::format("the previous backup has records that the log lacks, the first at "
+                                 "offset {} of {}-{}",
+                                 *lost, topic.name, key.second));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,145 @@
+#include "backup/partition_contents.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/error.h"
+#include "fmt/format.h"
+#include "format/record.h"
+#include "segment/list_segments.h"
+#include "segment/segment_scan.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// Appends the records of `frame` that lie below `limit`.
+absl::Status AddFrame(JournalFrame frame, int64_t limit, PartitionContents* contents) {
+  if (frame.end_offset() > limit) {
+    frame.record_count = static_cast<int32_t>(limit - frame.first_offset);
+    std::string_view rest = frame.records;
+    for (int32_t i = 0; i < frame.record_count; ++i) EVENTLOG_RETURN_IF_ERROR(SkipRecord(&rest));
+    frame.records.remove_suffix(rest.size());
+  }
+  contents->frames.push_back(frame);
+  contents->end_offset = frame.end_offset();
+  return absl::OkStatus();
+}
+
+bool MaySplit(const StoredBatch& batch) {
+  const BatchHeader& header = batch.header;
+  return header.kafka_crc == 0 && header.writer.producer_id < 0 && !batch.records.empty() &&
+         header.record_count == header.last_offset_delta + 1;
+}
+
+absl::Status AddSplitBatch(const StoredBatch& batch, int64_t limit, PartitionContents* contents) {
+  const JournalFrame frame = {.batch_base_offset = batch.header.base_offset,
+                              .base_timestamp_ms = batch.header.base_timestamp_ms,
+                              .first_offset = batch.header.base_offset,
+                              .record_count = batch.header.record_count,
+                              .leader_epoch = batch.header.leader_epoch,
+                              .records = batch.records};
+  EVENTLOG_RETURN_IF_ERROR(CheckFrame(frame));
+  contents->split_batch = batch.pin;
+  return AddFrame(frame, limit, contents);
+}
+
+absl::Status ScanLastSegment(FileSystem* file_system, const PartitionCut& cut, int64_t limit,
+                             PartitionContents* contents) {
+  SegmentExtent& last = contents->segments.back();
+  const std::string path = SegmentPath(cut.directory, last.name);
+  EVENTLOG_ASSIGN_OR_RETURN(const auto file,
+                            file_system->OpenFile(path, FileSystem::Open::kReadOnly));
+  if (contents->end_offset >= limit) return absl::OkStatus();
+  const auto add = [&](const StoredBatch& batch) -> absl::Status {
+    if (batch.header.next_offset() > limit && MaySplit(batch)) {
+      EVENTLOG_RETURN_IF_ERROR(AddSplitBatch(batch, limit, contents));
+    } else {
+      last.bytes = batch.position + batch.header.batch_bytes();
+      contents->end_offset = last.end_offset = batch.header.next_offset();
+    }
+    return contents->end_offset < limit ? absl::OkStatus() : absl::CancelledError();
+  };
+  const auto scan = ScanSegment(file.get(), path, cut.identity.Seed(), last.bytes, last.end_offset,
+                                kAnyEpoch, /*allow_gaps=*/false, add, /*needs_records=*/false);
+  if (absl::IsCancelled(scan.status())) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(scan);
+  return scan->newer_format ? scan->stopped : absl::OkStatus();
+}
+
+// Adds the segment that begins where the last one ends. False: there is none.
+absl::StatusOr<bool> AddNextSegment(FileSystem* file_system, const PartitionCut& cut,
+                                    PartitionContents* contents) {
+  const int64_t base_offset = contents->end_offset;
+  if (!contents->segments.empty() && contents->segments.back().name.base_offset == base_offset) {
+    return false;
+  }
+  const auto file =
+      file_system->OpenFile(SegmentPath(cut.directory, base_offset), FileSystem::Open::kReadOnly);
+  if (absl::IsNotFound(file.status())) return false;
+  EVENTLOG_RETURN_IF_ERROR(file);
+  const auto header = ReadSegmentHeader(file->get());
+  if (!header.ok() && !absl::IsDataLoss(header.status())) return header.status();
+  if (!header.ok() || header->identity != cut.identity) return false;  // it is being created
+  contents->segments.push_back({base_offset, kSegmentHeaderBytes, base_offset});
+  return true;
+}
+
+// Each one must end where the next one begins, which the copy verifies.
+absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
+                                                        const PartitionCut& cut) {
+  const PartitionCheckpoint& entry = cut.checkpoint;
+  std::vector<SegmentExtent> finished;
+  if (entry.segment_base_offset <= entry.log_start_offset) return finished;
+  EVENTLOG_ASSIGN_OR_RETURN(const auto listed, ListSegments(file_system, cut.directory));
+  for (std::size_t i = CountBelowLogStart(entry, listed); i < listed.size(); ++i) {
+    if (listed[i].base_offset >= entry.segment_base_offset) break;
+    if (!finished.empty()) finished.back().end_offset = listed[i].base_offset;
+    finished.push_back({listed[i], SegmentExtent::kWholeFile, entry.segment_base_offset});
+  }
+  const int64_t first = finished.empty() ? entry.segment_base_offset : finished[0].name.base_offset;
+  if (first <= entry.log_start_offset) return finished;
+  return MakeError(ErrorReason::kDurableDataMissing,
+                   fmt::format("{}: the segment with offsets {} to {} is missing", cut.directory,
+                               entry.log_start_offset, first - 1));
+}
+
+}  // namespace
+
+absl::StatusOr<PartitionContents> ScanAfterCheckpoint(FileSystem* file_system,
+                                                      const PartitionCut& cut, int64_t limit) {
+  const PartitionCheckpoint& entry = cut.checkpoint;
+  PartitionContents contents = {.end_offset = entry.end_offset};
+  if (entry.segment_base_offset >= 0) {
+    contents.segments.push_back({entry.segment_base_offset, entry.position, entry.end_offset});
+  }
+  for (bool has_more = true; has_more;) {
+    if (!contents.segments.empty()) {
+      EVENTLOG_RETURN_IF_ERROR(ScanLastSegment(file_system, cut, limit, &contents));
+    }
+    if (contents.end_offset >= limit) break;
+    EVENTLOG_ASSIGN_OR_RETURN(has_more, AddNextSegment(file_system, cut, &contents));
+  }
+  return contents;
+}
+
+// The frames were read before the segments. So a record that no frame has is in a segment by now,
+// together with all records before it.
+absl::StatusOr<PartitionContents> ReadPartitionContents(FileSystem* file_system,
+                                                        const PartitionCut& cut) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto finished, ListFinished(file_system, cut));
+  EVENTLOG_ASSIGN_OR_RETURN(PartitionContents contents,
+                            ScanAfterCheckpoint(file_system, cut, cut.end_offset));
+  contents.segments.insert(contents.segments.begin(), finished.begin(), finished.end());
+  std::vector<JournalFrame> frames = cut.frames;
+  std::stable_sort(frames.begin(), frames.end(),
+                   [](const auto& a, const auto& b) { return a.first_offset < b.first_offset; });
+  for (const JournalFrame& frame : frames) {
+    if (contents.end_offset >= cut.end_offset || frame.first_offset > contents.end_offset) break;
+    if (frame.end_offset() <= contents.end_offset) continue;
+    EVENTLOG_RETURN_IF_ERROR(AddFrame(frame, cut.end_offset, &contents));
+  }
+  return contents;
+}
+
+}  // namespace eventlog::inline v1::internal

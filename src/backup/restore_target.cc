@@ -1,0 +1,90 @@
+#include "backup/restore_target.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "backup/backup_directory.h"
+#include "base/error.h"
+#include "catalog/checkpoint_file.h"
+#include "fmt/format.h"
+#include "format/file_names.h"
+#include "io/durable_file.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr std::string_view kInnerStaging = "restore.tmp";
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RestoreTarget>> RestoreTarget::Open(FileSystem* file_system,
+                                                                   const std::string& directory,
+                                                                   const std::string& backup) {
+  std::unique_ptr<RestoreTarget> target(
+      new RestoreTarget(file_system, ResolveTarget(file_system, directory)));
+  EVENTLOG_RETURN_IF_ERROR(target->Prepare(backup));
+  return target;
+}
+
+RestoreTarget::~RestoreTarget() {
+  if (staging_lock_ != nullptr) RemoveBackupDirectory(file_system_, staging_);
+}
+
+// Returns whether the directory has the first files of an interrupted Publish. The staging
+// directory still has the checkpoint then.
+absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
+  auto names = ListWithoutOsMetadata(file_system_, directory_);
+  if (absl::IsFailedPrecondition(names.status())) {
+    return absl::AlreadyExistsError(directory_ + " is not a directory");
+  }
+  EVENTLOG_RETURN_IF_ERROR(names);
+  const bool is_interrupted = ReadCheckpoint(file_system_, staging_).ok();
+  std::erase_if(*names, [is_interrupted](const std::string& name) {
+    return name == "lock" || name == "lost+found" || name == kInnerStaging ||
+           (is_interrupted && (name == "segments" || name == "journal" || name == "catalog"));
+  });
+  if (names->empty()) return is_interrupted;
+  return absl::AlreadyExistsError(
+      fmt::format("cannot restore into {}: it must be missing or empty, but has {}; move its "
+                  "contents away first",
+                  directory_, *std::min_element(names->begin(), names->end())));
+}
+
+absl::Status RestoreTarget::Prepare(const std::string& backup) {
+  EVENTLOG_RETURN_IF_ERROR(CheckTargetPath(file_system_, directory_));
+  if (absl::IsNotFound(file_system_->List(directory_).status())) {
+    staging_ = directory_ + ".tmp";
+  } else {
+    staging_ = fmt::format("{}/{}", directory_, kInnerStaging);
+    EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // before the lock creates a file there
+    EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
+    EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());
+    if (is_interrupted) {
+      EVENTLOG_RETURN_IF_ERROR(RemoveBackupFiles(file_system_, directory_));
+      EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(directory_));
+    }
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(staging_lock_, PrepareStagingDirectory(file_system_, staging_, backup));
+  return absl::OkStatus();
+}
+
+// Without a checkpoint, Open rejects a directory that has segments or a catalog with topics.
+absl::Status RestoreTarget::MoveIntoDirectory() {
+  for (const auto path_of : {CatalogPath, SegmentsDirectory, JournalDirectory, CheckpointPath}) {
+    EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(path_of(staging_), path_of(directory_)));
+    EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(directory_));
+    EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(staging_));
+  }
+  RemoveBackupDirectory(file_system_, staging_);
+  return absl::OkStatus();
+}
+
+absl::Status RestoreTarget::Publish() {
+  // After an error the next run removes what is left.
+  const std::unique_ptr<File> lock = std::move(staging_lock_);
+  if (directory_lock_ != nullptr) return MoveIntoDirectory();
+  EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(staging_, directory_));
+  return file_system_->SyncDirectory(ParentDirectory(directory_));
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,301 @@
+// The writer runs one step before each file system call of a backup in turn. Whatever the backup
+// has of that step must include everything that was acknowledged before it.
+// [promise:backup] [rule:R22]
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "backup/backup.h"
+#include "client/handle_access.h"
+#include "engine/engine.h"
+#include "engine/topic_state.h"
+#include "eventlog/testing/fault_file_system.h"
+#include "eventlog/testing/memory_file_system.h"
+#include "format/record.h"
+#include "support/catch.h"
+#include "support/temp_dir.h"
+#include "support/worlds.h"
+
+namespace eventlog::internal {
+namespace {
+
+enum class Route { kAppend, kBulk, kKafkaBatch };
+
+// Each call appends one record, which takes the given route to the disk.
+void AppendBy(Route route, const Log& log, const Topic& topic) {
+  const std::string value(route == Route::kBulk ? Partition::kBulkBytes : 1, 'v');
+  const ProducerRecord record = {.value = value};
+  if (route != Route::kKafkaBatch) {
+    REQUIRE(topic.Append(record).ok());
+    return;
+  }
+  const auto body = std::make_shared<std::string>(EncodedRecordBytes(record, 0, 0), '\0');
+  EncodeRecord(body->data(), record, 0, 0);
+  const BatchHeader header = {.record_count = 1,
+                              .uncompressed_bytes = static_cast<uint32_t>(body->size())};
+  Engine& engine = *HandleAccess::State(log);
+  REQUIRE(engine
+              .AppendEncoded(*HandleAccess::State(topic), 0, {header, *body, *body, body},
+                             engine.log_time().Now())
+              .ok());
+}
+
+int64_t EndOf(Log* log, const std::string& topic) {
+  return log->OpenTopic(topic)->GetWatermarks(0)->high_watermark;
+}
+
+int64_t CommittedBy(const Log& log, const std::string& group) {
+  const std::vector<TopicPartitionOffset> offsets = *log.CommittedOffsets(group);
+  return offsets.empty() ? 0 : offsets[0].offset;
+}
+
+// On a real file system, because `process` appends use the arena only there.
+class InterleavedBackups {
+ public:
+  InterleavedBackups()
+      : log_(test::OpenLog({.directory = *place_ / "log", .background_thread = false})) {}
+
+  Log& log() { return log_; }
+
+  // `check` gets each backup, and the number of steps that were complete when it began.
+  void Run(const std::function<void()>& step, const std::function<void(Log*, int64_t)>& check) {
+    FaultFileSystem files(FileSystem::Posix());
+    const std::string copy = *place_ / "copy";
+    step();
+    // Calls on the target come after the cut is found.
+    for (int64_t steps = 1, call = 1; steps == call; ++call) {
+      const int64_t before = steps;
+      int64_t reads = 0;
+      files.Intercept([&](const FaultFileSystem::Call& next) {
+        const bool is_read =
+            next.name == "OpenFile" && next.path.find("/log/") != std::string::npos;
+        if (is_read && ++reads == call) {
+          step();
+          ++steps;
+        }
+        return absl::OkStatus();
+      });
+      INFO("the step runs before read " << call);
+      REQUIRE(BackUp({.file_system = &files, .log_directory = *place_ / "log", .directory = copy})
+                  .ok());
+      {
+        Log restored = test::OpenLog({.directory = copy, .background_thread = false});
+        check(&restored, before);
+      }
+      REQUIRE(Log::Destroy(copy).ok());
+    }
+  }
+
+ private:
+  static std::unique_ptr<test::TempDir> NewFastDirectory() {
+    if (access("/dev/shm", W_OK) == 0) setenv("TMPDIR", "/dev/shm", /*overwrite=*/0);
+    return std::make_unique<test::TempDir>();
+  }
+
+  const std::unique_ptr<test::TempDir> place_ = NewFastDirectory();
+  Log log_;
+};
+
+TEST_CASE("a backup has no offset commit without the output acknowledged before it", "[backup]") {
+  const auto route = GENERATE(Route::kAppend, Route::kBulk, Route::kKafkaBatch);
+  const auto durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  InterleavedBackups backups;
+  Log& log = backups.log();
+  const Topic output = *log.CreateTopic("output", {.durability = durability});
+  int64_t next = 0;
+  backups.Run(
+      [&] {
+        AppendBy(route, log, output);
+        const TopicPartitionOffset offset = {"external-input", 0, ++next};
+        REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {&offset, 1})).ok());
+      },
+      [](Log* restored, int64_t acknowledged) {
+        REQUIRE(CommittedBy(*restored, "g") >= acknowledged);
+        REQUIRE(EndOf(restored, "output") >= CommittedBy(*restored, "g"));
+      });
+}
+
+TEST_CASE("a backup keeps the order of bulk writes to different partitions", "[backup]") {
+  const auto route = GENERATE(Route::kBulk, Route::kKafkaBatch);
+  const auto durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  InterleavedBackups backups;
+  Log& log = backups.log();
+  const Topic first = *log.CreateTopic("first", {.durability = durability});
+  const Topic second = *log.CreateTopic("second", {.durability = durability});
+  backups.Run(
+      [&] {
+        for (const Topic& topic : {first, second}) AppendBy(route, log, topic);
+      },
+      [](Log* restored, int64_t acknowledged) {
+        REQUIRE(EndOf(restored, "second") >= acknowledged);
+        REQUIRE(EndOf(restored, "first") >= EndOf(restored, "second"));
+      });
+}
+
+TEST_CASE("a backup has no accepted job without the output acknowledged before it", "[backup]") {
+  const auto route = GENERATE(Route::kAppend, Route::kKafkaBatch);
+  const bool checkpoints = GENERATE(false, true);
+  InterleavedBackups backups;
+  Log& log = backups.log();
+  const Topic output = *log.CreateTopic("output", {.durability = Durability::kProcess});
+  const Topic jobs = *log.CreateTopic("jobs", {.durability = Durability::kProcess});
+  ShareConsumer queue = *log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
+  backups.Run(
+      [&] {
+        AppendBy(Route::kAppend, log, jobs);
+        ConsumerRecords polled;
+        REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
+        AppendBy(route, log, output);
+        REQUIRE(queue.Accept(polled[0]).ok());
+        if (checkpoints) REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+      },
+      [](Log* restored, int64_t acknowledged) {
+        REQUIRE(CommittedBy(*restored, "workers") >= acknowledged);
+        REQUIRE(EndOf(restored, "output") >= CommittedBy(*restored, "workers"));
+      });
+}
+
+TEST_CASE("a checkpoint notes the output of the jobs that it seals", "[backup]") {
+  const test::TempDir place;
+  FaultFileSystem log_files(FileSystem::Posix());
+  Log log = test::OpenLog(
+      {.directory = place / "log", .background_thread = false, .file_system = &log_files});
+  const Topic output = *log.CreateTopic("output", {.durability = Durability::kProcess});
+  const Topic jobs = *log.CreateTopic("jobs", {.durability = Durability::kProcess});
+  ShareConsumer queue =
+      *log.NewShareConsumer({.group = "workers", .topics = {"jobs"}, .max_poll_records = 1});
+  for (int i = 0; i < 2; ++i) AppendBy(Route::kAppend, log, jobs);
+  const auto run_job = [&] {
+    ConsumerRecords polled;
+    REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
+    AppendBy(Route::kAppend, log, output);
+    REQUIRE(queue.Accept(polled[0]).ok());
+  };
+  run_job();
+  // A checkpoint falls between the backup's scan and its read of the journal. A job runs after the
+  // checkpoint has sealed the output, and before it seals the state of the queue.
+  bool runs_job = true;
+  const auto run_job_once = [&](const FaultFileSystem::Call& call) {
+    const bool seals_jobs = call.name == "WriteAt" && call.path.find("/2-0/") != std::string::npos;
+    if (seals_jobs && std::exchange(runs_job, false)) run_job();
+    return absl::OkStatus();
+  };
+  const auto checkpoint_first = [&](absl::FunctionRef<void()> read) {
+    log_files.Intercept(run_job_once);
+    REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+    log_files.Heal();
+    read();
+  };
+  REQUIRE(BackUp({.file_system = FileSystem::Posix(),
+                  .log_directory = place / "log",
+                  .directory = place / "copy",
+                  .hold_metadata = checkpoint_first})
+              .ok());
+  Log copy = test::OpenLog({.directory = place / "copy"});
+  CHECK(CommittedBy(copy, "workers") == 2);
+  CHECK(EndOf(&copy, "output") == 2);
+}
+
+// As a released writer leaves it: the journal has a commit, and a segment has the records.
+TEST_CASE("without watermark notes a backup has the records that a group has read", "[backup]") {
+  MemoryFileSystem files;
+  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &files});
+  const Topic topic = *log.CreateTopic("t");
+  const TopicPartitionOffset read = {"t", 0, 1};
+  REQUIRE(log.AlterOffsets("g", {&read, 1}).ok());
+  const auto append_first = [&](absl::FunctionRef<void()> read_journal) {
+    AppendBy(Route::kKafkaBatch, log, topic);
+    read_journal();
+  };
+  REQUIRE(BackUp({.file_system = &files,
+                  .log_directory = "log",
+                  .directory = "copy",
+                  .hold_metadata = append_first})
+              .ok());
+  Log copy = test::OpenLog({.directory = "copy", .file_system = &files});
+  CHECK(EndOf(&copy, "t") == 1);
+}
+
+TEST_CASE("a commit beyond the end of a partition pulls no later write into a backup", "[backup]") {
+  InterleavedBackups backups;
+  Log& log = backups.log();
+  const Topic small = *log.CreateTopic("small");
+  const Topic sealed = *log.CreateTopic("sealed", {.batch_bytes = 1 << 10});
+  const TopicPartitionOffset far = {"sealed", 0, 1'000'000};
+  REQUIRE(log.AlterOffsets("g", {&far, 1}).ok());
+  backups.Run(
+      [&] {
+        for (int i = 0; i < 2; ++i) {
+          const std::string value(2 << 10, 'v');
+          REQUIRE(log.Write(WriteBatch().Append(small, {}).Append(sealed, {.value = value})).ok());
+        }
+      },
+      [](Log* restored, int64_t) {
+        REQUIRE(EndOf(restored, "small") == EndOf(restored, "sealed"));
+      });
+}
+
+TEST_CASE("a topic that is created during a backup does not restart it", "[backup]") {
+  MemoryFileSystem memory;
+  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+  REQUIRE(log.CreateTopic("kept")->Append({.value = "v"}).ok());
+  FaultFileSystem files(&memory);
+  int64_t created = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name != "List" || !call.path.starts_with("log/journal")) return absl::OkStatus();
+    REQUIRE(log.CreateTopic("new" + std::to_string(++created))->Append({.value = "v"}).ok());
+    return absl::OkStatus();
+  });
+  REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+  CHECK(created == 1);
+  Log copy = test::OpenLog({.directory = "copy", .file_system = &memory});
+  CHECK(EndOf(&copy, "kept") == 1);
+}
+
+TEST_CASE("records that move to a new topic during a backup are in one of the two", "[backup]") {
+  for (int64_t call = 1, moved = 1; moved == call; ++call) {
+    MemoryFileSystem memory;
+    Log log =
+        test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+    AppendBy(Route::kKafkaBatch, log, *log.CreateTopic("old"));
+    FaultFileSystem files(&memory);
+    files.Intercept([&](const FaultFileSystem::Call& next) {
+      if (next.number != call) return absl::OkStatus();
+      ++moved;
+      AppendBy(Route::kKafkaBatch, log, *log.CreateTopic("new"));
+      REQUIRE(log.DeleteTopic("old").ok());
+      return absl::OkStatus();
+    });
+    INFO("the records move before call " << call);
+    REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+    Log copy =
+        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    REQUIRE(EndOf(&copy, "old") + EndOf(&copy, "new") >= 1);
+  }
+}
+
+TEST_CASE("a producer that writes one partition adds nothing to the journal", "[backup]") {
+  MemoryFileSystem memory;
+  FaultFileSystem files(&memory);
+  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &files});
+  const Topic first = *log.CreateTopic("first");
+  const Topic second = *log.CreateTopic("second");
+  std::vector<std::string> journal_calls;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.path.ends_with(".journal")) journal_calls.emplace_back(call.name);
+    return absl::OkStatus();
+  });
+  for (int i = 0; i < 5; ++i) AppendBy(Route::kKafkaBatch, log, first);
+  CHECK(journal_calls.empty());
+  AppendBy(Route::kKafkaBatch, log, second);
+  CHECK(journal_calls == std::vector<std::string>{"WriteAt"});
+  files.Heal();
+}
+
+}  // namespace
+}  // namespace eventlog::internal

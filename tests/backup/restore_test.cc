@@ -1,0 +1,229 @@
+// Log::Restore, and how readers notice that a log was restored.
+#include <filesystem>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "backup/backed_up_log.h"
+#include "lab/simulated_disk.h"
+#include "support/catch.h"
+#include "support/log_files.h"
+#include "support/temp_dir.h"
+
+namespace eventlog::test {
+namespace {
+
+TEST_CASE("a restore copies the backup and leaves it unchanged", "[backup][promise:restore]") {
+  const TempDir place;
+  {
+    Log log = OpenLog({.directory = place / "log"});
+    const Topic topic = *log.CreateTopic("t", {.segment_bytes = 64 << 10});
+    for (int i = 0; i < 30; ++i) REQUIRE(topic.Append({.value = std::string(9000, 'v')}).ok());
+    REQUIRE(log.Backup(place / "copy").ok());
+  }
+  const auto before = AllFiles(FileSystem::Posix(), place / "copy");
+  if (GENERATE(false, true)) std::filesystem::create_directories(place / "restored/lost+found");
+  REQUIRE(Log::Restore(place / "copy", place / "restored/").ok());
+  CHECK(std::filesystem::hard_link_count(FirstSegment(place / "restored")) == 1);
+  Log log = OpenLog({.directory = place / "restored"});
+  REQUIRE(log.OpenTopic("t")->Append({.value = "new"}).ok());
+  CHECK(ReadTopic(&log, "t").size() == 31);
+  CHECK((AllFiles(FileSystem::Posix(), place / "copy") == before));
+}
+
+TEST_CASE("a restore rejects a directory that is not empty", "[backup][promise:restore]") {
+  BackedUpLog shop;
+  REQUIRE(shop.files()->CreateDirectory("notes").ok());
+  shop.Touch("notes/mine");
+  const auto before = AllFiles(shop.files(), ".");
+  for (const char* target : {"log", "copy", "copy/inner", "notes", "notes/mine"}) {
+    CAPTURE(target);
+    CHECK(absl::IsAlreadyExists(Log::Restore("copy", target, shop.files())));
+    CHECK((AllFiles(shop.files(), ".") == before));
+  }
+}
+
+TEST_CASE("a restore of a corrupt backup leaves nothing behind", "[backup][promise:restore]") {
+  BackedUpLog shop;
+  const std::string file = GENERATE("catalog", "checkpoint", "journal/00000000.journal", "");
+  shop.Overwrite(file.empty() ? shop.SegmentOf("copy", 3) : "copy/" + file,
+                 file.empty() ? 500 : 20);
+  CHECK(ReasonOf(Log::Restore("copy", "restored", shop.files())) == ErrorReason::kCorruptData);
+  CHECK(shop.files()->List(".")->size() == 2);
+}
+
+TEST_CASE("a crash during a restore leaves the whole log or none and a retry succeeds",
+          "[backup][promise:restore]") {
+  SimulatedDisk disk;
+  {
+    Log log = OpenLog({.directory = "log", .background_thread = false, .file_system = &disk});
+    const Topic topic = *log.CreateTopic("t", {.segment_bytes = 64 << 10});
+    for (int i = 0; i < 9; ++i) REQUIRE(topic.Append({.value = std::string(9000, 'v')}).ok());
+    REQUIRE(log.Backup("copy").ok());
+  }
+  if (GENERATE(false, true)) REQUIRE(internal::CreateDirectories(&disk, "restored").ok());
+  const auto open = [](FileSystem* files) {
+    return Log::Open({.directory = "restored",
+                      .open_mode = OpenMode::kExisting,
+                      .background_thread = false,
+                      .file_system = files});
+  };
+  FaultFileSystem calls(&disk);
+  calls.Intercept([&](const FaultFileSystem::Call& next) {
+    INFO("before call " << next.number << ", " << next.name << " of " << next.path);
+    const auto seed = static_cast<uint64_t>(next.number);
+    for (const auto& left :
+         {disk.AfterKill(), disk.AfterPowerCut(SimulatedDisk::Survival::kSome, seed)}) {
+      auto log = open(left.get());
+      if (!log.ok()) {
+        const absl::Status retried = Log::Restore("copy", "restored", left.get());
+        INFO(retried.ToString());
+        REQUIRE(retried.ok());
+        log = open(left.get());
+      }
+      REQUIRE(log.ok());
+      REQUIRE(ReadTopic(&*log, "t").size() == 9);
+    }
+    return absl::OkStatus();
+  });
+  REQUIRE(Log::Restore("copy", "restored", &calls).ok());
+  CHECK(open(disk.AfterPowerCut(SimulatedDisk::Survival::kNothing, 1).get()).ok());
+}
+
+class SeededRandom final : public Random {
+ public:
+  void Fill(absl::Span<char> bytes) override {
+    for (char& byte : bytes) byte = static_cast<char>(engine_());
+  }
+
+ private:
+  std::mt19937 engine_{7};
+};
+
+// A reader that keeps its position outside the log, with the values that it has read.
+struct Relay {
+  std::vector<std::string> values;
+  TopicPartitionOffset position = {"t", 0, 0};
+};
+
+// Returns the error of the first call that fails.
+absl::Status Resume(Log* log, Relay* relay) {
+  Consumer consumer = *log->NewConsumer({.assignment = {{"t", 0}}});
+  absl::Status status = consumer.Seek({relay->position});
+  ConsumerRecords records;
+  while (status.ok() && (status = consumer.Poll(absl::ZeroDuration(), &records)).ok()) {
+    for (const RecordView& record : records) {
+      relay->values.emplace_back(record.value());
+      relay->position = {"t", 0, record.offset() + 1, record.leader_epoch()};
+    }
+    if (records.caught_up()) break;
+  }
+  return status;
+}
+
+TEST_CASE("a reader gets an error exactly if a restore has removed records that it has read",
+          "[backup][promise:restored-backup][rule:R17]") {
+  const bool uses_plain_copies = GENERATE(false, true);
+  MemoryFileSystem files;
+  SeededRandom epochs;
+  std::mt19937 random(1);
+  std::vector<std::string> backups;
+  Relay relay;
+  int truncations = 0;
+  for (int round = 0; round < 400; ++round) {
+    CAPTURE(round);
+    Log log = OpenLog(
+        {.directory = "log", .background_thread = false, .file_system = &files, .random = &epochs});
+    const Topic topic = *log.OpenTopic("t");
+    for (auto i = random() % 4; i > 0; --i) {
+      REQUIRE(topic.Append({.value = std::to_string(random())}).ok());
+    }
+    const std::vector<std::string> values = ReadTopic(&log, "t");
+    const bool is_prefix = relay.values.size() <= values.size() &&
+                           std::equal(relay.values.begin(), relay.values.end(), values.begin());
+    const bool is_online = random() % 3 != 0;
+    const absl::Status resumed = is_online ? Resume(&log, &relay) : absl::OkStatus();
+    const bool fails = is_online && !is_prefix;
+    REQUIRE(ReasonOf(resumed) == (fails ? ErrorReason::kLogTruncated : ErrorReason::kNone));
+    if (fails) {
+      ++truncations;
+      relay = {};
+      REQUIRE(Resume(&log, &relay).ok());
+    }
+    if (backups.empty() || random() % 4 == 0) {
+      REQUIRE(log.Backup(backups.emplace_back("backup" + std::to_string(round))).ok());
+    }
+    REQUIRE(log.Close().ok());
+    if (random() % 2 == 0) continue;
+    REQUIRE(internal::RemoveTree(&files, "log", /*depth=*/2).ok());
+    const std::string& backup = backups[random() % backups.size()];
+    if (!uses_plain_copies) {
+      REQUIRE(Log::Restore(backup, "log", &files).ok());
+      continue;
+    }
+    REQUIRE(internal::CreateDirectories(&files, "log/segments").ok());
+    for (const auto& [path, bytes] : AllFiles(&files, backup)) {
+      const std::string copy = "log" + path.substr(backup.size());
+      REQUIRE(internal::CreateDirectories(&files, internal::ParentDirectory(copy)).ok());
+      REQUIRE(internal::ReplaceFile(&files, copy, bytes).ok());
+    }
+  }
+  CHECK(truncations > 50);
+}
+
+TEST_CASE("a second restore of a backup reports where that backup ends",
+          "[backup][promise:restored-backup]") {
+  BackedUpLog shop;
+  for (int round = 0; round < 8; ++round) {
+    shop.ReplaceLogBy("copy");
+    shop.Append(2);
+    Relay relay;
+    {
+      Log log = shop.Open();
+      REQUIRE(Resume(&log, &relay).ok());
+    }
+    shop.ReplaceLogBy("copy");
+    shop.Append(round % 4);
+    const bool is_read_only = round >= 4;
+    Log log = is_read_only ? OpenLog({.directory = "log",
+                                      .open_mode = OpenMode::kReadOnly,
+                                      .background_thread = false,
+                                      .file_system = shop.files()})
+                           : shop.Open();
+    CHECK(ActualOffset(Resume(&log, &relay)) == BackedUpLog::kRecords);
+  }
+}
+
+TEST_CASE("the position of a consumer stays valid when a restored log is reopened or restored",
+          "[backup][promise:restored-backup]") {
+  BackedUpLog shop;
+  shop.ReplaceLogBy("copy");
+  {
+    // The commit has the log's epoch, which no record has.
+    Log log = shop.Open();
+    Consumer consumer = *log.NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 1});
+    ConsumerRecords records;
+    REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+    REQUIRE(consumer.Commit().ok());
+  }
+  const bool appends = GENERATE(false, true);
+  shop.Append(appends ? 1 : 0);
+  for (int round = 0; round < 6; ++round) {
+    {
+      Log log = shop.Open();
+      Consumer consumer = *log.NewConsumer({.group = "g", .topics = {"t"}});
+      ConsumerRecords records;
+      REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
+      CHECK(records[0].offset() == 1);
+      // Outside its group, the epoch of an earlier restore needs a record that confirms it.
+      Relay relay = {.position = log.CommittedOffsets("g")->at(0)};
+      CHECK(Resume(&log, &relay).ok() == (round < 3 || appends));
+    }
+    if (round % 3 != 2) continue;
+    REQUIRE(shop.BackUp().ok());
+    shop.ReplaceLogBy("copy");
+  }
+}
+
+}  // namespace
+}  // namespace eventlog::test

@@ -1,0 +1,48 @@
+// A workload with every way of writing to a log at once: Kafka clients with and without
+// transactions, bulk appends, single appends, atomic writes, a work queue, and topic changes. Each
+// stream runs once on `disk` topics and once on `process` topics.
+//
+// A stream repeats one step. Step n writes the stream's topics in their order, each append after
+// the acknowledgement of the one before, and then commits offset n + 1 for the stream's group.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "eventlog/options.h"
+
+namespace eventlog::test {
+
+enum class Stream {
+  kTransactional,  // librdkafka: both topics and the commit in one transaction; some abort
+  kAtLeastOnce,    // librdkafka: two produce requests, then a commit
+  kBulk,           // AppendAll of kBulkRecords to each topic, then a commit
+  kSingle,         // Append to each topic, then a commit
+  kAtomic,         // one Write with both topics and the commit
+  kQueue,          // a job in the first topic, its output in the second, then Accept
+};
+inline constexpr int kStreams = 6;
+inline constexpr int64_t kBulkRecords = 30;
+
+struct StreamId {
+  Stream stream = Stream::kTransactional;
+  Durability durability = Durability::kDisk;
+
+  std::string group() const;
+  std::string topic(int number) const { return group() + "-" + std::to_string(number); }
+  // The topic in which the group commits. Except for a queue's, it has no records.
+  std::string input() const { return stream == Stream::kQueue ? topic(0) : group() + "-input"; }
+};
+std::array<StreamId, 2 * kStreams> AllStreams();
+
+// Lives in memory that the writer shares with its parent.
+struct MixedProgress {
+  std::array<std::atomic<int64_t>, 2 * kStreams> steps = {};  // acknowledged, as in AllStreams
+};
+
+// Creates the log and writes to it until the process is killed. Any error aborts the process.
+[[noreturn]] void RunMixedLoad(const std::string& directory, MixedProgress* progress);
+
+}  // namespace eventlog::test
