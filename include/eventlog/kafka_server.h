@@ -73,6 +73,9 @@ struct KafkaServerOptions {
 // server at a time, which knows the members of groups and the transactions. It has a thread
 // of its own, and some more for requests that wait for the disk. Thread-safe; movable while nobody
 // is in it.
+//
+// Clients receive only an error code when the disk is full or a segment is corrupt. To log the
+// cause, set LogOptions::observer and print each LogEvent::Kind::kStorageError.
 class KafkaServer {
  public:
   // InvalidArgument (kInvalidOption: the address, or a file of `tls`; kInvalidTopicName);

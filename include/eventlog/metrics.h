@@ -24,6 +24,9 @@ namespace eventlog::inline v1 {
 //   Since it was started: eventlog_connector_records_total and
 //   eventlog_connector_dead_letters_total.
 // - eventlog_poisoned: 1 when appends fail until Log::Reopen, else 0.
+// - eventlog_storage_errors_total{kind}: a counter of the errors since Log::Open, in calls and in
+//   background tasks. `kind` is `disk_full` or `io` for failed file operations, and `corruption`
+//   for reads of corrupt or missing segments. LogEvent::Kind::kStorageError names the files.
 // - Of a shared log: eventlog_shared_owner, 1 in the owner; eventlog_shared_guests, whom it serves;
 //   eventlog_shared_owner_available, 0 when the owner does not answer or nobody can take over.
 //

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/storage_errors.h"
 #include "base/sync_times.h"
 #include "base/utf8.h"
 #include "engine/call.h"
@@ -174,6 +175,16 @@ std::string TextOfSharing(const Engine& engine) {
   return owner.Text() + guests.Text() + available.Text();
 }
 
+std::string TextOf(const StorageErrors& errors) {
+  using Kind = StorageErrors::Kind;
+  Metric counts("eventlog_storage_errors_total", "counter",
+                "Failed file operations, and reads that found corruption.");
+  counts.Add({NameLabel("kind", "disk_full")}, errors.count(Kind::kDiskFull));
+  counts.Add({NameLabel("kind", "corruption")}, errors.count(Kind::kCorruption));
+  counts.Add({NameLabel("kind", "io")}, errors.count(Kind::kIo));
+  return counts.Text();
+}
+
 std::string TextOf(const SyncTimes& times) {
   constexpr std::string_view kName = "eventlog_sync_duration_seconds";
   constexpr double kSecond = 1e9;  // in nanoseconds
@@ -204,7 +215,8 @@ std::string PrometheusText(Engine* engine) {
   engine->Look().IgnoreError();  // the numbers of the last look are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) +
          TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
-         TextOf(*engine->journal()->sync_times()) + poisoned.Text();
+         TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage_errors()) +
+         poisoned.Text();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -92,7 +92,7 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, SyncProof* proof) {
   journal_->ProveIn(proof);
   // Others may have replaced the checkpoint since an earlier try.
   checkpoint_file_ =
-      std::make_unique<ReplacedFile>(file_system_, CheckpointPath(options_.directory));
+      std::make_unique<ReplacedFile>(monitored_files_.get(), CheckpointPath(options_.directory));
   absl::Status recovered = Recover(RecoveryMode::kRefuse);
   if (recovered.ok()) return recovered;
   // Nothing may be left that could write beside the next owner.

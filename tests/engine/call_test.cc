@@ -67,9 +67,9 @@ TEST_CASE("the observer hears of a poisoning once, after the call that caused it
     CHECK_FALSE(bare.engine.OpenTopic("t", {}).ok());
     CHECK(told.empty());
   }
-  CHECK(told == std::vector<LogEvent::Kind>{LogEvent::Kind::kPoisoned});
+  CHECK(told == std::vector{LogEvent::Kind::kStorageError, LogEvent::Kind::kPoisoned});
   { const Call next(&bare.engine); }
-  CHECK(told.size() == 1);
+  CHECK(told.size() == 2);
 }
 
 }  // namespace

@@ -241,7 +241,9 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
     return absl::InvalidArgumentError("--brokers is for tests, with --memory");
   }
   const auto tell = [](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kPoisoned) Note(std::string(event.message));
+    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
+      Note(std::string(event.message));
+    }
   };
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
   EVENTLOG_ASSIGN_OR_RETURN(

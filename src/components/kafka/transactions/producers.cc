@@ -61,7 +61,8 @@ void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* pro
   producer->next_sequence = 0;
 }
 
-// Damage is for readers to report. What is behind it is then not known.
+// Corruption does not fail the produce request. The batches that follow it in the segment are
+// skipped.
 void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>* producers) {
   const auto segments = partition->segments();
   auto first = segments.end();
@@ -74,6 +75,7 @@ void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>
     for (int64_t position = -1; offset < INT64_MAX;) {
       batches.clear();
       const absl::Status read = (*segment)->Read(offset, position, kReadAtOnceBytes, &batches);
+      partition->RecordCorruption(read);
       if (!read.ok() || batches.empty()) break;
       for (const internal::StoredBatch& batch : batches) {
         const bool is_marker = (batch.header.attributes & internal::kControlBatch) != 0;
