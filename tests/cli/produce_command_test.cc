@@ -10,6 +10,15 @@ namespace {
 
 constexpr char kAll[] = "%p %o [%k] %K [%s]\\n";
 
+TEST_CASE("produce --from-archive restores the whitespace of JSON values", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  const std::string line = "{\"value\":{\"a\": 1}\t ,\"headers\":[]}\n";
+  REQUIRE(RunTool({"produce", log, "t", "--json", "--from-archive"}, line).exit_code == 0);
+  REQUIRE(RunTool({"produce", log, "t", "--json"}, line).exit_code == 0);
+  CHECK(RunTool({"consume", log, "t", "--format", "%s|"}).out == "{\"a\": 1}\n|{\"a\":1}|");
+}
+
 TEST_CASE("each line becomes a record with the key before the first delimiter", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";

@@ -51,11 +51,13 @@ TEST_CASE("a value that is JSON can stand in its record as such", "[text]") {
     std::string json;
     AppendJson({.value = value}, &json, JsonValue::kAsJson);
     CHECK(FromJson(json)->record.value == CompactJson(value));
+    CHECK(FromJson(json, Whitespace::kDecode)->record.value == value);
     const std::size_t begin = json.find("\"value\":") + 8;
     return json.substr(begin, json.find(",\"headers\"") - begin);
   };
-  CHECK(value_in(" {\"a\": 1.50}\n") == R"({"a":1.50})");
-  CHECK(value_in("[1, \"b\"]") == R"([1,"b"])");
+  CHECK(value_in(" {\"a\": 1.50}\n") == " {\"a\": 1.50}\t ");
+  CHECK(value_in("[\t \r\n\t\t\"\\t \"]") == "[\t\t\t \t\t \t \t\t\t\t\t\t\"\\t \"]");
+  CHECK(value_in("[1, \"b\"]") == R"([1, "b"])");
   CHECK(value_in("7") == R"("7")");
   CHECK(value_in("{\"a\"") == R"("{\"a\"")");
   CHECK(value_in(R"({"base64":"YQ=="})") == R"("{\"base64\":\"YQ==\"}")");  // would mean bytes

@@ -46,6 +46,9 @@ void AddProduce(CLI::App* app, Action* action) {
       ->type_name("F");
   CLI::Option* json = sub->add_flag("--json", command.json,
                                     "Each line is a record as a JSON object, or an array of them");
+  sub->add_flag("--from-archive", command.from_archive,
+                "The lines come from an S3 archive: restore the whitespace of JSON values")
+      ->needs(json);
   sub->add_option(
          "--key-delimiter", command.key_delimiter,
          "What stands between key and value, \\t for a tab: the key is what comes before the "

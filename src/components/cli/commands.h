@@ -102,6 +102,7 @@ struct ProduceCommand {
   std::string topic = {};
   std::vector<std::string> files = {};    // none: standard input
   bool json = false;                      // each line is a record, see record_json.h
+  bool from_archive = false;              // with `json`: the lines were written by the S3 sink
   std::string key_delimiter = {};         // empty: records have no key
   bool empty_is_null = false;             // an empty value makes a tombstone
   std::vector<std::string> headers = {};  // "key=value", for every record

@@ -162,7 +162,9 @@ class InputProducer {
   }
 
   absl::Status AddJson(std::string_view line) {
-    EVENTLOG_ASSIGN_OR_RETURN(text::JsonRecord parsed, text::FromJson(line));
+    const auto whitespace =
+        command_.from_archive ? text::Whitespace::kDecode : text::Whitespace::kRemove;
+    EVENTLOG_ASSIGN_OR_RETURN(text::JsonRecord parsed, text::FromJson(line, whitespace));
     if (parsed.has_bare_time && !has_told_of_unit_) {
       // Not refused: it may be the copy of a record that has this time.
       const absl::Status unit = CheckMilliseconds(InputName() + ": \"timestamp\"",

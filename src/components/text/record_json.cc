@@ -11,6 +11,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text.h"
@@ -96,6 +97,21 @@ bool IsOpenJson(std::string_view text) {
   text = WithoutBlanks(text);
   const bool may_be = text.starts_with('{') || text.starts_with('[');
   return may_be && CheckJson("", text).ok() && !Base64In(text).has_value();
+}
+
+// Valid JSON has these three characters only between tokens, never inside a string.
+std::string EncodeWhitespace(std::string_view json) {
+  return absl::StrReplaceAll(internal::ToAbsl(json),
+                             {{"\n", "\t "}, {"\r", "\t\t "}, {"\t", "\t\t\t"}});
+}
+
+// `value` is a view of a member's value in `object`, without the surrounding whitespace.
+std::string DecodeWhitespace(std::string_view object, std::string_view value) {
+  const auto at = static_cast<std::size_t>(value.data() - object.data());
+  const std::size_t begin = object.find_last_not_of(kJsonBlanks, at - 1) + 1;
+  const std::size_t end = object.find_first_not_of(kJsonBlanks, at + value.size());
+  return absl::StrReplaceAll(internal::ToAbsl(object.substr(begin, end - begin)),
+                             {{"\t ", "\n"}, {"\t\t ", "\r"}, {"\t\t\t", "\t"}});
 }
 
 // Whether BytesFromJson takes it.
@@ -254,7 +270,7 @@ void AppendJson(const RecordFields& record, std::string* to, JsonValue value) {
   AppendBytes(record.key, to);
   to->append(",\"value\":");
   if (value == JsonValue::kAsJson && !record.value.is_null() && IsOpenJson(record.value.view())) {
-    to->append(CompactJson(record.value.view()));
+    to->append(EncodeWhitespace(record.value.view()));
   } else {
     AppendBytes(record.value, to);
   }
@@ -277,7 +293,7 @@ ProducerRecord JsonRecord::ToProducerRecord() const {
   return view;
 }
 
-absl::StatusOr<JsonRecord> FromJson(std::string_view text) {
+absl::StatusOr<JsonRecord> FromJson(std::string_view text, Whitespace whitespace) {
   constexpr std::string_view kNoObject = "it is not a JSON object";
   EVENTLOG_RETURN_IF_ERROR(CheckJson(kNoObject, text));
   if (const char first = FirstLetter(text); first != '{') {
@@ -291,6 +307,9 @@ absl::StatusOr<JsonRecord> FromJson(std::string_view text) {
       return absl::InvalidArgumentError(fmt::format("\"{}\" is there twice", name));
     }
     EVENTLOG_RETURN_IF_ERROR(ReadMember(name, value, &record));
+    if (whitespace == Whitespace::kDecode && name == "value" && IsOpenJson(value)) {
+      record.record.value = DecodeWhitespace(text, value);
+    }
     names.push_back(std::move(name));
   }
   if (std::find(names.begin(), names.end(), "value") == names.end()) {

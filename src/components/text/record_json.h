@@ -30,7 +30,11 @@ struct RecordFields {
 RecordFields FieldsOf(const RecordView& record);
 RecordFields FieldsOf(const Record& record);
 
-// What becomes of a value that is itself an object or an array of JSON. FromJson reads both.
+// How a value that is itself a JSON object or array is written. FromJson reads both forms.
+//
+// kAsJson preserves the whitespace in and around the value. A line cannot contain line breaks, so
+// it encodes them as other whitespace, which JSON readers ignore: line feed as TAB SPACE, carriage
+// return as TAB TAB SPACE, and tab as TAB TAB TAB.
 enum class JsonValue { kAsString, kAsJson };
 
 // Appends one line, without its end.
@@ -51,7 +55,10 @@ struct JsonRecord {
   // A view of this.
   ProducerRecord ToProducerRecord() const;
 };
-absl::StatusOr<JsonRecord> FromJson(std::string_view text);
+// What FromJson does with the whitespace of a value that is an object or an array.
+enum class Whitespace { kRemove, kDecode };  // kDecode reverses JsonValue::kAsJson
+absl::StatusOr<JsonRecord> FromJson(std::string_view text,
+                                    Whitespace whitespace = Whitespace::kRemove);
 
 // Finds the texts for FromJson where there may be one record or an array of them. InvalidArgument:
 // it is no JSON; (kRecordTooLarge) there are more than `most`.
