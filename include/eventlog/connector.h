@@ -3,7 +3,7 @@
 // One rule holds for every connector: the position is stored where the records are stored. A source
 // writes records and its position into the log by one Log::Write. A sink stores the offsets in its
 // target if that has transactions, and otherwise gives each record a name by which a repetition
-// replaces the first. So a crash neither loses nor doubles a record.
+// is recognized. So a crash neither loses nor doubles a record.
 #pragma once
 
 #include <cstdint>
@@ -117,6 +117,10 @@ class SinkTask : public ConnectorTask {
   // What the task leaves out for now while it takes the rest, such as one of many topics. The
   // connector goes on, and is kRetrying with this error. Called after each turn. OK: nothing.
   [[nodiscard]] virtual absl::Status Trouble() const { return absl::OkStatus(); }
+  // Returns and clears a message for the operator about a condition that does not stop the sink. It
+  // appears as ConnectorDescription::warning and as an event of the log. Called after each turn,
+  // also after a failed one. Empty: there is no warning.
+  [[nodiscard]] virtual std::string TakeWarning() { return {}; }
 };
 
 // Checked by Connector::Start.
@@ -159,7 +163,7 @@ struct ConnectorDescription {
   int64_t dead_letters = 0;      // refused for good since it was started
   int64_t lag = 0;               // of a sink: the offsets that the target does not have yet
   absl::Time last_record = absl::InfinitePast();  // when it has last stored one
-  std::string warning = {};  // the last of SourceRecords::warning since it was started
+  std::string warning = {};  // the task's most recent warning since the connector was started
 };
 
 // A running connector, with a thread of its own. It never gives up: whatever error the other side

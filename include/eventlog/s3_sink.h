@@ -37,17 +37,22 @@ struct S3SinkOptions {
   absl::Duration object_age = absl::Hours(1);
 };
 
-// A sink that writes objects of one JSON object a line, compressed by gzip. The lines are those of
-// `eventlog consume --json`, but values that are JSON objects or arrays stand there as such.
+// Returns a sink that writes gzip-compressed JSON Lines. Each line is a record as printed by
+// `eventlog consume --json`, except that values that are JSON objects or arrays are embedded as
+// JSON. `eventlog produce --json --from-archive` restores their exact bytes.
 //
 //   PREFIX/orders/date=2026-12-21/0-00000000000000004711-GUIFn6hJRsmhSoE7jLOAbQ.json.gz
 //
-// The name has the day (UTC), partition and offset of the object's first record, and the id of the
-// topic, which another log's topic of that name does not have. A connector that began without the
-// id goes on without it. So an upload that is repeated after a crash replaces the first, whatever
-// its size. An object ends before a record of a later day; one that comes late lies with those of
-// the day after, and one with a time to come with those of today. Connector::CatchUp ends all
-// objects. What is not uploaded when the connector is closed is read from the log again.
+// The name contains the day (UTC), partition and offset of the object's first record, and the topic
+// ID, which distinguishes topics of the same name in different logs. A connector that started
+// without the ID continues without it. An object ends before the first record of a later day. Late
+// records stay in the current object, and future timestamps count as today. Connector::CatchUp
+// uploads all open objects. Records that are not uploaded at Close are read from the log again.
+//
+// The sink does not overwrite objects. If a name is in use, it skips the records that the existing
+// object contains and writes the others to new objects. If the contents differ, as after a restore
+// of the log, it keeps both and sets ConnectorDescription::warning. Without permission to read the
+// object it may store records twice. A store that ignores `If-None-Match` must allow reading.
 [[nodiscard]] std::unique_ptr<SinkTask> S3Sink(S3SinkOptions options);
 
 }  // namespace eventlog::inline v1

@@ -42,6 +42,9 @@ std::map<std::string, Corpus> Corpora() {
 #ifdef EVENTLOG_FUZZ_MQTT
   AddMqttSeeds(&corpora);
 #endif
+#ifdef EVENTLOG_FUZZ_ARCHIVE
+  AddArchiveSeeds(&corpora);
+#endif
 #ifdef EVENTLOG_FUZZ_STREAMS
   AddStreamsSeeds(&corpora);
 #endif

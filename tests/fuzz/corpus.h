@@ -18,6 +18,8 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora);
 void AddKafkaSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::mqtt.
 void AddMqttSeeds(std::map<std::string, Corpus>* corpora);
+// The same for eventlog::http_sinks.
+void AddArchiveSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::streams.
 void AddStreamsSeeds(std::map<std::string, Corpus>* corpora);
 

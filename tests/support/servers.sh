@@ -41,6 +41,15 @@ setup_mosquitto() {
   rm -r "$scratch"
 }
 
+# An S3 store, from conda-forge into the user's cache. Debian has no package of it.
+setup_seaweedfs() {
+  local folder=$HOME/.cache/eventlog/seaweedfs-4.18
+  [ ! -x "$folder/bin/weed" ] && command -v micromamba >/dev/null || return 0
+  echo "dev: downloading SeaweedFS"
+  quietly micromamba create -y -p "$folder" -c conda-forge seaweedfs=4.18
+}
+
 setup_elasticsearch
 setup_kafka
 setup_mosquitto
+setup_seaweedfs

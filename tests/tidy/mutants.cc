@@ -13,7 +13,9 @@ std::set<std::string> TestCases(const Tree& tree) {
   std::set<std::string> cases;
   for (const SourceFile& file : tree) {
     if (!file.path.starts_with("tests/") || !file.path.ends_with(".cc")) continue;
-    const std::string folder(FolderOf(std::string_view(file.path).substr(6)));
+    const std::string folder(file.path.starts_with("tests/connect/http/")
+                                 ? "http_sinks"  // the name of that folder's test program
+                                 : FolderOf(std::string_view(file.path).substr(6)));
     const std::string code = SplitSource(file.text).code;
     for (const std::size_t at : FindWord(code, "TEST_CASE")) {
       const std::size_t open = file.text.find('"', at) + 1;

@@ -136,6 +136,12 @@ void SinkTransfer::Wakeup() {
 // --- moving records
 
 absl::Status SinkTransfer::Move(absl::Duration timeout, Moved* moved) {
+  absl::Status status = PollAndPut(timeout, moved);
+  moved->warning = task_->TakeWarning();
+  return status;
+}
+
+absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, Moved* moved) {
   const absl::Status polled = reader_.Poll(timeout, &polled_);
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   if (polled_.empty()) {

@@ -49,6 +49,7 @@ class SinkTransfer : public Transfer {
     return target_keeps_offsets_ ? OffsetKeeper::kTarget : OffsetKeeper::kGroup;
   }
   absl::StatusOr<std::string> TopicId(const std::string& topic);
+  absl::Status PollAndPut(absl::Duration timeout, Moved* moved);
   void Transform();
   // These three are about a part of kept_.
   absl::Status Put(std::size_t begin, std::size_t end, Moved* moved);

@@ -15,7 +15,7 @@ struct Moved {
   int64_t dead_letters = 0;
   bool caught_up = false;    // everything that was there at the last BeginCatchUp is stored
   bool may_pause = false;    // nothing was there, and the task may not have waited for it
-  std::string warning = {};  // see SourceRecords::warning
+  std::string warning = {};  // see SourceRecords::warning and SinkTask::TakeWarning
 };
 
 // Between two systems, of which one is the log. One thread at a time calls the methods, but those

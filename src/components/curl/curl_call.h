@@ -34,6 +34,7 @@ inline std::string Words(std::string_view text) {
 // Where an answer goes, and the reason when there is none. Must outlive the call.
 struct CurlAnswer {
   std::string body = {};
+  std::size_t max_bytes = 64 << 20;  // a longer body fails the call
   std::array<char, CURL_ERROR_SIZE> error = {};
 
   // Unauthenticated: a file for TLS cannot be used. Otherwise Unavailable.
@@ -46,17 +47,16 @@ struct CurlAnswer {
 };
 
 inline std::size_t AppendAnswer(char* bytes, std::size_t size, std::size_t count, void* to) {
-  constexpr std::size_t kMaxAnswerBytes = 64 << 20;
-  auto* const body = static_cast<std::string*>(to);
-  if (body->size() + size * count > kMaxAnswerBytes) return 0;
-  body->append(bytes, size * count);
+  auto* const answer = static_cast<CurlAnswer*>(to);
+  if (answer->body.size() + size * count > answer->max_bytes) return 0;
+  answer->body.append(bytes, size * count);
   return size * count;
 }
 
 inline void SetUpCall(CURL* call, const TlsOptions& tls, CurlAnswer* answer) {
   curl_easy_setopt(call, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(call, CURLOPT_WRITEFUNCTION, &AppendAnswer);
-  curl_easy_setopt(call, CURLOPT_WRITEDATA, &answer->body);
+  curl_easy_setopt(call, CURLOPT_WRITEDATA, answer);
   curl_easy_setopt(call, CURLOPT_ERRORBUFFER, answer->error.data());
   const auto set_file = [call](CURLoption option, const std::string& file) {
     if (!file.empty()) curl_easy_setopt(call, option, file.c_str());

@@ -15,13 +15,23 @@ if(Java_FOUND)
   cmake_path(GET java PARENT_PATH java)
   cmake_path(GET java PARENT_PATH java)
 endif()
+find_program(SEAWEEDFS weed NO_DEFAULT_PATH PATHS $ENV{HOME}/.cache/eventlog/seaweedfs-4.18/bin)
 # Also for the other tests, because the linter reads those of a folder as one.
-add_compile_definitions(EVENTLOG_ELASTICSEARCH="${ELASTICSEARCH}" EVENTLOG_JAVA_HOME="${java}")
+add_compile_definitions(EVENTLOG_ELASTICSEARCH="${ELASTICSEARCH}" EVENTLOG_JAVA_HOME="${java}"
+  EVENTLOG_SEAWEEDFS="${SEAWEEDFS}")
 
 eventlog_test(http_sinks aws_test.cc elasticsearch_test.cc http_client_test.cc s3_test.cc)
 add_dependencies(http_sinks_tests sink_program)
 target_link_libraries(http_sinks_tests PRIVATE
   eventlog_http_sinks CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB)
+
+if(SEAWEEDFS)
+  eventlog_test(seaweedfs real_s3_test.cc)
+  target_link_libraries(seaweedfs_tests PRIVATE
+    eventlog_http_sinks eventlog_text CURL::libcurl ZLIB::ZLIB)
+else()
+  message(STATUS "The S3 sink is not tested against SeaweedFS: ./dev setup servers installs it")
+endif()
 
 if(NOT ELASTICSEARCH OR NOT Java_FOUND)
   message(STATUS "The sink is not tried on a real Elasticsearch: ./dev setup servers installs it")

@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 #include "connect/http/aws_signature.h"
+#include "connect/http/gzip_text.h"
 #include "connect/http/killed_program.h"
 #include "connect/http/mock_server.h"
 #include "eventlog/eventlog.h"
@@ -51,6 +52,8 @@ std::vector<json> Lines(const std::string& object) {
 // The bucket "archive", with Object Lock.
 class MockBucket {
  public:
+  enum class Condition { kHonored, kIgnored, kRejected };  // `If-None-Match`
+
   std::optional<MockServer::Answer> Answer(const MockServer::Request& request) {
     const std::lock_guard lock(mutex_);
     if (!IsSigned(request)) {
@@ -63,8 +66,9 @@ class MockBucket {
     if (request.method == "PUT" && !request.headers.contains(kChecksum)) {
       return MockServer::Answer{400, Error("InvalidRequest", "no Content-MD5 or checksum")};
     }
-    if (request.method == "PUT") objects[request.target.substr(9)] = request.body;
-    return MockServer::Answer{};
+    const std::string name = request.target.substr(9);
+    if (name.starts_with('?')) return MockServer::Answer{};
+    return request.method == "PUT" ? Put(name, request) : Get(name);
   }
   static std::string Error(const std::string& code, const std::string& message) {
     return "<?xml version=\"1.0\"?>\n<Error><Code>" + code + "</Code><Message>" + message +
@@ -89,9 +93,39 @@ class MockBucket {
   std::map<std::string, std::string> objects;
   int refusals = 0;
   std::optional<MockServer::Answer> refusal;  // nullopt: the connection is cut
+  Condition condition = Condition::kHonored;
+  bool allows_reading = true;
+  int conflicts = 0;       // so many PUTs fail with 409
+  int stale_reads = 0;     // so many GETs miss an existing object
+  int lost_responses = 0;  // so many PUTs succeed without a response
 
  private:
   static constexpr const char* kChecksum = "x-amz-checksum-sha256";
+
+  MockServer::Answer Get(const std::string& name) {
+    if (!allows_reading) return {403, Error("AccessDenied", "no")};
+    const bool is_found = objects.contains(name) && !(stale_reads > 0 && stale_reads-- > 0);
+    if (!is_found) return {404, Error("NoSuchKey", "no such key")};
+    return {200, objects[name]};
+  }
+
+  std::optional<MockServer::Answer> Put(const std::string& name,
+                                        const MockServer::Request& request) {
+    if (conflicts > 0 && conflicts-- > 0) {
+      return MockServer::Answer{409, Error("ConditionalRequestConflict", "retry")};
+    }
+    if (request.headers.contains("if-none-match")) {
+      if (condition == Condition::kRejected) {
+        return MockServer::Answer{501, Error("NotImplemented", "If-None-Match")};
+      }
+      if (condition == Condition::kHonored && objects.contains(name)) {
+        return MockServer::Answer{412, Error("PreconditionFailed", "it exists")};
+      }
+    }
+    objects[name] = request.body;
+    if (lost_responses > 0 && lost_responses-- > 0) return std::nullopt;
+    return MockServer::Answer{};
+  }
 
   bool IsSigned(const MockServer::Request& request) const {
     const std::pair<std::string, std::string> target =
@@ -139,6 +173,38 @@ struct Archive {
     std::string wrong;
     REQUIRE(absl::ParseTime(absl::RFC3339_full, time, &timestamp, &wrong));
     REQUIRE(topic.Append({.key = "k", .value = value, .timestamp = timestamp}).ok());
+  }
+  void AppendAll(const Strings& values) const {
+    for (const std::string& value : values) Append(value, "2024-12-21T00:00:00Z");
+  }
+  // Archives everything, and returns the warning of the connector.
+  std::string CatchUp(S3SinkOptions options = {}) {
+    Connector connector = Start(std::move(options));
+    REQUIRE(connector.CatchUp(absl::Seconds(20)).ToString() == "OK");
+    return connector.Describe().warning;
+  }
+  // Leaves the group as it is when the connector was killed before its first commit.
+  void LoseCommits() { REQUIRE(log.DeleteGroup("archive").ok()); }
+  // Replaces the log by one that contains other records at the same offsets and object names.
+  void Restore(const Strings& values) {
+    log = *Log::Open({.memory = true});
+    topic = *log.OpenTopic("clicks");
+    UseNamesWithoutId();
+    AppendAll(values);
+  }
+  void UseNamesWithoutId() {
+    const TopicPartitionOffset ids = {
+        .topic = "eventlog.sink", .metadata = "clicks=" + log.DescribeTopic("clicks")->topic_id};
+    REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "archive"}, {&ids, 1})).ok());
+  }
+  // The values in each object, concatenated, in the order of the object names.
+  Strings Contents() {
+    Strings contents;
+    for (const auto& [name, object] : bucket.Copy()) {
+      contents.emplace_back();
+      for (const json& line : Lines(object)) contents.back() += line["value"].get<std::string>();
+    }
+    return contents;
   }
 
   Credentials credentials;
@@ -282,6 +348,124 @@ TEST_CASE("an upload that fails is repeated with all records", "[http_sinks]") {
   if (GENERATE(true, false)) archive.bucket.refusal = {503, MockBucket::Error("SlowDown", "no")};
   CHECK(archive.Start().CatchUp(kLong).ToString() == "OK");
   CHECK(archive.bucket.objects.size() == 2);
+}
+
+TEST_CASE("a restored log does not overwrite archived records", "[http_sinks]") {
+  using Condition = MockBucket::Condition;
+  Archive archive;
+  archive.bucket.condition =
+      GENERATE(Condition::kHonored, Condition::kIgnored, Condition::kRejected);
+  archive.Restore({"a", "b", "c"});
+  CHECK(archive.CatchUp().empty());
+  archive.Restore({"a", "x"});
+  CHECK_THAT(archive.CatchUp(), Contains("differs from the log at offset 1"));
+  CHECK(archive.Contents() == Strings{"abc", "x"});
+  archive.Restore({"y"});
+  CHECK_THAT(archive.CatchUp(), Contains("set a new prefix"));
+  CHECK(archive.Contents() == Strings{"y", "abc", "x"});
+  CHECK(archive.bucket.Names()[0].ends_with("/0-00000000000000000000.2.json.gz"));
+  // A crash after that upload does not duplicate it.
+  archive.Restore({"y", "z"});
+  archive.CatchUp();
+  CHECK(archive.Contents() == Strings{"y", "abc", "z", "x"});
+}
+
+TEST_CASE("a restored log that lacks archived records catches up", "[http_sinks]") {
+  Archive archive;
+  archive.Restore({"a", "b"});
+  archive.CatchUp();
+  archive.Restore({"a"});
+  CHECK(archive.CatchUp().empty());
+  CHECK(archive.Contents() == Strings{"ab"});
+}
+
+TEST_CASE("a restart that reads more records uploads only the new ones", "[http_sinks]") {
+  Archive archive;
+  for (const Strings& values : {Strings{"a", "b"}, Strings{"c"}, Strings{}, Strings{"d", "e"}}) {
+    archive.AppendAll(values);
+    CHECK(archive.CatchUp().empty());
+    archive.LoseCommits();
+  }
+  CHECK(archive.Contents() == Strings{"ab", "c", "de"});
+}
+
+TEST_CASE("a restart that ends an object earlier commits only at its stored end", "[http_sinks]") {
+  Archive archive;
+  std::string large(200'000, ' ');
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  for (char& letter : large) letter = static_cast<char>('a' + random() % 26);
+  archive.AppendAll({large, "b"});
+  archive.CatchUp();
+  const auto task =
+      S3Sink({.bucket = "archive", .endpoint = archive.server.url(), .object_bytes = 64 << 10});
+  const std::string id = archive.log.DescribeTopic("clicks")->topic_id;
+  CHECK_FALSE(task->Naming(std::nullopt).empty());
+  const auto put = [&](int64_t offset, const std::string& value) {
+    Record record;
+    record.topic = "clicks";
+    record.partition = 0;
+    record.offset = offset;
+    record.timestamp = absl::FromUnixSeconds(1'734'739'200);
+    record.key = "k";
+    record.value = value;
+    std::vector<TopicPartitionOffset> next = {
+        {.topic = "clicks", .offset = offset + 1, .metadata = id}};
+    REQUIRE(task->Put({&record, 1}, next).ok());
+    REQUIRE(task->PreCommit(&next).ok());
+    return next[0].offset;
+  };
+  CHECK(put(0, large) == 0);
+  CHECK(put(1, "b") == 2);
+  CHECK(put(2, "c") == 2);
+  REQUIRE(task->Flush().ok());
+  CHECK((archive.Contents() == Strings{large + "b", "c"}));
+}
+
+TEST_CASE("conflicts, lost responses and stale reads store each record once", "[http_sinks]") {
+  Archive archive;
+  archive.AppendAll({"a", "b"});
+  archive.bucket.conflicts = GENERATE(0, 1, 5);
+  archive.bucket.lost_responses = 1;
+  archive.bucket.stale_reads = GENERATE(0, 1);  // the repeated PUT then fails with 412
+  CHECK(archive.CatchUp().empty());
+  CHECK(archive.Contents() == Strings{"ab"});
+}
+
+TEST_CASE("write-only credentials never replace an object", "[http_sinks]") {
+  using Condition = MockBucket::Condition;
+  Archive archive;
+  archive.bucket.allows_reading = false;
+  archive.bucket.condition = GENERATE(Condition::kHonored, Condition::kRejected);
+  archive.Restore({"a"});
+  archive.CatchUp();
+  for (int i = 0; i < 2; ++i) {
+    archive.Restore({"x"});
+    CHECK_THAT(archive.CatchUp(), Contains("grant s3:GetObject"));
+    CHECK_THAT(archive.Contents(), Catch::Matchers::UnorderedEquals(Strings{"a", "x"}));
+  }
+}
+
+TEST_CASE("an existing object counts only if it is intact", "[http_sinks]") {
+  Archive archive;
+  archive.AppendAll({"a"});
+  archive.CatchUp();
+  archive.LoseCommits();
+  archive.bucket.objects.begin()->second.pop_back();
+  CHECK_FALSE(archive.CatchUp().empty());
+  CHECK(archive.bucket.objects.size() == 2);
+}
+
+TEST_CASE("an object with compacted JSON values matches the same records", "[http_sinks]") {
+  Archive archive;
+  archive.AppendAll({R"({"n": 1})"});
+  archive.CatchUp();
+  archive.LoseCommits();
+  std::string& object = archive.bucket.objects.begin()->second;
+  internal::GzipText compacted;
+  compacted.Append(nlohmann::ordered_json::parse(Unzip(object)).dump() + "\n");
+  object = compacted.Finish();
+  CHECK(archive.CatchUp().empty());
+  CHECK(archive.bucket.objects.size() == 1);
 }
 
 TEST_CASE("options of the sink for S3 are checked", "[http_sinks]") {

@@ -31,7 +31,7 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   // Without "Expect" a long body does not wait for the server's leave.
   headers.reset(curl_slist_append(nullptr, "Expect:"));
   for (const std::string& header : call.headers) curl_slist_append(headers.get(), header.c_str());
-  CurlAnswer answer;
+  CurlAnswer answer = {.max_bytes = call.max_response_bytes};
   CURL* const curl = call_.get();
   curl_easy_reset(curl);  // keeps the connection
   curl_easy_setopt(curl, CURLOPT_URL, call.url.c_str());

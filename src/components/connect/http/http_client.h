@@ -19,6 +19,7 @@ struct HttpCall {
   std::string url = {};
   std::vector<std::string> headers = {};  // "Content-Type: application/json"
   std::string_view body = {};
+  std::size_t max_response_bytes = CurlAnswer().max_bytes;
 };
 
 struct HttpResult {

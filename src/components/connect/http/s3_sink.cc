@@ -2,34 +2,39 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/time/civil_time.h"
+#include "base/assert.h"
 #include "base/error.h"
-#include "connect/http/aws_credentials.h"
+#include "base/text.h"
 #include "connect/http/aws_signature.h"
+#include "connect/http/gzip_lines.h"
 #include "connect/http/gzip_text.h"
-#include "connect/http/http_client.h"
+#include "connect/http/s3_bucket.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
+#include "text/json_text.h"
 #include "text/record_json.h"
 
 namespace eventlog::inline v1 {
 namespace {
 
-// What lies between <name> and </name>. Empty: there is none.
-std::string_view ElementOf(std::string_view xml, std::string_view name) {
-  const std::string open = fmt::format("<{}>", name);
-  const std::size_t begin = xml.find(open);
-  const std::size_t end = xml.find(fmt::format("</{}>", name));
-  if (begin == std::string_view::npos || end == std::string_view::npos) return {};
-  return xml.substr(begin + open.size(), std::max(end, begin + open.size()) - begin - open.size());
-}
-
-// The naming where objects have the topic's id in their names. Older connectors go on without.
+// The naming scheme with the topic ID in object names. Older connectors continue without the ID.
 constexpr std::string_view kWithTopicId = "topic-id";
+
+// A record as a line of an object.
+struct ArchiveLine {
+  std::string_view text = {};  // including the newline
+  int64_t offset = 0;
+  absl::Time timestamp = {};
+  std::string_view topic_id = {};  // empty: object names have none
+  absl::Duration received = {};    // on the monotonic clock
+};
 
 // An object that is not uploaded yet.
 struct OpenObject {
@@ -40,36 +45,67 @@ struct OpenObject {
   internal::GzipText lines = {};
 };
 
-// A restart repeats all objects since the last commit, and may end them elsewhere. None of those
-// must then be left whose records another one has, too. So objects of a partition end
+// An object that the bucket already contains, with a cursor for skipping the records in it.
+class ExistingObject {
+ public:
+  ExistingObject(std::string name, int64_t first_offset, std::string body)
+      : name_(std::move(name)), first_offset_(first_offset), body_(std::move(body)), lines_(body_) {
+    if (internal::GzipLines::IsValid(body_)) next_ = lines_.Next();
+  }
+
+  // Advances past `line` and returns true, or to the end if the rest does not contain it. Lines in
+  // between are those that compaction has removed from the log since the upload.
+  bool SkipThrough(std::string_view line) {
+    while (next_.has_value()) {
+      // Objects of earlier versions store JSON values without whitespace.
+      const bool is_equal = *next_ == line || *next_ == text::CompactJson(line) + '\n';
+      next_ = lines_.Next();
+      if (!is_equal) continue;
+      last_match_ = Clock::System()->Monotonic();
+      return true;
+    }
+    return false;
+  }
+  // Stops waiting for the remaining records: the log does not contain them.
+  void StopWaiting() { last_match_ = -absl::InfiniteDuration(); }
+
+  const std::string& name() const { return name_; }
+  int64_t first_offset() const { return first_offset_; }
+  bool at_end() const { return !next_.has_value(); }
+  // Whether the connector may still read the remaining records from the log.
+  bool is_waiting(absl::Duration now) const { return now < last_match_ + absl::Minutes(1); }
+
+ private:
+  const std::string name_;
+  const int64_t first_offset_;
+  const std::string body_;
+  internal::GzipLines lines_;
+  std::optional<std::string_view> next_;
+  absl::Duration last_match_;
+};
+
+int64_t IntegerIn(std::string_view line, std::string_view pointer) {
+  const auto digits = text::JsonAt(line, pointer);
+  int64_t number = 0;
+  EVENTLOG_ASSERT(digits.has_value() && absl::SimpleAtoi(internal::ToAbsl(*digits), &number));
+  return number;
+}
+
+// After a restart the connector reads again from the committed offset, and may end its objects at
+// other records than before. Each record is still stored once, because:
 //
-// - where a later day begins, which is the same place each time that day, or
-// - in PreCommit and Flush, behind which the connector commits before it puts more.
+// - the name of an object depends only on its first record;
+// - the committed offset is always the start of an object, so the first name is the same as before;
+// - the records that an existing object contains are skipped, so the next name is the same, too.
 class S3Task final : public SinkTask {
  public:
-  explicit S3Task(S3SinkOptions options)
-      : options_(std::move(options)),
-        http_(options_.tls, options_.endpoint.empty() ? internal::Proxy::kFromEnvironment
-                                                      : internal::Proxy::kNone) {
-    // A name with a dot would not fit to Amazon's certificate.
-    const bool is_in_name =
-        options_.endpoint.empty() && options_.bucket.find('.') == std::string::npos;
-    url_ = !options_.endpoint.empty()
-               ? internal::WithoutSlashes(options_.endpoint)
-               : fmt::format("https://{}s3.{}.amazonaws.com",
-                             is_in_name ? options_.bucket + "." : "", options_.region);
-    const std::size_t host = url_.find("://") + 3;
-    const std::size_t path = std::min(url_.find('/', host), url_.size());
-    host_ = url_.substr(host, path - host);
-    path_ = url_.substr(path) + (is_in_name ? "" : "/" + options_.bucket);
-    url_.resize(path);
-  }
+  explicit S3Task(S3SinkOptions options) : options_(std::move(options)), bucket_(options_) {}
 
   absl::Status CheckOptions() const override {
     internal::Mistakes mistakes;
     mistakes.Require(!options_.bucket.empty(), "bucket must not be empty");
     mistakes.Require(!options_.region.empty(), "region must not be empty");
-    internal::CheckServer("endpoint", url_, options_.tls, &mistakes);
+    internal::CheckServer("endpoint", bucket_.server_url(), options_.tls, &mistakes);
     mistakes.Require(
         options_.object_bytes >= (int64_t{64} << 10) && options_.object_bytes <= (int64_t{1} << 30),
         "object_bytes must be 64 KiB to 1 GiB");
@@ -79,13 +115,9 @@ class S3Task final : public SinkTask {
     return mistakes.Check("S3SinkOptions");
   }
 
-  // Says at once what would otherwise be found out with the first object.
+  // Reports configuration errors immediately, rather than at the first upload.
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override {
-    EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result,
-                              Send("GET", "/", "list-type=2&max-keys=0", ""));
-    // A user that may write need not be allowed to list.
-    const bool is_known = ElementOf(result.body, "Code") == "AccessDenied";
-    if (!is_known) EVENTLOG_RETURN_IF_ERROR(CheckDone("/", result));
+    EVENTLOG_RETURN_IF_ERROR(bucket_.CheckAccess());
     return std::nullopt;
   }
 
@@ -97,28 +129,15 @@ class S3Task final : public SinkTask {
   absl::Status Put(absl::Span<const Record> records,
                    absl::Span<const TopicPartitionOffset> next) override {
     std::string line;
-    // One sender with a wrong clock must not take the records of all others into a year to come.
-    const absl::Time now = Clock::System()->Now();
+    now_ = Clock::System()->Now();
+    const absl::Duration received = Clock::System()->Monotonic();
     for (const Record& record : records) {
-      const TopicPartition from = {record.topic, record.partition};
-      const absl::CivilDay day =
-          absl::ToCivilDay(std::min(record.timestamp, now), absl::UTCTimeZone());
-      auto object = open_.find(from);
-      if (object != open_.end() && day > object->second.day) {
-        EVENTLOG_RETURN_IF_ERROR(Upload(object));
-        object = open_.end();
-      }
-      if (object == open_.end()) {
-        object = open_.try_emplace(from).first;
-        object->second.first_offset = record.offset;
-        if (naming_ == kWithTopicId) object->second.topic_id = TopicIdIn(next, record.topic);
-        object->second.day = day;
-        object->second.begun = Clock::System()->Monotonic();
-      }
       line.clear();
       text::AppendJson(text::FieldsOf(record), &line, text::JsonValue::kAsJson);
       line.push_back('\n');
-      object->second.lines.Append(line);
+      EVENTLOG_RETURN_IF_ERROR(
+          Add({record.topic, record.partition},
+              {line, record.offset, record.timestamp, TopicIdIn(next, record.topic), received}));
     }
     return absl::OkStatus();
   }
@@ -130,87 +149,156 @@ class S3Task final : public SinkTask {
              now - object.begun >= options_.object_age;
     }));
     for (TopicPartitionOffset& offset : *offsets) {
-      const auto object = open_.find({offset.topic, offset.partition});
+      const TopicPartition from = {offset.topic, offset.partition};
+      const auto object = open_.find(from);
       if (object != open_.end()) offset.offset = object->second.first_offset;
+      const auto existing = existing_.find(from);
+      if (existing != existing_.end() && existing->second->is_waiting(now)) {
+        offset.offset = existing->second->first_offset();
+      }
     }
     return absl::OkStatus();
   }
 
   absl::Status Flush() override {
-    return UploadIf([](const OpenObject& /*object*/) { return true; });
+    EVENTLOG_RETURN_IF_ERROR(UploadIf([](const OpenObject& /*object*/) { return true; }));
+    for (auto& [from, existing] : existing_) existing->StopWaiting();
+    return absl::OkStatus();
   }
 
-  void Stop() override { open_.clear(); }
-  void Wakeup() override { http_.Wakeup(); }
+  std::string TakeWarning() override { return std::exchange(warning_, {}); }
+
+  void Stop() override {
+    open_.clear();
+    existing_.clear();
+  }
+  void Wakeup() override { bucket_.Wakeup(); }
 
  private:
   using OpenObjects = std::map<TopicPartition, OpenObject>;
+  using Outcome = internal::S3Bucket::Creation::Outcome;
 
-  static std::string TopicIdIn(absl::Span<const TopicPartitionOffset> offsets,
-                               std::string_view topic) {
+  std::string_view TopicIdIn(absl::Span<const TopicPartitionOffset> offsets,
+                             std::string_view topic) const {
+    if (naming_ != kWithTopicId) return {};
     const auto* const found = std::find_if(offsets.begin(), offsets.end(),
                                            [&](const auto& each) { return each.topic == topic; });
-    return found == offsets.end() ? "" : found->metadata;
+    return found == offsets.end() ? std::string_view() : found->metadata;
+  }
+
+  absl::Status Add(const TopicPartition& from, const ArchiveLine& line) {
+    // One producer with a wrong clock must not move all later records into a future folder.
+    const absl::CivilDay day =
+        absl::ToCivilDay(std::min(line.timestamp, now_), absl::UTCTimeZone());
+    while (!SkipIfArchived(from, line)) {
+      const auto [entry, is_new] = open_.try_emplace(from);
+      OpenObject& object = entry->second;
+      if (is_new) {
+        object.first_offset = line.offset;
+        object.topic_id = line.topic_id;
+        object.day = day;
+        object.begun = line.received;
+      }
+      if (day <= object.day) {
+        object.lines.Append(line.text);
+        break;
+      }
+      EVENTLOG_RETURN_IF_ERROR(Upload(entry));
+    }
+    return absl::OkStatus();
+  }
+
+  bool SkipIfArchived(const TopicPartition& from, const ArchiveLine& line) {
+    const auto entry = existing_.find(from);
+    if (entry == existing_.end()) return false;
+    ExistingObject& existing = *entry->second;
+    const bool is_archived = existing.SkipThrough(line.text);
+    if (!is_archived) WarnOfDivergence(existing.name(), line.offset);
+    if (existing.at_end()) existing_.erase(entry);
+    return is_archived;
+  }
+
+  void WarnOfDivergence(std::string_view name, int64_t offset) {
+    warning_ = fmt::format(
+        "s3://{}{} differs from the log at offset {}, probably because the log was restored; the "
+        "object is kept and the log's records go to other objects; set a new prefix to keep the "
+        "two histories apart",
+        options_.bucket, name, offset);
   }
 
   template <typename Condition>
   absl::Status UploadIf(const Condition& is_due) {
     for (auto object = open_.begin(); object != open_.end();) {
-      const auto next = std::next(object);
-      if (is_due(object->second)) EVENTLOG_RETURN_IF_ERROR(Upload(object));
-      object = next;
+      if (!is_due(object->second)) {
+        ++object;
+        continue;
+      }
+      const TopicPartition from = object->first;
+      EVENTLOG_RETURN_IF_ERROR(Upload(object));
+      object = open_.lower_bound(from);
     }
     return absl::OkStatus();
   }
 
-  absl::Status Upload(OpenObjects::iterator object) {
-    const auto& [from, content] = *object;
+  // Stores at least the first record of the object. If an existing object already contains that
+  // record, the records that it lacks form a new open object.
+  absl::Status Upload(OpenObjects::iterator entry) {
+    constexpr int kMaxVersions = 100;
+    const auto node = open_.extract(entry);
+    const TopicPartition& from = node.key();
+    OpenObject& object = node.mapped();
+    const std::string& body = object.lines.Finish();
+    const std::string stem =
+        fmt::format("/{}{}/date={}/{}-{:020}{}{}", options_.prefix, from.topic,
+                    absl::FormatCivilTime(object.day), from.partition, object.first_offset,
+                    object.topic_id.empty() ? "" : "-", object.topic_id);
+    for (int version = 1; version <= kMaxVersions; ++version) {
+      const std::string name =
+          version == 1 ? stem + ".json.gz" : fmt::format("{}.{}.json.gz", stem, version);
+      EVENTLOG_ASSIGN_OR_RETURN(auto creation, bucket_.Create(name, body));
+      if (creation.outcome == Outcome::kCreated) return absl::OkStatus();
+      if (creation.outcome == Outcome::kUnreadable) break;
+      existing_[from] =
+          std::make_unique<ExistingObject>(name, object.first_offset, std::move(creation.existing));
+      internal::GzipLines lines(body);
+      const ArchiveLine first = {.text = lines.Next().value_or(""), .offset = object.first_offset};
+      if (SkipIfArchived(from, first)) return AddAgain(from, object, &lines);
+    }
+    return UploadContentAddressed(stem, body);
+  }
+
+  absl::Status AddAgain(const TopicPartition& from, const OpenObject& object,
+                        internal::GzipLines* lines) {
+    while (const auto line = lines->Next()) {
+      const absl::Time timestamp = absl::FromUnixMillis(IntegerIn(*line, "/timestamp_ms"));
+      EVENTLOG_RETURN_IF_ERROR(Add(
+          from, {*line, IntegerIn(*line, "/offset"), timestamp, object.topic_id, object.begun}));
+    }
+    return absl::OkStatus();
+  }
+
+  // The fallback when the existing object cannot be compared. It may duplicate records.
+  absl::Status UploadContentAddressed(const std::string& stem, const std::string& body) {
+    constexpr std::size_t kHashBytes = 16;
     const std::string name =
-        fmt::format("/{}{}/date={}/{}-{:020}{}{}.json.gz", options_.prefix, from.topic,
-                    absl::FormatCivilTime(content.day), from.partition, content.first_offset,
-                    content.topic_id.empty() ? "" : "-", content.topic_id);
-    EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result,
-                              Send("PUT", name, "", object->second.lines.Finish()));
-    EVENTLOG_RETURN_IF_ERROR(CheckDone(name, result));
-    open_.erase(object);
+        fmt::format("{}.{}.json.gz", stem,
+                    absl::BytesToHexString(internal::Sha256(body).substr(0, kHashBytes)));
+    EVENTLOG_RETURN_IF_ERROR(bucket_.CreateContentAddressed(name, body));
+    warning_ = fmt::format(
+        "cannot read s3://{}{}.json.gz for comparison, so {} may duplicate its records; grant "
+        "s3:GetObject and s3:ListBucket",
+        options_.bucket, stem, name.substr(name.rfind('/') + 1));
     return absl::OkStatus();
-  }
-
-  absl::StatusOr<internal::HttpResult> Send(const std::string& method, const std::string& name,
-                                            const std::string& query, std::string_view body) {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const internal::AwsCredentials credentials,
-        internal::FindAwsCredentials(options_.credentials_file, options_.profile));
-    internal::AwsRequest request = {.method = method,
-                                    .host = host_,
-                                    .path = internal::EncodeAwsPath(path_ + name),
-                                    .query = query,
-                                    .body = body};
-    // Buckets with Object Lock take nothing without it.
-    if (method == "PUT") {
-      request.headers["x-amz-checksum-sha256"] = absl::Base64Escape(internal::Sha256(body));
-    }
-    const std::string url = url_ + request.path + (query.empty() ? "" : "?" + query);
-    return http_.Send(
-        {method, url,
-         internal::SignAwsRequest(request, credentials, options_.region, Clock::System()->Now()),
-         body});
-  }
-
-  absl::Status CheckDone(const std::string& name, const internal::HttpResult& result) const {
-    if (result.status == 200) return absl::OkStatus();
-    return internal::RefusalOf(
-        url_ + path_ + name, result.status,
-        fmt::format("{}: {}", ElementOf(result.body, "Code"), ElementOf(result.body, "Message")));
   }
 
   const S3SinkOptions options_;
-  std::string url_;   // of the server
-  std::string host_;  // in there
-  std::string path_;  // of the bucket. Empty: the server's name has it
+  internal::S3Bucket bucket_;
   std::string naming_;
-  internal::HttpClient http_;
+  absl::Time now_;  // at the last Put
+  std::string warning_;
+  // A partition is in at most one of these two maps.
   OpenObjects open_;
+  std::map<TopicPartition, std::unique_ptr<ExistingObject>> existing_;
 };
 
 }  // namespace

@@ -1,0 +1,140 @@
+#include "connect/http/s3_bucket.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "connect/http/aws_credentials.h"
+#include "connect/http/aws_signature.h"
+#include "eventlog/clock.h"
+#include "eventlog/status_macros.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr long kHttpOk = 200;
+constexpr long kHttpBadRequest = 400;
+constexpr long kHttpForbidden = 403;
+constexpr long kHttpNotFound = 404;
+constexpr long kHttpConflict = 409;  // a concurrent request has changed the object
+constexpr long kHttpPreconditionFailed = 412;
+constexpr long kHttpNotImplemented = 501;
+
+// The text between <name> and </name>. Empty: there is no such element.
+std::string_view ElementOf(std::string_view xml, std::string_view name) {
+  const std::string open = fmt::format("<{}>", name);
+  const std::size_t begin = xml.find(open);
+  const std::size_t end = xml.find(fmt::format("</{}>", name));
+  if (begin == std::string_view::npos || end == std::string_view::npos) return {};
+  return xml.substr(begin + open.size(), std::max(end, begin + open.size()) - begin - open.size());
+}
+
+// Whether this response to a conditional PUT may mean that the store does not support the header.
+bool IsConditionRejected(const HttpResult& result) {
+  const std::string_view code = ElementOf(result.body, "Code");
+  return result.status == kHttpNotImplemented ||
+         (result.status == kHttpBadRequest &&
+          (code == "NotImplemented" || code == "InvalidArgument" || code == "InvalidRequest"));
+}
+
+}  // namespace
+
+S3Bucket::S3Bucket(S3SinkOptions options)
+    : options_(std::move(options)),
+      http_(options_.tls, options_.endpoint.empty() ? Proxy::kFromEnvironment : Proxy::kNone) {
+  // Amazon's wildcard certificate does not match a bucket name that contains a dot.
+  const bool is_in_host =
+      options_.endpoint.empty() && options_.bucket.find('.') == std::string::npos;
+  url_ = !options_.endpoint.empty()
+             ? WithoutSlashes(options_.endpoint)
+             : fmt::format("https://{}s3.{}.amazonaws.com", is_in_host ? options_.bucket + "." : "",
+                           options_.region);
+  const std::size_t host = url_.find("://") + 3;
+  const std::size_t path = std::min(url_.find('/', host), url_.size());
+  host_ = url_.substr(host, path - host);
+  path_ = url_.substr(path) + (is_in_host ? "" : "/" + options_.bucket);
+  url_.resize(path);
+}
+
+absl::Status S3Bucket::CheckAccess() {
+  EVENTLOG_ASSIGN_OR_RETURN(const HttpResult result, Send("GET", "/", "list-type=2&max-keys=0"));
+  // Permission to list is optional. AccessDenied proves that the credentials are valid.
+  const bool is_valid =
+      result.status == kHttpOk || ElementOf(result.body, "Code") == "AccessDenied";
+  return is_valid ? absl::OkStatus() : ErrorOf("/", result);
+}
+
+absl::StatusOr<S3Bucket::Creation> S3Bucket::Create(const std::string& name,
+                                                    std::string_view body) {
+  constexpr int kMaxAttempts = 3;  // then the connector retries, with backoff
+  for (int attempt = 1;; ++attempt) {
+    EVENTLOG_ASSIGN_OR_RETURN(HttpResult read, Send("GET", name, ""));
+    if (read.status == kHttpOk && !read.body.empty()) {
+      return Creation{Creation::Outcome::kExists, std::move(read.body)};
+    }
+    // Without permission to list, S3 also responds with 403 for an object that does not exist.
+    const bool is_absent = read.status == kHttpNotFound;
+    if (!is_absent && read.status != kHttpForbidden && read.status != kHttpOk) {
+      return ErrorOf(name, read);
+    }
+    if (!is_absent && rejects_conditions_) return Creation{Creation::Outcome::kUnreadable};
+    EVENTLOG_ASSIGN_OR_RETURN(const HttpResult put, Put(name, body, /*may_replace=*/is_absent));
+    if (put.status == kHttpOk) return Creation{Creation::Outcome::kCreated};
+    const bool exists = put.status == kHttpPreconditionFailed;
+    if (!is_absent && (exists || IsConditionRejected(put))) {
+      return Creation{Creation::Outcome::kUnreadable};
+    }
+    const bool has_raced = exists || put.status == kHttpConflict;
+    if (!has_raced || attempt == kMaxAttempts) return ErrorOf(name, put);
+  }
+}
+
+absl::Status S3Bucket::CreateContentAddressed(const std::string& name, std::string_view body) {
+  EVENTLOG_ASSIGN_OR_RETURN(const HttpResult put, Put(name, body, /*may_replace=*/true));
+  const bool is_stored = put.status == kHttpOk || put.status == kHttpPreconditionFailed;
+  return is_stored ? absl::OkStatus() : ErrorOf(name, put);
+}
+
+absl::StatusOr<HttpResult> S3Bucket::Put(const std::string& name, std::string_view body,
+                                         bool may_replace) {
+  if (!rejects_conditions_ || !may_replace) {
+    EVENTLOG_ASSIGN_OR_RETURN(HttpResult put, Send("PUT", name, "", body, Condition::kIfAbsent));
+    if (!may_replace || !IsConditionRejected(put)) return put;
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(HttpResult put, Send("PUT", name, "", body));
+  rejects_conditions_ = put.status == kHttpOk;
+  return put;
+}
+
+absl::StatusOr<HttpResult> S3Bucket::Send(const std::string& method, const std::string& name,
+                                          const std::string& query, std::string_view body,
+                                          Condition condition) {
+  // An object exceeds the largest object_bytes, 1 GiB, by at most one poll.
+  constexpr std::size_t kMaxObjectBytes = (std::size_t{2} << 30) - 1;
+  EVENTLOG_ASSIGN_OR_RETURN(const AwsCredentials credentials,
+                            FindAwsCredentials(options_.credentials_file, options_.profile));
+  AwsRequest request = {.method = method,
+                        .host = host_,
+                        .path = EncodeAwsPath(path_ + name),
+                        .query = query,
+                        .body = body};
+  // Buckets with Object Lock require a checksum.
+  if (method == "PUT") request.headers["x-amz-checksum-sha256"] = absl::Base64Escape(Sha256(body));
+  HttpCall call = {
+      .method = method,
+      .url = url_ + request.path + (query.empty() ? "" : "?" + query),
+      .headers = SignAwsRequest(request, credentials, options_.region, Clock::System()->Now()),
+      .body = body,
+      .max_response_bytes = kMaxObjectBytes};
+  if (condition == Condition::kIfAbsent) call.headers.emplace_back("If-None-Match: *");
+  return http_.Send(call);
+}
+
+absl::Status S3Bucket::ErrorOf(const std::string& name, const HttpResult& result) const {
+  return RefusalOf(
+      url_ + path_ + name, result.status,
+      fmt::format("{}: {}", ElementOf(result.body, "Code"), ElementOf(result.body, "Message")));
+}
+
+}  // namespace eventlog::inline v1::internal
