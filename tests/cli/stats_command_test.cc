@@ -2,6 +2,9 @@
 #include <string>
 
 #include "cli/tool.h"
+#include "client/handle_access.h"
+#include "engine/engine.h"
+#include "format/transactions.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
@@ -17,6 +20,22 @@ std::string MakeLog(const TempDir& directory) {
       0);
   REQUIRE(RunTool({"consume", log, "orders", "--group", "billing", "--max", "1"}).exit_code == 0);
   return log;
+}
+
+TEST_CASE("record counts of a log with transactions are labelled as upper bounds", "[cli]") {
+  const TempDir directory;
+  const std::string log = MakeLog(directory);
+  {
+    const Log opened = *Log::Open({.directory = log});
+    const auto& engine = internal::HandleAccess::State(opened);
+    REQUIRE(engine->OpenStateTopic(internal::kTransactionStateTopic).ok());
+  }
+  for (const Arguments& command : {Arguments{"stats", log}, Arguments{"topic", "describe", log},
+                                   Arguments{"top", log, "-n", "1", "-d", "0.1"}}) {
+    CHECK_THAT(RunTool(command).out, Catch::Contains("Record counts are upper bounds"));
+  }
+  CHECK(nlohmann::json::accept(RunTool({"stats", log, "--json"}).out));
+  CHECK(nlohmann::json::accept(RunTool({"topic", "describe", log, "--json"}).out));
 }
 
 TEST_CASE("stats tell topics and groups on one screen", "[cli]") {

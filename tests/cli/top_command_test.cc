@@ -68,6 +68,22 @@ class RunningTop {
   int exit_code_ = 0;
 };
 
+TEST_CASE("top labels the counts of a compacted topic as upper bounds", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  REQUIRE(
+      RunTool({"produce", log, "t", "--key-delimiter", ":", "--config", "cleanup.policy=compact"},
+              "k:1\nk:2\nk:3\n")
+          .exit_code == 0);
+  const auto top = [&] { return RunTool({"top", log, "-n", "1", "-d", "0.1"}).out; };
+  CHECK_THAT(top(), Catch::Contains("3 records") && !Catch::Contains("upper bounds"));
+  REQUIRE(RunTool({"maintain", log, "--compact"}).exit_code == 0);
+  CHECK_THAT(top(), Catch::Contains("upper bounds"));
+  // `stats` counts the records of compacted segments.
+  CHECK_THAT(RunTool({"stats", log}).out,
+             Catch::Contains(" 1 records") && !Catch::Contains("upper bounds"));
+}
+
 TEST_CASE("top shows a running program's topics, groups and queues", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";

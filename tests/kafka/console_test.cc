@@ -179,6 +179,20 @@ TEST_CASE("the console's list has the beginning of long records", "[kafka]") {
   CHECK(record["value_bytes"] == 5120);
 }
 
+TEST_CASE("the console marks the record count of a compacted topic as an upper bound", "[kafka]") {
+  TestBroker broker;
+  broker.CreateTopic("compacted", {.cleanup_policy = CleanupPolicy::kCompact});
+  for (const char* const topic : {"compacted", "compacted", "plain"})
+    AppendAt(&broker, topic, "1", 0);
+  CHECK_FALSE(Post(broker.address(), "log")["topics"].contains("gaps"));
+  REQUIRE(broker.log().OpenTopic("compacted")->Compact().ok());
+  json log = Post(broker.address(), "log?topic=compacted");
+  CHECK(log["topics"]["gaps"] == true);
+  CHECK(log["topics"]["shown"][0]["gaps"] == true);
+  CHECK_FALSE(log["topics"]["shown"][1].contains("gaps"));
+  CHECK(log["topic"]["gaps"] == true);
+}
+
 TEST_CASE("the console moves a group where somebody has seen that it would go", "[kafka]") {
   TestBroker broker;
   broker.CreateTopic("t", {.partitions = 2});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/commands.h"
+#include "cli/count_note.h"
 #include "cli/disk_usage.h"
 #include "cli/replica_report.h"
 #include "cli/result.h"
@@ -20,7 +21,7 @@ namespace {
 struct TopicStats {
   std::string name = {};
   int32_t partitions = 0;
-  int64_t records = 0;  // offsets between log start and end
+  int64_t records = 0;  // an upper bound if LogStats::count_note is set
   int64_t bytes = 0;
   std::optional<int64_t> oldest_ms = {};
   std::optional<int64_t> newest_ms = {};
@@ -40,6 +41,7 @@ struct LogStats {
   std::optional<ReplicaReport> replica = {};  // if it is one
   int64_t journal_bytes = 0;
   int64_t disk_bytes = 0;  // of all files, reserved space included
+  std::string_view count_note = {};
 };
 
 absl::StatusOr<TopicStats> CollectTopic(const inspect::StoredLog& log,
@@ -95,6 +97,7 @@ absl::StatusOr<LogStats> Collect(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(stats.replica, ReadReplicaReport(directory));
   stats.journal_bytes = BytesUnder(internal::JournalDirectory(directory));
   stats.disk_bytes = BytesUnder(directory);
+  stats.count_note = CountNote(log);
   return stats;
 }
 
@@ -124,6 +127,7 @@ std::string PlainText(const std::string& directory, const LogStats& stats) {
   if (stats.replica.has_value()) text += "A replica that " + ToText(*stats.replica);
   if (!topics.empty()) text += "\n" + topics.ToString();
   if (!groups.empty()) text += "\n" + groups.ToString();
+  text += stats.count_note;
   return text;
 }
 

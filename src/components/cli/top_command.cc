@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "cli/count_note.h"
 #include "cli/open_log.h"
 #include "cli/result.h"
 #include "cli/stop.h"
@@ -16,6 +17,7 @@
 #include "eventlog/errors.h"
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
+#include "format/file_names.h"
 #include "inspect/stored_log.h"
 
 namespace eventlog::inline v1::cli {
@@ -69,6 +71,23 @@ absl::Status AddQueues(const inspect::StoredLog& files, const PartitionEnds& end
   return absl::OkStatus();
 }
 
+bool HasCompactedSegment(const std::string& directory, const inspect::StoredLog& files,
+                         const PartitionEnds& ends) {
+  for (const internal::CatalogTopic* const topic : files.Topics()) {
+    for (int32_t number = 0; number < topic->partitions; ++number) {
+      const auto end = ends.find({topic->name, number});
+      if (end == ends.end() || end->second == 0) continue;
+      const auto names =
+          FileSystem::Posix()->List(internal::PartitionDirectory(directory, topic->id, number));
+      if (!names.ok()) continue;
+      for (const internal::SegmentName& segment : internal::FindSegments(*names).names) {
+        if (segment.is_replacement()) return true;
+      }
+    }
+  }
+  return false;
+}
+
 absl::StatusOr<LogCounts> Look(const Log& log, inspect::StoredLog* files) {
   LogCounts counts = {.time = Clock::System()->Monotonic()};
   PartitionEnds ends;
@@ -76,6 +95,8 @@ absl::StatusOr<LogCounts> Look(const Log& log, inspect::StoredLog* files) {
   EVENTLOG_RETURN_IF_ERROR(AddTopics(log, &counts, &ends));
   EVENTLOG_RETURN_IF_ERROR(AddGroups(log, &counts));
   EVENTLOG_RETURN_IF_ERROR(AddQueues(*files, ends, &counts));
+  counts.may_have_gaps =
+      HasTransactions(*files) || HasCompactedSegment(log.options().directory, *files, ends);
   return counts;
 }
 

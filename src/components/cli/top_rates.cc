@@ -32,7 +32,7 @@ void RecentMoments::Add(LogCounts moment) {
 LogRates RecentMoments::Rates() const {
   const LogCounts& before = moments_.front();
   const LogCounts& now = moments_.back();
-  LogRates rates;
+  LogRates rates = {.may_have_gaps = now.may_have_gaps};
   for (const auto& [id, topic] : now.topics) {
     const auto was = before.topics.find(id);
     const int64_t appended =

@@ -30,6 +30,7 @@ struct LogCounts {
   absl::Duration time = {};                                               // of the monotonic clock
   std::map<std::string, Topic> topics = {};                               // by their ids
   std::map<std::string, std::map<TopicPartition, Position>> groups = {};  // work queues too
+  bool may_have_gaps = false;  // some topic has offsets without a record
 };
 
 struct LogRates {
@@ -49,6 +50,7 @@ struct LogRates {
   };
   std::vector<Topic> topics = {};  // the busiest first
   std::vector<Group> groups = {};  // those first that are furthest behind
+  bool may_have_gaps = false;      // as in LogCounts
 };
 
 class RecentMoments {

@@ -60,7 +60,7 @@ std::string TopText(const std::string& directory, LogRates rates,
   std::size_t columns = std::string::npos;
   if (window.has_value()) {
     columns = static_cast<std::size_t>(window->columns);
-    KeepWhatFits(window->rows, &rates);
+    KeepWhatFits(window->rows - (rates.may_have_gaps ? 2 : 0), &rates);
   }
   Table topics({"topic", "partitions", "records", "a second"});
   for (const LogRates::Topic& topic : rates.topics) {
@@ -76,6 +76,9 @@ std::string TopText(const std::string& directory, LogRates rates,
   text += sums;
   if (!topics.empty()) text += "\n" + topics.ToString(columns);
   if (!groups.empty()) text += "\n" + groups.ToString(columns);
+  if (rates.may_have_gaps) {
+    text += "\n" + Shorten("Record counts are upper bounds: they count offsets.", columns) + "\n";
+  }
   return text;
 }
 

@@ -7,6 +7,7 @@
 #include "engine/topic_state.h"
 #include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
+#include "format/transactions.h"
 #include "kafka/topics/topic_access.h"
 
 namespace eventlog::inline v1::kafka {
@@ -31,6 +32,20 @@ absl::StatusOr<std::vector<ConsoleLog::Topic>> ConsoleLog::Topics() {
     topics.push_back(std::move(topic));
   }
   return topics;
+}
+
+bool ConsoleLog::MayHaveGaps(const std::string& topic) {
+  const internal::Call call(engine_.get());
+  if (!call.status().ok()) return false;
+  const auto state = engine_->topics().Find(topic);
+  if (!state.ok()) return false;
+  if (engine_->topics().Find(internal::kTransactionStateTopic).ok()) return true;
+  for (const auto& partition : (*state)->partitions()) {
+    for (const auto& segment : partition->segments()) {
+      if (segment->name().is_replacement()) return true;
+    }
+  }
+  return false;
 }
 
 absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {

@@ -45,6 +45,11 @@ class ConsoleLog {
   std::string Id() const;
   // Sorted by name, without the log's own.
   absl::StatusOr<std::vector<Topic>> Topics();
+  // Whether some offsets of the topic may have no record, because a segment was compacted or the
+  // log is used for transactions. Partitions do not track the markers of committed transactions, so
+  // one transactional producer makes this true for all topics. Offsets that a repair has skipped
+  // are not detected: that would take a scan of all batch headers.
+  bool MayHaveGaps(const std::string& topic);
   // Sorted by name.
   absl::StatusOr<std::vector<Group>> Groups();
   // The offset of the first record of this time or later; the end when there is none. NotFound

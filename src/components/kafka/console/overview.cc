@@ -39,7 +39,15 @@ bool HasConsumerOf(const std::string& topic, const GroupDescription& group) {
   });
 }
 
-Json ListTopics(const std::vector<ConsoleLog::Topic>& topics, const std::string& find) {
+// Record counts are differences of offsets. `gaps` marks those that are only an upper bound.
+Json WithGaps(Json counts, bool may_have_gaps) {
+  if (may_have_gaps) counts["gaps"] = true;
+  return counts;
+}
+
+Json ListTopics(ConsoleLog* log, const std::vector<ConsoleLog::Topic>& topics,
+                const std::string& find) {
+  bool any_gaps = false;
   int64_t all_records = 0;
   int64_t all_end = 0;  // grows with every record, whatever is deleted
   std::size_t found = 0;
@@ -53,14 +61,17 @@ Json ListTopics(const std::vector<ConsoleLog::Topic>& topics, const std::string&
     }
     all_records += records;
     all_end += end;
+    const bool gaps = records > 0 && log->MayHaveGaps(topic.name);
+    any_gaps = any_gaps || gaps;
     if (topic.name.find(find) == std::string::npos || ++found > kMostListed) continue;
-    shown.push_back({{"name", topic.name}, {"records", records}, {"end", end}});
+    shown.push_back(WithGaps({{"name", topic.name}, {"records", records}, {"end", end}}, gaps));
   }
-  return {{"all", topics.size()},
-          {"found", found},
-          {"records", all_records},
-          {"end", all_end},
-          {"shown", shown}};
+  return WithGaps({{"all", topics.size()},
+                   {"found", found},
+                   {"records", all_records},
+                   {"end", all_end},
+                   {"shown", shown}},
+                  any_gaps);
 }
 
 Json ListGroups(const std::vector<ConsoleLog::Group>& groups, const std::string& find) {
@@ -137,10 +148,11 @@ net::HttpAnswer DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& par
   const auto groups = log->Groups();
   if (!groups.ok()) return Refuse(groups.status());
   Json answer = {{"name", log->Name()},
-                 {"topics", ListTopics(*topics, wanted["find"])},
+                 {"topics", ListTopics(log, *topics, wanted["find"])},
                  {"groups", ListGroups(*groups, wanted["find"])}};
   for (const ConsoleLog::Topic& topic : *topics) {
-    if (topic.name == wanted["topic"]) answer["topic"] = DescribeTopic(topic, *groups);
+    if (topic.name != wanted["topic"]) continue;
+    answer["topic"] = WithGaps(DescribeTopic(topic, *groups), log->MayHaveGaps(topic.name));
   }
   for (const ConsoleLog::Group& group : *groups) {
     if (group.description.name == wanted["group"]) answer["group"] = DescribeGroup(group);

@@ -93,8 +93,8 @@ function showPlan(plan) {
       from === null
         ? 'it has not begun here'
         : to < from
-          ? several(from - to, 'record') + ' again'
-          : several(to - from, 'record') + ' skipped';
+          ? atMost() + several(from - to, 'record') + ' again'
+          : atMost() + several(to - from, 'record') + ' skipped';
     const cells = [partition, from === null ? '–' : digits(from), digits(to), effect];
     return h('tr', {}, cells.map((text, i) => h('td', { class: i < 3 && 'num' }, text)));
   });

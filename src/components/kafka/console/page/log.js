@@ -6,14 +6,15 @@
  *   `cut`: only a part of it is here, so many bytes of the value are missing in front, and all of it has these sizes
  * @typedef {{ records: LogRecord[], seen: string, searched: number, older: number, newer: number }} Answer
  * @typedef {{ name: string, behind: number | null, partitions: { partition: number, next: number, behind: number }[] }} Reader
- * @typedef {{ name: string, partitions: [number, number][], groups: Reader[] }} Topic
+ * @typedef {{ name: string, partitions: [number, number][], groups: Reader[], gaps?: boolean }} Topic
+ *   `gaps`: some offsets may have no record, so counts of records are upper bounds
  * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string }} Place
  *   `next`: null where the group has committed nothing
  * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[] }} Group
  *   `active`: null where only the program that has the log open knows its consumers
  * @typedef {{ name: string, topic?: Topic, group?: Group,
- *   topics: { all: number, found: number, records: number, end: number,
- *     shown: { name: string, records: number, end: number }[] },
+ *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
+ *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
  *   groups: { all: number, found: number, shown: { name: string, behind: number | null, active: boolean | null }[] } }} Log
  */
 
@@ -70,6 +71,14 @@ function speed(what) {
   return first && last && last.at > first.at ? (1000 * (last.value - first.value)) / (last.at - first.at) : 0;
 }
 
+const kCountHint = 'Counted by offsets: compacted records, transaction markers and records skipped by a repair are included';
+
+/** @param {string} [name] of a topic; default: any topic @returns {string} the prefix for a count of its records */
+const atMost = (name) => ((log.topic && log.topic.name === name ? log.topic : log.topics).gaps ? 'at most ' : '');
+
+/** @param {{ records: number, gaps?: boolean }} of */
+const showCount = ({ records, gaps }) => h('span', { class: 'num dim', title: kCountHint }, gaps && '≤ ', digits(records));
+
 /** @param {{ topic?: string, group?: string }} wanted what to describe */
 async function look(wanted) {
   const mine = ++looks;
@@ -123,7 +132,7 @@ function showList() {
   const steps = (/** @type {string} */ what) =>
     values(what).flatMap((value, i, all) => (i === 0 ? [] : Math.max(0, value - (all[i - 1] ?? 0))));
   const topics = log.topics.shown.map((topic) =>
-    entry('topic', topic.name, spark(steps('topic ' + topic.name)), h('span', { class: 'num dim' }, digits(topic.records))),
+    entry('topic', topic.name, spark(steps('topic ' + topic.name)), showCount(topic)),
   );
   const groups = log.groups.shown.map((group) =>
     entry(
@@ -135,7 +144,7 @@ function showList() {
   );
   show(
     $('list'),
-    entry('topic', '', h('span', { class: 'num dim' }, digits(log.topics.records))),
+    entry('topic', '', showCount(log.topics)),
     ...list('Topics', log.topics, topics),
     ...list('Groups', log.groups, groups),
   );

@@ -92,7 +92,7 @@ function showReadersOf(record) {
           ? 'is past it'
           : before === 0
             ? 'reads it next'
-            : `has not read it: ${several(before, 'record')} ${before === 1 ? 'comes' : 'come'} before it`;
+            : `has not read it: ${atMost(record.topic)}${several(before, 'record')} ${before === 1 ? 'comes' : 'come'} before it`;
     return h(
       'a',
       { href: link('group', name), style: groupColor(i) },

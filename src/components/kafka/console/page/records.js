@@ -249,9 +249,10 @@ class RecordsView {
   showRest() {
     const { older, newer, searched } = this.left;
     const isEmpty = this.rows.length === 0 && this.waiting.length === 0;
+    const bound = atMost(this.name);
     const progress = 'Searched ' + several(searched, 'record');
     const text = this.isFiltered
-      ? progress + (older > 0 ? `, ${digits(older)} are left.` : isEmpty ? ' and found nothing.' + (this.query.key ? ' In keys, capital letters count.' : '') : '.')
+      ? progress + (older > 0 ? `, ${bound}${digits(older)} are left.` : isEmpty ? ' and found nothing.' + (this.query.key ? ' In keys, capital letters count.' : '') : '.')
       : older > 0
         ? 'More…'
         : isEmpty && 'No records yet.';
@@ -261,7 +262,7 @@ class RecordsView {
       this.wantsNewer = true;
       this.wake();
     };
-    show(this.news, newer > 0 && button(digits(newer) + ' newer', read));
+    show(this.news, newer > 0 && button(bound + digits(newer) + ' newer', read));
   }
 
   /** @param {LogRecord} record @param {boolean} isNew */
@@ -355,14 +356,15 @@ class RecordsView {
     const topic = log.topic?.name === this.name ? log.topic : undefined;
     const records = topic ? topic.partitions.reduce((sum, [start, end]) => sum + end - start, 0) : log.topics.records;
     const rate = speed(this.name === '' ? 'all' : 'topic ' + this.name);
-    const state = several(records, 'record') + (rate >= 0.1 ? `, ${digits(Math.round(rate * 10) / 10)} a second` : '');
+    const count = (records > 0 ? atMost(this.name) : '') + several(records, 'record');
+    const state = count + (rate >= 0.1 ? `, ${digits(Math.round(rate * 10) / 10)} a second` : '');
     show(
       this.head,
       h(
         'div',
         { class: 'title' },
         h('h1', {}, this.name === '' ? 'Everything' : visible(this.name)),
-        h('span', { class: 'dim' }, topic || this.name === '' ? state : 'There is no such topic now.'),
+        h('span', { class: 'dim', title: kCountHint }, topic || this.name === '' ? state : 'There is no such topic now.'),
       ),
       ...(topic ? showPartitions(topic) : []),
     );
