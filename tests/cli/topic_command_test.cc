@@ -126,7 +126,41 @@ TEST_CASE("maintain deletes what is due and says how much that was", "[cli]") {
   CHECK(maintained.exit_code == 0);
   CHECK(maintained.out.starts_with("orders-0: "));
   CHECK(maintained.out.ends_with(" bytes freed\n"));
+  CHECK(maintained.err.empty());
   CHECK(RunTool({"maintain", directory / "none"}).exit_code == 1);
+}
+
+TEST_CASE("space that the hard links of a backup hold is not reported as freed", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  const std::string command = GENERATE("retention", "compaction", "delete-records", "delete");
+  INFO(command);
+  const std::string policy = command == "compaction" ? "compact" : "delete";
+  std::string input;
+  for (int i = 0; i < 3000; ++i) input += "k:" + std::string(100, 'x') + "\n";
+  REQUIRE(RunTool({"produce", log, "orders", "--key-delimiter", ":", "--config",
+                   "segment.bytes=65536", "--config", "batch.bytes=1024", "--config",
+                   "cleanup.policy=" + policy, "--config", "min.cleanable.dirty.ratio=1"},
+                  input)
+              .exit_code == 0);
+  REQUIRE(RunTool({"backup", log, directory / "backup"}).exit_code == 0);
+  ToolResult result;
+  if (command == "retention") {
+    REQUIRE(RunTool({"topic", "alter", log, "orders", "--config", "retention.bytes=100000"})
+                .exit_code == 0);
+    result = RunTool({"maintain", log});
+    CHECK(result.out == "orders-0: 0 bytes freed\n0 bytes freed\n");
+  } else if (command == "compaction") {
+    result = RunTool({"maintain", log, "--compact"});
+    // The backup has copied the active segment, so that one is freed.
+    CHECK(std::stoi(LinesOf(result.out).back()) <= 70'000);
+  } else if (command == "delete-records") {
+    result = RunTool({"topic", "delete-records", log, "orders", "--before", "2000"});
+  } else {
+    result = RunTool({"topic", "delete", log, "orders"});
+  }
+  CHECK(result.exit_code == 0);
+  CHECK_THAT(result.err, Catch::Contains("are not freed, because hard links"));
 }
 
 }  // namespace

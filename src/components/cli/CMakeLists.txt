@@ -17,6 +17,7 @@ eventlog_component(cli
     disk_usage.cc
     dump_command.cc
     group_command.cc
+    linked_segments.cc
     maintain_command.cc
     offsets.cc
     open_log.cc

@@ -1,9 +1,10 @@
+#include <algorithm>
 #include <map>
 #include <string>
-#include <utility>
 
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "cli/linked_segments.h"
 #include "cli/open_log.h"
 #include "cli/result.h"
 #include "eventlog/log.h"
@@ -13,8 +14,8 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// The bytes that were freed, by partition.
-using Freed = std::map<std::pair<std::string, int32_t>, int64_t>;
+// The bytes by which each partition has shrunk.
+using Freed = std::map<TopicPartition, int64_t>;
 
 Observer NoteFreed(Freed* freed) {
   return [freed](const LogEvent& event) {
@@ -53,17 +54,24 @@ absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output) 
                                               .open_mode = OpenMode::kExisting,
                                               .background_thread = false,
                                               .observer = NoteFreed(&freed)}));
+  const LinkedSegments linked(command.directory);
   EVENTLOG_RETURN_IF_ERROR(RunDue(&log));
   if (command.compact) EVENTLOG_RETURN_IF_ERROR(CompactAll(&log));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
   std::string text;
   int64_t total = 0;
-  for (const auto& [partition, bytes] : freed) {
-    text += fmt::format("{}-{}: {} bytes freed\n", partition.first, partition.second, bytes);
+  std::map<TopicPartition, int64_t> held = linked.HeldBytes();
+  for (const auto& [partition, shrunk] : freed) {
+    // Negative if compaction has rewritten linked segments: the disk then stores both versions.
+    const int64_t bytes = shrunk - held[partition];
+    text += fmt::format("{}-{}: {} bytes freed\n", partition.topic, partition.partition,
+                        std::max<int64_t>(bytes, 0));
     total += bytes;
   }
-  text += fmt::format("{} bytes freed\n", total);
+  text += fmt::format("{} bytes freed\n", std::max<int64_t>(total, 0));
   EVENTLOG_RETURN_IF_ERROR(output->Append(text));
+  EVENTLOG_RETURN_IF_ERROR(output->Flush());
+  linked.PrintWarning();
   return kExitGood;
 }
 

@@ -2,6 +2,8 @@
 #include <utility>
 
 #include "cli/commands.h"
+#include "cli/count_note.h"
+#include "cli/linked_segments.h"
 #include "cli/offsets.h"
 #include "cli/open_log.h"
 #include "cli/place.h"
@@ -139,14 +141,17 @@ absl::StatusOr<int> RunTopicDescribe(const TopicCommand& command, Output* output
       EVENTLOG_RETURN_IF_ERROR(output->Append(TopicText(*topic, *sizes)));
     }
   }
-  if (command.json) EVENTLOG_RETURN_IF_ERROR(output->Append(JsonReport(all)));
+  EVENTLOG_RETURN_IF_ERROR(
+      output->Append(command.json ? JsonReport(all) : std::string(CountNote(log))));
   return kExitGood;
 }
 
 absl::StatusOr<int> RunTopicDelete(const TopicCommand& command, Output*) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenExistingLog(command.directory));
+  const LinkedSegments linked(command.directory);
   EVENTLOG_RETURN_IF_ERROR(WithNearestTopic(log.DeleteTopic(command.name), {command.name}, log));
   EVENTLOG_RETURN_IF_ERROR(log.Close());
+  linked.PrintWarning();
   return kExitGood;
 }
 
@@ -156,12 +161,15 @@ absl::StatusOr<int> RunTopicDeleteRecords(const DeleteRecordsCommand& command, O
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets,
                             LookUpOffsets(&log, command.topic, command.partition, place));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log.OpenTopic(command.topic));
+  const LinkedSegments linked(command.directory);
   for (const TopicPartitionOffset& before : offsets) {
     EVENTLOG_RETURN_IF_ERROR(topic.DeleteRecords(before.partition, before.offset));
     EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
         "{}-{}: the log starts at {}\n", before.topic, before.partition, before.offset)));
   }
   EVENTLOG_RETURN_IF_ERROR(log.Close());
+  EVENTLOG_RETURN_IF_ERROR(output->Flush());
+  linked.PrintWarning();
   return kExitGood;
 }
 
