@@ -270,6 +270,23 @@ try {
     await picture('hostile');
   });
 
+  await test('the count of a compacted topic is labelled as an upper bound', async () => {
+    run(['produce', 'state', 'prices', '--key-delimiter', ':', '--config', 'cleanup.policy=compact'], 'k:1\nk:2\nk:3\n');
+    run(['maintain', 'state', '--compact']);
+    const second = spawn(tool, ['serve', 'state', '--console', '--listen', '127.0.0.1:0'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const other = new Page(chromium, `http://${String((await once(second.stdout, 'data'))[0]).trim()}/`);
+    try {
+      await other.start();
+      await other.open('#/topic/prices');
+      await other.until(has, '.title', 'at most 3 records');
+      await other.until(has, 'nav a[href="#/topic/prices"]', '≤ 3');
+    } finally {
+      await other.close();
+      second.kill();
+      await once(second, 'exit');
+    }
+  });
+
   await test('it fits a phone', async () => {
     await page.resize(390, 800);
     for (const hash of ['#/', '#/topic/orders', '#/group/shipping']) {
