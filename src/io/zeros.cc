@@ -1,6 +1,7 @@
 #include "io/zeros.h"
 
 #include <algorithm>
+#include <string>
 #include <string_view>
 
 #include "absl/types/span.h"
@@ -21,6 +22,24 @@ absl::Status WriteZeros(File* file, int64_t begin, int64_t end) {
     EVENTLOG_RETURN_IF_ERROR(file->WriteAt(from, absl::MakeConstSpan(pieces.data(), count)));
   }
   return absl::OkStatus();
+}
+
+absl::Status EraseContents(File* file, int64_t end) {
+  constexpr int64_t kReadBytes = 256 << 10;
+  std::string buffer(static_cast<std::size_t>(std::min(end, kReadBytes)), '\0');
+  bool has_written = false;
+  for (int64_t begin = 0; begin < end; begin += kReadBytes) {
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read, file->ReadAt(begin, absl::MakeSpan(buffer)));
+    const std::string_view bytes(buffer.data(), read);
+    std::size_t used = 0;
+    for (std::size_t at = 0; at < read; at += kZeros.size()) {
+      const std::string_view block = bytes.substr(at, kZeros.size());
+      if (!IsAllZeros(block)) used = at + block.size();
+    }
+    EVENTLOG_RETURN_IF_ERROR(WriteZeros(file, begin, begin + static_cast<int64_t>(used)));
+    has_written = has_written || used > 0;
+  }
+  return has_written ? file->SyncData() : absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,6 +1,9 @@
 #include "journal/arena.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
+#include <thread>
 #include <utility>
 
 #include "base/assert.h"
@@ -47,6 +50,18 @@ absl::StatusOr<absl::Span<char>> MapWhole(File* file) {
   return bytes;
 }
 
+// Skips blocks that are zero already, so that their pages stay clean. Returns whether it wrote.
+bool ZeroBytes(absl::Span<char> bytes) {
+  bool has_written = false;
+  for (std::size_t at = 0; at < bytes.size(); at += kZeros.size()) {
+    const absl::Span<char> block = bytes.subspan(at, kZeros.size());
+    if (IsAllZeros({block.data(), block.size()})) continue;
+    std::memset(block.data(), 0, block.size());
+    has_written = true;
+  }
+  return has_written;
+}
+
 }  // namespace
 
 ArenaChunk::ArenaChunk(Arena* arena, std::size_t file, std::size_t slot, std::size_t units)
@@ -69,6 +84,7 @@ void Arena::Start(const Uuid& log_id, uint64_t generation) {
   log_id_ = log_id;
   generation_ = generation;
   why_off_.clear();
+  are_unmapped_erased_ = false;
   off_.store(false, std::memory_order_relaxed);
 }
 
@@ -101,7 +117,9 @@ std::unique_ptr<ArenaChunk> Arena::TakeUnits(std::size_t units) {
       std::unique_ptr<ArenaChunk> chunk(new ArenaChunk(this, number, slot, units));
       chunk->slot_bytes_ = file.bytes.data() + slot * kArenaSlotBytes;
       chunk->bytes_ = file.bytes.data() + kArenaTableBytes + slot * kArenaUnitBytes;
-      file.free &= ~(((uint64_t{1} << units) - 1) << slot);
+      const uint64_t taken = ((uint64_t{1} << units) - 1) << slot;
+      EraseUnits(&file, taken);
+      file.free &= ~taken;
       CountTaken(static_cast<std::ptrdiff_t>(units));
       return chunk;
     }
@@ -133,6 +151,88 @@ std::shared_ptr<ArenaUser> Arena::LongestUser() const {
 std::string Arena::WhyOff() const {
   MutexLock lock(&mutex_);
   return why_off_;
+}
+
+void Arena::EraseUnits(MappedFile* file, uint64_t units) {
+  units &= file->stale;
+  file->stale &= ~units;
+  // In ascending order, so that a chunk is unpublished before any of its units changes.
+  for (; units != 0; units &= units - 1) {
+    const auto unit = static_cast<std::size_t>(std::countr_zero(units));
+    char* const slot = file->bytes.data() + unit * kArenaSlotBytes;
+    auto* const published = reinterpret_cast<std::atomic<uint64_t>*>(slot + kPublishedAt);
+    if (published->load(std::memory_order_relaxed) != 0) published->store(0);
+    std::atomic_signal_fence(std::memory_order_seq_cst);  // as in ArenaChunk::Begin
+    if (ZeroBytes(
+            file->bytes.subspan(kArenaTableBytes + unit * kArenaUnitBytes, kArenaUnitBytes))) {
+      file->has_unsynced_zeros = true;
+    }
+  }
+}
+
+absl::Status Arena::MarkStale() {
+  MutexLock lock(&mutex_);
+  for (MappedFile& file : files_) file.stale = ~uint64_t{0};
+  if (are_unmapped_erased_) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(EraseUnmappedFiles());
+  are_unmapped_erased_ = true;
+  return absl::OkStatus();
+}
+
+// Their chunks belong to earlier generations, which recovery ignores (R18).
+absl::Status Arena::EraseUnmappedFiles() {
+  const auto names = file_system_->List(ArenaDirectory(log_directory_));
+  if (absl::IsNotFound(names.status())) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(names);
+  for (const std::string& name : *names) {
+    const auto number = ParseArenaName(name);
+    if (!number.has_value() || *number < files_.size()) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const auto file,
+        file_system_->OpenFile(ArenaPath(log_directory_, *number), FileSystem::Open::kExisting));
+    EVENTLOG_RETURN_IF_ERROR(EraseContents(file.get(), static_cast<int64_t>(kArenaFileBytes)));
+  }
+  return absl::OkStatus();
+}
+
+bool Arena::EraseFreeUnits() {
+  bool is_in_use = false;
+  for (MappedFile& file : files_) {
+    EraseUnits(&file, file.free);
+    is_in_use = is_in_use || file.stale != 0;
+  }
+  return is_in_use;
+}
+
+absl::Status Arena::EraseStale() {
+  for (;;) {
+    {
+      MutexLock lock(&mutex_);
+      if (!EraseFreeUnits()) break;
+    }
+    // Stale chunks are older than all others.
+    if (const auto user = LongestUser(); user != nullptr) {
+      EVENTLOG_RETURN_IF_ERROR(user->SpillChunks());
+    }
+    std::this_thread::yield();  // a reader may still be copying from a chunk
+  }
+  return SyncErased();
+}
+
+// Without the lock during the syncs, so that appends continue.
+absl::Status Arena::SyncErased() {
+  for (std::size_t number = 0;; ++number) {
+    File* file = nullptr;
+    {
+      MutexLock lock(&mutex_);
+      if (number >= files_.size()) return absl::OkStatus();
+      if (!files_[number].has_unsynced_zeros) continue;
+      file = files_[number].file.get();
+    }
+    EVENTLOG_RETURN_IF_ERROR(file->SyncData());
+    MutexLock lock(&mutex_);
+    files_[number].has_unsynced_zeros = false;
+  }
 }
 
 bool Arena::Grow() {

@@ -60,6 +60,7 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
         journal->file,
         file_system_->OpenFile(JournalPath(log_directory_, *number), FileSystem::Open::kExisting));
     EVENTLOG_ASSIGN_OR_RETURN(journal->bytes, journal->file->Size());
+    journal->used_bytes = journal->bytes;
     // The files of a copied log may have holes, or share their blocks with the original.
     const absl::Status allocated = journal->file->Allocate(0, journal->bytes);
     if (!allocated.ok() && !IsDiskFull(allocated)) return allocated;
@@ -79,6 +80,7 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
     next_number_ = files_.back()->number + 1;
     position_ = 0;
     covered_ = 0;
+    must_leave_ = false;
     Account();
   }
   if (const auto files = Entries(); !listed.ok() || listed->files != files) {
@@ -229,21 +231,75 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
 absl::Status JournalFiles::FindNext(int64_t bytes) {
   {
     MutexLock lock(&mutex_);
-    next_ = FindFree(bytes);
+    JournalFile* const free = FindFree(bytes);
+    next_ = free != nullptr && !free->is_stale ? free : nullptr;
     if (next_ != nullptr) return absl::OkStatus();
   }
   MutexLock making(&make_mutex_);
+  JournalFile* next = nullptr;
   int64_t file_bytes = 0;
   {
     MutexLock lock(&mutex_);
-    next_ = FindFree(bytes);
-    if (next_ != nullptr) return absl::OkStatus();
+    next = FindFree(bytes);
     file_bytes = NextFileBytes(bytes);
   }
-  EVENTLOG_ASSIGN_OR_RETURN(JournalFile* const added, AddFile(file_bytes));
+  if (next == nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(next, AddFile(file_bytes));
+  }
+  EVENTLOG_RETURN_IF_ERROR(Erase(next));
   MutexLock lock(&mutex_);
-  next_ = added;
+  next_ = next;
   return absl::OkStatus();
+}
+
+absl::Status JournalFiles::Erase(JournalFile* file) {
+  int64_t used_bytes = 0;
+  {
+    MutexLock lock(&mutex_);
+    if (!file->is_stale || !IsFree(*file)) return absl::OkStatus();
+    used_bytes = file->used_bytes;
+  }
+  EVENTLOG_RETURN_IF_ERROR(EraseContents(file->file.get(), used_bytes));
+  MutexLock lock(&mutex_);
+  file->used_bytes = 0;
+  file->is_stale = false;
+  return absl::OkStatus();
+}
+
+void JournalFiles::MarkStale() {
+  MutexLock lock(&mutex_);
+  for (const auto& file : files_) file->is_stale = file->used_bytes > 0;
+  must_leave_ = true;
+}
+
+absl::Status JournalFiles::EraseStale() {
+  MutexLock making(&make_mutex_);
+  std::vector<JournalFile*> files;
+  {
+    MutexLock lock(&mutex_);
+    for (const auto& file : files_) files.push_back(file.get());
+  }
+  for (JournalFile* file : files) EVENTLOG_RETURN_IF_ERROR(Erase(file));
+  MutexLock lock(&mutex_);
+  for (const JournalFile* file : files) {
+    if (!file->is_stale) continue;
+    return MakeError(ErrorReason::kDiskFull,
+                     JournalPath(log_directory_, file->number) +
+                         " is still in use, because no other journal file could be created; free "
+                         "disk space");
+  }
+  return absl::OkStatus();
+}
+
+bool JournalFiles::ReserveInCurrent(int64_t bytes) {
+  const int64_t start = RoundUp(position_, fresh_block_ ? kJournalBlockBytes : kGroupAlignment);
+  // A file that is larger than the whole journal was made for one group. It is left after that, so
+  // that Shrink can remove it.
+  const bool used_up = position_ > 0 && current_->bytes > max_bytes_;
+  if (used_up || start + RoundUp(bytes, kJournalBlockBytes) > current_->bytes) return false;
+  position_ = start;
+  Account();
+  return true;
 }
 
 absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed) {
@@ -251,17 +307,14 @@ absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed)
   *sync_failed = false;
   {
     MutexLock lock(&mutex_);
-    const int64_t start = RoundUp(position_, fresh_block_ ? kJournalBlockBytes : kGroupAlignment);
-    // A file that is larger than the whole journal was made for one group. It is left after that,
-    // so that Shrink can remove it.
-    const bool used_up = position_ > 0 && current_->bytes > max_bytes_;
-    if (!used_up && start + RoundUp(bytes, kJournalBlockBytes) <= current_->bytes) {
-      position_ = start;
-      Account();
-      return absl::OkStatus();
-    }
+    const bool leaves = std::exchange(must_leave_, false) && current_->is_stale;
+    if (!leaves && ReserveInCurrent(bytes)) return absl::OkStatus();
   }
-  EVENTLOG_RETURN_IF_ERROR(FindNext(RoundUp(bytes, kJournalBlockBytes) + kJournalBlockBytes));
+  if (absl::Status found = FindNext(RoundUp(bytes, kJournalBlockBytes) + kJournalBlockBytes);
+      !found.ok()) {
+    MutexLock lock(&mutex_);  // an erasure must not make appends fail on a full disk
+    return IsRefusal(found) && ReserveInCurrent(bytes) ? absl::OkStatus() : found;
+  }
   if (unsynced_) {
     if (absl::Status synced = Sync(); !synced.ok()) {
       *sync_failed = true;
@@ -285,6 +338,8 @@ absl::Status JournalFiles::Write(std::string_view group, uint64_t sequence, bool
     MutexLock lock(&mutex_);
     file = current_->file.get();
     at = position_;
+    // Before the write, because a failed one may store a part of the group.
+    current_->used_bytes = std::max(current_->used_bytes, at + std::ssize(group));
   }
   const int64_t end = at + static_cast<int64_t>(group.size());
   const auto padding = static_cast<std::size_t>(pad ? RoundUp(end, kJournalBlockBytes) - end : 0);

@@ -9,6 +9,7 @@
 // - A file is free when its last group lies below the start of a durable checkpoint, and only then
 //   (R4).
 // - A file with unsynced bytes is synced before another file becomes the current one (R3).
+// - A stale file is zeroed only while it is free, and before it becomes the current one.
 #pragma once
 
 #include <atomic>
@@ -80,6 +81,12 @@ class JournalFiles {
   // Any thread: removes free files, the largest first, while all together have more than max_bytes.
   // Makes the reserve as large as the rest. Call it after FreeBelow, when a burst is over.
   absl::Status Shrink();
+  // Any thread: marks the contents of all files for erasure. The next group goes to another file,
+  // if there is space for one, so that the next checkpoint frees all stale files.
+  void MarkStale();
+  // Any thread: durably overwrites the used bytes of the stale files with zeros. Call it after that
+  // checkpoint. ResourceExhausted (kDiskFull): a stale file is still in use.
+  absl::Status EraseStale();
   // Any thread: the number of bytes that no checkpoint covers yet.
   int64_t live_bytes() const { return live_bytes_.load(std::memory_order_relaxed); }
 
@@ -89,6 +96,8 @@ class JournalFiles {
     int64_t bytes = 0;
     std::unique_ptr<File> file;
     uint64_t last_sequence = 0;  // 0: free
+    int64_t used_bytes = 0;      // the rest of the file has only zeros
+    bool is_stale = false;
   };
 
   absl::StatusOr<JournalFile> Make(uint64_t number, int64_t bytes);
@@ -103,6 +112,10 @@ class JournalFiles {
   std::vector<std::unique_ptr<JournalFile>> TakeSurplus() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Sets next_ to a file with room for so many bytes.
   absl::Status FindNext(int64_t bytes);
+  // Erases a file that is stale and free.
+  absl::Status Erase(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
+  // Moves the position to where the next group starts. False: `bytes` do not fit there.
+  bool ReserveInCurrent(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status SyncFiles();
   absl::StatusOr<JournalList> ReadList() const;
   absl::Status WriteList(std::vector<JournalListEntry> files);
@@ -124,15 +137,16 @@ class JournalFiles {
   bool fresh_block_ = false;  // for the leader: the next group starts a new block, after a sync
 
   mutable Mutex mutex_;
-  Mutex make_mutex_;  // one thread makes files at a time; taken before mutex_
+  Mutex make_mutex_;  // one thread makes or erases files at a time; taken before mutex_
   std::vector<std::unique_ptr<JournalFile>> files_ ABSL_GUARDED_BY(mutex_);
   JournalFile* current_ ABSL_GUARDED_BY(mutex_) = nullptr;
   JournalFile* next_ ABSL_GUARDED_BY(mutex_) = nullptr;  // about to become the current one
   uint64_t next_number_ ABSL_GUARDED_BY(mutex_) = 0;
-  int64_t position_ ABSL_GUARDED_BY(mutex_) = 0;  // end of the last group in current_
-  int64_t covered_ ABSL_GUARDED_BY(mutex_) = 0;   // a checkpoint covers current_ up to here
-  std::atomic<int64_t> live_bytes_{0};            // written under mutex_
-  std::atomic<bool> wants_spare_{false};          // written under mutex_
+  int64_t position_ ABSL_GUARDED_BY(mutex_) = 0;     // end of the last group in current_
+  int64_t covered_ ABSL_GUARDED_BY(mutex_) = 0;      // a checkpoint covers current_ up to here
+  bool must_leave_ ABSL_GUARDED_BY(mutex_) = false;  // the next group tries to leave current_
+  std::atomic<int64_t> live_bytes_{0};               // written under mutex_
+  std::atomic<bool> wants_spare_{false};             // written under mutex_
 };
 
 }  // namespace eventlog::inline v1::internal
