@@ -133,6 +133,13 @@ class Journal {
   void PrepareRoom(int64_t group_bytes) { Prepared(files_.PrepareRoom(group_bytes)); }
   // Gives back the space that a burst has taken beyond max_bytes. Call it after FreeBelow.
   void Shrink() { Prepared(files_.Shrink()); }
+  // As in JournalFiles. An I/O error poisons the log.
+  void MarkStale() { files_.MarkStale(); }
+  absl::Status EraseStale() {
+    absl::Status erased = files_.EraseStale();
+    Prepared(erased);
+    return erased;
+  }
 
  private:
   // A waiting call of Commit, on its stack. Once it is off the list, only its caller uses it. The
