@@ -48,6 +48,9 @@ enum class ErrorReason : int32_t {
   kNotLeader = 95,    // this log follows another one (see Replica), or is a guest
   kNotHeld = 94,      // the record was acknowledged before, or no ShareConsumer handed it out
   kInconsistentGroupProtocol = 96,  // a group commits offsets or is a share group, never both
+  // The key has records in several partitions, and the call cannot determine their order, or which
+  // of them an offset refers to. See Topic::Latest.
+  kAmbiguousKey = 97,
 
   // ResourceExhausted
   kDiskFull = 100,

@@ -11,6 +11,7 @@
 #include "base/health.h"
 #include "base/log_time.h"
 #include "base/mutex.h"
+#include "engine/eraser.h"
 #include "engine/open_topics.h"
 #include "engine/scheduler.h"
 #include "io/file_cache.h"
@@ -25,6 +26,7 @@ struct CompactorEnvironment {
   const Health* health = nullptr;
   const Gate* gate = nullptr;
   Scheduler* scheduler = nullptr;
+  Eraser* eraser = nullptr;
 };
 
 // Thread-safe. Lock order: call_mutex_, the lock of checkpoints, mutex_.
@@ -37,6 +39,9 @@ class Compactor {
   void Start(FileCache* files) { files_ = files; }
   // Looks for work soon. The log's thread then does it in steps.
   void Schedule() { log_.scheduler->Schedule(task_, absl::ZeroDuration()); }
+  // Rolls the segments that have reached max.compaction.lag.ms, so that they can be compacted.
+  // Blocks on the disk. Call it from a task. The next call retries what has failed.
+  void RollOverdueSegments();
   // Leaves only the newest record of each key, whatever the topic's configs say about when. Blocks
   // until that is done, one caller at a time. DataLoss (kCorruptData), ResourceExhausted,
   // FailedPrecondition (kPoisoned).
@@ -48,12 +53,15 @@ class Compactor {
 
  private:
   std::unique_ptr<Compaction> Find() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::unique_ptr<Compaction> NewCompaction(const std::shared_ptr<Partition>& partition,
+                                            bool everything) const;
   void DoStep();
 
   const CompactorEnvironment log_;
   const std::function<absl::Status()> make_checkpoint_;
   const Scheduler::TaskId task_;
   FileCache* files_ = nullptr;
+  bool needs_checkpoint_ = false;                                // used by RollOverdueSegments only
   Mutex call_mutex_;                                             // one Compact at a time
   Mutex mutex_;                                                  // one step at a time
   std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null: none

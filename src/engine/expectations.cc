@@ -1,14 +1,14 @@
 #include "engine/expectations.h"
 
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/error.h"
+#include "engine/key_search.h"
+#include "engine/topic_state.h"
 #include "fmt/format.h"
 #include "partition/append_wait.h"
-#include "partition/key_lookup.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -22,6 +22,7 @@ absl::Status Conflict(const Partition& partition, std::string_view what, int64_t
 }
 
 std::string VersionText(int64_t version) {
+  if (version == kNoRecord) return "no record";
   return version == kNoValue ? "no value" : fmt::format("version {}", version);
 }
 
@@ -33,34 +34,22 @@ absl::Status AwaitAppended(Journal* journal, const std::shared_ptr<Partition>& p
 
 }  // namespace
 
-absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partition,
-                      uint64_t hash) {
-  for (;;) {
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const NewestWithKey newest,
-        partition->FindKeyInMemory(hash, std::numeric_limits<int64_t>::max()));
-    if (newest.found.offset < partition->high_watermark()) return absl::OkStatus();
-    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(journal, partition));
-  }
-}
-
-void Expectations::AddRecord(const std::shared_ptr<Partition>& partition,
+void Expectations::AddRecord(const TopicState& topic, int32_t partition,
                              const ProducerRecord& record, std::size_t position,
                              std::size_t element) {
   if (record.expected_version != kAnyOffset) {
-    AddVersion(partition, record.key, record.expected_version, element);
+    AddVersion(topic, partition, record.key, record.expected_version, element);
   }
   if (record.expected_offset != kAnyOffset) {
-    ends_.push_back({partition, record.expected_offset - static_cast<int64_t>(position), element});
+    ends_.push_back({topic.partition(partition),
+                     record.expected_offset - static_cast<int64_t>(position), element});
   }
 }
 
 absl::StatusOr<std::vector<AppendCondition>> Expectations::Conditions() const {
   std::vector<AppendCondition> conditions;
   conditions.reserve(versions_.size() + ends_.size());
-  for (const Version& version : versions_) {
-    EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(version));
-  }
+  for (const Version& version : versions_) EVENTLOG_RETURN_IF_ERROR(Check(version, &conditions));
   for (const End& end : ends_) {
     EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(end));
   }
@@ -76,23 +65,21 @@ absl::Status Expectations::AppendAsExpected(
   }
 }
 
-absl::StatusOr<AppendCondition> Expectations::Check(const Version& version) const {
-  KeyLookup lookup(version.partition.get(), version.key.view());
-  EVENTLOG_RETURN_IF_ERROR(AwaitKey(journal_, version.partition, lookup.hash()));
-  EVENTLOG_ASSIGN_OR_RETURN(const std::optional<KeyedRecord> newest, lookup.FindNewest());
-  const int64_t actual = newest.has_value() ? newest->offset() : kNoValue;
-  const bool has_value = newest.has_value() && !newest->is_tombstone();
-  if (actual != version.expected && (version.expected != kNoValue || has_value)) {
-    return Conflict(*version.partition,
-                    fmt::format("the key has {}, expected was {}", VersionText(actual),
-                                VersionText(version.expected)),
-                    actual, version.element);
-  }
-  AppendCondition condition;
-  condition.partition = version.partition.get();
-  condition.unchanged_from = lookup.seen_end();
-  condition.key_hash = lookup.hash();
-  return condition;
+absl::Status Expectations::Check(const Version& version, std::vector<AppendCondition>* conditions) {
+  const KeySearch search(*version.topic, version.key.view(), version.partition);
+  EVENTLOG_RETURN_IF_ERROR(search.AwaitAppended());
+  EVENTLOG_ASSIGN_OR_RETURN(const std::optional<KeySearch::Found> newest,
+                            search.FindNewest(conditions));
+  const int64_t actual = newest.has_value() ? newest->record.offset() : kNoValue;
+  if (newest.has_value() && actual == version.expected) return search.CheckVersionIsUnique(*newest);
+  const bool is_met = newest.has_value()
+                          ? version.expected == kNoValue && newest->record.is_tombstone()
+                          : version.expected == kNoValue || version.expected == kNoRecord;
+  if (is_met) return absl::OkStatus();
+  return Conflict(*version.topic->partition(newest.has_value() ? newest->partition : search.home()),
+                  fmt::format("the key has {}, expected was {}", VersionText(actual),
+                              VersionText(version.expected)),
+                  actual, version.element);
 }
 
 absl::StatusOr<AppendCondition> Expectations::Check(const End& end) const {

@@ -23,11 +23,9 @@
 
 namespace eventlog::inline v1::internal {
 
-// Waits until the newest record with this hash of a key is visible or refused. Errors as
-// Partition::FindKeyInMemory.
-absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partition, uint64_t hash);
+class TopicState;
 
-// Not thread-safe. The partitions and the bytes of the keys must outlive it.
+// Not thread-safe. The topics and the bytes of the keys must outlive it.
 class Expectations {
  public:
   explicit Expectations(Journal* journal) : journal_(journal) {}
@@ -35,19 +33,20 @@ class Expectations {
   bool empty() const { return versions_.empty() && ends_.empty(); }
   // Adds what the record expects, if anything. It is number `position` of the records that the call
   // appends to this partition, and number `element` of the whole call.
-  void Add(const std::shared_ptr<Partition>& partition, const ProducerRecord& record,
+  void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
            std::size_t position, std::size_t element) {
     if (HasExpectation(record)) [[unlikely]]
-      AddRecord(partition, record, position, element);
+      AddRecord(topic, partition, record, position, element);
   }
-  void AddVersion(const std::shared_ptr<Partition>& partition, BytesView key, int64_t version,
+  // `partition`: the one to which the key is appended, or kAnyPartition.
+  void AddVersion(const TopicState& topic, int32_t partition, BytesView key, int64_t version,
                   std::size_t element) {
-    versions_.push_back({partition, key, version, element});
+    versions_.push_back({&topic, partition, key, version, element});
   }
 
   // Calls `append` when everything is as expected, with the conditions under which that is still
   // so. Repeats both when `append` returns Aborted. Aborted (kConflict, ActualOffset, FailedIndex):
-  // something is not as expected; what shows it can be read. Errors as KeyLookup and `append`.
+  // something is not as expected; what shows it can be read. Errors as KeySearch and `append`.
   template <typename AppendFunction>
   absl::Status Append(AppendFunction append) const {
     if (empty()) [[likely]] {
@@ -61,7 +60,8 @@ class Expectations {
 
  private:
   struct Version {
-    std::shared_ptr<Partition> partition;
+    const TopicState* topic = nullptr;
+    int32_t partition = kAnyPartition;
     BytesView key;
     int64_t expected = 0;
     std::size_t element = 0;
@@ -74,9 +74,9 @@ class Expectations {
 
   absl::Status AppendAsExpected(
       absl::FunctionRef<absl::Status(absl::Span<const AppendCondition>)> append) const;
-  void AddRecord(const std::shared_ptr<Partition>& partition, const ProducerRecord& record,
+  void AddRecord(const TopicState& topic, int32_t partition, const ProducerRecord& record,
                  std::size_t position, std::size_t element);
-  absl::StatusOr<AppendCondition> Check(const Version& version) const;
+  static absl::Status Check(const Version& version, std::vector<AppendCondition>* conditions);
   absl::StatusOr<AppendCondition> Check(const End& end) const;
 
   Journal* const journal_;

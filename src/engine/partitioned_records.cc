@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <tuple>
 
+#include "engine/topic_state.h"
+
 namespace eventlog::inline v1::internal {
 
-void PartitionedRecords::Add(const std::shared_ptr<Partition>& partition,
+void PartitionedRecords::Add(const TopicState& topic, int32_t partition,
                              const ProducerRecord& record, std::size_t element) {
-  const PartitionName& name = partition->name();
-  places_.push_back(
-      {{name.topic_id, name.identity.partition}, places_.size(), element, &partition, &record});
+  places_.push_back({{topic.id(), partition}, places_.size(), element, &topic, &record});
 }
 
 std::vector<WritePart> PartitionedRecords::Parts() {
@@ -22,8 +22,8 @@ std::vector<WritePart> PartitionedRecords::Parts() {
   for (std::size_t begin = 0, end = 0; begin < places_.size(); begin = end) {
     const auto key = places_[begin].partition_key;
     while (end < places_.size() && places_[end].partition_key == key) ++end;
-    parts.push_back(
-        {*places_[begin].partition, absl::MakeConstSpan(sorted_).subspan(begin, end - begin)});
+    parts.push_back({places_[begin].topic->partition(key.second),
+                     absl::MakeConstSpan(sorted_).subspan(begin, end - begin)});
   }
   return parts;
 }
@@ -32,7 +32,9 @@ void PartitionedRecords::AddTo(Expectations* expectations) const {
   std::size_t first = 0;  // of the partition
   for (std::size_t i = 0; i < places_.size(); ++i) {
     if (places_[i].partition_key != places_[first].partition_key) first = i;
-    expectations->Add(*places_[i].partition, *places_[i].record, i - first, places_[i].element);
+    const Place& place = places_[i];
+    expectations->Add(*place.topic, place.partition_key.second, *place.record, i - first,
+                      place.element);
   }
 }
 

@@ -20,9 +20,9 @@ class PartitionedRecords {
  public:
   explicit PartitionedRecords(std::size_t count) { places_.reserve(count); }
 
-  // `record` and `partition` must outlive this object. `element`: the record's number in the call,
+  // `record` and `topic` must outlive this object. `element`: the record's number in the call,
   // for errors.
-  void Add(const std::shared_ptr<Partition>& partition, const ProducerRecord& record,
+  void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
            std::size_t element);
   // One part for each partition, with its records in the order in which they were added. The
   // parts point into this object.
@@ -39,7 +39,7 @@ class PartitionedRecords {
     std::pair<int32_t, int32_t> partition_key;  // topic id and number
     std::size_t index = 0;                      // in the order of Add
     std::size_t element = 0;
-    const std::shared_ptr<Partition>* partition = nullptr;
+    const TopicState* topic = nullptr;
     const ProducerRecord* record = nullptr;
   };
 

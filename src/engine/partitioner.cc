@@ -59,7 +59,7 @@ namespace eventlog::inline v1 {
 int32_t PartitionForKey(std::string_view key, int32_t partitions) {
   EVENTLOG_ASSERT(partitions > 0);
   if (partitions == 1) return 0;
-  return (internal::Murmur2(key) & 0x7fffffff) % partitions;
+  return internal::PartitioningHash(key) % partitions;
 }
 
 }  // namespace eventlog::inline v1

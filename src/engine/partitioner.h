@@ -12,6 +12,9 @@ namespace eventlog::inline v1::internal {
 // Kafka's variant of MurmurHash2 (org.apache.kafka.common.utils.Utils.murmur2).
 int32_t Murmur2(std::string_view bytes);
 
+// The non-negative hash whose remainder by the partition count is the partition of the key.
+inline int32_t PartitioningHash(std::string_view key) { return Murmur2(key) & 0x7fffffff; }
+
 // For records without a key. Chooses one partition until it has got about a batch of bytes, then
 // the next, so that batches become full. Thread-safe.
 class StickyPartitioner {

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "fmt/format.h"
+#include "format/segment_header.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -105,11 +106,21 @@ absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms)
   return dirty_bytes > 0 && dirty_bytes * 1000 >= bytes * config.min_cleanable_dirty_permille;
 }
 
+bool IsRollOverdue(const Partition& partition, int64_t now_ms) {
+  const PartitionConfig config = partition.config();
+  if (!config.is_compacted || config.max_compaction_lag_ms < 0) return false;
+  const Segments segments = partition.segments();
+  if (segments.empty() || segments.back()->end_position() <= kSegmentHeaderBytes) return false;
+  const absl::StatusOr<int64_t> created_ms = CreatedMsOf(segments.back().get());
+  return created_ms.ok() && *created_ms <= now_ms - config.max_compaction_lag_ms;
+}
+
 Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-                       bool everything)
+                       bool everything, TombstoneGuard keeps_tombstone)
     : partition_(std::move(partition)),
       files_(files),
       time_(time),
+      keeps_tombstone_(std::move(keeps_tombstone)),
       config_(partition_->config()),
       segments_(SegmentsFor(*partition_, everything, time->NowMs())),
       has_unreadable_(HasUnreadable(*partition_)),
@@ -240,7 +251,8 @@ absl::Status Compaction::BeginRewrite() {
                    .now_ms = time_->NowMs(),
                    .delete_retention_ms = config_.delete_retention_ms,
                    // The segments below have no older records of these keys any more.
-                   .drop_tombstones = !has_unreadable_});
+                   .drop_tombstones = !has_unreadable_,
+                   .keeps_tombstone = keeps_tombstone_});
   return absl::OkStatus();
 }
 

@@ -29,13 +29,17 @@ namespace eventlog::inline v1::internal {
 // max.compaction.lag.ms, or because it has tombstones whose time is over.
 absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms);
 
+// Whether the newest segment has records and is older than max.compaction.lag.ms. It must be rolled
+// before it can be compacted.
+bool IsRollOverdue(const Partition& partition, int64_t now_ms);
+
 // For one thread. At most one for a partition at a time.
 class Compaction {
  public:
   // `everything`: also records younger than min.compaction.lag.ms. Only segments that the durable
   // checkpoint covers take part.
   Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
-             bool everything);
+             bool everything, TombstoneGuard keeps_tombstone = nullptr);
 
   // Does the next part, which reads about `max_bytes`. Returns whether everything is done. The
   // partition's compaction_report() then has the result. It also has an error of this method, after
@@ -65,6 +69,7 @@ class Compaction {
   const std::shared_ptr<Partition> partition_;
   FileCache* const files_;
   const LogTime* const time_;
+  const TombstoneGuard keeps_tombstone_;
   const PartitionConfig config_;
   const std::vector<std::shared_ptr<Segment>> segments_;
   const bool has_unreadable_;  // there are older segments, which are left as they are

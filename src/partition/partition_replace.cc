@@ -38,8 +38,13 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
     if (has_old) keys_.reset();
   }
   // Without the lock, because deleting a large file takes long. A file that cannot be deleted
-  // counts for nothing, and the next recovery deletes it.
-  for (const auto& segment : old) segment->Remove().IgnoreError();
+  // is ignored; RemoveBelowLogStart or the next recovery deletes it.
+  std::vector<std::shared_ptr<Segment>> left;
+  for (const auto& segment : old) {
+    if (!segment->Remove().ok()) left.push_back(segment);
+  }
+  MutexLock segment_lock(&segment_mutex_);
+  segments_.NoteRemoval(left);
   return absl::OkStatus();
 }
 

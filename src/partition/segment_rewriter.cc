@@ -165,6 +165,21 @@ bool SegmentRewriter::DropsTombstones(const BatchHeader& header) const {
          rules_.now_ms >= header.delete_horizon_ms;
 }
 
+bool SegmentRewriter::KeepsTombstone(const EncodedRecord& record) const {
+  return rules_.keeps_tombstone != nullptr && record.key != nullptr &&
+         rules_.keeps_tombstone({record.key, record.key_size});
+}
+
+// For a batch that still has tombstones. An expired horizon is renewed, because it would make
+// another compaction due immediately.
+int64_t SegmentRewriter::DeleteHorizonMs(const BatchHeader& header) const {
+  constexpr int64_t kMinRenewalMs = 3'600'000;
+  const bool has_expired = DropsTombstones(header);
+  if (header.delete_horizon_ms >= 0 && !has_expired) return header.delete_horizon_ms;
+  const int64_t delay_ms = std::max(rules_.delete_retention_ms, has_expired ? kMinRenewalMs : 0);
+  return std::min(rules_.now_ms, std::numeric_limits<int64_t>::max() - delay_ms) + delay_ms;
+}
+
 absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::Select(const StoredBatch& batch) {
   const BatchHeader& header = batch.header;
   // A batch that compaction has written has a delete horizon if it has tombstones.
@@ -194,7 +209,8 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
     }
     last_delta = record.offset_delta;
     const bool tombstone = IsTombstone(record);
-    if (IsSuperseded(header.base_offset + record.offset_delta) || (tombstone && drops_tombstones)) {
+    if (IsSuperseded(header.base_offset + record.offset_delta) ||
+        (tombstone && drops_tombstones && !KeepsTombstone(record))) {
       selected_.append(kept_from, at);
       kept_from = left.data();
       continue;
@@ -205,12 +221,7 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
         remains.max_timestamp_ms, TimestampAt(header.base_timestamp_ms, record.timestamp_delta_ms));
   }
   if (!left.empty()) return Corrupt("record batch", "bytes after the last record");
-  if (has_tombstones) {
-    const int64_t most = std::numeric_limits<int64_t>::max() - rules_.delete_retention_ms;
-    remains.delete_horizon_ms = header.delete_horizon_ms >= 0
-                                    ? header.delete_horizon_ms
-                                    : std::min(rules_.now_ms, most) + rules_.delete_retention_ms;
-  }
+  if (has_tombstones) remains.delete_horizon_ms = DeleteHorizonMs(header);
   if (remains.count == header.record_count) {
     remains.records = batch.records;
     remains.max_timestamp_ms = header.max_timestamp_ms;

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -24,6 +25,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "eventlog/options.h"
+#include "format/record.h"
 #include "format/record_batch.h"
 #include "io/file_cache.h"
 #include "segment/segment.h"
@@ -38,6 +40,9 @@ struct RewriteSource {
   std::vector<uint32_t> superseded = {};  // deltas against the segment's base offset, rising
 };
 
+// Whether the tombstone of this key must outlast its delete horizon.
+using TombstoneGuard = std::function<bool(std::string_view key)>;
+
 struct RewriteRules {
   int64_t batch_bytes = 64 << 10;  // neighbouring batches are merged up to this size
   CompressionType compression_type = CompressionType::kNone;  // of the batches that are made anew
@@ -47,6 +52,7 @@ struct RewriteRules {
   // Whether tombstones may be dropped after that time. Only when no segment below the sources has
   // an older record of a key that has a tombstone here: it would come back to life.
   bool drop_tombstones = false;
+  TombstoneGuard keeps_tombstone = {};  // null: none is kept
 };
 
 struct RewriteFigures {
@@ -101,6 +107,8 @@ class SegmentRewriter {
   bool IsSuperseded(int64_t offset);
   bool HasSuperseded(int64_t end_offset) const;
   bool DropsTombstones(const BatchHeader& header) const;
+  bool KeepsTombstone(const EncodedRecord& record) const;
+  int64_t DeleteHorizonMs(const BatchHeader& header) const;
   bool IsSmall(const Remains& remains) const {
     return std::ssize(remains.records) < rules_.batch_bytes / 2;
   }

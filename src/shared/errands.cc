@@ -39,10 +39,12 @@ class Errand {
     return engine_->AlterTopic(request.topic.name, request.options, request.topic.id);
   }
   absl::Status operator()(const DeleteTopic& request) {
+    const EventQueue::Tap tap(&answer_->events);
     return engine_->DeleteTopic(request.topic.name, request.topic.id);
   }
   absl::Status operator()(const DeleteRecords& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, HandleOf(request.topic));
+    const EventQueue::Tap tap(&answer_->events);
     return topic.DeleteRecords(request.partition, request.offset);
   }
   absl::Status operator()(const CompactTopic& request) {

@@ -275,14 +275,14 @@ absl::Status RemoteOwner::AlterTopic(std::string_view name, const TopicOptions& 
 
 absl::Status RemoteOwner::DeleteTopic(std::string_view name) {
   EVENTLOG_ASSIGN_OR_RETURN(const TopicRef topic, FindTopic(name));
-  EVENTLOG_RETURN_IF_ERROR(Change(shared::DeleteTopic{topic}).status());
+  EVENTLOG_RETURN_IF_ERROR(TellEvents(Change(shared::DeleteTopic{topic})));
   return engine_->LookAtTopics();
 }
 
 absl::Status RemoteOwner::DeleteRecords(const TopicState& topic, int32_t partition,
                                         int64_t offset) {
   EVENTLOG_RETURN_IF_ERROR(
-      Change(shared::DeleteRecords{RefOfTopic(topic), partition, offset}).status());
+      TellEvents(Change(shared::DeleteRecords{RefOfTopic(topic), partition, offset})));
   return engine_->Look();
 }
 

@@ -141,6 +141,17 @@ void ExpectOfKeys(Answers* answers) {
     answers->Expect("Producer::Close", Reason::kConflict, producer.Close());
 
     ConsumerRecords records;
+    // The timestamps contradict the order in which the key could have reached these partitions.
+    const Topic split =
+        *log.OpenTopic("split", {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact});
+    REQUIRE(PartitionForKey("d", 2) == 1);
+    REQUIRE(split.Append({.key = "d", .value = "v", .timestamp = absl::UnixEpoch()}).ok());
+    REQUIRE(split.Append({.key = "d", .value = "v", .partition = 0}).ok());
+    const ProducerRecord ambiguous = {.key = "d", .value = "v", .expected_version = 0};
+    answers->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
+    answers->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
+    answers->Expect("Topic::Latest", Reason::kAmbiguousKey, split.Latest("d").status());
+    answers->Expect("Topic::History", Reason::kAmbiguousKey, split.History("d", 0, &records));
     answers->Expect("Topic::Latest", Reason::kNoKeyIndex, plain.Latest("k").status());
     answers->Expect("Topic::History", Reason::kNoKeyIndex, plain.History("k", 0, &records));
     answers->Expect("Topic::Latest", Reason::kInvalidOption, topic.Latest(nullptr).status());

@@ -260,6 +260,29 @@ TEST_CASE("everything that is wrong with keys is said at once", "[scenario]") {
   CHECK(ReasonOf(indexed.Latest(nullptr).status()) == ErrorReason::kInvalidOption);
 }
 
+TEST_CASE("kNoRecord conflicts with any record of the key, even a tombstone", "[scenario]") {
+  Place place(AnyWorld());
+  Log log = OpenLog(place.options());
+  const Topic topic = OpenIndexed(&log);
+  const ProducerRecord first = {.key = "a", .value = "placed", .expected_version = kNoRecord};
+  CHECK(Append(topic, first) == 0);
+  CHECK(Append(topic, {.key = "a", .expected_version = 0}) == 1);
+
+  Producer producer = *log.NewProducer();
+  REQUIRE(producer.Send(topic, first).ok());
+  for (const absl::Status& status :
+       {topic.Append(first).status(), topic.AppendAll({&first, 1}),
+        log.Write(WriteBatch().Append(topic, first)),
+        log.Write(WriteBatch().ExpectVersion(topic, "a", kNoRecord)), producer.Flush()}) {
+    CHECK(ReasonOf(status) == ErrorReason::kConflict);
+    CHECK(ActualOffset(status) == 1);
+  }
+  CHECK(History(topic, "a", kNoRecord + 1) == Values{"placed", "-"});
+  CHECK(log.Write(WriteBatch().ExpectVersion(topic, "b", kNoRecord)).ok());
+  CHECK(Append(topic, {.key = "a", .value = "2", .expected_version = Latest(topic, "a").offset}) ==
+        2);
+}
+
 TEST_CASE("histories over many segments agree with a scan", "[scenario][promise:key-history]") {
   Place place(AnyWorld());
   std::mt19937 random(GENERATE(1u, 2u, 3u));

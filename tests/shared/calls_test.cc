@@ -105,6 +105,24 @@ TEST_CASE("many records get their places, or the index of the one that is refuse
   CHECK(ReadTopic(&two.other, "t") == Values{"b", "a", "c"});
 }
 
+TEST_CASE("a guest expects kNoRecord, and finds keys after partitions were added", "[shared]") {
+  TwoProcesses two;
+  const Topic topic = Must(two.log.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
+  for (int i = 0; i < 20; ++i) {
+    Must(topic.Append({.key = std::to_string(i), .expected_version = kNoRecord}));
+  }
+  Must(two.other.AlterTopic("t", {.partitions = 3}));
+  two.TakeOverIfHeir();
+  for (int i = 0; i < 20; ++i) {
+    const std::string key = std::to_string(i);
+    const ProducerRecord again = {.key = key, .value = "v", .expected_version = kNoRecord};
+    CheckError(topic.Append(again).status(), ErrorReason::kConflict);
+    CheckError(two.log.Write(WriteBatch().Append(topic, again)), ErrorReason::kConflict);
+    CHECK(Must(topic.Latest(key)).offset == i);
+    Must(topic.Append({.key = key, .value = "v", .expected_version = i}));
+  }
+}
+
 TEST_CASE("of two processes that expect one version the second gets a conflict", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.key_index = true}));

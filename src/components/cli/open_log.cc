@@ -44,7 +44,11 @@ absl::StatusOr<Log> OpenLog(LogOptions options, Beside beside) {
 }
 
 absl::StatusOr<Log> OpenExistingLog(const std::string& directory) {
-  return OpenLog({.directory = directory, .open_mode = OpenMode::kExisting});
+  const auto note_erasure = [](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kErasureIncomplete) Note(std::string(event.message));
+  };
+  return OpenLog(
+      {.directory = directory, .open_mode = OpenMode::kExisting, .observer = note_erasure});
 }
 
 absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows) {

@@ -335,7 +335,9 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
         answer.error_code = ErrorCode::kOffsetOutOfRange;
         continue;
       }
-      answer.error_code = CodeOf(engine_->DeleteRecords(of, before));
+      absl::Status deleted = engine_->DeleteRecords(of, before);
+      if (deleted.ok()) deleted = engine_->eraser()->EraseDeletedSegments(*of);
+      answer.error_code = CodeOf(deleted);
       answer.low_watermark = of->log_start_offset();
     }
   }

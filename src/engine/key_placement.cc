@@ -1,0 +1,96 @@
+#include "engine/key_placement.h"
+
+#include <cstddef>
+#include <iterator>
+#include <set>
+#include <string_view>
+
+#include "base/error.h"
+#include "engine/partitioner.h"
+#include "format/record.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr std::size_t kSampleKeys = 40;
+constexpr int64_t kMaxSampleBytes = 4 << 20;  // per partition
+constexpr int64_t kOneBatch = 1;              // as max_bytes of a read
+
+// Adds the hashes of the batch's keys. False: one of the keys has another home partition.
+absl::StatusOr<bool> AddKeys(const StoredBatch& batch, int32_t partition, int32_t count,
+                             std::set<int32_t>* hashes) {
+  if ((batch.header.attributes & kControlBatch) != 0) return true;
+  for (std::string_view left = batch.records; !left.empty() && hashes->size() < kSampleKeys;) {
+    EncodedRecord record;
+    EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &record));
+    if (record.key == nullptr) continue;
+    const int32_t hash = PartitioningHash({record.key, record.key_size});
+    if (hash % count != partition) return false;
+    hashes->insert(hash);
+  }
+  return true;
+}
+
+// Whether the oldest keys of the partition show that it has no displaced key.
+absl::StatusOr<bool> HasOnlyHomeKeys(Partition* partition, int32_t count) {
+  EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
+  const int32_t number = partition->name().identity.partition;
+  const int64_t end = partition->high_watermark();
+  std::set<int32_t> hashes;
+  FetchCursor cursor;
+  std::vector<StoredBatch> batches;
+  int64_t bytes = 0;
+  for (int64_t offset = partition->log_start_offset();
+       offset < end && hashes.size() < kSampleKeys;) {
+    if (bytes > kMaxSampleBytes) return false;
+    batches.clear();
+    EVENTLOG_RETURN_IF_ERROR(partition->Read(offset, kOneBatch, &cursor, &batches));
+    for (const StoredBatch& batch : batches) {
+      EVENTLOG_ASSIGN_OR_RETURN(const bool at_home, AddKeys(batch, number, count, &hashes));
+      if (!at_home) return false;
+      bytes += std::ssize(batch.records);
+      offset = batch.header.next_offset();
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+bool KeyPlacement::Sample(int32_t count, int32_t max_former_count) {
+  for (std::size_t number = 0; number < static_cast<std::size_t>(max_former_count); ++number) {
+    const absl::StatusOr<bool> at_home = HasOnlyHomeKeys((*partitions_)[number].get(), count);
+    if (!at_home.ok()) return true;  // the next lookup samples again
+    if (*at_home) continue;
+    is_displaced_.store(true);
+    return true;
+  }
+  sampled_count_.store(count);
+  return false;
+}
+
+void KeyPlacement::NoteGrowth(int32_t new_count, bool is_writer) {
+  // Even an empty topic can still receive records that were routed by the old count.
+  is_displaced_.store(true);
+  if (!is_writer) return;
+  std::vector<int64_t> ends;
+  for (const auto& partition : *partitions_) ends.push_back(partition->AppendedSoFar().end_offset);
+  ends.resize(static_cast<std::size_t>(new_count));
+  MutexLock lock(&mutex_);
+  counts_.resize(ends.size());
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    // A recovery may have truncated the partition below an earlier entry.
+    counts_[i].erase(counts_[i].lower_bound(ends[i]), counts_[i].end());
+    counts_[i].emplace(ends[i], new_count);
+  }
+}
+
+int32_t KeyPlacement::CountAt(int32_t partition, int64_t offset) const {
+  MutexLock lock(&mutex_);
+  if (partition >= std::ssize(counts_)) return 0;
+  const std::map<int64_t, int32_t>& counts = counts_[static_cast<std::size_t>(partition)];
+  const auto next = counts.upper_bound(offset);
+  return next == counts.begin() ? 0 : std::prev(next)->second;
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,218 @@
+#include "engine/key_search.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "base/error.h"
+#include "engine/partitioner.h"
+#include "engine/topic_state.h"
+#include "fmt/format.h"
+#include "partition/append_wait.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partition,
+                      uint64_t hash) {
+  for (;;) {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const NewestWithKey newest,
+        partition->FindKeyInMemory(hash, std::numeric_limits<int64_t>::max()));
+    if (newest.found.offset < partition->high_watermark()) return absl::OkStatus();
+    const absl::Status awaited = AwaitAppend(journal, partition, partition->AppendedSoFar());
+    if (!awaited.ok() && !IsRefusal(awaited)) return awaited;
+  }
+}
+
+}  // namespace
+
+KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t target)
+    : topic_(topic), key_(key), count_(static_cast<int32_t>(topic.partitions().size())) {
+  const int32_t hash = count_ == 1 ? 0 : PartitioningHash(key);
+  sources_.push_back({hash % count_, count_, count_});
+  if (count_ == 1) return;
+  // key.index can be enabled only while a topic has one partition, and prevents later growth.
+  const int32_t max_former_count = topic.key_decides_partition() ? 1 : count_ - 1;
+  const bool is_elsewhere = target != kAnyPartition && target != home();
+  if (is_elsewhere || topic.key_placement()->MayHaveDisplacedKeys(count_, max_former_count)) {
+    AddFormerPartitions(hash, max_former_count);
+  }
+  if (is_elsewhere && FindSource(target) == nullptr) sources_ = {{target, count_, count_}};
+}
+
+void KeySearch::AddFormerPartitions(int32_t hash, int32_t max_former_count) {
+  std::vector<int32_t> index_of(static_cast<std::size_t>(count_), -1);
+  index_of[static_cast<std::size_t>(home())] = 0;
+  for (int32_t count = max_former_count; count > 0; --count) {
+    int32_t& index = index_of[static_cast<std::size_t>(hash % count)];
+    if (index < 0) {
+      index = static_cast<int32_t>(sources_.size());
+      sources_.push_back({hash % count, count, count});
+    }
+    sources_[static_cast<std::size_t>(index)].min_count = count;
+  }
+}
+
+const KeySearch::Source* KeySearch::FindSource(int32_t partition) const {
+  for (const Source& source : sources_) {
+    if (source.partition == partition) return &source;
+  }
+  return nullptr;
+}
+
+KeyLookup KeySearch::LookupIn(int32_t partition) const {
+  return {topic_.partition(partition).get(), key_};
+}
+
+absl::Status KeySearch::AwaitAppended() const {
+  for (const Source& source : sources_) {
+    EVENTLOG_RETURN_IF_ERROR(AwaitKey(topic_.engine()->journal(),
+                                      topic_.partition(source.partition),
+                                      LookupIn(source.partition).hash()));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<KeySearch::FoundList> KeySearch::FindNewestOfEach(
+    std::vector<AppendCondition>* unchanged) const {
+  FoundList found;
+  for (const Source& source : sources_) {
+    Partition* const partition = topic_.partition(source.partition).get();
+    if (source.partition != home()) EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
+    KeyLookup lookup(partition, key_);
+    EVENTLOG_ASSIGN_OR_RETURN(std::optional<KeyedRecord> newest, lookup.FindNewest());
+    if (newest.has_value()) found.push_back({source.partition, *std::move(newest)});
+    if (unchanged == nullptr) continue;
+    unchanged->push_back({.partition = partition,
+                          .unchanged_from = lookup.seen_end(),
+                          .key_hash = lookup.hash(),
+                          .topic_partitions = &topic_.partitions(),
+                          .partition_count = static_cast<std::size_t>(count_)});
+  }
+  return found;
+}
+
+absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
+    std::vector<AppendCondition>* unchanged) const {
+  EVENTLOG_ASSIGN_OR_RETURN(FoundList found, FindNewestOfEach(unchanged));
+  if (found.empty()) return std::nullopt;
+  if (found.size() == 1) return std::move(found.front());
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t newest, PickNewest(found));
+  return std::move(found[newest]);
+}
+
+// False also if the order is unknown.
+bool KeySearch::IsNewer(const Found& a, const Found& b) const {
+  const auto period = [this](const Found& found) {
+    return std::pair(found.record.batch.header.leader_epoch,
+                     topic_.key_placement()->CountAt(found.partition, found.record.offset()));
+  };
+  if (period(a) != period(b)) return period(a) > period(b);
+  const Source& of_a = *FindSource(a.partition);
+  const Source& of_b = *FindSource(b.partition);
+  if (a.record.timestamp_ms() == b.record.timestamp_ms()) return of_a.min_count > of_b.max_count;
+  return a.record.timestamp_ms() > b.record.timestamp_ms() && of_a.max_count > of_b.max_count;
+}
+
+absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> records) const {
+  std::size_t index = 0;
+  for (std::size_t i = 1; i < records.size(); ++i) {
+    if (IsNewer(records[i], records[index])) index = i;
+  }
+  const Found& newest = records[index];
+  for (const Found& other : records) {
+    const bool are_tombstones = newest.record.is_tombstone() && other.record.is_tombstone();
+    if (&other == &newest || are_tombstones || IsNewer(newest, other)) continue;
+    return Ambiguous(newest.partition, other.partition,
+                     "their order is unknown; append the key's current value without "
+                     "expected_version to make it the newest, or read the partitions with a "
+                     "consumer");
+  }
+  return index;
+}
+
+absl::Status KeySearch::CheckVersionIsUnique(const Found& newest) const {
+  const int64_t version = newest.record.offset();
+  for (const Source& source : sources_) {
+    if (source.partition == newest.partition) continue;
+    bool is_shared = false;
+    EVENTLOG_RETURN_IF_ERROR(
+        LookupIn(source.partition).VisitAll(version, [&](const KeyedRecord& record) {
+          is_shared = is_shared || record.offset() == version;
+        }));
+    if (!is_shared) continue;
+    return Ambiguous(newest.partition, source.partition,
+                     fmt::format("both have one at offset {}, so expected_version does not "
+                                 "identify a record; use expected_offset for this append",
+                                 version));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<KeySearch::Found>> KeySearch::MergeHistories(
+    const FoundList& newest) const {
+  std::vector<std::vector<Found>> histories;
+  for (const Found& each : newest) {
+    std::vector<Found>& history = histories.emplace_back();
+    EVENTLOG_RETURN_IF_ERROR(LookupIn(each.partition).VisitAll(0, [&](const KeyedRecord& record) {
+      history.push_back({each.partition, record});
+    }));
+  }
+  std::vector<Found> merged;
+  for (;;) {
+    std::erase_if(histories, [](const auto& history) { return history.empty(); });
+    if (histories.empty()) return merged;
+    FoundList last;
+    for (const auto& history : histories) last.push_back(history.back());
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(last));
+    merged.push_back(std::move(last[index]));
+    histories[index].pop_back();
+  }
+}
+
+absl::Status KeySearch::VisitAll(int64_t from,
+                                 absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const {
+  FoundList newest;
+  if (sources_.size() > 1) {
+    EVENTLOG_ASSIGN_OR_RETURN(newest, FindNewestOfEach(nullptr));
+  }
+  if (newest.size() <= 1) {
+    const int32_t partition = newest.empty() ? home() : newest.front().partition;
+    return LookupIn(partition).VisitAll(
+        from, [&](const KeyedRecord& record) { visit(partition, record); });
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<Found> merged, MergeHistories(newest));
+  auto next = merged.rbegin();
+  if (from > 0) {
+    const auto precedes = [from](const Found& found) { return found.record.offset() == from - 1; };
+    if (std::count_if(merged.begin(), merged.end(), precedes) != 1) {
+      return Ambiguous(newest.front().partition, newest.back().partition,
+                       fmt::format("offset {} does not follow exactly one of them; read the "
+                                   "history from offset 0",
+                                   from));
+    }
+    next = std::next(std::find_if(next, merged.rend(), precedes));
+  }
+  for (; next != merged.rend(); ++next) visit(next->partition, next->record);
+  return absl::OkStatus();
+}
+
+bool KeySearch::MayHaveValueOutside(int32_t partition) const {
+  if (FindSource(partition) == nullptr) return false;  // no search finds the key there
+  return std::any_of(sources_.begin(), sources_.end(), [&](const Source& source) {
+    if (source.partition == partition) return false;
+    const auto newest = LookupIn(source.partition).FindNewest();
+    return !newest.ok() || (newest->has_value() && !(*newest)->is_tombstone());
+  });
+}
+
+absl::Status KeySearch::Ambiguous(int32_t a, int32_t b, std::string_view problem) const {
+  return MakeError(ErrorReason::kAmbiguousKey,
+                   fmt::format("cannot look up a key in topic {}: it has records in partitions {} "
+                               "and {}, and {}",
+                               *topic_.name(), a, b, problem));
+}
+
+}  // namespace eventlog::inline v1::internal

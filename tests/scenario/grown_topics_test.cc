@@ -1,0 +1,229 @@
+// Key lookups and expected versions in compacted topics to which partitions were added.
+#include <atomic>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "eventlog/testing/manual_clock.h"
+#include "support/catch.h"
+#include "support/worlds.h"
+
+namespace eventlog::test {
+namespace {
+
+using Values = std::vector<std::string>;
+
+// A key that is in these partitions when the topic has 2, 3, ... partitions.
+std::string KeyIn(std::initializer_list<int32_t> partitions) {
+  for (int i = 0;; ++i) {
+    std::string key = "key-" + std::to_string(i);
+    int32_t count = 2;
+    bool fits = true;
+    for (const int32_t partition : partitions) {
+      fits = fits && PartitionForKey(key, count++) == partition;
+    }
+    if (fits) return key;
+  }
+}
+
+// A compacted topic "t" that starts with two partitions.
+struct GrowingLog {
+  explicit GrowingLog(World world) : place(world) {
+    log = OpenLog(Options());
+    topic = *log.OpenTopic("t", {.partitions = 2,
+                                 .configs = {{"delete.retention.ms", "0"}},
+                                 .cleanup_policy = CleanupPolicy::kCompact});
+  }
+  LogOptions Options() {
+    LogOptions options = place.options();
+    options.clock = &clock;
+    return options;
+  }
+  void Grow(int32_t partitions) { REQUIRE(log.AlterTopic("t", {.partitions = partitions}).ok()); }
+  void Reopen() {
+    if (!place.survives_close()) return;
+    REQUIRE(log.Close().ok());
+    log = OpenLog(Options());
+    topic = *log.OpenTopic("t");
+  }
+  int64_t Append(const ProducerRecord& record) const {
+    const auto appended = topic.Append(record);
+    INFO(appended.status());
+    REQUIRE(appended.ok());
+    return appended->offset;
+  }
+  Record Latest(const std::string& key) const {
+    const auto latest = topic.Latest(key);
+    INFO(latest.status());
+    REQUIRE(latest.ok());
+    return *latest;
+  }
+  Values History(const std::string& key, int64_t from = 0) const {
+    ConsumerRecords records;
+    const absl::Status read = topic.History(key, from, &records);
+    INFO(read);
+    REQUIRE(read.ok());
+    Values values;
+    for (const RecordView& record : records) {
+      values.push_back(std::string(record.value()) + "@" + std::to_string(record.partition()));
+    }
+    return values;
+  }
+
+  ManualClock clock;
+  Place place;
+  Log log;
+  Topic topic;
+};
+
+TEST_CASE("keys are found and cannot be claimed again after partitions were added", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const int keys = GENERATE(3, 300);
+  for (int i = 0; i < keys; ++i) world.Append({.key = std::to_string(i), .value = "taken"});
+  CHECK(world.Latest("0").value == "taken");
+  world.Grow(GENERATE(3, 4, 16));
+  if (GENERATE(false, true)) world.Reopen();
+  Producer producer = *world.log.NewProducer();
+  for (int i = 0; i < keys; ++i) {
+    const std::string key = std::to_string(i);
+    const Record latest = world.Latest(key);
+    REQUIRE(latest.value == "taken");
+    REQUIRE(latest.partition == PartitionForKey(key, 2));
+    REQUIRE(world.History(key).size() == 1);
+    const ProducerRecord claim = {.key = key, .value = "again", .expected_version = kNoValue};
+    REQUIRE(ActualOffset(world.topic.Append(claim).status()) == latest.offset);
+    REQUIRE(
+        absl::IsAborted(world.log.Write(WriteBatch().ExpectVersion(world.topic, key, kNoValue))));
+    REQUIRE(producer.Send(world.topic, claim).ok());
+    REQUIRE(absl::IsAborted(producer.Flush()));
+  }
+  REQUIRE(
+      producer.Send(world.topic, {.key = "new", .value = "v", .expected_version = kNoRecord}).ok());
+  CHECK(producer.Flush().ok());
+  CHECK(world.Latest("new").value == "v");
+}
+
+TEST_CASE("a topic that grew before it indexed its keys finds them", "[scenario]") {
+  Place place(World::kDirectory);
+  Log log = OpenLog(place.options());
+  const Topic topic = *log.OpenTopic("t");
+  for (int i = 0; i < 20; ++i) REQUIRE(topic.Append({.key = std::to_string(i), .value = "v"}).ok());
+  if (GENERATE(false, true)) {
+    REQUIRE(log.AlterTopic("t", {.partitions = 5, .key_index = true}).ok());
+  } else {
+    REQUIRE(log.AlterTopic("t", {.partitions = 5}).ok());
+    REQUIRE(log.AlterTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
+  }
+  Log reader = OpenLog({.directory = place.directory(), .open_mode = OpenMode::kReadOnly});
+  for (const Topic& each : {topic, *reader.OpenTopic("t")}) {
+    for (int i = 0; i < 20; ++i) CHECK(each.Latest(std::to_string(i))->offset == i);
+  }
+}
+
+TEST_CASE("a key's history continues in its new partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2});
+  world.Append({.key = KeyIn({0, 0}), .value = "other"});
+  const int64_t old_version = world.Append({.key = key, .value = "a"});
+  world.Grow(3);
+  const int64_t version = world.Append({.key = key, .value = "b", .expected_version = old_version});
+  REQUIRE(version < old_version);
+  if (GENERATE(false, true)) world.Reopen();
+  CHECK(world.Latest(key).value == "b");
+  CHECK(world.History(key) == Values{"a@0", "b@2"});
+  CHECK(world.History(key, old_version + 1) == Values{"b@2"});
+  CHECK(world.History(key, version + 1).empty());
+  ConsumerRecords records;
+  CHECK(ReasonOf(world.topic.History(key, 7, &records)) == ErrorReason::kAmbiguousKey);
+  const ProducerRecord stale = {.key = key, .value = "lost", .expected_version = old_version};
+  CHECK(ReasonOf(world.topic.Append(stale).status()) == ErrorReason::kConflict);
+
+  // The key now reaches the same offset in both partitions.
+  REQUIRE(world.Append({.key = key, .value = "c", .expected_version = version}) == old_version);
+  CHECK(ReasonOf(world.topic.Append(stale).status()) == ErrorReason::kAmbiguousKey);
+  world.Append({.key = key, .value = "d", .expected_offset = old_version + 1});
+  world.Append({.key = key, .value = "e", .expected_version = old_version + 1});
+}
+
+TEST_CASE("a key that returns to an earlier partition never yields its older value", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  const std::string key = KeyIn({0, 1, 0});
+  const absl::Duration pause = GENERATE(absl::ZeroDuration(), absl::Seconds(1));
+  const bool has_two_epochs = GENERATE(false, true);
+  world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  if (has_two_epochs) world.Reopen();
+  world.clock.Advance(pause);
+  world.Append({.key = key, .value = "new"});
+  world.Grow(4);
+  CHECK(world.Latest(key).value == "new");
+  CHECK(world.History(key) == Values{"old@0", "new@1"});
+  world.Reopen();
+  if (has_two_epochs) {
+    CHECK(world.Latest(key).value == "new");
+  } else {
+    CHECK(ReasonOf(world.topic.Latest(key).status()) == ErrorReason::kAmbiguousKey);
+  }
+  world.Append({.key = key, .value = "newest"});
+  CHECK(world.Latest(key).value == "newest");
+}
+
+TEST_CASE("a tombstone stays while another partition has a value of its key", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2});
+  const std::string new_key = KeyIn({1, 2});
+  const auto compact = [&] {
+    for (int i = 0; i < 3; ++i) {
+      world.clock.Advance(absl::Hours(2));
+      REQUIRE(world.topic.Compact().ok());
+    }
+  };
+  world.Append({.key = key, .value = "deleted"});
+  world.Grow(3);
+  world.Append({.key = key});
+  world.Append({.key = new_key});
+  world.Reopen();
+  compact();
+  CHECK(world.Latest(key).value == std::nullopt);
+  CHECK(world.Latest(new_key).offset == kNoValue);
+  // The kept tombstone does not make compaction run continuously.
+  for (int i = 0; i < 20; ++i) {
+    world.clock.Advance(absl::Milliseconds(100));
+    REQUIRE(world.log.RunMaintenance().ok());
+  }
+  CHECK(world.log.UntilMaintenance() > absl::Milliseconds(100));
+
+  world.Append({.key = key, .partition = 0});
+  compact();
+  CHECK(world.Latest(key).offset == kNoValue);
+}
+
+TEST_CASE("a key is claimed once while partitions are being added", "[scenario]") {
+  constexpr int kKeys = 3000;
+  GrowingLog world(World::kMemoryLog);
+  std::atomic<int> claimed{0};
+  const auto claim = [&] {
+    for (int i = 0; i < kKeys; ++i) {
+      const std::string key = std::to_string(i);
+      if (world.topic.Append({.key = key, .value = "v", .expected_version = kNoRecord}).ok()) {
+        ++claimed;
+      }
+    }
+  };
+  std::thread first(claim);
+  std::thread second(claim);
+  absl::Status grown;
+  for (int32_t count = 3; count < 30; ++count) {
+    grown.Update(world.log.AlterTopic("t", {.partitions = count}));
+    std::this_thread::yield();
+  }
+  first.join();
+  second.join();
+  CHECK(grown.ok());
+  CHECK(claimed == kKeys);
+}
+
+}  // namespace
+}  // namespace eventlog::test
