@@ -26,7 +26,7 @@ std::string Number(int account) { return "account-" + std::to_string(account); }
 // What one thread knows of an account. Only bookings that it has not seen are read again.
 struct Account {
   int64_t cents = 0;
-  int64_t version = eventlog::kNoValue;
+  int64_t version = eventlog::kNoRecord;
 
   void Apply(const eventlog::RecordView& booking) {
     cents += std::atoll(std::string(booking.value()).c_str());
@@ -84,7 +84,7 @@ absl::Status OpenAccounts(const eventlog::Topic& bookings) {
     const absl::Status opened = bookings
                                     .Append({.key = Number(account),
                                              .value = std::to_string(kOpeningCents),
-                                             .expected_version = eventlog::kNoValue})
+                                             .expected_version = eventlog::kNoRecord})
                                     .status();
     if (!absl::IsAborted(opened)) EVENTLOG_RETURN_IF_ERROR(opened);  // else it was there before
   }

@@ -15,7 +15,7 @@ def withdraw(accounts: eventlog.Topic, name: str, amount: int) -> int:
         events = accounts.history(name)
         if balance(events) < amount:
             raise ValueError(f"{name} has only {balance(events)}")
-        version = events[-1].offset if events else eventlog.NEW
+        version = events[-1].offset if events else eventlog.NO_RECORD
         try:
             return accounts.append(json.dumps({"amount": -amount}), key=name, expected_version=version)
         except eventlog.Conflict:

@@ -142,3 +142,17 @@ def test_an_error_survives_pickle(log: Log) -> None:
         carts.append("pear", key="ann", expected_version=7)
     copy = pickle.loads(pickle.dumps(raised.value))
     assert (type(copy), copy.reason, copy.offset, str(copy)) == (eventlog.Conflict, "CONFLICT", -1, str(raised.value))
+
+
+def test_no_record_conflicts_with_a_deletion(log: Log) -> None:
+    orders = log.topic("orders", key_index=True)
+    assert orders.version("ann") == eventlog.NO_RECORD
+    orders.append("placed", key="ann", expected_version=eventlog.NO_RECORD)
+    deletion = orders.append(eventlog.DELETE, key="ann")
+    assert orders.latest("ann") is None
+    assert orders.version("ann") == deletion
+    with pytest.raises(eventlog.Conflict):
+        orders.append("placed", key="ann", expected_version=eventlog.NO_RECORD)
+    with pytest.raises(eventlog.Conflict), log.write() as write:
+        write.expect(orders, "ann", eventlog.NO_RECORD)
+    assert orders.append("reopened", key="ann", expected_version=orders.version("ann")) == deletion + 1

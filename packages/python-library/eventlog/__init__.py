@@ -32,7 +32,7 @@ from eventlog._log import Log, memory, open
 from eventlog._queue import Queue
 from eventlog._task import Task
 from eventlog._time import Duration
-from eventlog._topic import NEW, Topic
+from eventlog._topic import NEW, NO_RECORD, Topic
 from eventlog._write import Write
 
 __version__: Final[str] = _core.VERSION
@@ -40,6 +40,7 @@ __version__: Final[str] = _core.VERSION
 __all__ = [
     "DELETE",
     "NEW",
+    "NO_RECORD",
     "Bytes",
     "Closed",
     "Conflict",

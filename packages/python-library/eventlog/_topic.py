@@ -14,7 +14,10 @@ if TYPE_CHECKING:
     from eventlog._log import Log
 
 NEW: Final = -1
-"""As `expected_version`: the key has no value yet."""
+"""As `expected_version`: the key has no value. It was never written, or its newest record is a deletion."""
+
+NO_RECORD: Final = -3
+"""As `expected_version`: the key has no record at all, not even a deletion."""
 
 
 class Topic:
@@ -49,9 +52,9 @@ class Topic:
         """Appends one record, and returns its offset when it is safe. Threads that wait share one sync of the disk.
 
         Records with the same key keep their order. The value `DELETE` deletes the key. With `expected_version`, the
-        offset of the key's newest record or `NEW`, it raises `Conflict` if somebody else was first. A record of more
-        than 1 MiB is an `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after "POISONED",
-        "TIMED_OUT" and Ctrl-C the record may be there or not.
+        offset of the key's newest record, `NEW` or `NO_RECORD`, it raises `Conflict` if the key has changed. A record
+        of more than 1 MiB is an `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after
+        "POISONED", "TIMED_OUT" and Ctrl-C the record may be there or not.
         """
         return self._native.append(Draft(value, key, headers, timestamp, partition, expected_version))
 
@@ -86,6 +89,13 @@ class Topic:
     def latest(self, key: Bytes) -> Record | None:
         """The newest record of the key; None if it has no value. Needs `key_index`."""
         return self._native.latest(key)
+
+    def version(self, key: Bytes) -> int:
+        """The `expected_version` for the key: the offset of its newest record, even a deletion, or `NO_RECORD`.
+
+        Needs `key_index`.
+        """
+        return self._native.version(key)
 
     def history(self, key: Bytes, start: int = 0) -> list[Record]:
         """All records of the key from the offset `start` on. Needs `key_index`."""

@@ -16,6 +16,7 @@ int LevelOf(LogEvent::Kind kind) {
     case LogEvent::Kind::kOwner:
       return kInfo;
     case LogEvent::Kind::kOwnerSilent:
+    case LogEvent::Kind::kErasureIncomplete:
       return kWarning;
     default:
       return kError;

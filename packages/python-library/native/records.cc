@@ -125,7 +125,11 @@ ProducerRecord Draft::view() const {
   return record;
 }
 
-int64_t ToVersion(nb::handle from) { return ToInteger(from, "the expected version", kNoValue); }
+int64_t ToVersion(nb::handle from) {
+  constexpr char kName[] = "the expected version";
+  const int64_t version = ToInteger(from, kName, kNoRecord);
+  return version == kNoRecord ? version : ToInteger(from, kName, kNoValue);
+}
 
 ReadRecord::ReadRecord(std::shared_ptr<const Origin> its_origin, const RecordView& view)
     : origin(std::move(its_origin)),

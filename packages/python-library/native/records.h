@@ -45,7 +45,7 @@ class Draft {
   ProducerRecord fields_;  // without the views
 };
 
-// An offset or eventlog.NEW. Lower numbers would mean that nothing is checked.
+// An offset, eventlog.NEW or eventlog.NO_RECORD. Rejects kAnyOffset, which disables the check.
 int64_t ToVersion(nb::handle from);
 
 // What the records of one partition have in common that one call has read.

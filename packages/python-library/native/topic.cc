@@ -58,6 +58,12 @@ std::optional<ReadRecord> Latest(const Topic& topic, nb::handle key) {
   return ReadRecord(std::move(origin), std::move(record));
 }
 
+int64_t Version(const Topic& topic, nb::handle key) {
+  const Bytes bytes(key, "a key");
+  const int64_t offset = Run([&] { return topic.Latest(bytes.view()); }).offset;
+  return offset == kNoValue ? kNoRecord : offset;
+}
+
 nb::list History(const Topic& topic, nb::handle key, int64_t start) {
   const Bytes bytes(key, "a key");
   ConsumerRecords records;
@@ -106,6 +112,7 @@ void BindTopic(nb::module_& module) {
       .def("append", Append)
       .def("extend", Extend, nb::arg().none())
       .def("latest", Latest, nb::arg().none())
+      .def("version", Version, nb::arg().none())
       .def("history", History, nb::arg().none(), nb::arg());
   nb::class_<Producer>(module, "Producer")
       .def_static(
