@@ -93,10 +93,11 @@ TEST_CASE("a topic that is made again has nothing of the one before", "[crash][r
   REQUIRE(FilesOf(history.disk(), kSegments, ".log").size() == 1);
 
   SECTION("whose frames are still in the journal") {
+    history.BlockErasure();
     REQUIRE(application.DeleteTopic(kPlace.topic).ok());
     make();
     REQUIRE(application.Append(kPlace, 3000).ok());
-    REQUIRE(PlacesOf(history.disk().Contents(StagedHistory::kJournal), "ELJG").size() == 6);
+    REQUIRE(PlacesOf(history.disk().Contents(StagedHistory::kJournal), "ELJG").size() == 7);
     const auto claim = [](Application* recovered) {
       CHECK(recovered->log()->recovery_report().records_replayed == 1);
       CHECK(recovered->MarksOf(kPlace).high_watermark == 1);

@@ -85,6 +85,16 @@ StagedHistory::StagedHistory()
   REQUIRE(application_.Open(application_.Options(calls_.get())).ok());
 }
 
+void StagedHistory::BlockErasure() {
+  calls_->Intercept([](const Call& call) {
+    const bool needs_space = call.path.starts_with(kCheckpoint)
+                                 ? call.name == "WriteAt"
+                                 : call.name == "Allocate" && call.path.ends_with(".journal");
+    return needs_space ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kDiskFull, call)
+                       : absl::OkStatus();
+  });
+}
+
 void StagedHistory::BeforeEach(const std::function<void(const Call& call)>& look) {
   calls_->Intercept([look](const Call& call) {
     look(call);

@@ -59,6 +59,8 @@ class StagedHistory {
 
   // Looks before every call on the disk, until the next crash.
   void BeforeEach(const std::function<void(const Call& call)>& look);
+  // Until the next crash, there is no space for a checkpoint or a new journal file.
+  void BlockErasure();
   // Before the first call that is the moment, what `outcome` makes of the disk is left, and no call
   // reaches it any more.
   using Moment = std::function<bool(const Call& call)>;

@@ -137,7 +137,7 @@ TEST_CASE("a journal that a kill left as zeros is damage", "[engine][promise:jou
     REQUIRE(topic->Append({.value = "acknowledged"}).ok());
     memory.CutPower();
   }
-  const std::string path = JournalPath("log", 0);
+  const std::string path = JournalPath("log", ReadCheckpoint(&memory, "log")->journal_file);
   auto journal = memory.OpenFile(path, FileSystem::Open::kExisting);
   REQUIRE(journal.ok());
   REQUIRE(WriteZeros(journal->get(), 0, (*journal)->Size().value()).ok());

@@ -150,6 +150,8 @@ void ExpectOfKeys(Answers* answers) {
     const ProducerRecord ambiguous = {.key = "d", .value = "v", .expected_version = 0};
     answers->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
     answers->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
+    answers->Expect("Log::Write", Reason::kAmbiguousKey,
+                    log.Write(WriteBatch().Append(split, ambiguous)));
     answers->Expect("Topic::Latest", Reason::kAmbiguousKey, split.Latest("d").status());
     answers->Expect("Topic::History", Reason::kAmbiguousKey, split.History("d", 0, &records));
     answers->Expect("Topic::Latest", Reason::kNoKeyIndex, plain.Latest("k").status());
