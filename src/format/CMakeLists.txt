@@ -11,6 +11,7 @@ target_sources(eventlog PRIVATE
   journal_group.cc
   journal_list.cc
   key_index_file.cc
+  key_summary_file.cc
   offset_commit.cc
   preamble.cc
   record.cc

@@ -144,6 +144,10 @@ std::string KeyIndexPath(const std::string& partition_directory, const SegmentNa
   return partition_directory + "/" + SegmentFileName(segment, ".keyindex");
 }
 
+std::string KeySummaryPath(const std::string& partition_directory, const SegmentName& segment) {
+  return partition_directory + "/" + SegmentFileName(segment, kKeySummarySuffix);
+}
+
 std::optional<uint64_t> ParseJournalName(std::string_view name) {
   return ParseNumbered(name, kJournalSuffix);
 }

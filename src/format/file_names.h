@@ -3,7 +3,7 @@
 //      lock  catalog  checkpoint  owner.sock
 //      journal/files  journal/00000000.journal ... reserve
 //      arena/00000000.arena ...
-//      segments/<topic id>-<partition>/<segment>.log .index .timeindex .keyindex
+//      segments/<topic id>-<partition>/<segment>.log .index .timeindex .keyindex .keysummary
 //
 // `<segment>` is the base offset with 20 digits. When compaction has written the segment, `-<end
 // offset, 20 digits>-<pass>` follows.
@@ -23,6 +23,7 @@ namespace eventlog::inline v1::internal {
 
 // Of a replacement file that is being written.
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
+inline constexpr std::string_view kKeySummarySuffix = ".keysummary";
 
 // No catalog, checkpoint, index or list of journal files is larger.
 inline constexpr int64_t kMaxListBytes = int64_t{4} << 30;
@@ -78,6 +79,8 @@ std::string SegmentPath(const std::string& partition_directory, const SegmentNam
 std::string OffsetIndexPath(const std::string& partition_directory, const SegmentName& segment);
 std::string TimeIndexPath(const std::string& partition_directory, const SegmentName& segment);
 std::string KeyIndexPath(const std::string& partition_directory, const SegmentName& segment);
+// `segment`: the newest one that the summary covers.
+std::string KeySummaryPath(const std::string& partition_directory, const SegmentName& segment);
 
 struct PartitionDirectoryName {
   int32_t topic_id = 0;

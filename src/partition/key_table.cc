@@ -1,7 +1,7 @@
 #include "partition/key_table.h"
 
 #include <algorithm>
-#include <utility>
+#include <bit>
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -13,66 +13,100 @@ constexpr std::size_t kFirstPlaces = 64;
 std::size_t KeyTable::PlaceOf(uint64_t hash) const {
   const std::size_t mask = newest_.size() - 1;
   std::size_t place = static_cast<std::size_t>(hash) & mask;
-  while (newest_[place] != kFree && !(IsHeld(newest_[place]) && At(newest_[place]).hash == hash)) {
-    place = (place + 1) & mask;
+  for (; newest_[place] != kFree; place = (place + 1) & mask) {
+    const int64_t number = NumberIn(newest_[place]);
+    if (IsHeld(number) && At(number).hash == hash) break;
   }
   return place;
 }
 
-void KeyTable::Add(uint64_t hash, int64_t offset, std::size_t position) {
-  if (4 * (used_places_ + 1) > 3 * newest_.size()) Grow();
-  int64_t* const newest = &newest_[PlaceOf(hash)];
-  const int64_t number = next_number();
-  const bool is_first = *newest == kFree;
-  entries_.push_back({hash, offset, is_first ? 0 : static_cast<uint32_t>(number - *newest),
-                      static_cast<uint32_t>(position)});
-  if (is_first) ++used_places_;
-  *newest = number;
+int64_t KeyTable::FirstFrom(int64_t offset) const {
+  int64_t low = first_number_;
+  for (int64_t high = next_number_; low < high;) {
+    const int64_t middle = low + (high - low) / 2;
+    if (At(middle).offset < offset) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
 }
 
-void KeyTable::Grow() {
-  std::vector<int64_t> held = std::exchange(newest_, {});
-  std::erase_if(held, [this](int64_t number) { return !IsHeld(number); });
-  std::size_t places = kFirstPlaces;
-  while (places < 2 * (held.size() + 1)) places *= 2;
-  newest_.assign(places, kFree);
-  for (const int64_t number : held) newest_[PlaceOf(At(number).hash)] = number;
-  used_places_ = held.size();
+void KeyTable::Add(uint64_t hash, int64_t offset, std::size_t position) {
+  if (4 * (used_places_ + 1) > 3 * newest_.size() || next_number_ - slot_base_ > UINT32_MAX) {
+    Rehash();
+  }
+  uint32_t* const newest = &newest_[PlaceOf(hash)];
+  const bool is_first = *newest == kFree;
+  const uint32_t back = is_first ? 0 : static_cast<uint32_t>(next_number_ - NumberIn(*newest));
+  if (chunks_.empty() || chunks_.back().size() == kChunkEntries) {
+    chunks_.emplace_back().reserve(next_number_ == 0 ? 1 : kChunkEntries);
+  }
+  chunks_.back().push_back({hash, offset, back, static_cast<uint32_t>(position)});
+  if (is_first) ++used_places_;
+  *newest = SlotFor(next_number_++);
+}
+
+// Goes through the entries rather than the slots, which reads memory sequentially and needs no copy
+// of the old slots.
+void KeyTable::Rehash() {
+  const auto hashes = static_cast<std::size_t>(std::count_if(
+      newest_.begin(), newest_.end(), [this](uint32_t slot) { return IsHeld(NumberIn(slot)); }));
+  newest_ = std::vector<uint32_t>();
+  newest_.resize(std::max(kFirstPlaces, std::bit_ceil(2 * (hashes + 1))), kFree);
+  slot_base_ = first_number_ - kFirstSlot;
+  used_places_ = hashes;
+  for (int64_t number = first_number_; number < next_number_; ++number) {
+    newest_[PlaceOf(At(number).hash)] = SlotFor(number);
+  }
 }
 
 void KeyTable::AddAll(const KeyTable& newer) {
-  for (const Entry& entry : newer.entries_) Add(entry.hash, entry.offset, entry.position);
+  for (int64_t number = newer.first_number_; number < newer.next_number_; ++number) {
+    const Entry& entry = newer.At(number);
+    Add(entry.hash, entry.offset, entry.position);
+  }
 }
 
 void KeyTable::TruncateTo(int64_t end) {
-  while (!entries_.empty() && entries_.back().offset >= end) {
-    const Entry last = entries_.back();
-    newest_[PlaceOf(last.hash)] = last.back == 0 ? kGone : next_number() - 1 - last.back;
-    entries_.pop_back();
+  for (const int64_t kept_end = FirstFrom(end); next_number_ > kept_end; --next_number_) {
+    const int64_t last = next_number_ - 1;
+    newest_[PlaceOf(At(last).hash)] = SlotFor(Previous(last));
+    chunks_.back().pop_back();
+    if (chunks_.back().empty()) chunks_.pop_back();
   }
 }
 
-bool KeyTable::ForgetBelow(int64_t begin, std::size_t max_records) {
-  for (; !entries_.empty() && entries_.front().offset < begin; --max_records) {
-    if (max_records == 0) return true;
-    begin_ = entries_.front().offset + 1;
-    entries_.pop_front();
-    ++first_number_;
-  }
+void KeyTable::ForgetBelow(int64_t begin) {
+  first_number_ = FirstFrom(begin);
   begin_ = std::max(begin_, begin);
-  return false;
+  const int64_t unused_chunks = (first_number_ - chunks_base_) / int64_t{kChunkEntries};
+  chunks_.erase(chunks_.begin(), chunks_.begin() + static_cast<std::ptrdiff_t>(unused_chunks));
+  chunks_base_ += unused_chunks * int64_t{kChunkEntries};
 }
 
 KeyTable::Found KeyTable::FindBelow(uint64_t hash, int64_t before) const {
-  if (newest_.empty()) return {};
-  int64_t number = newest_[PlaceOf(hash)];
-  while (IsHeld(number)) {
+  for (int64_t number = Newest(hash); IsHeld(number); number = Previous(number)) {
     const Entry& entry = At(number);
     if (entry.offset < before) return {entry.offset, entry.position};
-    if (entry.back == 0) break;
-    number -= entry.back;
   }
   return {};
+}
+
+bool KeyTable::FindAll(uint64_t hash, int64_t from, int64_t before, std::size_t max_records,
+                       std::vector<int64_t>* offsets) const {
+  int64_t number = Newest(hash);
+  if (IsHeld(number) && At(number).offset > before) {
+    const int64_t resumed = FirstFrom(before);
+    if (At(resumed).hash == hash) number = resumed;
+  }
+  for (; IsHeld(number) && At(number).offset >= from; number = Previous(number)) {
+    if (At(number).offset >= before) continue;
+    if (max_records-- == 0) return true;
+    offsets->push_back(At(number).offset);
+  }
+  return false;
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -32,7 +32,8 @@ bool IsStray(std::string_view name, absl::Span<const SegmentName> segments) {
   const auto segment = ParseSegmentName(std::string(name.substr(0, stem_bytes)) + ".log");
   if (!segment.has_value()) return false;
   if (suffix.ends_with(kTemporarySuffix)) return true;
-  return (suffix == ".index" || suffix == ".timeindex" || suffix == ".keyindex") &&
+  return (suffix == ".index" || suffix == ".timeindex" || suffix == ".keyindex" ||
+          suffix == kKeySummarySuffix) &&
          !std::binary_search(segments.begin(), segments.end(), *segment);
 }
 

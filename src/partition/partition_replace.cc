@@ -40,6 +40,7 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
   // Without the lock, because deleting a large file takes long. A file that cannot be deleted
   // counts for nothing, and the next recovery deletes it.
   for (const auto& segment : old) segment->Remove().IgnoreError();
+  ScheduleKeyIndexing();
   return absl::OkStatus();
 }
 

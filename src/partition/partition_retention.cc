@@ -54,6 +54,7 @@ absl::Status Partition::RemoveBelowLogStart() {
   }
   if (count > 0) {
     KeepPlace();
+    ScheduleKeyIndexing();
     environment_.events->Push({.kind = LogEvent::Kind::kRetained,
                                .topic = name_.topic,
                                .partition = name_.identity.partition,

@@ -22,6 +22,9 @@ void Partition::ShowWritten(const WrittenPartition& written) {
   const uint64_t version = segments_version();
   transactions_.Restart(written.transactions);
   segments_.Follow(written.segments);
+  if (written.recovered_upto.has_value()) {  // recovery may have truncated and rewritten a file
+    for (const auto& segment : segments()) segment->DropLocator();
+  }
   const int64_t sealed_end =
       written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
   // Readers get whole batches from a segment. So what belongs to one that goes on behind the end
@@ -61,7 +64,7 @@ void Partition::ShowWritten(const WrittenPartition& written) {
       tail_.PopOldest(1);
     }
   }
-  if (segments_version() != version) ForgetIndexedKeys();
+  if (segments_version() != version) ForgetKeysBefore(kMaxOffset);
 }
 
 absl::Status Partition::WhyUnreadable() const {

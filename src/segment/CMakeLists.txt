@@ -1,3 +1,4 @@
 target_sources(eventlog PRIVATE
-  batch_cache.cc batch_reader.cc key_filter_cache.cc key_index.cc key_index_builder.cc
-  list_segments.cc segment.cc segment_draft.cc segment_index.cc segment_read.cc segment_scan.cc)
+  batch_cache.cc batch_reader.cc key_index.cc key_index_builder.cc key_index_cache.cc
+  key_summary.cc key_summary_builder.cc list_segments.cc record_locator.cc record_reader.cc
+  segment.cc segment_draft.cc segment_index.cc segment_read.cc segment_scan.cc)

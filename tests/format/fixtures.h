@@ -16,6 +16,7 @@
 #include "format/journal_group.h"
 #include "format/journal_list.h"
 #include "format/key_index_file.h"
+#include "format/key_summary_file.h"
 #include "format/offset_commit.h"
 #include "format/record.h"
 #include "format/record_batch.h"
@@ -155,6 +156,23 @@ inline std::string EncodeOldKeyIndex(uint16_t version, KeyIndexHeader header,
 
 inline std::string FixtureKeyIndex() {
   return EncodeKeyIndex(FixtureKeyIndexHeader(), FixtureKeyEntries(), FixtureIdentity().Seed());
+}
+
+inline std::string EncodeKeySummary(std::vector<uint64_t> table,
+                                    const std::vector<uint64_t>& entries, uint64_t seed) {
+  KeySummaryEncoder encoder(std::move(table), entries.size(), seed);
+  for (const uint64_t entry : entries) encoder.Add(entry);
+  encoder.Finish();
+  std::string bytes;
+  for (const KeySummaryEncoder::Piece& piece : encoder.TakePieces()) bytes += piece.bytes;
+  return bytes;
+}
+
+// Two segments and two home pages. All 70 entries belong to the second one and overflow it.
+inline std::string FixtureKeySummary(uint64_t seed) {
+  std::vector<uint64_t> entries;
+  for (uint64_t i = 0; i < 70; ++i) entries.push_back((uint64_t{1} << 63) + (i << 16) + i % 2);
+  return EncodeKeySummary({11, 22}, entries, seed);
 }
 
 inline JournalList FixtureJournalList() { return {FixtureLogId(), {{0, 262'144}, {3, 1'048'576}}}; }

@@ -158,6 +158,7 @@ TEST_CASE("the page's table of formats is the code's", "[format]") {
                                {kOffsetIndexFormat, "partition"},
                                {kTimeIndexFormat, "partition"},
                                {kKeyIndexFormat, "partition"},
+                               {kKeySummaryFormat, "partition"},
                                {kJournalGroupFormat, "journal"},
                                {kJournalListFormat, "0"},
                                {kArenaChunkFormat, "journal"},
@@ -230,6 +231,26 @@ TEST_CASE("the index files lie as drawn", "[format]") {
     CheckDrawing("index_file.h", 2,
                  std::string_view(body).substr(kIndexEntryBytes, kIndexEntryBytes),
                  {{"key", Le(index.entries[1].key)}, {"value", Le(index.entries[1].value)}});
+  }
+}
+
+TEST_CASE("the key summary matches its documented layout", "[format]") {
+  const std::string bytes = FixtureKeySummary(PartitionSeed());
+  const std::string table = Le(uint64_t{11}) + Le(uint64_t{22});
+  const uint64_t table_hash = Hash64(table, PartitionSeed());
+  CheckHeaderDrawing("key_summary_file.h", bytes, kKeySummaryFormat, PartitionSeed(),
+                     {{"segment_count", Le(uint32_t{2})},
+                      {"home_pages", Le(uint32_t{2})},
+                      {"page_count", Le(uint64_t{4})},
+                      {"table_hash", Le(table_hash)}});
+  CHECK((bytes.substr(2560) == table));
+  CHECK((bytes.substr(1024, 504) == std::string(504, '\xff')));
+  CHECK((bytes.substr(1536, 8) == Le(uint64_t{1} << 63)));
+  CHECK((bytes.substr(2552, 8) == Le(Hash64(bytes.substr(2048, 504), table_hash + 3))));
+  const uint64_t mixed = (LoadLe<uint64_t>(bytes.data() + 1544) >> 16) * 0x9E3779B97F4A7C15;
+  for (int shift = 0; shift < 64; shift += 16) {
+    const uint64_t bit = (mixed >> shift & 0xFFFF) * 4032 >> 16;
+    CHECK((bytes[512 + bit / 8] >> (bit % 8) & 1) == 1);
   }
 }
 

@@ -169,6 +169,15 @@ TEST_CASE("the golden key indexes stay readable", "[format]") {
   CHECK((without_places->entries == expected));
 }
 
+TEST_CASE("the golden key summary stays readable", "[format]") {
+  const std::string golden = Golden("key_summary", FixtureKeySummary(Seed()));
+  CHECK((golden == FixtureKeySummary(Seed())));
+  const auto header = DecodeKeySummaryHeader(golden, Seed());
+  REQUIRE(header.ok());
+  CHECK(header->file_bytes() == std::ssize(golden));
+  CHECK(CheckKeySummaryTable(*header, {11, 22}, Seed()).ok());
+}
+
 TEST_CASE("the golden journal group stays readable", "[format]") {
   const std::string golden = Golden("journal_group", FixtureGroup());
   CHECK((golden == FixtureGroup()));

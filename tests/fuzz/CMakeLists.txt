@@ -11,6 +11,7 @@ set(targets
   journal.cc
   journal_list.cc
   key_index.cc
+  key_summary.cc
   offset_commit.cc
   offset_index.cc
   public_api.cc

@@ -56,15 +56,17 @@ FUZZ_TARGET(key_index) {
   // Whatever is there, a lookup ends, and so does the reading of what it names.
   const auto segment = SegmentWithKeys(file);
   const auto keys = segment->Keys();
-  internal::KeyFilterCache filters(1 << 20);
+  internal::KeyIndexCache filters(1 << 20);
   for (int64_t offset = 0; offset < kIndexedRecords; offset += 7) {
     std::vector<KeyEntry> entries;
     const internal::KeyHash key = internal::HashKey(std::to_string(offset), kSeed);
-    EVENTLOG_ASSERT(keys->Find(key, &entries, &filters).ok());
+    EVENTLOG_ASSERT(keys->MayHave(key, &filters).ok());
+    EVENTLOG_ASSERT(keys->FindNewest(key, kIndexedRecords, &filters).ok());
+    EVENTLOG_ASSERT(keys->Find(key, &entries, &filters, offset).ok());
     for (const KeyEntry& entry : entries) {
       internal::StoredBatch batch;
       WithBudget(static_cast<std::size_t>(segment->end_position()),
-                 [&] { return segment->ReadRecord(entry.place, &batch); });
+                 [&] { return segment->OpenRecords().Read({entry.place}, &batch); });
     }
   }
   return decoded.ok() ? Outcome::kDecoded : Outcome::kRefused;

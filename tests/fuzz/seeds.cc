@@ -181,6 +181,8 @@ void AddFiles(SeedMaker* seeds) {
   entries.resize(1);
   seeds->AddHashed("one", internal::EncodeKeyIndex(header, entries, seed), 3);
   seeds->AddHashed("none", internal::EncodeKeyIndex(header, {}, seed), 3);
+  seeds->Of("key_summary").AddHashed("overflow", internal::FixtureKeySummary(seed));
+  seeds->AddHashed("none", internal::EncodeKeySummary({1}, {}, seed));
 
   internal::IndexFile index = {0, 1 << 20, {{5, 100}, {10, 300}, {35, 70'000}}};
   seeds->Of("offset_index")

@@ -41,8 +41,7 @@ TEST_CASE("a key table knows the newest record of each key, whatever is added an
       }
       case 1: {
         const int64_t begin = table.begin() + below(60);
-        while (table.ForgetBelow(std::min(begin, end), 7)) {
-        }
+        table.ForgetBelow(std::min(begin, end));
         model.erase(model.begin(), model.lower_bound(std::min(begin, end)));
         CHECK(table.begin() >= std::min(begin, end));
         break;
@@ -57,6 +56,15 @@ TEST_CASE("a key table knows the newest record of each key, whatever is added an
     const KeyTable::Found found = table.FindBelow(hash, before);
     REQUIRE(found.offset == FindInModel(model, hash, before));
     REQUIRE(static_cast<int64_t>(found.position) == (found.offset < 0 ? 0 : found.offset % 1000));
+    const int64_t from = before - below(400);
+    std::vector<int64_t> all;
+    for (int64_t next = before; table.FindAll(hash, from, next, 2, &all);) next = all.back();
+    std::vector<int64_t> expected;
+    for (int64_t at = found.offset; at >= std::max<int64_t>(from, 0);
+         at = FindInModel(model, hash, at)) {
+      expected.push_back(at);
+    }
+    REQUIRE(all == expected);
   }
 }
 

@@ -1,4 +1,5 @@
 eventlog_test(scenario
   admin_test.cc closed_streams_test.cc compaction_test.cc consumer_test.cc durability_test.cc
-  errors_test.cc faults_test.cc groups_test.cc journeys_test.cc keys_test.cc polling_test.cc
+  errors_test.cc faults_test.cc groups_test.cc journeys_test.cc key_lookups_test.cc keys_test.cc
+  polling_test.cc
   producer_test.cc queues_test.cc read_only_test.cc readiness_test.cc retention_test.cc)

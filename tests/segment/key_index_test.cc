@@ -1,5 +1,6 @@
 #include "segment/key_index.h"
 
+#include <algorithm>
 #include <map>
 #include <random>
 
@@ -14,8 +15,8 @@ namespace {
 
 using internal::HashKey;
 using internal::KeyEntry;
-using internal::KeyFilterCache;
 using internal::KeyIndex;
+using internal::KeyIndexCache;
 using internal::Segment;
 
 const std::string kIndexPath = internal::KeyIndexPath("/p", 0);
@@ -24,7 +25,8 @@ const std::string kIndexPath = internal::KeyIndexPath("/p", 0);
 using Places = std::map<std::string, std::vector<int64_t>>;
 
 std::vector<int64_t> Find(KeyIndex* index, const std::string& key,
-                          KeyFilterCache* filters = nullptr) {
+                          KeyIndexCache* filters = nullptr) {
+  if (!index->MayHave(HashKey(key, TestIdentity().Seed()), filters).value()) return {};
   std::vector<KeyEntry> entries = {{.hash = 7}};  // it appends
   const absl::Status found = index->Find(HashKey(key, TestIdentity().Seed()), &entries, filters);
   INFO(found);
@@ -35,7 +37,7 @@ std::vector<int64_t> Find(KeyIndex* index, const std::string& key,
   return offsets;
 }
 
-void CheckAgrees(KeyIndex* index, const Places& places, KeyFilterCache* filters = nullptr) {
+void CheckAgrees(KeyIndex* index, const Places& places, KeyIndexCache* filters = nullptr) {
   for (const auto& [key, offsets] : places) REQUIRE(Find(index, key, filters) == offsets);
   for (int i = 0; i < 100; ++i) {
     REQUIRE(Find(index, "absent" + std::to_string(i), filters).empty());
@@ -75,7 +77,7 @@ TEST_CASE("a lookup finds what a scan finds", "[segment]") {
       const auto segment =
           fixture.Adopt(MakeRandomBatches(&random, records, keys, &places), /*sealed=*/true);
       CheckAgrees(segment->Keys().get(), places);
-      KeyFilterCache filters(1 << 20);
+      KeyIndexCache filters(1 << 20);
       CheckAgrees(segment->Keys().get(), places, &filters);
       CHECK(filters.bytes() > 0);
       // Another object reads the file.
@@ -83,6 +85,26 @@ TEST_CASE("a lookup finds what a scan finds", "[segment]") {
       const auto again = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(),
                                         segment->next_offset(), /*sealed=*/true);
       CheckAgrees(again->Keys().get(), places);
+    }
+  }
+}
+
+TEST_CASE("a key index finds the entries from an offset and the newest one below it", "[segment]") {
+  std::mt19937_64 random(13);
+  SegmentFixture fixture;
+  Places places;
+  const auto segment = fixture.Adopt(MakeRandomBatches(&random, 4000, 20, &places), true);
+  KeyIndexCache cache(1 << 20);
+  for (const auto& [key, offsets] : places) {
+    const internal::KeyHash hash = HashKey(key, fixture.seed);
+    for (int64_t offset = 0; offset < segment->next_offset() + 37; offset += 37) {
+      const auto from = std::lower_bound(offsets.begin(), offsets.end(), offset);
+      std::vector<KeyEntry> entries;
+      REQUIRE(segment->Keys()->Find(hash, &entries, &cache, offset).ok());
+      REQUIRE(std::ssize(entries) == offsets.end() - from);
+      const auto newest = segment->Keys()->FindNewest(hash, offset, &cache).value();
+      REQUIRE(newest.has_value() == (from != offsets.begin()));
+      if (newest.has_value()) REQUIRE(newest->offset_delta == *std::prev(from));
     }
   }
 }
@@ -100,7 +122,7 @@ TEST_CASE("an entry leads to its record", "[segment]") {
   for (const auto& [key, offsets] : places) {
     for (const KeyEntry& entry : entries_of(key)) {
       internal::StoredBatch batch;
-      REQUIRE(segment->ReadRecord(entry.place, &batch));
+      REQUIRE(segment->OpenRecords().Read({entry.place}, &batch));
       std::string_view left = batch.records;
       internal::EncodedRecord record;
       REQUIRE(DecodeRecord(&left, &record).ok());
@@ -116,12 +138,12 @@ TEST_CASE("an entry leads to its record", "[segment]") {
   internal::RecordPlace place = entries_of(places.begin()->first)[0].place;
   internal::StoredBatch batch;
   fixture.Flip(fixture.path, place.position + place.bytes - 1);
-  CHECK_FALSE(segment->ReadRecord(place, &batch));
+  CHECK_FALSE(segment->OpenRecords().Read({place}, &batch));
   fixture.Flip(fixture.path, place.position + place.bytes - 1);
-  CHECK(segment->ReadRecord(place, &batch));
+  CHECK(segment->OpenRecords().Read({place}, &batch));
   place.bytes = UINT32_MAX;
-  CHECK_FALSE(segment->ReadRecord(place, &batch));
-  CHECK_FALSE(segment->ReadRecord({}, &batch));
+  CHECK_FALSE(segment->OpenRecords().Read({place}, &batch));
+  CHECK_FALSE(segment->OpenRecords().Read({internal::RecordPlace()}, &batch));
 }
 
 // They would need the rest of the batch, or the fate of its transaction.
@@ -225,7 +247,7 @@ TEST_CASE("a key index that is damaged anywhere is built again", "[segment]") {
                              ->Keys();
       if (loaded) REQUIRE(index->Prepare().ok());
       fixture.Flip(kIndexPath, position);
-      KeyFilterCache filters(1 << 20);
+      KeyIndexCache filters(1 << 20);
       CheckAgrees(index.get(), places, &filters);
     }
   }

@@ -1,0 +1,129 @@
+#include "format/key_summary_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/checksum.h"
+#include "base/error.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr uint64_t kEntriesPerHomePage = 47;  // a load of 75%, at which few pages overflow
+constexpr uint64_t kMaxSummaryPages = uint64_t{1} << 40;  // keeps file positions from overflowing
+
+uint64_t HashSummaryPage(const KeySummaryHeader& header, uint64_t number,
+                         const KeySummaryPage& page) {
+  return Hash64(BytesOf(absl::MakeConstSpan(page.slots)), header.table_hash + number);
+}
+
+// The bits of its filter page that an entry sets.
+std::array<std::size_t, 4> FilterBitsOf(uint64_t entry) {
+  constexpr uint64_t kPageBits = 8 * sizeof(KeySummaryPage::slots);
+  uint64_t mixed = (entry >> 16) * 0x9E3779B97F4A7C15;
+  std::array<std::size_t, 4> bits = {};
+  for (std::size_t& bit : bits) {
+    bit = static_cast<std::size_t>(((mixed & 0xFFFF) * kPageBits) >> 16);
+    mixed >>= 16;
+  }
+  return bits;
+}
+
+}  // namespace
+
+void KeySummaryPage::AddToFilter(uint64_t entry) {
+  for (const std::size_t bit : FilterBitsOf(entry)) slots[bit / 64] |= uint64_t{1} << (bit % 64);
+}
+
+bool KeySummaryPage::FilterMayHave(uint64_t entry) const {
+  uint64_t found = 1;
+  for (const std::size_t bit : FilterBitsOf(entry)) found &= slots[bit / 64] >> (bit % 64);
+  return found != 0;
+}
+
+KeySummaryEncoder::KeySummaryEncoder(std::vector<uint64_t> table, uint64_t max_entries,
+                                     uint64_t identity_seed)
+    : table_(std::move(table)), seed_(identity_seed) {
+  EVENTLOG_ASSERT(!table_.empty() && table_.size() <= kMaxSummarySegments);
+  header_.segment_count = static_cast<uint32_t>(table_.size());
+  header_.home_pages =
+      static_cast<uint32_t>(std::min<uint64_t>(max_entries / kEntriesPerHomePage + 1, UINT32_MAX));
+  header_.table_hash = Hash64(BytesOf(absl::MakeConstSpan(table_)), seed_);
+  entries_.number = header_.filter_pages();
+  filter_.encoded.position = KeySummaryHeader::PagePosition(0);
+  entries_.encoded.position = KeySummaryHeader::PagePosition(entries_.number);
+}
+
+void KeySummaryEncoder::Add(uint64_t entry) {
+  while (filter_.number < header_.FilterPage(entry)) FinishPage(&filter_);
+  filter_.page.AddToFilter(entry);
+  while (used_slots_ == entries_.page.slots.size() || entries_.number < header_.HomePage(entry)) {
+    FinishEntryPage();
+  }
+  entries_.page.slots[used_slots_++] = entry;
+}
+
+void KeySummaryEncoder::FinishPage(Stream* stream) const {
+  stream->page.page_hash = HashSummaryPage(header_, stream->number++, stream->page);
+  stream->encoded.bytes.append(BytesOf(absl::MakeConstSpan(&stream->page, 1)));
+  stream->page = {};
+}
+
+void KeySummaryEncoder::FinishEntryPage() {
+  auto& slots = entries_.page.slots;
+  std::fill(slots.begin() + std::exchange(used_slots_, 0), slots.end(), kUnusedSummarySlot);
+  FinishPage(&entries_);
+}
+
+void KeySummaryEncoder::Finish() {
+  while (filter_.number < header_.filter_pages()) FinishPage(&filter_);
+  while (used_slots_ > 0 || entries_.number < header_.filter_pages() + header_.home_pages) {
+    FinishEntryPage();
+  }
+  entries_.encoded.bytes.append(BytesOf(absl::MakeConstSpan(table_)));
+  encoded_header_.bytes.assign(sizeof(KeySummaryPage), '\0');
+  char* const to = encoded_header_.bytes.data();
+  StoreLe(to + 8, header_.segment_count);
+  StoreLe(to + 12, header_.home_pages);
+  StoreLe(to + 16, entries_.number);
+  StoreLe(to + 24, header_.table_hash);
+  FinishHeader(to, kKeySummaryFormat, seed_);
+}
+
+std::array<KeySummaryEncoder::Piece, 3> KeySummaryEncoder::TakePieces() {
+  const auto take = [](Piece* piece) {
+    return std::exchange(*piece, {.position = piece->position + std::ssize(piece->bytes)});
+  };
+  return {take(&encoded_header_), take(&filter_.encoded), take(&entries_.encoded)};
+}
+
+absl::StatusOr<KeySummaryHeader> DecodeKeySummaryHeader(std::string_view bytes,
+                                                        uint64_t identity_seed) {
+  EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes, kKeySummaryFormat, identity_seed));
+  const KeySummaryHeader header = {.segment_count = LoadLe<uint32_t>(bytes.data() + 8),
+                                   .home_pages = LoadLe<uint32_t>(bytes.data() + 12),
+                                   .page_count = LoadLe<uint64_t>(bytes.data() + 16),
+                                   .table_hash = LoadLe<uint64_t>(bytes.data() + 24)};
+  if (header.segment_count == 0 || header.segment_count > kMaxSummarySegments ||
+      header.home_pages == 0 || header.page_count < header.filter_pages() + header.home_pages ||
+      header.page_count > kMaxSummaryPages) {
+    return Corrupt(kKeySummaryFormat.name, "segment or page count is out of range");
+  }
+  return header;
+}
+
+absl::Status CheckKeySummaryTable(const KeySummaryHeader& header, absl::Span<const uint64_t> table,
+                                  uint64_t identity_seed) {
+  if (Hash64(BytesOf(table), identity_seed) == header.table_hash) return absl::OkStatus();
+  return Corrupt(kKeySummaryFormat.name, "segment table checksum mismatch");
+}
+
+absl::Status CheckKeySummaryPage(const KeySummaryHeader& header, uint64_t number,
+                                 const KeySummaryPage& page) {
+  if (HashSummaryPage(header, number, page) == page.page_hash) return absl::OkStatus();
+  return Corrupt(kKeySummaryFormat.name, "page checksum mismatch");
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,137 @@
+// A key summary covers consecutive rolled segments and lists which of them may contain a key. It is
+// merged from their key indexes, stores hashes but no keys, and is named after its newest segment.
+//
+//      | header, padded with zeros to 512 bytes | filter pages | entry pages | segment table |
+//
+//       0  u32  magic          "ELKS"
+//       4  u16  version        1
+//       6  u16  header_bytes   40
+//       8  u32  segment_count  1 to 65,535
+//      12  u32  home_pages     the number of entry pages that hashes are mapped to, at least 1
+//      16  u64  page_count     filter pages, home pages, and the overflow pages that follow them
+//      24  u64  table_hash     over the segment table
+//      32  u64  header_hash    over [0, 32)
+//
+// The segment table has one u64 per segment, newest first: the directory_hash of its key index,
+// which identifies all entries of that index. A segment's position in the table is its age. The
+// summary is valid for a segment only if the hashes of that segment and of all newer ones match.
+//
+// There is one entry, a u64, for each distinct key of each segment. Its upper 48 bits are those of
+// the `hash` field in the key index, and its lower 16 bits are the segment's age. Entries ascend
+// through the file. The home page of an entry is its upper 32 bits, multiplied by home_pages and
+// divided by 2^32. An entry is stored in the first page from its home page on that has an unused
+// slot, so a lookup needs no directory and usually reads one page.
+//
+// A page has 512 bytes: 63 u64 slots and a checksum over them, seeded with table_hash plus the page
+// number. In an entry page, unused slots follow the used ones and have all bits set.
+//
+// The home_pages / 16 + 1 filter pages are a Bloom filter with about 5 bits per entry, which
+// excludes about 92% of absent keys. An entry is mapped to a filter page as it is to a home page.
+// Its upper 48 bits, multiplied by 0x9E3779B97F4A7C15 modulo 2^64, give four 16-bit numbers. Each
+// number n sets bit n * 4032 / 2^16 of the page's slots.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "format/key_index_file.h"
+#include "format/preamble.h"
+
+namespace eventlog::inline v1::internal {
+
+inline constexpr HeaderFormat kKeySummaryFormat = {"key summary", Magic("ELKS"), 1, 40};
+inline constexpr std::size_t kMaxSummarySegments = 0xFFFF;
+inline constexpr uint64_t kUnusedSummarySlot = UINT64_MAX;
+
+// The entry of a key in the newest segment. Adding an age gives the entry for an older segment.
+inline uint64_t SummaryEntryOf(const KeyHash& key) { return key.hash >> 16 << 16; }
+inline std::size_t AgeOfSummaryEntry(uint64_t entry) { return entry & 0xFFFF; }
+
+// Identical in memory and in the file.
+struct KeySummaryPage {
+  std::array<uint64_t, 63> slots = {};
+  uint64_t page_hash = 0;
+
+  // For the filter page of the entry.
+  void AddToFilter(uint64_t entry);
+  bool FilterMayHave(uint64_t entry) const;
+};
+static_assert(sizeof(KeySummaryPage) == 512);
+
+struct KeySummaryHeader {
+  uint32_t segment_count = 0;
+  uint32_t home_pages = 0;
+  uint64_t page_count = 0;
+  uint64_t table_hash = 0;
+
+  // Page numbers. The filter pages come first.
+  uint64_t filter_pages() const { return home_pages / 16 + 1; }
+  uint64_t FilterPage(uint64_t entry) const { return ((entry >> 32) * filter_pages()) >> 32; }
+  uint64_t HomePage(uint64_t entry) const {
+    return filter_pages() + (((entry >> 32) * home_pages) >> 32);
+  }
+  // Positions in the file.
+  static int64_t PagePosition(uint64_t page) {
+    return static_cast<int64_t>((page + 1) * sizeof(KeySummaryPage));
+  }
+  int64_t table_position() const { return PagePosition(page_count); }
+  int64_t file_bytes() const {
+    return table_position() + static_cast<int64_t>(segment_count * sizeof(uint64_t));
+  }
+};
+
+// Encodes a summary incrementally, because it may be larger than memory.
+class KeySummaryEncoder {
+ public:
+  // `table`: the segment table. `max_entries` determines the number of home pages.
+  KeySummaryEncoder(std::vector<uint64_t> table, uint64_t max_entries, uint64_t identity_seed);
+
+  // Entries must be added in ascending order.
+  void Add(uint64_t entry);
+  // Encodes the remaining pages, the segment table and the header.
+  void Finish();
+  // A part of the file.
+  struct Piece {
+    int64_t position = 0;
+    std::string bytes = {};
+  };
+  // Returns what was encoded since the last call: of the header, the filter, and the rest.
+  std::array<Piece, 3> TakePieces();
+  uint64_t table_hash() const { return header_.table_hash; }
+
+ private:
+  // Consecutive pages.
+  struct Stream {
+    uint64_t number = 0;  // of `page`
+    KeySummaryPage page = {};
+    Piece encoded = {};
+  };
+  void FinishPage(Stream* stream) const;
+  void FinishEntryPage();
+
+  const std::vector<uint64_t> table_;
+  const uint64_t seed_;
+  KeySummaryHeader header_;
+  Piece encoded_header_;
+  Stream filter_;
+  Stream entries_;
+  std::size_t used_slots_ = 0;  // of entries_.page
+};
+
+// These validate bytes read from a file. DataLoss (kCorruptData); for the header also Unimplemented
+// (kNewerFormat). Compare the file's size with header.file_bytes() before reading the rest.
+absl::StatusOr<KeySummaryHeader> DecodeKeySummaryHeader(std::string_view bytes,
+                                                        uint64_t identity_seed);
+absl::Status CheckKeySummaryTable(const KeySummaryHeader& header, absl::Span<const uint64_t> table,
+                                  uint64_t identity_seed);
+absl::Status CheckKeySummaryPage(const KeySummaryHeader& header, uint64_t number,
+                                 const KeySummaryPage& page);
+
+}  // namespace eventlog::inline v1::internal

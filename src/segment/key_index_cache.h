@@ -1,0 +1,41 @@
+// Bounds the memory that the filters and page directories of one log's key indexes and key
+// summaries use. Eviction follows the CLOCK algorithm.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <memory>
+
+#include "base/mutex.h"
+
+namespace eventlog::inline v1::internal {
+
+// Thread-safe.
+class KeyIndexCache {
+ public:
+  // The base class of a cached object. Its index refers to it by a weak pointer.
+  struct Entry {
+    void MarkUsed() const { used.store(true, std::memory_order_relaxed); }
+
+    int64_t bytes = 0;
+    mutable std::atomic<bool> used{true};  // since eviction last considered it
+  };
+
+  explicit KeyIndexCache(int64_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}
+
+  // Keeps the entry alive until it is evicted. Ignores an entry that exceeds the capacity.
+  void Keep(std::shared_ptr<const Entry> entry);
+  // Evicts an entry that is no longer needed, if it is cached.
+  void Drop(const Entry* entry);
+  int64_t capacity_bytes() const { return capacity_bytes_; }
+  int64_t bytes() const;
+
+ private:
+  const int64_t capacity_bytes_;
+  mutable Mutex mutex_;
+  std::deque<std::shared_ptr<const Entry>> entries_ ABSL_GUARDED_BY(mutex_);  // in eviction order
+  int64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,120 @@
+#include "segment/key_summary.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "segment/read_array.h"
+
+namespace eventlog::inline v1::internal {
+
+absl::StatusOr<std::shared_ptr<const KeySummary>> KeySummary::Open(FileCache* files,
+                                                                   std::string path,
+                                                                   uint64_t identity_seed) {
+  // Bypasses the file cache, which would evict a descriptor even if the file does not exist.
+  EVENTLOG_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
+                            files->file_system()->OpenFile(path, FileSystem::Open::kReadOnly));
+  const std::shared_ptr<KeySummary> summary(new KeySummary(files, std::move(path)));
+  char bytes[kMaxHeaderBytes];
+  EVENTLOG_RETURN_IF_ERROR(ReadArray(file.get(), 0, absl::MakeSpan(bytes)));
+  KeySummaryHeader& header = summary->header_;
+  EVENTLOG_ASSIGN_OR_RETURN(header, DecodeKeySummaryHeader({bytes, sizeof bytes}, identity_seed));
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t file_bytes, file->Size());
+  if (file_bytes != header.file_bytes()) {
+    return Corrupt(kKeySummaryFormat.name, "the file size does not match the header");
+  }
+  summary->table_.resize(header.segment_count);
+  EVENTLOG_RETURN_IF_ERROR(
+      ReadArray(file.get(), header.table_position(), absl::MakeSpan(summary->table_)));
+  EVENTLOG_RETURN_IF_ERROR(CheckKeySummaryTable(header, summary->table_, identity_seed));
+  return summary;
+}
+
+absl::Status KeySummary::ReadPages(uint64_t first, absl::Span<KeySummaryPage> pages) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, files_->Open(path_));
+  EVENTLOG_RETURN_IF_ERROR(ReadArray(file.get(), KeySummaryHeader::PagePosition(first), pages));
+  for (const KeySummaryPage& page : pages) {
+    EVENTLOG_RETURN_IF_ERROR(CheckKeySummaryPage(header_, first++, page));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status KeySummary::LoadFilter(KeyIndexCache* cache) const {
+  const auto filter = std::make_shared<Filter>();
+  filter->bytes = filter_bytes();
+  for (uint64_t page = 0; page < header_.filter_pages(); page += Filter::kChunkPages) {
+    const uint64_t pages = std::min(Filter::kChunkPages, header_.filter_pages() - page);
+    filter->chunks.emplace_back(static_cast<std::size_t>(pages));
+    EVENTLOG_RETURN_IF_ERROR(ReadPages(page, absl::MakeSpan(filter->chunks.back())));
+  }
+  cache->Keep(filter);
+  MutexLock lock(&mutex_);
+  filter_ = filter;
+  return absl::OkStatus();
+}
+
+// Loads the filter once the lookups without it have cost about as much as loading it. The first
+// time, this assumes that they read from the device. After an eviction it assumes the page cache,
+// so that filters that do not fit together are seldom reloaded.
+absl::StatusOr<bool> KeySummary::MayHave(const KeyHash& key, KeyIndexCache* cache) const {
+  constexpr int64_t kBytesPerDeviceRead = 64 << 10;
+  constexpr int64_t kBytesPerCachedRead = 256;
+  if (cache == nullptr || filter_bytes() > cache->capacity_bytes()) return true;
+  {
+    MutexLock lock(&mutex_);
+    if (const std::shared_ptr<const Filter> filter = filter_.lock()) {
+      filter->MarkUsed();
+      const uint64_t entry = SummaryEntryOf(key);
+      const auto page = static_cast<std::size_t>(header_.FilterPage(entry));
+      return filter->chunks[page / Filter::kChunkPages][page % Filter::kChunkPages].FilterMayHave(
+          entry);
+    }
+    const int64_t cost = was_loaded_ ? kBytesPerCachedRead : kBytesPerDeviceRead;
+    if (++unfiltered_lookups_ * cost < filter_bytes()) return true;
+    unfiltered_lookups_ = 0;
+    was_loaded_ = true;
+  }
+  EVENTLOG_RETURN_IF_ERROR(LoadFilter(cache));
+  return true;
+}
+
+void KeySummary::DropFilter(KeyIndexCache* cache) const {
+  MutexLock lock(&mutex_);
+  if (const auto filter = filter_.lock()) cache->Drop(filter.get());
+}
+
+// Keys that occur in many segments fill whole pages and displace later entries from their home
+// pages. An exponential search followed by a binary search bounds the reads in that case.
+absl::StatusOr<uint64_t> KeySummary::Seek(uint64_t entry, KeySummaryPage* page) const {
+  uint64_t low = header_.HomePage(entry);  // the result is in [low, high]
+  uint64_t high = header_.page_count - 1;
+  for (uint64_t step = 0;; step = std::min(2 * step + 1, header_.page_count)) {
+    const uint64_t probe = low + std::min(step, (high - low) / 2);
+    EVENTLOG_RETURN_IF_ERROR(ReadPages(probe, {page, 1}));
+    if (page->slots.back() < entry && probe < high) {
+      low = probe + 1;
+    } else if (probe == low || page->slots.front() < entry) {
+      return probe;
+    } else {
+      high = probe;
+    }
+  }
+}
+
+absl::Status KeySummary::Find(const KeyHash& key,
+                              absl::FunctionRef<bool(std::size_t age)> visit) const {
+  const uint64_t first = SummaryEntryOf(key);
+  KeySummaryPage page;
+  EVENTLOG_ASSIGN_OR_RETURN(uint64_t number, Seek(first, &page));
+  for (;;) {
+    for (const uint64_t slot : page.slots) {
+      if (slot < first) continue;
+      if (slot - first >= kMaxSummarySegments || !visit(AgeOfSummaryEntry(slot))) {
+        return absl::OkStatus();
+      }
+    }
+    if (++number == header_.page_count) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(ReadPages(number, {&page, 1}));
+  }
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,434 @@
+// How much key lookups read, and their results while segments and index files change.
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <random>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "eventlog/testing/fault_file_system.h"
+#include "eventlog/testing/memory_file_system.h"
+#include "support/catch.h"
+#include "support/read_counter.h"
+#include "support/worlds.h"
+
+namespace eventlog::test {
+namespace {
+
+constexpr int64_t kSmallSegmentBytes = 64 << 10;
+constexpr char kSummary[] = ".keysummary";
+
+template <typename T>
+T Must(absl::StatusOr<T> result) {
+  if (!result.ok()) FAIL(result.status());
+  return *std::move(result);
+}
+void Must(const absl::Status& status) {
+  if (!status.ok()) FAIL(status);
+}
+
+std::string Key(int64_t number) { return "account-" + std::to_string(number); }
+
+// Offsets and values.
+using Events = std::vector<std::pair<int64_t, std::string>>;
+
+Events History(const Topic& topic, const std::string& key, int64_t from = 0) {
+  ConsumerRecords records;
+  Must(topic.History(key, from, &records));
+  Events events;
+  for (const RecordView& record : records) events.emplace_back(record.offset(), record.value());
+  return events;
+}
+
+// A log with one topic, without caches of records and without a background thread.
+struct KeyedLog {
+  explicit KeyedLog(const TopicOptions& topic_options) {
+    log = OpenLog(Options());
+    topic = Must(log.OpenTopic("t", topic_options));
+  }
+  explicit KeyedLog(int64_t segment_bytes)
+      : KeyedLog(TopicOptions{.segment_bytes = segment_bytes, .key_index = true}) {}
+
+  LogOptions Options(OpenMode mode = LogOptions().open_mode) {
+    LogOptions options = {.directory = "log"};
+    options.open_mode = mode;
+    options.file_system = &reads;
+    options.background_thread = false;
+    options.tuning.cache_bytes = 0;
+    options.max_write_bytes = 2 << 20;
+    options.tuning.journal_bytes = 4 << 20;
+    return options;
+  }
+  template <typename WhileClosed>
+  void Reopen(WhileClosed while_closed) {
+    Must(log.Close());
+    while_closed();
+    log = OpenLog(Options());
+    topic = Must(log.OpenTopic("t"));
+  }
+  void Reopen() {
+    Reopen([] {});
+  }
+  // Appends `count` records. The key of each is Key(key_of(offset)).
+  template <typename KeyOf>
+  void Append(int64_t count, std::size_t value_bytes, KeyOf key_of) {
+    const std::string value(value_bytes, 'v');
+    for (const int64_t last = end + count; end < last;) {
+      std::vector<std::string> keys;
+      for (; end < last && keys.size() < 50; ++end) keys.push_back(Key(key_of(end)));
+      std::vector<ProducerRecord> records;
+      records.reserve(keys.size());
+      for (const std::string& key : keys) records.push_back({.key = key, .value = value});
+      Must(topic.AppendAll(records));
+    }
+  }
+  // Fills about this many small segments with distinct keys.
+  void AppendSegments(int64_t segments) {
+    Append(segments * 50, 1200, [](int64_t offset) { return offset; });
+  }
+
+  std::vector<std::string> Files(const std::string& suffix) {
+    std::vector<std::string> paths;
+    for (const std::string& partition : Must(memory.List("log/segments"))) {
+      const std::string directory = "log/segments/" + partition + "/";
+      for (const std::string& name : Must(memory.List("log/segments/" + partition))) {
+        if (name.ends_with(suffix)) paths.push_back(directory + name);
+      }
+    }
+    std::sort(paths.begin(), paths.end());
+    return paths;
+  }
+  std::string Contents(const std::string& path) {
+    const auto file = Must(memory.OpenFile(path, FileSystem::Open::kReadOnly));
+    std::string bytes(static_cast<std::size_t>(Must(file->Size())), '\0');
+    Must(file->ReadAt(0, absl::MakeSpan(bytes)));
+    return bytes;
+  }
+  void Overwrite(const std::string& path, const std::string& bytes) {
+    auto file = memory.OpenFile(path, FileSystem::Open::kExisting);
+    if (!file.ok()) file = memory.OpenFile(path, FileSystem::Open::kCreateNew);
+    Must(file.status());
+    Must((*file)->WriteAt(0, {bytes}));
+    Must((*file)->Truncate(std::ssize(bytes)));
+  }
+  // The read calls of 100 lookups of absent keys, after other lookups have loaded the filters.
+  int64_t ReadsForAbsentKeys(const Topic& in) {
+    const auto look_up = [&](int first) {
+      for (int i = first; i < first + 100; ++i) Must(in.Latest(Key(-i)));
+    };
+    look_up(1);
+    return reads.During([&] { look_up(101); }).calls;
+  }
+
+  MemoryFileSystem memory;
+  FaultFileSystem faults{&memory};
+  ReadCounter reads{&faults};
+  Log log;
+  Topic topic;
+  int64_t end = 0;
+};
+
+TEST_CASE("History reads single records in rolled and active segments", "[scenario]") {
+  KeyedLog keyed(GENERATE(as<int64_t>{}, 1 << 20, 64 << 20));
+  keyed.Append(40'000, 100, [](int64_t offset) { return offset % 1000; });
+  keyed.Reopen();
+  History(keyed.topic, Key(0));  // loads the key table and the indexes
+  Events events;
+  const Reads reads = keyed.reads.During([&] { events = History(keyed.topic, Key(500)); });
+  REQUIRE(events.size() == 40);
+  CHECK(events.back() == std::pair<int64_t, std::string>(39'500, std::string(100, 'v')));
+  CHECK(reads.bytes < 32 << 10);  // of 4.8 MB
+}
+
+TEST_CASE("a batch of the active segment is read whole at most once by lookups", "[scenario]") {
+  KeyedLog keyed(64 << 20);
+  const auto round_robin = [](int64_t offset) { return offset % 1000; };
+  keyed.Append(5000, 100, round_robin);
+  keyed.Reopen();
+  Must(keyed.topic.Latest(Key(0)));
+  const auto latest = [&](int64_t key) {
+    return keyed.reads.During(
+        [&] { CHECK(Must(keyed.topic.Latest(Key(key))).offset == keyed.end - 1000 + key); });
+  };
+  CHECK(latest(7).bytes < 200);
+  keyed.Append(5000, 100, round_robin);
+  CHECK(History(keyed.topic, Key(1)).size() == 10);
+  CHECK(keyed.reads.During([&] { History(keyed.topic, Key(2)); }).bytes < 10 * 200);
+}
+
+TEST_CASE("lookups of a frequent key read few index pages and coalesce adjacent records",
+          "[scenario]") {
+  KeyedLog keyed(1 << 20);
+  keyed.Append(30'000, 10, [](int64_t) { return 7; });
+  keyed.Append(1000, 1200, [](int64_t) { return 8; });
+  keyed.Reopen();
+  Must(keyed.log.RunMaintenance());
+  CHECK(History(keyed.topic, Key(7), 29'999).size() == 1);  // loads the index
+  const auto history = [&](int64_t from) {
+    return keyed.reads.During(
+        [&] { CHECK(std::ssize(History(keyed.topic, Key(7), from)) == 30'000 - from); });
+  };
+  CHECK(history(30'000).bytes < 64 << 10);  // the key's index entries take 1.2 MB
+  CHECK(history(29'000).bytes < 128 << 10);
+  CHECK(history(0).calls < 600);
+  CHECK(
+      keyed.reads.During([&] { CHECK(Must(keyed.topic.Latest(Key(7))).offset == 29'999); }).bytes <
+      64 << 10);
+}
+
+TEST_CASE("a corrupt record is an error when it is read without its batch", "[scenario]") {
+  KeyedLog keyed(GENERATE(as<int64_t>{}, kSmallSegmentBytes, 64 << 20));
+  Must(keyed.topic.Append({.key = "victim", .value = "original value"}));
+  keyed.AppendSegments(3);
+  keyed.Reopen();
+  CHECK(History(keyed.topic, "victim").size() == 1);
+  const std::string path = keyed.Files(".log").front();
+  std::string bytes = keyed.Contents(path);
+  bytes[bytes.find("original value")] = 'O';
+  keyed.Overwrite(path, bytes);
+  ConsumerRecords records;
+  CHECK(absl::IsDataLoss(keyed.topic.History("victim", 0, &records)));
+  CHECK(absl::IsDataLoss(keyed.topic.Latest("victim").status()));
+}
+
+TEST_CASE("lookups in hundreds of segments read a few pages", "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  for (int i = 0; i < 30; ++i) {
+    keyed.AppendSegments(10);
+    Must(keyed.log.RunMaintenance());
+  }
+  REQUIRE(keyed.Files(".log").size() >= 250);
+  CHECK(keyed.Files(kSummary).size() <= 3);
+  keyed.Reopen();
+  Log reader = OpenLog(keyed.Options(OpenMode::kReadOnly));
+  for (const Topic& topic : {keyed.topic, Must(reader.OpenTopic("t"))}) {
+    Must(topic.Latest("absent"));  // validates the summaries
+    // Without summaries, these would read a filter or a page of every segment.
+    CHECK(keyed.reads.During([&] { CHECK(Must(topic.Latest(Key(3))).offset == 3); }).calls < 40);
+    CHECK(keyed.reads.During([&] { CHECK(History(topic, Key(70)).size() == 1); }).calls < 40);
+    CHECK(keyed.ReadsForAbsentKeys(topic) < 50);  // the filters answer most
+  }
+  const Reads append = keyed.reads.During([&] {
+    Must(keyed.topic.Append({.key = "new", .value = "v", .expected_version = kNoValue}));
+  });
+  CHECK(append.calls <= 4);
+  CHECK(absl::IsAborted(
+      keyed.topic.Append({.key = Key(9), .value = "v", .expected_version = kNoValue}).status()));
+}
+
+TEST_CASE("a missing or corrupt key summary is rebuilt after the first lookup", "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  keyed.AppendSegments(20);
+  keyed.Reopen();
+  Must(keyed.topic.Latest("absent"));
+  Must(keyed.log.RunMaintenance());
+  const std::string path = keyed.Files(kSummary).at(0);
+  const std::string good = keyed.Contents(path);
+  CHECK(good.find("account") == std::string::npos);
+  // The header, a filter page, an entry page, the segment table, and the whole file.
+  const int64_t position = GENERATE_COPY(as<int64_t>{}, 9, 519, 3000, std::ssize(good) - 1, -1);
+  keyed.Reopen([&] {
+    if (position < 0) return Must(keyed.memory.Remove(path));
+    std::string bad = good;
+    bad[static_cast<std::size_t>(position)] ^= 0x40;
+    keyed.Overwrite(path, bad);
+  });
+  for (int64_t i = 0; i < keyed.end; ++i) REQUIRE(Must(keyed.topic.Latest(Key(i))).offset == i);
+  Must(keyed.log.RunMaintenance());
+  CHECK((keyed.Contents(path) == good));
+}
+
+TEST_CASE("a key summary of other segments is not trusted", "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  keyed.AppendSegments(12);
+  Must(keyed.log.RunMaintenance());
+  const std::string stale = keyed.Contents(keyed.Files(kSummary).at(0));
+  keyed.AppendSegments(5);
+  keyed.Reopen([&] {
+    const std::vector<std::string> segments = keyed.Files(".log");
+    const std::string& newest_rolled = segments[segments.size() - 2];
+    keyed.Overwrite(newest_rolled.substr(0, newest_rolled.size() - 4) + kSummary, stale);
+  });
+  for (int64_t i = 0; i < keyed.end; ++i) REQUIRE(Must(keyed.topic.Latest(Key(i))).offset == i);
+}
+
+TEST_CASE("key summaries shrink and disappear with their segments", "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  keyed.AppendSegments(30);
+  Must(keyed.log.RunMaintenance());
+  const std::string path = keyed.Files(kSummary).at(0);
+  const std::size_t bytes = keyed.Contents(path).size();
+  Must(keyed.topic.DeleteRecords(0, keyed.end * 3 / 4));
+  Must(keyed.log.RunMaintenance());
+  CHECK(keyed.Contents(path).size() < bytes / 2);
+  Must(keyed.topic.DeleteRecords(0, keyed.end));
+  CHECK(keyed.Files(kSummary).empty());
+}
+
+TEST_CASE("a merge of key summaries that fails leaves no file and is retried", "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  const std::string failing = GENERATE("OpenFile", "WriteAt", "SyncData", "Rename");
+  keyed.faults.Intercept([&](const FaultFileSystem::Call& call) {
+    return call.name == failing && call.path.ends_with(".keysummary.tmp")
+               ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kDiskFull, call)
+               : absl::OkStatus();
+  });
+  keyed.AppendSegments(12);
+  Must(keyed.log.RunMaintenance());
+  CHECK(keyed.Files(kSummary).empty());
+  CHECK(keyed.Files(".keysummary.tmp").empty());
+  CHECK(Must(keyed.topic.Latest(Key(3))).offset == 3);
+  keyed.faults.Heal();
+  keyed.AppendSegments(2);
+  Must(keyed.log.RunMaintenance());
+  CHECK(keyed.Files(kSummary).size() == 1);
+}
+
+TEST_CASE("the key table is bounded when maintenance never runs", "[scenario]") {
+  KeyedLog keyed(64 << 20);
+  Must(keyed.topic.Latest("absent"));  // appends now fill the key table
+  keyed.Append(600'000, 0, [](int64_t offset) { return offset; });
+  REQUIRE(keyed.Files(".keyindex").empty());
+  CHECK(Must(keyed.topic.Latest(Key(0))).offset == 0);
+  CHECK(keyed.Files(".keyindex").size() == 1);  // the table no longer covers the first segment
+}
+
+TEST_CASE("lookups find every key while summaries are merged in the background", "[scenario]") {
+  Place place(AnyWorld());
+  Log log = OpenLog(place.options());
+  const Topic topic = Must(log.OpenTopic("t", {.durability = Durability::kProcess,
+                                               .segment_bytes = kSmallSegmentBytes,
+                                               .key_index = true}));
+  std::atomic<int64_t> appended{0};
+  std::atomic<int64_t> wrong{0};
+  constexpr int64_t kRecords = 1000;
+  std::thread reader([&] {
+    for (int64_t i = 0; appended < kRecords; i += 7) {
+      const int64_t count = appended;
+      if (count == 0) continue;
+      const auto latest = topic.Latest(Key(i % count));
+      if (!latest.ok() || latest->offset != i % count) ++wrong;
+    }
+  });
+  const std::string value(6000, 'v');
+  for (; appended < kRecords; ++appended) {
+    const std::string key = Key(appended);
+    if (!topic.Append({.key = key, .value = value, .expected_version = kNoValue}).ok()) ++wrong;
+  }
+  reader.join();
+  CHECK(wrong == 0);
+}
+
+// Changes a log at random and compares lookups with a map of the records that must exist.
+class RandomKeyedLog {
+ public:
+  RandomKeyedLog(uint32_t seed, bool compacted)
+      : random_(seed),
+        compacted_(compacted),
+        keyed_(TopicOptions{
+            .segment_bytes = kSmallSegmentBytes,
+            .configs = {{"min.compaction.lag.ms", "86400000"}},  // only Compact compacts
+            .cleanup_policy = compacted ? CleanupPolicy::kCompactAndDelete : CleanupPolicy::kDelete,
+            .key_index = true}) {}
+
+  void Step() {
+    const int64_t choice = Below(20);
+    if (choice < 9) Append();
+    if (choice >= 9 && choice < 14) Must(keyed_.log.RunMaintenance());
+    if (choice == 14) DeleteRecords();
+    if (choice == 15 && compacted_) Compact();
+    if (choice == 16) keyed_.Reopen();
+    if (choice == 17) keyed_.Reopen([&] { SpoilIndexFile(); });
+    if (choice == 18) SpoilIndexFile();
+    if (choice == 19) {
+      Log reader = OpenLog(keyed_.Options(OpenMode::kReadOnly));
+      Compare(Must(reader.OpenTopic("t")));
+    }
+    for (const std::string& path : keyed_.Files(kSummary)) {
+      old_summaries_.try_emplace(path, keyed_.Contents(path));
+    }
+    Compare(keyed_.topic);
+  }
+  bool has_had_summaries() const { return !old_summaries_.empty(); }
+
+ private:
+  int64_t Below(int64_t end) { return static_cast<int64_t>(random_()) % end; }
+  std::string AnyKey() { return Key(Below(3) == 0 ? Below(3) : Below(1500)); }
+
+  void Append() {
+    for (int64_t left = Below(80); left > 0; --left) {
+      const std::string key = AnyKey();
+      const std::string value =
+          std::to_string(keyed_.end) + std::string(static_cast<std::size_t>(Below(12'000)), 'v');
+      Events& events = model_[key];
+      const int64_t version = events.empty() ? kNoValue : events.back().first;
+      Must(keyed_.topic.Append(
+          {.key = key, .value = value, .expected_version = Below(2) == 0 ? version : kAnyOffset}));
+      events.emplace_back(keyed_.end++, value);
+    }
+  }
+  void DeleteRecords() {
+    start_ += Below((keyed_.end - start_) / 2 + 1);
+    Must(keyed_.topic.DeleteRecords(0, start_));
+    for (auto& [key, events] : model_) {
+      std::erase_if(events, [&](const auto& event) { return event.first < start_; });
+    }
+  }
+  void Compact() {
+    Must(keyed_.topic.Compact());
+    for (auto& [key, events] : model_) {
+      if (!events.empty()) events.erase(events.begin(), events.end() - 1);
+    }
+  }
+  // Deletes, corrupts or truncates an index file, or replaces a summary with an outdated one.
+  void SpoilIndexFile() {
+    const std::vector<std::string> paths = keyed_.Files(Below(2) == 0 ? kSummary : ".keyindex");
+    if (paths.empty()) return;
+    const std::string& path = paths[static_cast<std::size_t>(Below(std::ssize(paths)))];
+    std::string bytes = keyed_.Contents(path);
+    const int64_t choice = Below(4);
+    if (choice == 0 || bytes.empty()) return Must(keyed_.memory.Remove(path));
+    const auto position = static_cast<std::size_t>(Below(std::ssize(bytes)));
+    if (choice == 1) bytes[position] ^= 1;
+    if (choice == 2) bytes.resize(position);
+    if (choice == 3 && !old_summaries_.empty()) {
+      bytes = std::next(old_summaries_.begin(), Below(std::ssize(old_summaries_)))->second;
+    }
+    keyed_.Overwrite(path, bytes);
+  }
+  void Compare(const Topic& topic) {
+    for (int i = 0; i < 25; ++i) {
+      const std::string key = AnyKey();
+      Events expected = model_[key];
+      INFO(key);
+      const Record latest = Must(topic.Latest(key));
+      REQUIRE(latest.offset == (expected.empty() ? kNoValue : expected.back().first));
+      if (!expected.empty()) REQUIRE((latest.value == expected.back().second));
+      const int64_t from = Below(2) * Below(keyed_.end + 1);
+      std::erase_if(expected, [from](const auto& event) { return event.first < from; });
+      REQUIRE((History(topic, key, from) == expected));
+    }
+  }
+
+  std::mt19937 random_;
+  const bool compacted_;
+  KeyedLog keyed_;
+  std::map<std::string, Events> model_;
+  std::map<std::string, std::string> old_summaries_;  // by path
+  int64_t start_ = 0;
+};
+
+TEST_CASE("lookups match a model across rolls, deletion, compaction, reopening and bad index files",
+          "[scenario][promise:key-history]") {
+  const uint32_t seed = GENERATE(range(1u, 9u));
+  RandomKeyedLog log(seed, /*compacted=*/seed % 2 == 0);
+  for (int step = 0; step < 120; ++step) {
+    INFO("seed " << seed << ", step " << step);
+    log.Step();
+  }
+  CHECK(log.has_had_summaries());
+}
+
+}  // namespace
+}  // namespace eventlog::test
