@@ -28,8 +28,8 @@ add_executable(bench
   main.cc
   harness/child.cc harness/measure.cc harness/report.cc harness/settings.cc
   limits/files.cc limits/frames.cc limits/futex.cc limits/ring.cc
-  peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_queue.cc
-  peers/sqlite_store.cc
+  peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
+  peers/sqlite_queue.cc peers/sqlite_store.cc
   questions/bulk.cc questions/disk.cc questions/follow.cc questions/footprint.cc questions/groups.cc
   questions/jobs.cc questions/kafka.cc questions/keys.cc questions/open.cc questions/outbox.cc
   questions/poll.cc questions/process.cc questions/questions.cc questions/replicas.cc

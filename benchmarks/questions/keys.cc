@@ -3,12 +3,14 @@
 #include <functional>
 #include <memory>
 #include <random>
+#include <utility>
 #include <vector>
 
 #include "harness/child.h"
 #include "harness/measure.h"
 #include "limits/files.h"
 #include "peers/lmdb_store.h"
+#include "peers/sqlite_events.h"
 #include "questions/questions.h"
 #include "questions/workload.h"
 
@@ -70,6 +72,98 @@ class KeyedStores {
   mutable std::unique_ptr<Scratch> lmdb_scratch_;
   mutable std::unique_ptr<LmdbStore> lmdb_;
 };
+
+// A topic and an indexed SQLite table, each with the interleaved events of 1,000 aggregates. Made
+// once for all repetitions.
+class Aggregates {
+ public:
+  explicit Aggregates(const Settings& settings)
+      : parent_(settings.directory), events_each_(settings.Amount(1000, 2)) {}
+
+  // Median microseconds of History, and of reading the topic to find the same events.
+  Figures VersusScan() {
+    Make();
+    return {History(), MedianMicros(5, [&](int64_t key) {
+              Consumer consumer = Value(opened_->log.NewConsumer({.topics = {kTopic}}));
+              ConsumerRecords records;
+              int64_t found = 0;
+              do {
+                Check(consumer.Poll(absl::ZeroDuration(), &records));
+                for (const RecordView& record : records)
+                  found += record.key() == KeyOf(key) ? 1 : 0;
+              } while (!records.caught_up());
+              return found;
+            })};
+  }
+  Figures VersusSqlite() {
+    Make();
+    return {History(), MedianMicros(kHistories, [&](int64_t key) {
+              return std::ssize(sqlite_->History(key));
+            })};
+  }
+
+ private:
+  static constexpr int64_t kAggregates = 1000;
+  static constexpr int kHistories = 100;
+
+  // `load` returns the number of events of an aggregate.
+  double MedianMicros(int runs, const std::function<int64_t(int64_t key)>& load) {
+    std::vector<double> seconds;
+    for (int i = 0; i < runs; ++i) {
+      const auto key = static_cast<int64_t>(dice_() % kAggregates);
+      seconds.push_back(SecondsOf([&] { Check(load(key) == events_each_, "events are missing"); }));
+    }
+    return Median(seconds) * 1e6;
+  }
+  double History() {
+    ConsumerRecords records;
+    return MedianMicros(kHistories, [&](int64_t key) {
+      Check(opened_->topic.History(KeyOf(key), 0, &records));
+      return std::ssize(records);
+    });
+  }
+  void Make() {
+    if (scratch_ != nullptr) return;
+    scratch_ = std::make_unique<Scratch>(parent_);
+    opened_ = std::make_unique<OpenedTopic>(
+        LogOptions{.directory = *scratch_ / "eventlog"},
+        TopicOptions{.durability = Durability::kProcess, .key_index = true});
+    for (int64_t i = 0; i < events_each_; ++i) AppendSingly(opened_->topic, kAggregates);
+    Check(opened_->log.RunMaintenance());  // builds the key indexes
+    sqlite_ = std::make_unique<SqliteEvents>(scratch_->path(), events_each_ * kAggregates,
+                                             kAggregates, kValue);
+  }
+
+  const std::string parent_;
+  const int64_t events_each_;
+  std::mt19937_64 dice_{1};
+  std::unique_ptr<Scratch> scratch_;
+  std::unique_ptr<OpenedTopic> opened_;
+  std::unique_ptr<SqliteEvents> sqlite_;
+};
+
+// Median microseconds of an append that expects its key to be new, in a topic with `keys` keys and
+// in one with a tenth as many.
+Figures NewKeys(const std::string& parent, int64_t keys) {
+  const Scratch scratch(parent);
+  OpenedTopic opened({.directory = scratch.path()},
+                     {.durability = Durability::kProcess, .key_index = true});
+  int64_t next = 0;
+  const auto append = [&](int64_t version) {
+    Check(opened.topic.Append({.key = KeyOf(next), .value = "", .expected_version = version})
+              .status());
+    ++next;
+  };
+  const auto median_at = [&](int64_t size) {
+    while (next < size) append(kAnyOffset);
+    Check(opened.log.RunMaintenance());  // builds the key indexes and summaries
+    std::vector<double> seconds;
+    for (int64_t i = 0; i < kLookups; ++i) seconds.push_back(SecondsOf([&] { append(kNoValue); }));
+    return Median(seconds) * 1e6;
+  };
+  const double few = median_at(keys / 10);
+  return {median_at(keys), few};
+}
 
 // Millions of appends per second that expect their offset, and of those that expect nothing.
 Figures ExpectedOffsets(const std::string& parent, int64_t count) {
@@ -211,6 +305,32 @@ class UncompactedLog {
   mutable double megabytes_ = 0;
 };
 
+Questions EventSourcingQuestions(const Settings& settings) {
+  const auto aggregates = std::make_shared<Aggregates>(settings);
+  const std::string parent = settings.directory;
+  const int64_t many_keys = settings.Amount(40'000'000, 10);
+  return {
+      {.name = "append_new_key_many_vs_few_keys",
+       .unit = "microseconds",
+       .versus = "the same with a tenth of the keys",
+       .bar = AtMost(3, 2),
+       .measure = [=] { return NewKeys(parent, many_keys); },
+       .remark = "expects no value; 40 million keys, process durability, from the page cache"},
+      {.name = "history_vs_scan",
+       .unit = "microseconds",
+       .versus = "a consumer that reads the whole topic",
+       .bar = AtMost(0.05, 0.03),
+       .measure = [=] { return aggregates->VersusScan(); },
+       .remark = "one of 1,000 aggregates with 1,000 events each, from the page cache"},
+      {.name = "history_vs_sqlite",
+       .unit = "microseconds",
+       .versus = "SQLite, a table with an index on the key",
+       .ratio = Ratio::kTheirsByOurs,
+       .measure = [=] { return aggregates->VersusSqlite(); },
+       .remark = "the same events; SQLite has its default cache and no checksums"},
+  };
+}
+
 }  // namespace
 
 Questions KeyQuestions(const Settings& settings) {
@@ -218,7 +338,7 @@ Questions KeyQuestions(const Settings& settings) {
   const auto uncompacted = std::make_shared<UncompactedLog>(settings);
   const std::string parent = settings.directory;
   const int64_t count = settings.Amount(1'000'000);
-  return {
+  Questions questions = {
       {.name = "append_expected_offset_vs_append",
        .unit = "million records/s",
        .versus = "appends that expect nothing",
@@ -264,6 +384,8 @@ Questions KeyQuestions(const Settings& settings) {
        .measure = [=] { return uncompacted->Appends(); },
        .remark = "one writer; the log compacts in the background"},
   };
+  for (Question& more : EventSourcingQuestions(settings)) questions.push_back(std::move(more));
+  return questions;
 }
 
 }  // namespace eventlog::bench
