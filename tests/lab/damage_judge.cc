@@ -23,7 +23,7 @@ constexpr char kCatalog[] = "/log/catalog";
 // A file without which a log is whole.
 bool CountsForNothing(std::string_view path) {
   return path.ends_with(".index") || path.ends_with(".timeindex") || path.ends_with(".keyindex") ||
-         path.ends_with(".tmp") || path.ends_with("/lock");
+         path.ends_with(".keysummary") || path.ends_with(".tmp") || path.ends_with("/lock");
 }
 
 class Judge {
