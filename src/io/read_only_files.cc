@@ -33,7 +33,8 @@ absl::Status ReadOnlyFiles::Link(const std::string& /*from*/, const std::string&
 
 absl::Status ReadOnlyFiles::Remove(const std::string& path) {
   const absl::Status removed = made_.Remove(NameInMemory(path));
-  if (!absl::IsNotFound(removed)) return removed;
+  // A temporary file on disk belongs to the writer, which may be building the same index.
+  if (!absl::IsNotFound(removed) || path.ends_with(".tmp")) return removed;
   const absl::Status on_disk = disk_->OpenFile(path, Open::kReadOnly).status();
   return absl::IsNotFound(on_disk) ? on_disk : ReadOnlyError();
 }

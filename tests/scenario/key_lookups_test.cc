@@ -320,6 +320,37 @@ TEST_CASE("lookups find every key while summaries are merged in the background",
   CHECK(wrong == 0);
 }
 
+TEST_CASE("a guest finds every key while the owner replaces key summaries", "[scenario]") {
+  Place place(World::kDirectory);
+  LogOptions options = place.options();
+  options.shared = true;
+  Log owner = OpenLog(options);
+  const Topic topic = Must(owner.OpenTopic("t", {.durability = Durability::kProcess,
+                                                 .segment_bytes = kSmallSegmentBytes,
+                                                 .key_index = true}));
+  Log guest = OpenLog(options);
+  const Topic guest_topic = Must(guest.OpenTopic("t"));
+  const std::string value(6000, 'v');
+  for (int64_t i = 0; i < 600; ++i) {
+    Must(topic.Append({.key = Key(i), .value = value}));
+    if (i % 50 == 0) Must(owner.RunMaintenance());
+    REQUIRE(Must(guest_topic.Latest(Key(i / 3))).offset == i / 3);
+    REQUIRE(History(guest_topic, Key(i / 2)).size() == 1);
+  }
+}
+
+TEST_CASE("a read-only log builds a key index while the writer is building the same one",
+          "[scenario]") {
+  KeyedLog keyed(kSmallSegmentBytes);
+  keyed.AppendSegments(3);
+  keyed.Reopen();
+  const std::string segment = keyed.Files(".log").front();
+  keyed.Overwrite(segment.substr(0, segment.size() - 4) + ".keyindex.tmp", "unfinished");
+  REQUIRE(keyed.Files(".keyindex").empty());
+  Log reader = OpenLog(keyed.Options(OpenMode::kReadOnly));
+  CHECK(Must(Must(reader.OpenTopic("t")).Latest(Key(0))).offset == 0);
+}
+
 // Changes a log at random and compares lookups with a map of the records that must exist.
 class RandomKeyedLog {
  public:
