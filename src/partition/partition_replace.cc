@@ -43,6 +43,7 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
   for (const auto& segment : old) {
     if (!segment->Remove().ok()) left.push_back(segment);
   }
+  ScheduleKeyIndexing();
   MutexLock segment_lock(&segment_mutex_);
   segments_.NoteRemoval(left);
   return absl::OkStatus();
