@@ -94,16 +94,45 @@ absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key
   return absl::OkStatus();
 }
 
-absl::Status LogCopier::CopyTopic(const LogCut& cut, const CatalogTopic& topic) {
-  for (int32_t number = 0; number < topic.partitions; ++number) {
-    EVENTLOG_RETURN_IF_ERROR(CopyPartition(cut, {topic.id, number}));
-  }
-  return absl::OkStatus();
+bool LogCopier::WasDeleted(int32_t topic_id) const {
+  const auto now = ReadMetadataFiles(file_system_, source_.log_directory);
+  return now.ok() && FindCatalogTopic(now->catalog, topic_id) == nullptr;
 }
 
-bool LogCopier::WasDeleted(const CatalogTopic& topic) const {
-  const auto now = ReadMetadataFiles(file_system_, source_.log_directory);
-  return now.ok() && FindCatalogTopic(now->catalog, topic.id) == nullptr;
+// The longer a partition waits after the cut, the more likely the log removes one of its files. So
+// those that have lost one before come first, and then the newest topics, which are often
+// short-lived.
+std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
+  std::vector<PartitionKey> keys;
+  keys.reserve(cut.partitions.size());
+  for (const auto& [key, partition] : cut.partitions) keys.push_back(key);
+  std::reverse(keys.begin(), keys.end());
+  std::stable_partition(keys.begin(), keys.end(),
+                        [this](const PartitionKey& key) { return overtaken_.contains(key); });
+  return keys;
+}
+
+// Continues after a file was removed, so that the next attempt has less to copy. Removes topics
+// from `catalog` that were created and deleted during the run.
+absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) {
+  absl::Status outdated;
+  std::set<int32_t> deleted;
+  for (const PartitionKey& key : CopyOrder(cut)) {
+    if (deleted.contains(key.first)) continue;
+    const absl::Status copied = CopyPartition(cut, key);
+    if (copied.ok()) continue;
+    if (WasDeleted(key.first)) {
+      deleted.insert(key.first);
+      if (key.first >= source_.first_new_topic_id) continue;
+      outdated.Update(absl::UnavailableError("the log deletes topics faster than they are copied"));
+      continue;
+    }
+    overtaken_.insert(key);
+    if (!absl::IsNotFound(copied) && !absl::IsUnavailable(copied)) return copied;
+    outdated.Update(copied);
+  }
+  std::erase_if(catalog->topics, [&](const auto& topic) { return deleted.contains(topic.id); });
+  return outdated;
 }
 
 // Those of topics that an earlier cut had.
@@ -155,19 +184,7 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   }
   EVENTLOG_RETURN_IF_ERROR(MakeDirectory(file_system_, segments));
   journal_.assign(1, GroupBuilder());
-  catalog.topics.clear();
-  // The newest topics come first, because they are the most likely to be deleted soon.
-  const std::vector<CatalogTopic>& topics = cut.metadata.catalog.topics;
-  for (auto topic = topics.rbegin(); topic != topics.rend(); ++topic) {
-    const absl::Status copied = CopyTopic(cut, *topic);
-    if (!copied.ok() && WasDeleted(*topic)) {
-      if (topic->id >= source_.first_new_topic_id) continue;
-      return absl::UnavailableError("the log deletes topics faster than they can be copied");
-    }
-    EVENTLOG_RETURN_IF_ERROR(copied);
-    catalog.topics.push_back(*topic);
-  }
-  std::reverse(catalog.topics.begin(), catalog.topics.end());
+  EVENTLOG_RETURN_IF_ERROR(CopyPartitions(cut, &catalog));
   EVENTLOG_RETURN_IF_ERROR(RemoveOtherPartitions(catalog));
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(segments));
   EVENTLOG_RETURN_IF_ERROR(WriteJournal(&checkpoint));

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,13 +42,14 @@ class LogCopier {
   };
   using CopiedSegments = std::map<SegmentName, CopiedSegment>;
 
-  absl::Status CopyTopic(const LogCut& cut, const CatalogTopic& topic);
+  std::vector<PartitionKey> CopyOrder(const LogCut& cut) const;
+  absl::Status CopyPartitions(const LogCut& cut, CatalogFile* catalog);
   absl::Status CopyPartition(const LogCut& cut, const PartitionKey& key);
   absl::Status CheckComplete(const LogCut& cut, const PartitionCut& partition,
                              int64_t end_offset) const;
   absl::Status CopySegments(const LogCut& cut, const PartitionKey& key,
                             const std::vector<SegmentExtent>& segments);
-  bool WasDeleted(const CatalogTopic& topic) const;
+  bool WasDeleted(int32_t topic_id) const;
   absl::Status RemoveOtherPartitions(const CatalogFile& catalog);
   absl::Status WriteJournal(Checkpoint* checkpoint);
 
@@ -58,6 +60,7 @@ class LogCopier {
   const CopyPolicy policy_;
   uint64_t generation_ = 0;  // of the source when `copied_` was filled
   std::map<PartitionKey, CopiedSegments> copied_;
+  std::set<PartitionKey> overtaken_;   // the log has removed one of their files during an attempt
   std::vector<GroupBuilder> journal_;  // the records of this cut that no copied segment has
 };
 

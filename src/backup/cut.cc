@@ -13,6 +13,7 @@
 #include "format/watermark_note.h"
 #include "group/share_groups.h"
 #include "io/durable_file.h"
+#include "segment/list_segments.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -45,6 +46,7 @@ class CutFinder {
   using Selection = absl::FunctionRef<bool(int32_t topic_id)>;
 
   absl::StatusOr<ArenaContents> ReadLiveArena(const Checkpoint& checkpoint) const;
+  absl::Status ListAll(const CatalogFile& catalog);
   absl::Status Scan(LogMetadataFiles metadata, Selection is_selected);
   absl::Status ScanAll(LogMetadataFiles metadata);
   absl::Status ReadJournalAndMetadata();
@@ -58,6 +60,7 @@ class CutFinder {
   const CutSource& source_;
   FileSystem* const file_system_;
   LogCut& cut_;
+  std::map<PartitionKey, std::vector<SegmentName>> listed_;
   std::map<PartitionKey, int64_t> scanned_ends_;
 };
 
@@ -68,6 +71,17 @@ absl::StatusOr<ArenaContents> CutFinder::ReadLiveArena(const Checkpoint& checkpo
                               ReadArena(file_system_, source_.log_directory, checkpoint));
     if (arena.damaged.empty() || i == kArenaReads) return arena;
   }
+}
+
+absl::Status CutFinder::ListAll(const CatalogFile& catalog) {
+  for (const CatalogTopic& topic : catalog.topics) {
+    for (int32_t number = 0; number < topic.partitions; ++number) {
+      const std::string directory = PartitionDirectory(source_.log_directory, topic.id, number);
+      EVENTLOG_ASSIGN_OR_RETURN(auto segments, ListSegments(file_system_, directory));
+      listed_[{topic.id, number}] = std::move(segments);
+    }
+  }
+  return absl::OkStatus();
 }
 
 // Step 1, in the order in which records move: from the arena to segments.
@@ -212,6 +226,7 @@ absl::Status CutFinder::ScanAll(LogMetadataFiles metadata) {
 absl::Status CutFinder::Run() {
   EVENTLOG_ASSIGN_OR_RETURN(const LogMetadataFiles before_scan,
                             ReadMetadataFiles(file_system_, source_.log_directory));
+  EVENTLOG_RETURN_IF_ERROR(ListAll(before_scan.catalog));
   EVENTLOG_RETURN_IF_ERROR(ScanAll(before_scan));
   absl::Status read;
   source_.hold_metadata([&] { read = ReadJournalAndMetadata(); });
@@ -220,6 +235,7 @@ absl::Status CutFinder::Run() {
   EVENTLOG_ASSIGN_OR_RETURN(cut_.arena, ReadLiveArena(cut_.metadata.checkpoint));
   EVENTLOG_ASSIGN_OR_RETURN(cut_.partitions,
                             CheckpointedPartitions(source_.log_directory, cut_.metadata));
+  for (auto& [key, partition] : cut_.partitions) partition.listed = std::move(listed_[key]);
   for (const PartitionCheckpoint& entry : cut_.metadata.checkpoint.partitions) {
     EVENTLOG_RETURN_IF_ERROR(FindPartition({entry.topic_id, entry.partition}));
   }

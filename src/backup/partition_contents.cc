@@ -91,7 +91,15 @@ absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
   const PartitionCheckpoint& entry = cut.checkpoint;
   std::vector<SegmentExtent> finished;
   if (entry.segment_base_offset <= entry.log_start_offset) return finished;
-  EVENTLOG_ASSIGN_OR_RETURN(const auto listed, ListSegments(file_system, cut.directory));
+  std::vector<SegmentName> listed = cut.listed;
+  if (listed.empty() || listed.back().base_offset < entry.segment_base_offset) {
+    // The checkpoint is newer than the listing, and names a segment that was created in between.
+    EVENTLOG_ASSIGN_OR_RETURN(const auto now, ListSegments(file_system, cut.directory));
+    for (const SegmentName& segment : now) {
+      const bool is_new = listed.empty() || segment.base_offset > listed.back().base_offset;
+      if (is_new && !segment.is_replacement()) listed.push_back(segment);
+    }
+  }
   for (std::size_t i = CountBelowLogStart(entry, listed); i < listed.size(); ++i) {
     if (listed[i].base_offset >= entry.segment_base_offset) break;
     if (!finished.empty()) finished.back().end_offset = listed[i].base_offset;

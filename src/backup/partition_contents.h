@@ -24,6 +24,9 @@ struct PartitionCut {
   bool is_durable = true;  // false: power loss may truncate the partition
   PartitionCheckpoint checkpoint = {};
   int64_t end_offset = 0;
+  // The segments that existed before the cut was found. A later compaction may remove a record in
+  // favor of one beyond the cut, so its output must not be copied.
+  std::vector<SegmentName> listed = {};
   std::vector<JournalFrame> frames = {};  // from the journal and the arena, in any order
 };
 

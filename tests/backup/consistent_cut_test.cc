@@ -279,6 +279,56 @@ TEST_CASE("records that move to a new topic during a backup are in one of the tw
   }
 }
 
+TEST_CASE("a compaction during a backup removes no key from it", "[backup]") {
+  for (int64_t call = 1, compacted = 1; compacted == call; ++call) {
+    MemoryFileSystem memory;
+    Log log =
+        test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+    const Topic topic = *log.CreateTopic(
+        "t", {.segment_bytes = 64 << 10, .cleanup_policy = CleanupPolicy::kCompact});
+    // Each value fills a segment, so compaction does not merge them with the checkpointed one.
+    const std::string value(60 << 10, 'v');
+    for (const char* key : {"a", "b", "c", "d"})
+      REQUIRE(topic.Append({.key = key, .value = value}).ok());
+    REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+    FaultFileSystem files(&memory);
+    files.Intercept([&](const FaultFileSystem::Call& next) {
+      if (next.number != call) return absl::OkStatus();
+      ++compacted;
+      REQUIRE(topic.Append({.key = "a", .value = value}).ok());
+      REQUIRE(topic.Compact().ok());
+      return absl::OkStatus();
+    });
+    INFO("the compaction runs before call " << call);
+    REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+    Log copy =
+        test::OpenLog({.directory = "copy", .background_thread = false, .file_system = &memory});
+    REQUIRE(copy.OpenTopic("t")->Latest("a")->value.has_value());
+  }
+}
+
+TEST_CASE("a backup finishes although old segments are deleted whenever it copies", "[backup]") {
+  MemoryFileSystem memory;
+  Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
+  const Topic trimmed = *log.CreateTopic("trimmed", {.segment_bytes = 64 << 10});
+  const Topic growing = *log.CreateTopic("growing");
+  AppendBy(Route::kBulk, log, trimmed);
+  AppendBy(Route::kKafkaBatch, log, growing);
+  FaultFileSystem files(&memory);
+  int deletions = 0;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name != "WriteAt" || !call.path.starts_with("copy.tmp/segments/2-0/"))
+      return absl::OkStatus();
+    REQUIRE(++deletions < 5);
+    AppendBy(Route::kKafkaBatch, log, growing);
+    AppendBy(Route::kBulk, log, trimmed);
+    REQUIRE(trimmed.DeleteRecords(0, EndOf(&log, "trimmed") - 1).ok());
+    return absl::OkStatus();
+  });
+  REQUIRE(BackUp({.file_system = &files, .log_directory = "log", .directory = "copy"}).ok());
+  CHECK(deletions == 2);
+}
+
 TEST_CASE("a producer that writes one partition adds nothing to the journal", "[backup]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
