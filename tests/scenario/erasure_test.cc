@@ -93,7 +93,7 @@ struct SecretLog {
 };
 
 TEST_CASE("no file contains removed records after Compact, DeleteTopic or DeleteRecords",
-          "[scenario]") {
+          "[scenario][promise:erasure]") {
   const World where = GENERATE(World::kMemoryFileSystem, World::kDirectory);
   SecretLog world(where, GENERATE(Durability::kDisk, Durability::kProcess));
   if (GENERATE(false, true)) world.Reopen();
