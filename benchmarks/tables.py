@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Puts the figures that `./dev bench --json FILE` wrote into docs/performance.md and README.md: tables.py FILE
 
-The pages decide which rows they show, and what they call the other side. Rows that FILE lacks stay as they are.
+The pages decide which benchmarks they show, and how they label the baseline. Benchmarks that FILE lacks are unchanged.
+A table row is `| name | figure | baseline |` or `| workload | figure | baseline | ratio | name |`.
 """
 
 import json
@@ -43,12 +44,15 @@ def with_unit(value: float, unit: str) -> str:
 
 def filled(line: str, rows: dict[str, Row]) -> str:
     cells = [cell.strip() for cell in line.split("|")[1:-1]]
-    row = rows.get(cells[0].strip("`")) if len(cells) == 3 else None
+    has_ratio = len(cells) == 5
+    row = rows.get(cells[-1 if has_ratio else 0].strip("`")) if len(cells) in (3, 5) else None
     if row is None:
         return line
     cells[1] = with_unit(row["value"], row["unit"])
     if row["versus"] is not None:
         cells[2] = re.sub(r": [^:]*$", "", cells[2]) + ": " + with_unit(row["versus_value"], row["unit"])
+        if has_ratio:
+            cells[3] = rounded(row["value"] / row["versus_value"])
     return "|" + "|".join(f" {cell} " if cell else " " for cell in cells) + "|"
 
 
