@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "eventlog/errors.h"
 #include "fixtures.h"
 #include "format/record.h"
 #include "support/catch.h"
