@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "format/growth_history.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -123,6 +124,7 @@ absl::StatusOr<CatalogTopic> TopicCatalog::Altered(int32_t id, const TopicConfig
   CatalogTopic topic = *known;
   topic.partitions = config.partitions;
   topic.configs = ToConfigPairs(config);
+  SetGrowthHistory(GrowthHistoryOf(*known), &topic);
   return topic;
 }
 

@@ -77,7 +77,7 @@ absl::Status Expectations::Check(const Version& version, std::vector<AppendCondi
                           : version.expected == kNoValue || version.expected == kNoRecord;
   if (is_met) return absl::OkStatus();
   return Conflict(*version.topic->partition(newest.has_value() ? newest->partition : search.home()),
-                  fmt::format("the key has {}, expected was {}", VersionText(actual),
+                  fmt::format("the key has {}, but the append expected {}", VersionText(actual),
                               VersionText(version.expected)),
                   actual, version.element);
 }

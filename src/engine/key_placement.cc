@@ -4,6 +4,7 @@
 #include <iterator>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "base/error.h"
 #include "engine/partitioner.h"
@@ -69,28 +70,26 @@ bool KeyPlacement::Sample(int32_t count, int32_t max_former_count) {
   return false;
 }
 
-void KeyPlacement::NoteGrowth(int32_t new_count, bool is_writer) {
+void KeyPlacement::Load(const CatalogTopic& stored) {
+  std::vector<Growth> history = GrowthHistoryOf(stored);
+  const bool grows =
+      partitions_->size() > 0 && partitions_->size() < static_cast<std::size_t>(stored.partitions);
   // Even an empty topic can still receive records that were routed by the old count.
-  is_displaced_.store(true);
-  if (!is_writer) return;
-  std::vector<int64_t> ends;
-  for (const auto& partition : *partitions_) ends.push_back(partition->AppendedSoFar().end_offset);
-  ends.resize(static_cast<std::size_t>(new_count));
+  if (grows || !history.empty()) is_displaced_.store(true);
   MutexLock lock(&mutex_);
-  counts_.resize(ends.size());
-  for (std::size_t i = 0; i < ends.size(); ++i) {
-    // A recovery may have truncated the partition below an earlier entry.
-    counts_[i].erase(counts_[i].lower_bound(ends[i]), counts_[i].end());
-    counts_[i].emplace(ends[i], new_count);
-  }
+  history_ = std::move(history);
 }
 
-int32_t KeyPlacement::CountAt(int32_t partition, int64_t offset) const {
+int32_t KeyPlacement::CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const {
   MutexLock lock(&mutex_);
-  if (partition >= std::ssize(counts_)) return 0;
-  const std::map<int64_t, int32_t>& counts = counts_[static_cast<std::size_t>(partition)];
-  const auto next = counts.upper_bound(offset);
-  return next == counts.begin() ? 0 : std::prev(next)->second;
+  for (auto growth = history_.rbegin(); growth != history_.rend(); ++growth) {
+    if (growth->leader_epoch != leader_epoch) continue;
+    const std::vector<int64_t>& ends = growth->end_offsets;
+    const int64_t first =
+        partition < std::ssize(ends) ? ends[static_cast<std::size_t>(partition)] : 0;
+    if (partition < growth->new_count && offset >= first) return growth->new_count;
+  }
+  return 0;
 }
 
 }  // namespace eventlog::inline v1::internal

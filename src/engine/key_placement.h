@@ -2,21 +2,21 @@
 // is the one that their hash selects at the current partition count. Adding partitions displaces
 // at least half of the existing keys.
 //
-// The catalog does not store earlier partition counts, so the first lookup after Open samples the
-// records. Records written before partitions were added are the oldest of their partition, and each
-// of their keys keeps its partition with a probability of at most 1/2. So if a partition's oldest
-// 40 distinct keys are all at home, the partition has no displaced key, with an error probability
-// of at most 2^-40.
+// The catalog has the topic's growth history, unless commit 4c7c82a or an earlier one added the
+// partitions. For such topics the first lookup after Open samples the records. Records written
+// before partitions were added are the oldest of their partition, and each of their keys keeps its
+// partition with a probability of at most 1/2. So if a partition's oldest 40 distinct keys are all
+// at home, it almost certainly has no displaced key.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <vector>
 
 #include "base/growing_list.h"
 #include "base/mutex.h"
+#include "format/growth_history.h"
 #include "partition/partition.h"
 
 namespace eventlog::inline v1::internal {
@@ -35,14 +35,13 @@ class KeyPlacement {
     if (is_displaced_.load()) return true;
     return sampled_count_.load() != count && Sample(count, max_former_count);
   }
-  // Call it before partitions are added. `is_writer`: this process assigns the offsets, so the
-  // current log ends separate the older records from the newer ones.
-  void NoteGrowth(int32_t new_count, bool is_writer);
+  // Takes the growth history from the catalog's entry. Call it before partitions are added.
+  void Load(const CatalogTopic& stored);
   // Discards the sample. Call it after old records were copied into the partitions.
   void Resample() { sampled_count_.store(0); }
-  // The partition count when this record was appended. 0 if this process has added no partitions
-  // before that record.
-  int32_t CountAt(int32_t partition, int64_t offset) const;
+  // The partition count when this record was appended. 0 if the history has no growth in the
+  // record's leader epoch before it.
+  int32_t CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const;
 
  private:
   bool Sample(int32_t count, int32_t max_former_count);
@@ -51,8 +50,7 @@ class KeyPlacement {
   std::atomic<bool> is_displaced_{false};
   std::atomic<int32_t> sampled_count_{0};  // the partition count at which all keys were at home
   mutable Mutex mutex_;
-  // For each partition: the partition count from each offset on.
-  std::vector<std::map<int64_t, int32_t>> counts_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Growth> history_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -106,10 +106,16 @@ absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
 // False also if the order is unknown.
 bool KeySearch::IsNewer(const Found& a, const Found& b) const {
   const auto period = [this](const Found& found) {
-    return std::pair(found.record.batch.header.leader_epoch,
-                     topic_.key_placement()->CountAt(found.partition, found.record.offset()));
+    const int32_t epoch = found.record.batch.header.leader_epoch;
+    return std::pair(
+        epoch, topic_.key_placement()->CountAt(epoch, found.partition, found.record.offset()));
   };
   if (period(a) != period(b)) return period(a) > period(b);
+  if (const int32_t count = period(a).second; count > 0) {
+    const int32_t home_then = PartitioningHash(key_) % count;
+    if (b.partition == home_then) return false;
+    if (a.partition == home_then) return a.record.timestamp_ms() >= b.record.timestamp_ms();
+  }
   const Source& of_a = *FindSource(a.partition);
   const Source& of_b = *FindSource(b.partition);
   if (a.record.timestamp_ms() == b.record.timestamp_ms()) return of_a.min_count > of_b.max_count;

@@ -4,8 +4,10 @@
 // Offsets do not order the records of different partitions. Their order follows from the first of
 // these rules that applies; if none does, the search fails with kAmbiguousKey:
 // 1. The record with the higher leader epoch is newer.
-// 2. A record appended after this process added partitions is newer than one appended before.
-// 3. The record in the partition of the higher count is newer if its timestamp is later. An equal
+// 2. A record appended after partitions were added is newer than one appended before.
+// 3. If both were appended after the same addition, a producer has used an outdated count. The
+//    record in the partition that the new count selects is newer unless its timestamp is earlier.
+// 4. The record in the partition of the higher count is newer if its timestamp is later. An equal
 //    timestamp suffices if the key cannot have left that partition and returned to it.
 #pragma once
 

@@ -6,6 +6,7 @@ target_sources(eventlog PRIVATE
   codec.cc
   compression.cc
   file_names.cc
+  growth_history.cc
   identity.cc
   index_file.cc
   journal_group.cc

@@ -7,6 +7,7 @@
 #include "base/checksum.h"
 #include "catalog/topic_config.h"
 #include "format/catalog_file.h"
+#include "format/growth_history.h"
 #include "fuzz/allocations.h"
 #include "fuzz/bytes.h"
 #include "fuzz/target.h"
@@ -45,6 +46,12 @@ std::string WithChanges(std::string_view input) {
 
 // What a log makes of the configs, if anything, is stored as what means the same.
 void CheckConfigs(const internal::CatalogTopic& topic) {
+  for (const auto& [key, text] : topic.configs) {  // any value can serve as a growth history
+    internal::CatalogTopic grown = {.configs = {{std::string(internal::kGrowthHistoryKey), text}}};
+    const auto history = GrowthHistoryOf(grown);
+    SetGrowthHistory(history, &grown);
+    EVENTLOG_ASSERT(history.empty() || GrowthHistoryOf(grown).back() == history.back());
+  }
   const auto config = internal::FromConfigPairs(topic.partitions, topic.configs);
   if (!config.ok()) {
     EVENTLOG_ASSERT(IsRefusal(config.status()));

@@ -150,24 +150,37 @@ TEST_CASE("a key's history continues in its new partition", "[scenario]") {
 TEST_CASE("a key that returns to an earlier partition never yields its older value", "[scenario]") {
   GrowingLog world(World::kMemoryFileSystem);
   const std::string key = KeyIn({0, 1, 0});
-  const absl::Duration pause = GENERATE(absl::ZeroDuration(), absl::Seconds(1));
+  const absl::Duration skew = GENERATE(absl::Seconds(-1), absl::ZeroDuration(), absl::Seconds(1));
   const bool has_two_epochs = GENERATE(false, true);
   world.Append({.key = key, .value = "old"});
   world.Grow(3);
   if (has_two_epochs) world.Reopen();
-  world.clock.Advance(pause);
-  world.Append({.key = key, .value = "new"});
+  world.Append({.key = key, .value = "new", .timestamp = world.clock.Now() + skew});
   world.Grow(4);
   CHECK(world.Latest(key).value == "new");
   CHECK(world.History(key) == Values{"old@0", "new@1"});
   world.Reopen();
-  if (has_two_epochs) {
-    CHECK(world.Latest(key).value == "new");
-  } else {
-    CHECK(ReasonOf(world.topic.Latest(key).status()) == ErrorReason::kAmbiguousKey);
-  }
+  CHECK(world.Latest(key).value == "new");
+  CHECK(world.History(key) == Values{"old@0", "new@1"});
   world.Append({.key = key, .value = "newest"});
   CHECK(world.Latest(key).value == "newest");
+}
+
+TEST_CASE("keys are found if the oldest keys of each partition have not moved", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  for (int i = 0; i < 1000; ++i) {
+    const std::string key = "stays-" + std::to_string(i);
+    if (PartitionForKey(key, 2) == PartitionForKey(key, 3)) world.Append({.key = key, .value = ""});
+  }
+  const std::string key = KeyIn({0, 2});
+  world.Append({.key = key, .value = "moved"});
+  world.Grow(3);
+  REQUIRE(world.log.AlterTopic("t", {.configs = {{"segment.ms", "60000"}}}).ok());
+  world.Reopen();
+  CHECK(world.Latest(key).value == "moved");
+  for (const auto& [name, text] : world.log.DescribeTopic("t")->options.configs) {
+    CHECK(!name.starts_with("kafka."));
+  }
 }
 
 TEST_CASE("a tombstone stays while another partition has a value of its key", "[scenario]") {
