@@ -217,6 +217,18 @@ TEST_CASE("max.compaction.lag.ms erases a deleted value in an idle log", "[scena
   CHECK(world.WithSecret() == Paths());
 }
 
+TEST_CASE("max.compaction.lag.ms erases a value that retention has removed first", "[scenario]") {
+  SecretLog world(World::kMemoryFileSystem);
+  const TopicOptions options = {.configs = {{"cleanup.policy", "compact,delete"},
+                                            {"segment.ms", "60000"},
+                                            {"retention.ms", "600000"},
+                                            {"max.compaction.lag.ms", "3600000"}}};
+  REQUIRE(world.log.AlterTopic("keys", options).ok());
+  REQUIRE(world.keys.Append({.key = "ann"}).ok());
+  world.Pass(absl::Minutes(80));
+  CHECK(world.WithSecret() == Paths());
+}
+
 TEST_CASE("deleting many topics erases the journal once", "[scenario]") {
   SecretLog world(World::kMemoryFileSystem);
   for (int i = 0; i < 20; ++i) {
