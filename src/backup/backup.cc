@@ -130,7 +130,7 @@ absl::Status BackUp(const BackupInput& input) {
         CheckNothingIsLost(
             {input.file_system, target->previous(), target->staging(), &*source, &copier}),
         fmt::format("{} was not replaced. Back up to another directory, or discard its records "
-                    "with the option force",
+                    "with --force (BackupOptions::force)",
                     input.directory)));
   }
   return target->Publish();

@@ -119,7 +119,9 @@ absl::StatusOr<std::unique_ptr<File>> LockTarget(FileSystem* file_system,
 }
 
 std::string ResolveTarget(FileSystem* file_system, std::string directory) {
-  while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
+  while (directory.size() > 1 && (directory.ends_with('/') || directory.ends_with("/."))) {
+    directory.pop_back();
+  }
   if (!IsPosix(file_system)) return directory;
   // The parent is resolved too, for a directory that does not exist yet.
   const std::size_t name = directory.rfind('/') + 1;

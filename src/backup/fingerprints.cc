@@ -7,14 +7,15 @@
 
 namespace eventlog::inline v1::internal {
 
-void Fingerprints::Add(int64_t offset, uint64_t hash) {
-  if (offset < next_offset_ || offset >= end_offset_) return;
-  all_.push_back({offset, hash});
-  next_offset_ = offset + 1;
+void Fingerprints::Add(const RecordFingerprint& record) {
+  if (record.offset < next_offset_ || record.offset >= end_offset_) return;
+  all_.push_back(record);
+  next_offset_ = record.offset + 1;
 }
 
 void Fingerprints::AddRecords(std::string_view records, int64_t base_offset,
-                              int64_t base_timestamp_ms, int32_t leader_epoch) {
+                              int64_t base_timestamp_ms, int32_t leader_epoch,
+                              uint16_t attributes) {
   EncodedRecord record;
   while (!records.empty() && DecodeRecord(&records, &record).ok()) {
     const char* const headers =
@@ -24,12 +25,17 @@ void Fingerprints::AddRecords(std::string_view records, int64_t base_offset,
     hash = Hash64({record.key, record.key_size}, hash);
     hash = Hash64({record.value, record.value_size}, hash);
     hash = Hash64({headers, static_cast<std::size_t>(record.headers_end - headers)}, hash);
-    Add(base_offset + record.offset_delta, hash);
+    Add({.offset = base_offset + record.offset_delta,
+         .hash = hash,
+         .key_hash = record.key == nullptr ? 0 : Hash64({record.key, record.key_size}, 0),
+         .is_tombstone = record.value == nullptr,
+         .is_transactional = (attributes & (kTransactional | kControlBatch)) != 0});
   }
 }
 
 void Fingerprints::AddFrame(const JournalFrame& frame) {
-  AddRecords(frame.records, frame.batch_base_offset, frame.base_timestamp_ms, frame.leader_epoch);
+  AddRecords(frame.records, frame.batch_base_offset, frame.base_timestamp_ms, frame.leader_epoch,
+             frame.attributes);
 }
 
 absl::Status Fingerprints::AddSegment(FileSystem* file_system, const std::string& path,
@@ -43,9 +49,10 @@ absl::Status Fingerprints::AddSegment(FileSystem* file_system, const std::string
     if (header.next_offset() <= next_offset_) return absl::OkStatus();
     if (batch.records.empty() && header.record_count > 0) {
       // This program lacks the codec. Such a batch is never encoded anew.
-      Add(header.last_offset(), header.body_hash);
+      Add({header.last_offset(), header.body_hash});
     }
-    AddRecords(batch.records, header.base_offset, header.base_timestamp_ms, header.leader_epoch);
+    AddRecords(batch.records, header.base_offset, header.base_timestamp_ms, header.leader_epoch,
+               header.attributes);
     return absl::OkStatus();
   };
   for (int64_t position = kSegmentHeaderBytes; position >= 0;) {

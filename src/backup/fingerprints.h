@@ -15,7 +15,10 @@ namespace eventlog::inline v1::internal {
 
 struct RecordFingerprint {
   int64_t offset = 0;
-  uint64_t hash = 0;  // of leader epoch, timestamp, key, value and headers
+  uint64_t hash = 0;      // of leader epoch, timestamp, key, value and headers
+  uint64_t key_hash = 0;  // 0: no key
+  bool is_tombstone = false;
+  bool is_transactional = false;
 };
 
 // Collects the fingerprints of the records in a range of offsets. Add sources in offset order.
@@ -33,8 +36,8 @@ class Fingerprints {
 
  private:
   void AddRecords(std::string_view records, int64_t base_offset, int64_t base_timestamp_ms,
-                  int32_t leader_epoch);
-  void Add(int64_t offset, uint64_t hash);
+                  int32_t leader_epoch, uint16_t attributes);
+  void Add(const RecordFingerprint& record);
 
   int64_t next_offset_;
   const int64_t end_offset_;

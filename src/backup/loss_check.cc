@@ -4,11 +4,13 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "backup/fingerprints.h"
 #include "base/error.h"
+#include "catalog/topic_config.h"
 #include "fmt/format.h"
 #include "group/offset_store.h"
 #include "group/share_groups.h"
@@ -42,13 +44,15 @@ absl::StatusOr<LogCut> ReadBackup(FileSystem* file_system, const std::string& di
 // Compares one partition of the two backups.
 class PartitionComparison {
  public:
-  // `next` has no directory if the new backup lacks the partition.
+  // `next` has no directory if the new backup lacks the partition. `keys_may_vanish`: compaction
+  // may have removed a tombstone that is newer than the previous backup.
   PartitionComparison(const BackupPair& backups, PartitionKey key, const PartitionCut& previous,
-                      const PartitionCut& next)
+                      const PartitionCut& next, bool keys_may_vanish)
       : backups_(backups),
         key_(std::move(key)),
         previous_(previous),
         next_(next),
+        keys_may_vanish_(keys_may_vanish),
         log_start_(
             std::max(previous.checkpoint.log_start_offset, next.checkpoint.log_start_offset)) {}
 
@@ -58,15 +62,21 @@ class PartitionComparison {
  private:
   bool IsCompactedSince(int64_t offset) const;
   bool IsPrefixOfNext(const SegmentName& segment) const;
-  absl::StatusOr<std::optional<int64_t>> FindLostAmong(const Fingerprints& previous) const;
+  absl::StatusOr<std::optional<int64_t>> FindLostAmong(const Fingerprints& previous);
+  absl::StatusOr<bool> NextHasKey(uint64_t key_hash);
+  absl::Status NoteCompacted(const RecordFingerprint& record);
 
   const BackupPair& backups_;
   const PartitionKey key_;
   const PartitionCut& previous_;
   const PartitionCut& next_;
+  const bool keys_may_vanish_;
   const int64_t log_start_;
   std::vector<SegmentName> previous_segments_;
   std::vector<SegmentName> next_segments_;
+  std::optional<std::vector<uint64_t>> next_keys_;  // sorted hashes; read on first use
+  // The offsets of values whose key the new backup lacks, by key hash.
+  std::unordered_map<uint64_t, int64_t> vanished_;
 };
 
 bool PartitionComparison::IsCompactedSince(int64_t offset) const {
@@ -92,8 +102,39 @@ bool PartitionComparison::IsPrefixOfNext(const SegmentName& segment) const {
   return bytes >= 0 && next.ok() && HaveSameBytes(previous->get(), next->get(), 0, bytes);
 }
 
+absl::StatusOr<bool> PartitionComparison::NextHasKey(uint64_t key_hash) {
+  if (!next_keys_.has_value()) {
+    std::vector<uint64_t>& keys = next_keys_.emplace();
+    const auto add = [&keys](const Fingerprints& records) {
+      for (const RecordFingerprint& record : records.all()) keys.push_back(record.key_hash);
+    };
+    for (const SegmentName& segment : next_segments_) {
+      Fingerprints records(log_start_, kAllOffsets);
+      EVENTLOG_RETURN_IF_ERROR(records.AddSegment(
+          backups_.file_system, SegmentPath(next_.directory, segment), next_.identity.Seed()));
+      add(records);
+    }
+    Fingerprints journaled(log_start_, kAllOffsets);
+    for (const JournalFrame& frame : next_.frames) journaled.AddFrame(frame);
+    add(journaled);
+    std::sort(keys.begin(), keys.end());
+  }
+  return std::binary_search(next_keys_->begin(), next_keys_->end(), key_hash);
+}
+
+// Compaction removes a value only if its key has a later record. So a key that is gone, and has no
+// tombstone in the previous backup, was lost before the compaction.
+absl::Status PartitionComparison::NoteCompacted(const RecordFingerprint& record) {
+  if (keys_may_vanish_ || record.key_hash == 0) return absl::OkStatus();
+  if (record.is_tombstone) vanished_.erase(record.key_hash);
+  if (record.is_tombstone || record.is_transactional) return absl::OkStatus();  // may be aborted
+  EVENTLOG_ASSIGN_OR_RETURN(const bool has_key, NextHasKey(record.key_hash));
+  if (!has_key) vanished_[record.key_hash] = record.offset;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLostAmong(
-    const Fingerprints& previous) const {
+    const Fingerprints& previous) {
   if (previous.all().empty()) return std::nullopt;
   const int64_t first = previous.all().front().offset;
   const int64_t end = previous.all().back().offset + 1;
@@ -112,6 +153,7 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLostAmong(
     if (has_offset ? kept->hash != record.hash : !IsCompactedSince(record.offset)) {
       return record.offset;
     }
+    if (!has_offset) EVENTLOG_RETURN_IF_ERROR(NoteCompacted(record));
   }
   return std::nullopt;
 }
@@ -125,9 +167,10 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   for (std::size_t i = 0; i < previous_segments_.size(); ++i) {
     const SegmentName& segment = previous_segments_[i];
     const bool is_last = i + 1 == previous_segments_.size();
-    // Of compacted segments only the last is read. It shows whether the histories have diverged.
-    const bool is_removed = !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
-                                         IsCompactedSince(segment.base_offset));
+    // The last segment always shows whether the histories have diverged.
+    const bool is_removed =
+        !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
+                     (keys_may_vanish_ && IsCompactedSince(segment.base_offset)));
     if (is_removed || IsPrefixOfNext(segment)) continue;
     Fingerprints records(log_start_, kAllOffsets);
     EVENTLOG_RETURN_IF_ERROR(records.AddSegment(
@@ -137,7 +180,26 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   }
   Fingerprints journaled(log_start_, kAllOffsets);
   for (const JournalFrame& frame : previous_.frames) journaled.AddFrame(frame);
-  return FindLostAmong(journaled);
+  EVENTLOG_ASSIGN_OR_RETURN(std::optional<int64_t> lost, FindLostAmong(journaled));
+  for (const auto& [key_hash, offset] : vanished_) lost = std::min(lost.value_or(offset), offset);
+  return lost;
+}
+
+// After a restore, a key that was deleted looks like one that the restored backup never had. Both
+// count as lost.
+bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next) {
+  const Checkpoint& before = previous.metadata.checkpoint;
+  const Checkpoint& now = next.metadata.checkpoint;
+  if (now.leader_epoch != before.leader_epoch) return false;
+  const int64_t elapsed_ms =
+      std::max(now.made.wall_ms - before.made.wall_ms, now.made.log_ms - before.made.log_ms);
+  for (const LogCut* const backup : {&previous, &next}) {
+    const CatalogTopic* const topic = FindCatalogTopic(backup->metadata.catalog, topic_id);
+    if (topic == nullptr) continue;
+    const auto config = FromConfigPairs(topic->partitions, topic->configs);
+    if (config.ok() && elapsed_ms >= config->delete_retention_ms) return true;
+  }
+  return false;
 }
 
 // A log that went back to an older state lacks topics that nobody has deleted. After a restore the
@@ -166,9 +228,9 @@ absl::Status CheckNothingIsLost(const BackupPair& backups) {
     const auto found = next.partitions.find(key);
     const bool exists =
         found != next.partitions.end() && found->second.identity == partition.identity;
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const std::optional<int64_t> lost,
-        PartitionComparison(backups, key, partition, exists ? found->second : missing).FindLost());
+    PartitionComparison comparison(backups, key, partition, exists ? found->second : missing,
+                                   MayKeysVanish(topic.id, *previous, next));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, comparison.FindLost());
     if (!lost.has_value()) continue;
     return MakeError(ErrorReason::kDurableDataMissing,
                      fmt::format("the previous backup has records that the log lacks, the first at "

@@ -13,7 +13,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::string_view kInnerStaging = "restore.tmp";
+// Its contents are deleted, so it must not be a name that somebody would give a backup.
+constexpr std::string_view kStagingName = ".eventlog-restore.tmp";
 
 }  // namespace
 
@@ -40,7 +41,7 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
   EVENTLOG_RETURN_IF_ERROR(names);
   const bool is_interrupted = ReadCheckpoint(file_system_, staging_).ok();
   std::erase_if(*names, [is_interrupted](const std::string& name) {
-    return name == "lock" || name == "lost+found" || name == kInnerStaging ||
+    return name == "lock" || name == "lost+found" || name == kStagingName ||
            (is_interrupted && (name == "segments" || name == "journal" || name == "catalog"));
   });
   if (names->empty()) return is_interrupted;
@@ -53,9 +54,9 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
 absl::Status RestoreTarget::Prepare(const std::string& backup) {
   EVENTLOG_RETURN_IF_ERROR(CheckTargetPath(file_system_, directory_));
   if (absl::IsNotFound(file_system_->List(directory_).status())) {
-    staging_ = directory_ + ".tmp";
+    staging_ = directory_ + std::string(kStagingName);
   } else {
-    staging_ = fmt::format("{}/{}", directory_, kInnerStaging);
+    staging_ = fmt::format("{}/{}", directory_, kStagingName);
     EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // before the lock creates a file there
     EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());

@@ -70,8 +70,9 @@ absl::Status BackupTarget::Prepare(const std::string& source) {
   EVENTLOG_ASSIGN_OR_RETURN(has_previous_, HasPrevious());  // another run may have just ended
   if (!has_previous_) {
     // An empty directory that cannot be replaced, such as a mount point, fails before the copy.
-    EVENTLOG_RETURN_IF_ERROR(Annotate(RemoveTree(file_system_, directory_, /*depth=*/0),
-                                      "a backup cannot replace it; use a subdirectory"));
+    const absl::Status removed = RemoveTree(file_system_, directory_, /*depth=*/0);
+    EVENTLOG_RETURN_IF_ERROR(
+        Annotate(removed, "cannot replace the target; if it is a mount point, use a subdirectory"));
     // A crash may have interrupted Publish.
     if (ReadCheckpoint(file_system_, aside_).ok()) {
       EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(aside_, directory_));

@@ -53,6 +53,20 @@ absl::StatusOr<std::optional<PartitionIdentity>> SegmentVerifier::CheckHeader(
   return proven ? identity : std::nullopt;
 }
 
+// Epochs never fall within one history of a log.
+void SegmentVerifier::CheckEpoch(const StoredBatch& batch) {
+  const int32_t epoch = batch.header.leader_epoch;
+  if (batch.header.record_count == 0 || std::exchange(last_epoch_, epoch) <= epoch) return;
+  report_->damage.push_back(
+      {.file = path_,
+       .position = batch.position,
+       .end_position = batch.position + batch.header.batch_bytes(),
+       .first_offset = batch.header.base_offset,
+       .end_offset = batch.header.next_offset(),
+       .what = "the leader epoch decreases; this segment or the previous one was copied from a "
+               "backup that has another history of the log"});
+}
+
 void SegmentVerifier::CountBatch(const StoredBatch& batch) {
   ++report_->batches;
   report_->records += batch.header.record_count;
@@ -136,6 +150,7 @@ absl::Status SegmentVerifier::CheckRest(int64_t position, int64_t size) {
 absl::StatusOr<ScanResult> SegmentVerifier::CheckBatches(uint64_t seed, int64_t size) {
   const auto visit = [&](const StoredBatch& batch) {
     CountBatch(batch);
+    CheckEpoch(batch);
     return absl::OkStatus();
   };
   ScanResult scan;

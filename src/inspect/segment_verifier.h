@@ -26,6 +26,7 @@ struct SegmentTask {
   int64_t proven_end_offset = 0;  // its batches reach at least this offset
   bool sealed = false;            // they end at exactly this offset, and only zeros follow
   int32_t max_epoch = 0;          // the highest leader epoch that a batch can have
+  int32_t min_epoch = 0;          // of the last record before this segment
 };
 
 // Runs once.
@@ -38,6 +39,8 @@ class SegmentVerifier {
   // Returns the offset where the segment's batches end. Without `identity` it takes the one in the
   // file's header. NotFound: there is no such file, and nothing was counted.
   absl::StatusOr<int64_t> Run(std::optional<internal::PartitionIdentity> identity);
+  // The leader epoch of the last record that Run has read, or the task's min_epoch.
+  int32_t last_epoch() const { return last_epoch_; }
 
  private:
   absl::StatusOr<std::optional<internal::PartitionIdentity>> CheckHeader(
@@ -55,6 +58,7 @@ class SegmentVerifier {
   using DecodeIndex = absl::FunctionRef<absl::StatusOr<IndexedData>(std::string_view bytes)>;
   absl::Status CheckIndexes(uint64_t seed, int64_t segment_bytes);
   absl::Status CheckIndex(const std::string& path, int64_t segment_bytes, DecodeIndex decode);
+  void CheckEpoch(const internal::StoredBatch& batch);
   void CountBatch(const internal::StoredBatch& batch);
 
   FileSystem* const file_system_;
@@ -63,6 +67,7 @@ class SegmentVerifier {
   const OnBytes& on_bytes_;
   VerifyReport* const report_;
   std::unique_ptr<File> file_;
+  int32_t last_epoch_ = task_.min_epoch;
 };
 
 }  // namespace eventlog::inline v1::inspect

@@ -206,6 +206,7 @@ absl::Status Verifier::CheckPartitionFiles(const std::string& directory, Segment
   const PartitionCheckpoint proven = ProvenOf(key);
   int64_t expected = proven.log_start_offset;
   bool first = true;
+  int32_t epoch = 0;
   for (std::size_t i = internal::CountBelowLogStart(proven, segments); i < segments.size(); ++i) {
     SegmentTask task = TaskFor(directory, segments, i, proven);
     const int64_t base_offset = task.segment.base_offset;
@@ -224,7 +225,10 @@ absl::Status Verifier::CheckPartitionFiles(const std::string& directory, Segment
                .what = "the segment is missing"});
     }
     first = false;
-    auto end = SegmentVerifier(file_system_, task, on_bytes_, &report_).Run(identity);
+    task.min_epoch = epoch;
+    SegmentVerifier verifier(file_system_, task, on_bytes_, &report_);
+    auto end = verifier.Run(identity);
+    epoch = verifier.last_epoch();
     while (absl::IsNotFound(end.status())) {
       EVENTLOG_ASSIGN_OR_RETURN(const bool replaced, WasReplaced(directory, &segments, &i));
       if (!replaced) break;

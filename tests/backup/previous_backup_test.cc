@@ -1,10 +1,14 @@
 // What a backup run does when the log or the previous backup is corrupt or has lost records.
 // [promise:backup-keeps-data]
 #include <array>
+#include <filesystem>
 #include <string>
+#include <string_view>
 
 #include "backup/backed_up_log.h"
+#include "inspect/verifier.h"
 #include "support/catch.h"
+#include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
@@ -120,6 +124,67 @@ TEST_CASE("deletion and compaction do not count as a loss", "[backup]") {
   REQUIRE(topic.DeleteRecords(0, topic.GetWatermarks(0)->high_watermark).ok());
   back_up();
   CHECK(shop.CountBackedUp() == 1);
+}
+
+TEST_CASE("compaction does not hide that the log has lost a key", "[backup]") {
+  BackedUpLog shop;
+  REQUIRE(shop.BackUp({}, "monday").ok());
+  REQUIRE(shop.Open().OpenTopic("t")->Append({.key = "only", .value = "on Tuesday"}).ok());
+  REQUIRE(shop.BackUp().ok());
+  const std::string_view event = GENERATE("older restored", "repaired", "newest restored");
+  CAPTURE(event);
+  if (event == "repaired") {
+    shop.Overwrite(shop.SegmentOf("log", -1), -3);
+    REQUIRE(shop.Open("log", RecoveryMode::kSkipDamaged).Close().ok());
+  } else {
+    shop.ReplaceLogBy(event == "older restored" ? "monday" : "copy");
+  }
+  shop.Append(20);
+  Log log = shop.Open();
+  REQUIRE(log.AlterTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
+  REQUIRE(log.OpenTopic("t")->Compact().ok());
+  if (event == "newest restored") {
+    CHECK(shop.BackUp().ok());
+  } else {
+    RequireRejected(&shop);
+  }
+}
+
+TEST_CASE("a key whose tombstone has expired does not count as a loss", "[backup]") {
+  BackedUpLog shop;
+  Log log = shop.Open();
+  const TopicOptions options = {.configs = {{"delete.retention.ms", "0"}},
+                                .cleanup_policy = CleanupPolicy::kCompact};
+  REQUIRE(log.AlterTopic("t", options).ok());
+  const Topic topic = *log.OpenTopic("t");
+  REQUIRE(topic.Append({.key = "0"}).ok());
+  for (int i = 0; i < 3; ++i) {
+    REQUIRE(topic.Append({.key = "1", .value = "newer"}).ok());
+    REQUIRE(topic.Compact().ok());
+  }
+  REQUIRE(shop.BackUp().ok());
+  CHECK(shop.CountBackedUp() == 4);
+}
+
+TEST_CASE("verify reports a segment from another history of the log", "[backup]") {
+  const TempDir temp;
+  const auto append = [&](const std::string& name, char filler) {
+    Log log = OpenLog({.directory = temp.path() + name});
+    const Topic topic = *log.OpenTopic("t", {.segment_bytes = 64 << 10, .batch_bytes = 4 << 10});
+    for (int i = 0; i < 24; ++i) REQUIRE(topic.Append({.value = std::string(10'000, filler)}).ok());
+    REQUIRE(log.Backup(temp.path() + name + "-" + filler).ok());
+  };
+  append("/log", 'a');
+  append("/log", 'b');
+  REQUIRE(Log::Restore(temp.path() + "/log-a", temp.path() + "/restored").ok());
+  append("/restored", 'c');
+  REQUIRE(inspect::Verify(temp.path() + "/restored")->damage.empty());
+  const std::string segment = "/segments/1-0/00000000000000000036.log";
+  REQUIRE(std::filesystem::remove(temp.path() + "/restored" + segment));
+  std::filesystem::copy_file(temp.path() + "/log" + segment, temp.path() + "/restored" + segment);
+  const auto report = inspect::Verify(temp.path() + "/restored");
+  REQUIRE(report->damage.size() == 1);
+  CHECK_THAT(report->damage[0].what, Catch::Contains("another history"));
 }
 
 TEST_CASE("a backup run repairs a corrupt previous backup from the log", "[backup]") {

@@ -43,6 +43,15 @@ TEST_CASE("a restore rejects a directory that is not empty", "[backup][promise:r
   }
 }
 
+TEST_CASE("a restore keeps a backup whose name resembles the target's", "[backup]") {
+  BackedUpLog shop;
+  REQUIRE(shop.BackUp({}, "restored.tmp").ok());
+  const auto before = AllFiles(shop.files(), "restored.tmp");
+  REQUIRE(Log::Restore("copy", "restored/.", shop.files()).ok());
+  CHECK((AllFiles(shop.files(), "restored.tmp") == before));
+  CHECK(shop.Open("restored").DescribeTopic("t").ok());
+}
+
 TEST_CASE("a restore of a corrupt backup leaves nothing behind", "[backup][promise:restore]") {
   BackedUpLog shop;
   const std::string file = GENERATE("catalog", "checkpoint", "journal/00000000.journal", "");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/backup.h"
+#include "backup/backup_directory.h"
 #include "cli/commands.h"
 #include "cli/disk_usage.h"
 #include "cli/progress.h"
@@ -62,16 +63,18 @@ absl::Status Copy(absl::Status (*copy)(const internal::BackupInput&), internal::
 }  // namespace
 
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
-  const auto older = EndsOf(command.target);
+  // The run replaces the target, which may be the working directory.
+  const std::string target = internal::ResolveTarget(FileSystem::Posix(), command.target);
+  const auto older = EndsOf(target);
   EVENTLOG_RETURN_IF_ERROR(Copy(internal::BackUp,
                                 {.log_directory = command.directory,
                                  .directory = command.target,
                                  .options = {.verify = command.verify, .force = command.force}},
                                 "backing up", command.progress));
-  std::string text = fmt::format("{} has a backup of {}", command.target,
-                                 HumanBytes(SegmentBytes(command.target)));
+  std::string text =
+      fmt::format("{} has a backup of {}", command.target, HumanBytes(SegmentBytes(target)));
   if (older.ok()) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Ends ends, EndsOf(command.target));
+    EVENTLOG_ASSIGN_OR_RETURN(const Ends ends, EndsOf(target));
     text += fmt::format(", new records since the last one: {}", CountNew(*older, ends));
   }
   EVENTLOG_RETURN_IF_ERROR(output->Append(text + "\n"));
