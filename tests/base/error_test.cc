@@ -45,7 +45,7 @@ TEST_CASE("every reason has a name of its own and makes an error that has it bac
     CHECK(CodeOf(reason) != absl::StatusCode::kOk);
     CHECK(ReasonOf(MakeError(reason, "")) == reason);
   }
-  CHECK(known == 36);
+  CHECK(known == 37);
   CHECK(ErrorReasonName(ErrorReason::kCorruptData) == "CORRUPT_DATA");
   CHECK(ErrorReasonName(ErrorReason::kNone) == "NONE");
 }

@@ -19,6 +19,7 @@
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
 #include "format/record.h"
+#include "format/watermark_note.h"
 #include "io/durable_file.h"
 #include "io/file_cache.h"
 #include "journal/journal.h"
@@ -166,7 +167,7 @@ class PartitionFixture {
     contents_.push_back(std::make_unique<internal::JournalContents>(*std::move(contents)));
     std::vector<const internal::JournalFrame*> frames;
     for (const auto& frame : contents_.back()->frames) {
-      if (frame.partition == number) frames.push_back(&frame);
+      if (frame.partition == number && !IsWatermarkNote(frame)) frames.push_back(&frame);
     }
     return frames;
   }
