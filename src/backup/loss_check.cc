@@ -92,12 +92,12 @@ bool PartitionComparison::IsCompactedSince(int64_t offset) const {
 bool PartitionComparison::IsPrefixOfNext(const SegmentName& segment) const {
   if (!std::binary_search(next_segments_.begin(), next_segments_.end(), segment)) return false;
   if (backups_.copier->IsReused(key_, segment)) return true;
-  const auto open = [&](const PartitionCut& partition) {
+  const auto open_in = [&](const PartitionCut& partition) {
     return backups_.file_system->OpenFile(SegmentPath(partition.directory, segment),
                                           FileSystem::Open::kReadOnly);
   };
-  const auto previous = open(previous_);
-  const auto next = open(next_);
+  const auto previous = open_in(previous_);
+  const auto next = open_in(next_);
   const int64_t bytes = previous.ok() ? (*previous)->Size().value_or(-1) : -1;
   return bytes >= 0 && next.ok() && HaveSameBytes(previous->get(), next->get(), 0, bytes);
 }
