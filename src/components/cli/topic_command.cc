@@ -14,6 +14,7 @@
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "format/growth_history.h"
 #include "inspect/stored_log.h"
 
 namespace eventlog::inline v1::cli {
@@ -38,10 +39,15 @@ absl::StatusOr<std::vector<PartitionSize>> Measure(const inspect::StoredLog& log
   return sizes;
 }
 
+auto ConfigsOf(internal::CatalogTopic topic) {
+  SetGrowthHistory({}, &topic);  // stored with the configs, but not one of them
+  return std::move(topic.configs);
+}
+
 std::string TopicText(const internal::CatalogTopic& topic,
                       const std::vector<PartitionSize>& sizes) {
   std::string text = fmt::format("{}\n  partitions: {}\n", topic.name, topic.partitions);
-  for (const auto& [key, value] : topic.configs) text += fmt::format("  {}: {}\n", key, value);
+  for (const auto& [key, value] : ConfigsOf(topic)) text += fmt::format("  {}: {}\n", key, value);
   for (std::size_t i = 0; i < sizes.size(); ++i) {
     text += fmt::format("  partition {}: log_start_offset {} end_offset {} records {} bytes {}\n",
                         i, sizes[i].log_start_offset, sizes[i].end_offset, sizes[i].records,
@@ -55,7 +61,7 @@ nlohmann::ordered_json TopicJson(const internal::CatalogTopic& topic,
   nlohmann::ordered_json json;
   json["topic"] = topic.name;
   json["configs"] = nlohmann::ordered_json::object();
-  for (const auto& [key, value] : topic.configs) {
+  for (const auto& [key, value] : ConfigsOf(topic)) {
     const auto scalar = nlohmann::ordered_json::parse(value, nullptr, false);
     const bool is_text = !scalar.is_number() && !scalar.is_boolean();
     json["configs"][key] = is_text ? nlohmann::ordered_json(value) : scalar;
