@@ -178,7 +178,8 @@ TEST_CASE("keys are found if the oldest keys of each partition have not moved", 
   REQUIRE(world.log.AlterTopic("t", {.configs = {{"segment.ms", "60000"}}}).ok());
   world.Reopen();
   CHECK(world.Latest(key).value == "moved");
-  for (const auto& [name, text] : world.log.DescribeTopic("t")->options.configs) {
+  const TopicDescription description = *world.log.DescribeTopic("t");
+  for (const auto& [name, text] : description.options.configs) {
     CHECK(!name.starts_with("kafka."));
   }
 }
