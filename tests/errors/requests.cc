@@ -150,7 +150,8 @@ void ExpectOfKeys(Answers* answers) {
     const ProducerRecord ambiguous = {.key = "d", .value = "v", .expected_version = 0};
     answers->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
     answers->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
-    answers->Expect("Producer::Send", Reason::kAmbiguousKey, producer.Send(split, ambiguous));
+    answers->Expect("Producer::Send", Reason::kAmbiguousKey,
+                    log.NewProducer()->Send(split, ambiguous));
     answers->Expect("Log::Write", Reason::kAmbiguousKey,
                     log.Write(WriteBatch().Append(split, ambiguous)));
     answers->Expect("Topic::Latest", Reason::kAmbiguousKey, split.Latest("d").status());
