@@ -202,7 +202,7 @@ bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next)
   return false;
 }
 
-// A log that went back to an older state lacks topics that nobody has deleted. After a restore the
+// A log that went back to an older state lacks topics that were never deleted. After a restore the
 // two cases look alike, so a missing topic counts as lost.
 bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, const LogCut& next,
                           const LogMetadataFiles& source) {

@@ -13,7 +13,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Its contents are deleted, so it must not be a name that somebody would give a backup.
+// Its contents are deleted, so it must differ from any name that a user would give a backup.
 constexpr std::string_view kStagingName = ".eventlog-restore.tmp";
 
 }  // namespace
