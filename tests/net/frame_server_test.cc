@@ -94,6 +94,20 @@ TEST_CASE("an idle connection keeps nothing of what it has sent and got", "[net]
   CHECK(port.AllocatedBytes() - before < kConnections * kMostBytes);
 }
 
+TEST_CASE("pipelined frames of all sizes receive their responses in order", "[net]") {
+  EchoPort port;
+  const auto client = port.Connect();
+  std::string frames;
+  for (std::size_t i = 1; i < 2000; ++i) {
+    const std::size_t size = i % 100 == 0 ? 8100 + i / 10 : i % 700 + 1;
+    frames += Framed(std::string(size, static_cast<char>('a' + i % 26)));
+  }
+  std::thread writer([&] { client->Write(frames); });
+  const std::string responses = client->Read(frames.size());
+  writer.join();
+  CHECK((responses == frames));
+}
+
 TEST_CASE("a large buffer is used again", "[net]") {
   constexpr std::size_t kBytes = 1 << 20;
   BufferPool pool;

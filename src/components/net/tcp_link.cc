@@ -1,7 +1,9 @@
 #include "net/tcp_link.h"
 
+#include <array>
 #include <asio/buffer.hpp>
 #include <asio/post.hpp>
+#include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -25,16 +27,24 @@ class TcpLink final : public Link {
     stream_.Handshake(asio::ssl::stream_base::server, std::move(greeted));
   }
   void Read(absl::Span<char> to, Done done, Progress progress) override {
-    stream_.Read(BufferOf(to), Handler{std::move(done)}, Noter{std::move(progress)});
+    if (read_ahead_.empty() && to.size() < kReadAheadBytes) ReadAhead();
+    const std::size_t taken = TakeReadAhead(to);
+    if (taken == to.size()) return Complete(taken, std::move(done));
+    stream_.Read(BufferOf(to.subspan(taken)), Handler{std::move(done), taken},
+                 Noter{std::move(progress)});
   }
   void ReadSome(absl::Span<char> to, Done done) override {
+    if (!read_ahead_.empty()) return Complete(TakeReadAhead(to), std::move(done));
     if (has_ended_) return stream_.tcp().async_read_some(BufferOf(to), Handler{std::move(done)});
     stream_.ReadSome(BufferOf(to), Handler{std::move(done)});
   }
   void Write(Pieces pieces, Done done, Progress progress) override {
     stream_.Write(BuffersOf(pieces), Handler{std::move(done)}, Noter{std::move(progress)});
   }
-  std::size_t TryRead(absl::Span<char> to) override { return stream_.TryRead(BufferOf(to)); }
+  std::size_t TryRead(absl::Span<char> to) override {
+    const std::size_t taken = TakeReadAhead(to);
+    return taken == to.size() ? taken : taken + stream_.TryRead(BufferOf(to.subspan(taken)));
+  }
   std::size_t TryWrite(Pieces pieces) override { return stream_.TryWrite(BuffersOf(pieces)); }
   void EndWriting() override {
     has_ended_ = true;
@@ -46,9 +56,14 @@ class TcpLink final : public Link {
   }
 
  private:
+  static constexpr std::size_t kReadAheadBytes = 8192;
+
   struct Handler {
     Done done;
-    void operator()(const std::error_code& error, std::size_t bytes) { done(!error, bytes); }
+    std::size_t earlier_bytes = 0;
+    void operator()(const std::error_code& error, std::size_t bytes) {
+      done(!error, earlier_bytes + bytes);
+    }
   };
   struct Noter {
     Progress progress;
@@ -67,7 +82,24 @@ class TcpLink final : public Link {
     return buffers;
   }
 
+  // Receives several small pipelined requests, with their lengths, in one system call.
+  void ReadAhead() {
+    std::array<char, kReadAheadBytes> bytes;
+    read_ahead_.assign(bytes.data(), stream_.TryRead(asio::buffer(bytes)));
+  }
+  std::size_t TakeReadAhead(absl::Span<char> to) {
+    const std::size_t taken = read_ahead_.copy(to.data(), to.size());
+    read_ahead_.erase(0, taken);
+    if (read_ahead_.empty()) read_ahead_.shrink_to_fit();  // an idle connection holds no buffer
+    return taken;
+  }
+  void Complete(std::size_t bytes, Done done) {
+    asio::post(stream_.tcp().get_executor(),
+               [this, bytes, done = std::move(done)]() mutable { done(is_open_, bytes); });
+  }
+
   Stream stream_;
+  std::string read_ahead_;  // received, but not yet returned by a read
   bool is_open_ = true;
   bool has_ended_ = false;  // TLS reads nothing behind its end
 };
