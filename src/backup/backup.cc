@@ -23,7 +23,7 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
     return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
   if (has(CatalogPath(directory)) || has(CheckpointPath(directory))) return absl::OkStatus();
-  return MakeError(ErrorReason::kDirectoryNotFound, directory + ": there is no log");
+  return MakeError(ErrorReason::kDirectoryNotFound, directory + ": there is no log or backup");
 }
 
 // A file that looks missing or corrupt may be one that the writer is replacing. Then the next

@@ -134,6 +134,11 @@ absl::Status CheckTargetPath(FileSystem* file_system, const std::string& directo
     return path != "." && absl::IsNotFound(file_system->List(path).status());
   };
   const std::string parent = ParentDirectory(directory);
+  for (const std::string& path : {directory, parent}) {
+    if (!IsPosix(file_system) || !IsDanglingLink(path)) continue;
+    return MakeError(ErrorReason::kDirectoryNotFound,
+                     path + " is a symbolic link to a missing directory; mount or create it");
+  }
   if (is_missing(parent) && is_missing(ParentDirectory(parent))) {
     return MakeError(ErrorReason::kDirectoryNotFound, parent + ": no such directory");
   }

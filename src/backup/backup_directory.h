@@ -42,8 +42,9 @@ absl::StatusOr<std::unique_ptr<File>> LockTarget(FileSystem* file_system,
 
 // Removes trailing slashes and resolves symbolic links, so that a link to the target stays one.
 std::string ResolveTarget(FileSystem* file_system, std::string directory);
-// NotFound (kDirectoryNotFound): more than the directory and its parent are missing, which suggests
-// a mistyped path or a disk that is not mounted. AlreadyExists: the directory lies inside a log.
+// NotFound (kDirectoryNotFound): more than the directory and its parent are missing, or one of the
+// two is a dangling symbolic link. Both suggest a mistyped path or a disk that is not mounted.
+// AlreadyExists: the directory lies inside a log.
 absl::Status CheckTargetPath(FileSystem* file_system, const std::string& directory);
 
 }  // namespace eventlog::inline v1::internal

@@ -8,7 +8,9 @@
 #include "catalog/checkpoint_file.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "io/directory_lock.h"
 #include "io/durable_file.h"
+#include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -58,6 +60,7 @@ absl::Status RestoreTarget::Prepare(const std::string& backup) {
   } else {
     staging_ = fmt::format("{}/{}", directory_, kStagingName);
     EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // before the lock creates a file there
+    if (IsPosix(file_system_)) EVENTLOG_RETURN_IF_ERROR(CheckRootOwnsDirectory(directory_));
     EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());
     if (is_interrupted) {

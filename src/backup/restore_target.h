@@ -17,7 +17,8 @@ namespace eventlog::inline v1::internal {
 
 class RestoreTarget {
  public:
-  // AlreadyExists: `directory` is not empty, lies inside a log, or is in use.
+  // AlreadyExists: `directory` is not empty, lies inside a log, or is in use. PermissionDenied:
+  // root restores into another user's directory.
   static absl::StatusOr<std::unique_ptr<RestoreTarget>> Open(FileSystem* file_system,
                                                              const std::string& directory,
                                                              const std::string& backup);

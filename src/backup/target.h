@@ -37,14 +37,15 @@ class BackupTarget {
   BackupTarget(FileSystem* file_system, std::string directory, const Uuid& log_id)
       : file_system_(file_system),
         directory_(std::move(directory)),
-        staging_(directory_ + ".tmp"),
-        aside_(directory_ + ".old.tmp"),
+        staging_(directory_ + ".eventlog-new.tmp"),
+        aside_(directory_ + ".eventlog-old.tmp"),
         log_id_(log_id) {}
   absl::StatusOr<bool> HasPrevious() const;
   absl::Status Prepare(const std::string& source);
 
   FileSystem* const file_system_;
   const std::string directory_;
+  // A run deletes backups in these two directories, so they have names that no user would choose.
   const std::string staging_;
   const std::string aside_;  // has the previous backup between the two renames of Publish
   const Uuid log_id_;

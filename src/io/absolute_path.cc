@@ -19,4 +19,10 @@ std::string RealPath(const std::string& path) {
   return nowhere ? path : real;
 }
 
+bool IsDanglingLink(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_symlink(path, ignored) &&
+         std::filesystem::status(path, ignored).type() == std::filesystem::file_type::not_found;
+}
+
 }  // namespace eventlog::inline v1::internal

@@ -12,4 +12,7 @@ std::string AbsolutePath(const std::string& path);
 // `path` without symbolic links; `path` itself when it leads nowhere.
 std::string RealPath(const std::string& path);
 
+// Whether `path` is a symbolic link whose target does not exist.
+bool IsDanglingLink(const std::string& path);
+
 }  // namespace eventlog::inline v1::internal

@@ -24,4 +24,8 @@ absl::StatusOr<std::optional<std::string>> FindPosixLockHolder(const std::string
 // newer than the lock. As far as can be seen, so the answer may be false.
 bool IsPosixLogOpen(const std::string& path);
 
+// PermissionDenied if this process runs as root and another user owns the directory. That user
+// could not lock a log that root creates in it.
+absl::Status CheckRootOwnsDirectory(const std::string& path);
+
 }  // namespace eventlog::inline v1::internal

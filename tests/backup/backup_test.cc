@@ -168,8 +168,8 @@ TEST_CASE("a directory with something else is refused and left as it is", "[back
   REQUIRE(log.Backup("noted").ok());
   touch("noted/notes");
   touch("file");
-  REQUIRE(files.CreateDirectory("busy.tmp").ok());
-  touch("busy.tmp/notes");
+  REQUIRE(files.CreateDirectory("busy.eventlog-new.tmp").ok());
+  touch("busy.eventlog-new.tmp/notes");
   for (const std::string directory :
        {"log", "log/copy", "log/segments/copy", "other", "others", "opened", "noted", "file"}) {
     const auto before = AllFiles(&files, ".");
@@ -180,7 +180,7 @@ TEST_CASE("a directory with something else is refused and left as it is", "[back
     CHECK(AllFiles(&files, ".") == before);
   }
   CHECK(absl::IsAlreadyExists(log.Backup("busy")));
-  CHECK(AllFiles(&files, "busy.tmp").size() == 1);
+  CHECK(AllFiles(&files, "busy.eventlog-new.tmp").size() == 1);
 }
 
 TEST_CASE("what is no log or belongs to a replica is not copied", "[backup]") {
@@ -253,7 +253,7 @@ TEST_CASE("closing the log ends a backup", "[backup]") {
   CopiedLog log(&files, "log");
   bool closes = true;
   files.Intercept([&](const FaultFileSystem::Call& call) {
-    if (call.path.starts_with("copy.tmp/segments") && std::exchange(closes, false)) {
+    if (call.path.starts_with("copy.eventlog-new.tmp/segments") && std::exchange(closes, false)) {
       CHECK(ReasonOf(log.log().Close(absl::ZeroDuration())) == ErrorReason::kTimedOut);
     }
     return absl::OkStatus();
@@ -261,7 +261,7 @@ TEST_CASE("closing the log ends a backup", "[backup]") {
   CHECK(ReasonOf(log.log().Backup("copy")) == ErrorReason::kClosed);
   files.Heal();
   CHECK(log.log().Close().ok());
-  CHECK(absl::IsNotFound(memory.List("copy.tmp").status()));
+  CHECK(absl::IsNotFound(memory.List("copy.eventlog-new.tmp").status()));
 }
 
 }  // namespace

@@ -317,7 +317,7 @@ TEST_CASE("a backup finishes although old segments are deleted whenever it copie
   FaultFileSystem files(&memory);
   int deletions = 0;
   files.Intercept([&](const FaultFileSystem::Call& call) {
-    if (call.name != "WriteAt" || !call.path.starts_with("copy.tmp/segments/2-0/"))
+    if (call.name != "WriteAt" || !call.path.starts_with("copy.eventlog-new.tmp/segments/2-0/"))
       return absl::OkStatus();
     REQUIRE(++deletions < 5);
     AppendBy(Route::kKafkaBatch, log, growing);

@@ -34,7 +34,7 @@ struct BackedUp {
 // The older backup is there, or the new one, which has all of it. This disk cannot exchange two
 // names in one step: between two renames the older one is aside, where the next backup finds it.
 void JudgeLeft(FileSystem* left, const Acknowledged& older) {
-  CopiedLog::Judge(left, left->List("copy").ok() ? "copy" : "copy.old.tmp", older);
+  CopiedLog::Judge(left, left->List("copy").ok() ? "copy" : "copy.eventlog-old.tmp", older);
 }
 
 TEST_CASE("a crash at any call leaves the older backup or the new one",

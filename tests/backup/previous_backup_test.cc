@@ -29,7 +29,7 @@ void RequireRejected(BackedUpLog* shop, const BackupOptions& options = {}) {
   INFO(status.ToString());
   REQUIRE(absl::IsDataLoss(status));
   REQUIRE((AllFiles(shop->files(), "copy") == before));
-  REQUIRE(absl::IsNotFound(shop->files()->List("copy.tmp").status()));
+  REQUIRE(absl::IsNotFound(shop->files()->List("copy.eventlog-new.tmp").status()));
 }
 
 TEST_CASE("a corrupt log never replaces its good backup", "[backup]") {
@@ -241,7 +241,7 @@ TEST_CASE("file manager metadata does not stop a backup but other files do", "[b
 
 TEST_CASE("a log that has the name of a temporary directory is not deleted", "[backup]") {
   BackedUpLog shop;
-  const std::string name = GENERATE("copy.tmp", "copy.old.tmp");
+  const std::string name = GENERATE("copy.eventlog-new.tmp", "copy.eventlog-old.tmp");
   REQUIRE(Log::Restore("copy", name, shop.files()).ok());
   const auto before = AllFiles(shop.files(), name);
   CHECK(absl::IsAlreadyExists(
@@ -253,9 +253,18 @@ TEST_CASE("a log that has the name of a temporary directory is not deleted", "[b
   CHECK(ReadTopic(&log, "t").size() == BackedUpLog::kRecords);
 }
 
+TEST_CASE("a backup run keeps other backups whose names end in .tmp", "[backup]") {
+  BackedUpLog shop;
+  const std::string name = GENERATE("copy.tmp", "copy.old.tmp");
+  REQUIRE(shop.BackUp({}, name).ok());
+  const auto before = AllFiles(shop.files(), name);
+  REQUIRE(shop.BackUp().ok());
+  CHECK((AllFiles(shop.files(), name) == before));
+}
+
 TEST_CASE("a previous backup that a crash has left aside is still protected", "[backup]") {
   BackedUpLog shop;
-  REQUIRE(shop.files()->Rename("copy", "copy.old.tmp").ok());
+  REQUIRE(shop.files()->Rename("copy", "copy.eventlog-old.tmp").ok());
   if (GENERATE(false, true)) REQUIRE(shop.files()->CreateDirectory("copy").ok());
   shop.Remove(shop.SegmentOf("log", 2));
   CHECK(absl::IsDataLoss(shop.BackUp()));

@@ -1,4 +1,6 @@
 // Log::Restore, and how readers notice that a log was restored.
+#include <unistd.h>
+
 #include <filesystem>
 #include <random>
 #include <string>
@@ -29,6 +31,31 @@ TEST_CASE("a restore copies the backup and leaves it unchanged", "[backup][promi
   REQUIRE(log.OpenTopic("t")->Append({.value = "new"}).ok());
   CHECK(ReadTopic(&log, "t").size() == 31);
   CHECK((AllFiles(FileSystem::Posix(), place / "copy") == before));
+}
+
+TEST_CASE("root cannot restore into the directory of another user", "[backup]") {
+  if (geteuid() != 0) {
+    WARN("needs root: skipped");
+    return;
+  }
+  const TempDir place;
+  REQUIRE(OpenLog({.directory = place / "log"}).Backup(place / "copy").ok());
+  const std::string target = place / "restored";
+  std::filesystem::create_directory(target);
+  REQUIRE(chown(target.c_str(), 65534, 65534) == 0);
+  CHECK(absl::IsPermissionDenied(Log::Restore(place / "copy", target)));
+  CHECK(std::filesystem::is_empty(target));
+}
+
+TEST_CASE("backup and restore reject a dangling symbolic link as the target", "[backup]") {
+  const TempDir place;
+  Log log = OpenLog({.directory = place / "log"});
+  REQUIRE(log.Backup(place / "copy").ok());
+  std::filesystem::create_symlink(place / "unmounted", place / "link");
+  const std::string target = place / GENERATE("link", "link/shop");
+  CHECK(ReasonOf(log.Backup(target)) == ErrorReason::kDirectoryNotFound);
+  CHECK(ReasonOf(Log::Restore(place / "copy", target)) == ErrorReason::kDirectoryNotFound);
+  CHECK(std::filesystem::is_symlink(place / "link"));
 }
 
 TEST_CASE("a restore rejects a directory that is not empty", "[backup][promise:restore]") {

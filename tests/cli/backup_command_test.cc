@@ -95,6 +95,9 @@ TEST_CASE("backup-status exits with 1 unless there is a recent backup", "[cli]")
   CHECK(exit_code(copy, "31h") == 0);
   CHECK(exit_code(copy, "26h") == 1);
   CHECK(exit_code(copy, "26") == 2);
+  CHECK(exit_code(copy, "1d") == 1);
+  CHECK(exit_code(copy, "1.5d") == 0);
+  CHECK(exit_code(copy, "1h1d") == 2);
   CHECK(exit_code(log, "31h") == 1);
   CHECK_THAT(RunTool({"backup-status", copy}).out, Catch::Contains("age 30h"));
   CHECK_THAT(RunTool({"backup-status", copy, "--max-age", "1h", "--json"}).out,

@@ -18,9 +18,18 @@ constexpr absl::Duration kClockSkew = absl::Minutes(5);
 
 absl::StatusOr<absl::Duration> ParseMaxAge(const std::string& text) {
   absl::Duration age = absl::InfiniteDuration();
-  if (text.empty() || (absl::ParseDuration(text, &age) && age > absl::ZeroDuration())) return age;
+  if (text.empty()) return age;
+  // Abseil has no unit for days.
+  const bool is_in_days = text.ends_with('d');
+  const std::string parsed = is_in_days ? text.substr(0, text.size() - 1) + "h" : text;
+  const bool has_one_unit = text.find_first_not_of("0123456789.") == text.size() - 1;
+  if ((has_one_unit || !is_in_days) && absl::ParseDuration(parsed, &age) &&
+      age > absl::ZeroDuration()) {
+    return is_in_days ? 24 * age : age;
+  }
   return absl::InvalidArgumentError(fmt::format(
-      "--max-age must be a positive number with the unit s, m or h, such as 26h, but is {}", text));
+      "--max-age must be a positive number with the unit s, m, h or d, such as 26h, but is {}",
+      text));
 }
 
 }  // namespace
