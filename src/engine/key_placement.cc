@@ -56,6 +56,11 @@ absl::StatusOr<bool> HasOnlyHomeKeys(Partition* partition, int32_t count) {
   return true;
 }
 
+int64_t FirstOffsetAfter(const Growth& growth, int32_t partition) {
+  const auto index = static_cast<std::size_t>(partition);
+  return index < growth.end_offsets.size() ? growth.end_offsets[index] : 0;
+}
+
 }  // namespace
 
 bool KeyPlacement::Sample(int32_t count, int32_t max_former_count) {
@@ -84,12 +89,28 @@ int32_t KeyPlacement::CountAt(int32_t leader_epoch, int32_t partition, int64_t o
   MutexLock lock(&mutex_);
   for (auto growth = history_.rbegin(); growth != history_.rend(); ++growth) {
     if (growth->leader_epoch != leader_epoch) continue;
-    const std::vector<int64_t>& ends = growth->end_offsets;
-    const int64_t first =
-        partition < std::ssize(ends) ? ends[static_cast<std::size_t>(partition)] : 0;
-    if (partition < growth->new_count && offset >= first) return growth->new_count;
+    if (partition < growth->new_count && offset >= FirstOffsetAfter(*growth, partition)) {
+      return growth->new_count;
+    }
   }
   return 0;
+}
+
+int32_t KeyPlacement::FindTrimmedSuccessor(int32_t hash, int32_t leader_epoch, int32_t partition,
+                                           int64_t offset) const {
+  MutexLock lock(&mutex_);
+  for (const Growth& growth : history_) {
+    if (leader_epoch > growth.leader_epoch || offset >= FirstOffsetAfter(growth, partition)) {
+      continue;
+    }
+    const int32_t successor = hash % growth.new_count;
+    const auto index = static_cast<std::size_t>(successor);
+    if (successor != partition && index < partitions_->size() &&
+        (*partitions_)[index]->log_start_offset() > FirstOffsetAfter(growth, successor)) {
+      return successor;
+    }
+  }
+  return -1;
 }
 
 }  // namespace eventlog::inline v1::internal

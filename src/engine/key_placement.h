@@ -42,6 +42,10 @@ class KeyPlacement {
   // The partition count when this record was appended. 0 if the history has no growth in the
   // record's leader epoch before it.
   int32_t CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const;
+  // A partition that received the key with this hash after the given record was appended, and whose
+  // log start offset shows that records from that time on were deleted. -1 if there is none.
+  int32_t FindTrimmedSuccessor(int32_t hash, int32_t leader_epoch, int32_t partition,
+                               int64_t offset) const;
 
  private:
   bool Sample(int32_t count, int32_t max_former_count);

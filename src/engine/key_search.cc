@@ -98,9 +98,29 @@ absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
     std::vector<AppendCondition>* unchanged) const {
   EVENTLOG_ASSIGN_OR_RETURN(FoundList found, FindNewestOfEach(unchanged));
   if (found.empty()) return std::nullopt;
-  if (found.size() == 1) return std::move(found.front());
-  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t newest, PickNewest(found));
-  return std::move(found[newest]);
+  if (sources_.size() == 1) return std::move(found.front());
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(found));
+  Found& newest = found[index];
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_expired, IsExpired(newest.partition, newest.record));
+  if (is_expired) return std::nullopt;
+  return std::move(newest);
+}
+
+absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& record) const {
+  const int32_t successor = topic_.key_placement()->FindTrimmedSuccessor(
+      PartitioningHash(key_), record.batch.header.leader_epoch, partition, record.offset());
+  if (successor < 0) return false;
+  const TopicConfig config = topic_.config();
+  const bool is_too_old =
+      config.retention_ms != kUnlimited &&
+      record.timestamp_ms() <= topic_.engine()->log_time().Now().wall_ms - config.retention_ms;
+  if (is_too_old || config.retention_bytes != kUnlimited || record.is_tombstone()) return true;
+  return MakeError(
+      ErrorReason::kAmbiguousKey,
+      fmt::format("cannot look up a key in topic {}: it has a record at offset {} of its former "
+                  "partition {}, but newer records of partition {} were deleted; delete the older "
+                  "records too, or append the key's current value without expected_version",
+                  *topic_.name(), record.offset(), partition, successor));
 }
 
 // False also if the order is unknown.
@@ -180,6 +200,18 @@ absl::StatusOr<std::vector<KeySearch::Found>> KeySearch::MergeHistories(
 
 absl::Status KeySearch::VisitAll(int64_t from,
                                  absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const {
+  if (sources_.size() == 1) return VisitStored(from, visit);
+  absl::Status status;
+  EVENTLOG_RETURN_IF_ERROR(VisitStored(from, [&](int32_t partition, const KeyedRecord& record) {
+    const absl::StatusOr<bool> is_expired = IsExpired(partition, record);
+    status.Update(is_expired.status());
+    if (status.ok() && !*is_expired) visit(partition, record);
+  }));
+  return status;
+}
+
+absl::Status KeySearch::VisitStored(
+    int64_t from, absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const {
   FoundList newest;
   if (sources_.size() > 1) {
     EVENTLOG_ASSIGN_OR_RETURN(newest, FindNewestOfEach(nullptr));

@@ -9,6 +9,11 @@
 //    record in the partition that the new count selects is newer unless its timestamp is earlier.
 // 4. The record in the partition of the higher count is newer if its timestamp is later. An equal
 //    timestamp suffices if the key cannot have left that partition and returned to it.
+//
+// Retention and DeleteRecords trim each partition separately, so they can delete a key's newer
+// records and leave older ones in a former partition. Such an older record is never returned. It
+// counts as deleted if the topic's retention limits explain the deletion. Otherwise the search
+// fails with kAmbiguousKey.
 #pragma once
 
 #include <cstddef>
@@ -75,6 +80,11 @@ class KeySearch {
   const Source* FindSource(int32_t partition) const;
   KeyLookup LookupIn(int32_t partition) const;
   absl::StatusOr<FoundList> FindNewestOfEach(std::vector<AppendCondition>* unchanged) const;
+  // Whether the record must be skipped, because newer records of the key may have been deleted.
+  absl::StatusOr<bool> IsExpired(int32_t partition, const KeyedRecord& record) const;
+  // As VisitAll, but includes the records for which IsExpired is true or fails.
+  absl::Status VisitStored(int64_t from,
+                           absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const;
   bool IsNewer(const Found& a, const Found& b) const;
   // The index of the newest of `records`, which are from different partitions.
   absl::StatusOr<std::size_t> PickNewest(absl::Span<const Found> records) const;

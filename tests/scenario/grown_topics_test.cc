@@ -214,6 +214,53 @@ TEST_CASE("a tombstone stays while another partition has a value of its key", "[
   CHECK(world.Latest(key).offset == kNoValue);
 }
 
+TEST_CASE("DeleteRecords never exposes a key's older value in another partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  REQUIRE(world.log.AlterTopic("t", {.configs = {{"cleanup.policy", "compact,delete"}}}).ok());
+  const std::string key = KeyIn({0, 2});
+  const std::string unmoved = KeyIn({0, 0});
+  const int64_t old_version = world.Append({.key = key, .value = "old"});
+  world.Append({.key = unmoved, .value = "kept"});
+  world.Grow(3);
+  REQUIRE(world.topic.DeleteRecords(2, world.Append({.key = key, .value = "new"}) + 1).ok());
+  if (GENERATE(false, true)) world.Reopen();
+  ConsumerRecords records;
+  const ProducerRecord stale = {.key = key, .value = "v", .expected_version = old_version};
+  CHECK(ReasonOf(world.topic.Latest(key).status()) == ErrorReason::kAmbiguousKey);
+  CHECK(ReasonOf(world.topic.History(key, 0, &records)) == ErrorReason::kAmbiguousKey);
+  CHECK(ReasonOf(world.topic.Append(stale).status()) == ErrorReason::kAmbiguousKey);
+  CHECK(world.Latest(unmoved).value == "kept");
+
+  world.Append({.key = key, .value = "current"});
+  CHECK(world.Latest(key).value == "current");
+  REQUIRE(world.topic.DeleteRecords(0, old_version + 1).ok());
+  CHECK(world.History(key) == Values{"current@2"});
+}
+
+TEST_CASE("retention never exposes a key's older value in another partition", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  const std::string key = KeyIn({0, 2});
+  const std::string unmoved = KeyIn({0, 0});
+  const TopicOptions retained = {
+      .configs = {{"cleanup.policy", "compact,delete"}, {"retention.ms", "36000000"}}};
+  REQUIRE(world.log.AlterTopic("t", retained).ok());
+  world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  world.Append({.key = key, .value = "new"});
+  // Recent records keep the segment of the old value.
+  for (int hour = 0; hour < 30 && world.topic.GetWatermarks(2)->log_start_offset == 0; ++hour) {
+    world.Append({.key = unmoved, .value = "recent"});
+    world.clock.Advance(absl::Hours(1));
+    REQUIRE(world.log.RunMaintenance().ok());
+  }
+  REQUIRE(world.topic.GetWatermarks(2)->log_start_offset == 1);
+  REQUIRE(world.topic.GetWatermarks(0)->log_start_offset == 0);
+  CHECK(world.Latest(key).offset == kNoValue);
+  CHECK(world.History(key).empty());
+  world.Append({.key = key, .value = "again", .expected_version = kNoRecord});
+  CHECK(world.History(key) == Values{"again@2"});
+}
+
 TEST_CASE("a key is claimed once while partitions are being added", "[scenario]") {
   constexpr int kKeys = 3000;
   GrowingLog world(World::kMemoryLog);
