@@ -1,5 +1,6 @@
 #include "inspect/log_file.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/types/span.h"
@@ -8,6 +9,8 @@
 #include "format/journal_group.h"
 #include "inspect/stored_file.h"
 #include "io/durable_file.h"
+#include "io/file_cache.h"
+#include "segment/key_summary.h"
 #include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::inspect {
@@ -47,6 +50,21 @@ absl::StatusOr<LogFile> ReadJournalFile(FileSystem* file_system, const std::stri
   return LogFile(std::move(journal));
 }
 
+absl::StatusOr<KeySummaryFile> ReadKeySummary(FileSystem* file_system, const std::string& path,
+                                              uint64_t seed) {
+  internal::FileCache files(file_system, 1, 1);
+  EVENTLOG_ASSIGN_OR_RETURN(const auto summary, internal::KeySummary::Open(&files, path, seed));
+  KeySummaryFile file = {summary->header()};
+  for (uint64_t number = 0; number < file.header.page_count; ++number) {
+    internal::KeySummaryPage page;
+    EVENTLOG_RETURN_IF_ERROR(summary->ReadPages(number, {&page, 1}));
+    if (number < file.header.filter_pages()) continue;
+    file.entries += std::ssize(page.slots) -
+                    std::count(page.slots.begin(), page.slots.end(), internal::kUnusedSummarySlot);
+  }
+  return file;
+}
+
 // The seed of its hashes is the partition, which the header of the segment has.
 absl::StatusOr<LogFile> ReadIndexFile(FileSystem* file_system, const std::string& path,
                                       const internal::HeaderFormat& format) {
@@ -56,9 +74,14 @@ absl::StatusOr<LogFile> ReadIndexFile(FileSystem* file_system, const std::string
   if (!file.ok()) return internal::Annotate(file.status(), context);
   const auto header = internal::ReadSegmentHeader(file->get());
   if (!header.ok()) return internal::Annotate(header.status(), context);
+  const uint64_t seed = header->identity.Seed();
+  if (format.magic == internal::kKeySummaryFormat.magic) {
+    const auto summary = ReadKeySummary(file_system, path, seed);
+    if (!summary.ok()) return internal::Annotate(summary.status(), path);
+    return LogFile(*summary);
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes,
                             internal::ReadWholeFile(file_system, path, kMaxListBytes));
-  const uint64_t seed = header->identity.Seed();
   if (format.magic == internal::kKeyIndexFormat.magic) {
     auto keys = internal::DecodeKeyIndexFile(bytes, seed);
     if (!keys.ok()) return internal::Annotate(keys.status(), path);
@@ -95,7 +118,8 @@ absl::StatusOr<LogFile> ReadLogFile(FileSystem* file_system, const std::string& 
     return ReadCheckpoint(file_system, path);
   }
   for (const internal::HeaderFormat& format :
-       {internal::kOffsetIndexFormat, internal::kTimeIndexFormat, internal::kKeyIndexFormat}) {
+       {internal::kOffsetIndexFormat, internal::kTimeIndexFormat, internal::kKeyIndexFormat,
+        internal::kKeySummaryFormat}) {
     if (magic == format.magic) return ReadIndexFile(file_system, path, format);
   }
   return absl::DataLossError(path + ": it does not begin like a file of a log");

@@ -13,6 +13,7 @@
 #include "format/checkpoint.h"
 #include "format/index_file.h"
 #include "format/key_index_file.h"
+#include "format/key_summary_file.h"
 #include "inspect/journal_scan.h"
 #include "inspect/segment_walk.h"
 
@@ -31,8 +32,13 @@ struct IndexFile {
   internal::IndexFile index = {};
 };
 
+struct KeySummaryFile {
+  internal::KeySummaryHeader header = {};
+  int64_t entries = 0;
+};
+
 using LogFile = std::variant<internal::CatalogFile, internal::Checkpoint, JournalFile, IndexFile,
-                             internal::KeyIndexFile, SegmentWalk>;
+                             internal::KeyIndexFile, KeySummaryFile, SegmentWalk>;
 
 // Reads a file. A journal file also needs the checkpoint, and an index its segment, so the file
 // must be in the directory of its log. NotFound; DataLoss: the file is damaged or does not belong

@@ -2,6 +2,7 @@
 
 #include "cli/tool.h"
 #include "eventlog/eventlog.h"
+#include "format/key_summary_file.h"
 #include "format/segment_header.h"
 #include "io/file_cache.h"
 #include "segment/key_index_builder.h"
@@ -78,6 +79,27 @@ TEST_CASE("a key index is dumped with its segment", "[cli]") {
   for (const char* offset : {" offset 0\n", " offset 1\n", " offset 2\n"}) {
     CHECK(Has(dumped, offset));
   }
+}
+
+TEST_CASE("dump verifies a key summary and prints its size", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
+  const std::string segment = FirstSegment(log);
+  const std::string summary = segment.substr(0, segment.size() - 4) + ".keysummary";
+  const auto header = internal::DecodeSegmentHeader(ReadFileText(segment));
+  REQUIRE(header.ok());
+  internal::KeySummaryEncoder encoder({1, 2}, 3, header->identity.Seed());
+  for (const uint64_t hash : {1U, 2U, 3U}) encoder.Add(hash << 32);
+  encoder.Finish();
+  const auto file = *FileSystem::Posix()->OpenFile(summary, FileSystem::Open::kCreateNew);
+  const auto write = [&file](int64_t position, std::string_view bytes) {
+    REQUIRE(file->WriteAt(position, {bytes}).ok());
+  };
+  for (const auto& piece : encoder.TakePieces()) write(piece.position, piece.bytes);
+  CHECK(Has(RunTool({"dump", summary}), "key summary: checksums ok, segments 2, entries 3"));
+  write(1100, "corrupt");
+  CHECK(RunTool({"dump", summary}).exit_code == 1);
 }
 
 TEST_CASE("the groups and frames of a killed writer's journal are dumped", "[cli]") {

@@ -48,6 +48,7 @@ class Dump {
   absl::StatusOr<int> operator()(const inspect::JournalFile& journal) const;
   absl::StatusOr<int> operator()(const inspect::IndexFile& file) const;
   absl::StatusOr<int> operator()(const internal::KeyIndexFile& file) const;
+  absl::StatusOr<int> operator()(const inspect::KeySummaryFile& file) const;
   absl::StatusOr<int> operator()(inspect::SegmentWalk& segment) const;
 
  private:
@@ -190,6 +191,12 @@ absl::StatusOr<int> Dump::operator()(const internal::KeyIndexFile& file) const {
     EVENTLOG_RETURN_IF_ERROR(Print("key {:016x}{:08x} offset {}\n", entry.hash, entry.check,
                                    file.header.base_offset + entry.offset_delta));
   }
+  return kExitGood;
+}
+
+absl::StatusOr<int> Dump::operator()(const inspect::KeySummaryFile& file) const {
+  EVENTLOG_RETURN_IF_ERROR(Print("key summary: checksums ok, segments {}, entries {}, pages {}\n",
+                                 file.header.segment_count, file.entries, file.header.page_count));
   return kExitGood;
 }
 
