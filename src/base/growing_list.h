@@ -61,7 +61,8 @@ class GrowingList {
   static constexpr std::size_t kChunks = 14;  // for 16,383 entries
 
   static std::size_t ChunkOf(std::size_t number) {
-    return static_cast<std::size_t>(std::bit_width(number + 1)) - 1;
+    // The `| 1` changes no result, but shows the compiler that the width is not 0.
+    return static_cast<std::size_t>(std::bit_width((number + 1) | 1)) - 1;
   }
   static std::size_t PlaceOf(std::size_t number) {
     return number + 1 - (std::size_t{1} << ChunkOf(number));

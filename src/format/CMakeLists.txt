@@ -1,26 +1,7 @@
 target_sources(eventlog PRIVATE
-  arena_chunk.cc
-  catalog_file.cc
-  change.cc
-  checkpoint.cc
-  codec.cc
-  compression.cc
-  file_names.cc
-  growth_history.cc
-  identity.cc
-  index_file.cc
-  journal_group.cc
-  journal_list.cc
-  key_index_file.cc
-  key_summary_file.cc
-  leader_epoch.cc
-  offset_commit.cc
-  preamble.cc
-  record.cc
-  record_batch.cc
-  record_views.cc
-  replica_status.cc
-  segment_header.cc
-  share_state.cc
-  transactions.cc
-  watermark_note.cc)
+  arena_chunk.cc change.cc codec.cc compression.cc file_names.cc identity.cc index_file.cc
+  journal_group.cc key_index_file.cc key_summary_file.cc leader_epoch.cc offset_commit.cc
+  preamble.cc record.cc record_batch.cc record_views.cc segment_header.cc share_state.cc
+  transactions.cc watermark_note.cc)
+target_sources(eventlog_cold PRIVATE
+  catalog_file.cc checkpoint.cc growth_history.cc journal_list.cc replica_status.cc)

@@ -1,3 +1,4 @@
 target_sources(eventlog PRIVATE
-  group_assignment.cc memberships.cc offset_store.cc share_groups.cc share_partition.cc
-  subscription.cc)
+  memberships.cc offset_store.cc share_groups.cc share_partition.cc)
+target_sources(eventlog_cold PRIVATE
+  group_assignment.cc subscription.cc)

@@ -1,5 +1,5 @@
 # examples/quickstart.cc with everything static but the C and C++ libraries, stripped.
-set(limit 2149580)  # 2.05 MiB; newer compilers than that of Debian 12 make a tenth more
+set(limit 1992294)  # 1.9 MiB; newer compilers than that of Debian 12 make a tenth more
 execute_process(COMMAND ${COMPILER} -dumpversion OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 if(version VERSION_GREATER_EQUAL 13)
   math(EXPR limit "${limit} * 11 / 10")
