@@ -1,4 +1,4 @@
-# One program asks all questions about speed. `./dev bench` runs it.
+# One executable contains all benchmarks. `./dev bench` runs it.
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -8,7 +8,7 @@ pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 find_package(leveldb REQUIRED)
 
-# The README's program with everything linked in but what every machine has.
+# The README's example, with everything statically linked except the system libraries.
 pkg_check_modules(LINKED_IN REQUIRED
   absl_any_invocable absl_cord absl_status absl_statusor absl_strings absl_time libxxhash liblz4)
 add_executable(static_example ${PROJECT_SOURCE_DIR}/examples/quickstart.cc)
@@ -25,20 +25,18 @@ set_target_properties(static_example PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
 add_executable(bench
-  main.cc
-  harness/child.cc harness/measure.cc harness/report.cc harness/settings.cc
-  limits/files.cc limits/frames.cc limits/futex.cc limits/ring.cc
-  peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
-  peers/sqlite_queue.cc peers/sqlite_store.cc
-  questions/bulk.cc questions/disk.cc questions/follow.cc questions/footprint.cc questions/groups.cc
-  questions/jobs.cc questions/kafka.cc questions/keys.cc questions/open.cc questions/outbox.cc
-  questions/poll.cc questions/process.cc questions/questions.cc questions/replicas.cc
-  questions/scale.cc questions/shared.cc questions/streams.cc questions/topics.cc
-  questions/wake_up.cc questions/workload.cc)
+  main.cc harness/child.cc harness/measure.cc harness/report.cc harness/settings.cc
+  baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc peers/leveldb_store.cc
+  peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc peers/sqlite_queue.cc
+  peers/sqlite_store.cc workloads/bulk.cc workloads/disk.cc workloads/follow.cc
+  workloads/footprint.cc workloads/groups.cc workloads/jobs.cc workloads/kafka.cc workloads/keys.cc
+  workloads/open.cc workloads/outbox.cc workloads/poll.cc workloads/process.cc
+  workloads/benchmarks.cc workloads/replicas.cc workloads/scale.cc workloads/shared.cc
+  workloads/streams.cc workloads/topics.cc workloads/wake_up.cc workloads/workload.cc)
 add_dependencies(bench eventlog_tool static_example)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}
-  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components)  # what Kafka's clients send
+  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components)  # to encode Kafka requests
 target_include_directories(bench SYSTEM PRIVATE ${EVENTLOG_LMDB_INCLUDE})
 target_compile_definitions(bench PRIVATE
   EVENTLOG_BENCH_COMPILER="${CMAKE_CXX_COMPILER}"

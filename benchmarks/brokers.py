@@ -1,8 +1,8 @@
-"""What the brokers of the test packages cost: python brokers.py RELEASE, with the folder of `./dev release`.
+"""Measures the brokers of the test packages: python brokers.py RELEASE, with the output folder of `./dev release`.
 
-It needs node, java and kcat, wasmtime in this Python, and kafka-clients in CLASSPATH. Each broker is a process of its
-own here. Start: until it answers, the median of five. Memory: what the process has then. Records: kcat sends a million
-of 100 bytes to a broker that has had as many before, and reads them.
+Needs node, java and kcat, wasmtime in this Python, and kafka-clients in CLASSPATH. Each broker runs as a separate
+process. Start: the time until it responds, as the median of five. Memory: its resident size at that point. Records:
+kcat sends and then reads a million records of 100 bytes, after a warm-up with as many.
 """
 
 import os

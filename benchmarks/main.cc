@@ -1,36 +1,35 @@
-// Measures how fast eventlog is, compared with programs that one could use instead, and with the
-// limits of the machine.
+// Benchmarks eventlog against alternative systems and against hardware baselines.
 //
 //   bench [--quick] [--json FILE] [--compare FILE] [--directory DIR] [NAME…]
 //
-// Values have 100 bytes and keys 8 bytes, unless a row says otherwise. docs/performance.md
+// Values have 100 bytes and keys 8 bytes, unless a benchmark states otherwise. docs/performance.md
 // describes the method.
 #include <algorithm>
 #include <string>
 
 #include "harness/measure.h"
 #include "harness/report.h"
-#include "questions/questions.h"
+#include "workloads/benchmarks.h"
 
 namespace eventlog::bench {
 namespace {
 
-bool IsAsked(const Question& question, const Settings& settings) {
+bool IsSelected(const Benchmark& benchmark, const Settings& settings) {
   return settings.names.empty() ||
          std::any_of(settings.names.begin(), settings.names.end(),
-                     [&](const std::string& name) { return question.name.starts_with(name); });
+                     [&](const std::string& name) { return benchmark.name.starts_with(name); });
 }
 
 void Run(const Settings& settings) {
-  const Questions all = AllQuestions(settings);
-  const bool any = std::any_of(all.begin(), all.end(), [&](const Question& question) {
-    return IsAsked(question, settings);
+  const Benchmarks all = AllBenchmarks(settings);
+  const bool any = std::any_of(all.begin(), all.end(), [&](const Benchmark& benchmark) {
+    return IsSelected(benchmark, settings);
   });
-  Check(any, "no row has such a name");
+  Check(any, "no benchmark matches the given names");
   PrintMachine(settings);
   Report report(settings);
-  for (const Question& question : all) {
-    if (IsAsked(question, settings)) report.Ask(question);
+  for (const Benchmark& benchmark : all) {
+    if (IsSelected(benchmark, settings)) report.Measure(benchmark);
   }
   report.WriteJson();
   report.PrintSummary();

@@ -1,7 +1,7 @@
 #!/bin/bash
-# How fast a log gets into a cluster of Apache Kafka: by `eventlog mirror`, and by Kafka's own
-# MirrorMaker 2, which reads the log from `eventlog serve`. Prints the seconds from the first record
-# there to the last, and the records per second.
+# Measures how fast a log is copied to an Apache Kafka cluster: by `eventlog mirror`, and by Kafka's
+# MirrorMaker 2, which reads the log from `eventlog serve`. Prints the seconds between the arrival of
+# the first and the last record, and the records per second.
 # usage: benchmarks/mirror.sh [RECORDS], after ./dev build and ./dev setup servers
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -52,7 +52,7 @@ until (: >"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do sleep 0.2; done
 seq "$records" | awk '{ printf "%08d:%0100d\n", $1 % 10000, $1 }' |
   "$tool" produce "$work/shop" orders --key-delimiter :
 
-# count <topic>: its offsets there. A transaction takes one more in each partition.
+# count <topic>: sums the topic's end offsets in the cluster. A transaction adds one per partition.
 count() {
   local partition sum=0 end
   for ((partition = 0; partition < partitions; ++partition)); do
@@ -62,7 +62,7 @@ count() {
   echo "$sum"
 }
 
-# measure <name> <topic>: from the first record there to the last.
+# measure <name> <topic>: times the arrival of the records, from the first to the last.
 measure() {
   local begin
   until [ "$(count "$2")" -gt 0 ]; do sleep 0.05; done

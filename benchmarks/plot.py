@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Draws what `./dev bench --json FILE` wrote: plot.py FILE > bars.svg
+"""Plots the output of `./dev bench --json FILE`: plot.py FILE > bars.svg
 
-Each row that has a bar is drawn against it, on a logarithmic axis: to the right of the line it is met.
-The thin line is the spread of the repetitions.
+Each benchmark that has a target ("bar") is drawn relative to it, on a logarithmic axis: right of the line, the target
+is met. The thin line is the range of the repetitions.
 """
 
 import json
@@ -15,14 +15,14 @@ ROW_PX = 18
 LABEL_PX = 330
 WIDTH_PX = 900
 TOP_PX = 48
-FARTHEST = 32  # times better or worse; what lies beyond is drawn at the edge
+FARTHEST = 32  # the axis limit, as a factor; larger values are drawn at the edge
 
-Row = dict[str, Any]  # of the report
-Spread = tuple[float, float, float]  # a figure, the lowest and the highest of the repetitions
+Row = dict[str, Any]  # one benchmark of the report
+Spread = tuple[float, float, float]  # a result, and its minimum and maximum over the repetitions
 
 
 def figures(row: Row) -> Spread:
-    """The figure that is held to the bar, and its spread."""
+    """Returns the result that is compared with the target, and its range."""
     figure = row["value"] if row["ratio"] is None else row["ratio"]
     low = figure if row["low"] is None else row["low"]
     high = figure if row["high"] is None else row["high"]
@@ -30,7 +30,7 @@ def figures(row: Row) -> Spread:
 
 
 def against_bar(row: Row) -> Spread | None:
-    """How many times better than the bar, and the spread of that; None: there is no such number."""
+    """Returns the factor by which the result beats its target, with its range, or None if that is undefined."""
     figure, low, high = figures(row)
     bar = row["bar"]
     if bar is None or min(figure, low, high, bar) <= 0:

@@ -16,7 +16,7 @@ PAGES = (HERE.parent / "docs/performance.md", HERE / "README.md")
 
 Row = dict[str, Any]  # of the report
 
-# The units of the report as the page writes them, each from the size on that is given.
+# Display units for each unit of the report, as (scale, suffix). A suffix applies from its scale upward.
 UNITS: dict[str, list[tuple[float, str]]] = {
     "million records/s": [(1, " M/s")],
     "records/s": [(1, "/s"), (1e6, " M/s")],

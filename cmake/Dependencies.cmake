@@ -1,5 +1,5 @@
-# What the core needs. Targets that the host has defined are taken, and nothing is looked for in
-# their place. GLOBAL: the host links what the core needs, in its own directories.
+# Dependencies of the core. Targets that the parent project has defined are used without a search.
+# They are GLOBAL, because the parent project links them in its own directories.
 if(NOT TARGET absl::status)
   find_package(absl REQUIRED GLOBAL)
 endif()

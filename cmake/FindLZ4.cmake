@@ -1,5 +1,5 @@
-# LZ4::lz4, the name that LZ4's own package gives it: Debian ships that library without a CMake
-# package. Used here and, installed, by eventlogConfig.cmake.
+# Defines LZ4::lz4, the target name of LZ4's own CMake package, which Debian does not ship. Used by
+# this build and, after installation, by eventlogConfig.cmake.
 include(FindPackageHandleStandardArgs)
 if(TARGET LZ4::lz4)
   set(LZ4_FOUND TRUE)

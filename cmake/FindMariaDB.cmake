@@ -1,5 +1,5 @@
-# MariaDB::MariaDB, the client library libmariadb, which has no CMake package. Used here and,
-# installed, by the connector mysql.
+# Defines MariaDB::MariaDB for the client library libmariadb, which has no CMake package. Used by
+# this build and, after installation, by the mysql connector.
 include(FindPackageHandleStandardArgs)
 if(TARGET MariaDB::MariaDB)
   set(MariaDB_FOUND TRUE)

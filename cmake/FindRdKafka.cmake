@@ -1,5 +1,5 @@
-# RdKafka::rdkafka, the name that librdkafka's own package gives it: Debian ships that library
-# without a CMake package. Used here and, installed, by eventlog::kafka_client.
+# Defines RdKafka::rdkafka, the target name of librdkafka's own CMake package, which Debian does not
+# ship. Used by this build and, after installation, by eventlog::kafka_client.
 include(FindPackageHandleStandardArgs)
 if(TARGET RdKafka::rdkafka)
   set(RdKafka_FOUND TRUE)

@@ -1,5 +1,5 @@
-# xxHash::xxhash, the name that xxHash's own package gives it: Debian ships that library without a
-# CMake package. Used here and, installed, by eventlogConfig.cmake.
+# Defines xxHash::xxhash, the target name of xxHash's own CMake package, which Debian does not ship.
+# Used by this build and, after installation, by eventlogConfig.cmake.
 include(FindPackageHandleStandardArgs)
 if(TARGET xxHash::xxhash)
   set(xxHash_FOUND TRUE)

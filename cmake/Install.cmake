@@ -1,6 +1,6 @@
-# What `cmake --install` puts where. The installed tree may be moved: nothing in it names a place
-# outside of itself. A library that is a part of another project brings its own targets along:
-# install(EXPORT) then wants the host to export the Abseil that it brought.
+# Rules for `cmake --install`. The installed tree is relocatable: it contains no paths outside
+# itself. If eventlog is a subproject and uses the parent's Abseil targets, install(EXPORT) requires
+# the parent to export those too.
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/eventlog)
@@ -10,7 +10,7 @@ install(TARGETS eventlog eventlog_testing eventlog_replication eventlog_connect 
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/eventlog
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT eventlog_library FILES_MATCHING PATTERN "*.h")
-foreach(name streams text net)  # the last two are of several components
+foreach(name streams text net)  # text and net are shared by several components
   if(TARGET eventlog_${name})
     install(TARGETS eventlog_${name} EXPORT eventlog
       ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
@@ -32,7 +32,7 @@ foreach(name etcd zookeeper)
       DESTINATION ${package_dir} COMPONENT eventlog_library)
   endif()
 endforeach()
-# Each connector has a file that finds its libraries first.
+# Each connector has a config file that first finds its dependencies.
 get_property(connectors GLOBAL PROPERTY EVENTLOG_CONNECTORS)
 foreach(name IN LISTS connectors)
   install(TARGETS eventlog_${name} EXPORT eventlog_${name}
@@ -52,7 +52,7 @@ if(TARGET eventlog_tool)
     RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT eventlog_tool)
 endif()
 
-# The pages, each where the others link to it, and the examples.
+# The documentation, in a layout that preserves its links, and the examples.
 set(pages_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/eventlog)
 install(FILES
   ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
@@ -84,7 +84,7 @@ install(FILES
   ${PROJECT_SOURCE_DIR}/cmake/FindRdKafka.cmake ${PROJECT_SOURCE_DIR}/cmake/FindxxHash.cmake
   DESTINATION ${package_dir} COMPONENT eventlog_library)
 
-# For pkg-config. Absolute directories stay what they are, the others follow the file.
+# For pkg-config. Absolute directories are kept, and the others are relative to the .pc file.
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX
   BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE pc_prefix)
 cmake_path(APPEND pc_libdir "\${prefix}" ${CMAKE_INSTALL_LIBDIR})

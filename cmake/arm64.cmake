@@ -1,5 +1,5 @@
-# Builds for Linux on ARM64 on another Debian machine. `./dev release` puts Debian's libraries for it
-# into build-arm64/sysroot; the C and C++ libraries are the cross compiler's.
+# Cross-compiles for Linux on ARM64 from a Debian machine. `./dev release` puts Debian's ARM64
+# libraries into build-arm64/sysroot; the C and C++ libraries come from the cross compiler.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Runs a linker's command with the archive in the place of each shared library that it names.
+# Runs a linker command with each shared library replaced by its static archive.
 exec "${@/%.so*/.a}"

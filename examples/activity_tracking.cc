@@ -1,7 +1,7 @@
 // Stores the access log of a web site (in Apache's combined format) as events of one topic. Two
 // independent consumers then compute the sessions of visitors and the most popular pages.
 //
-//   activity_tracking DIRECTORY          uses a few lines from this file
+//   activity_tracking DIRECTORY          uses a few built-in sample lines
 //   activity_tracking DIRECTORY FILE     adds the requests of a file to the earlier ones
 //
 // The key of a record is the client, so all requests of a client are in the same partition and in
@@ -122,7 +122,7 @@ absl::Status Run(const std::string& directory, std::istream& lines) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
   EVENTLOG_ASSIGN_OR_RETURN(auto requests, log.OpenTopic("requests", {.partitions = 4}));
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t skipped, Ingest(log, requests, lines));
-  if (skipped > 0) std::cerr << skipped << " lines are no requests\n";
+  if (skipped > 0) std::cerr << skipped << " lines are not valid requests\n";
   EVENTLOG_RETURN_IF_ERROR(ReportSessions(log));
   EVENTLOG_RETURN_IF_ERROR(ReportTopPages(log));
   return log.Close();

@@ -1,5 +1,5 @@
-// Waits for appends in C++20 coroutines: `co_await Send(producer, topic, record)` returns where the
-// record is, or the error. No thread waits meanwhile.
+// Awaits appends in C++20 coroutines: `co_await Send(producer, topic, record)` returns the record's
+// metadata or the error, without blocking a thread.
 //
 //   awaitable DIRECTORY
 //
@@ -45,8 +45,8 @@ class [[nodiscard]] Sending {
   }
   // False when the callback has run already. The coroutine then continues immediately.
   bool await_suspend(std::coroutine_handle<> coroutine) const {
-    void* nobody = nullptr;
-    return outcome_->waiter.compare_exchange_strong(nobody, coroutine.address(),
+    void* no_waiter = nullptr;
+    return outcome_->waiter.compare_exchange_strong(no_waiter, coroutine.address(),
                                                     std::memory_order_acq_rel);
   }
   const Sent& await_resume() const { return outcome_->sent; }
@@ -54,7 +54,7 @@ class [[nodiscard]] Sending {
  private:
   struct Outcome {
     Sent sent;
-    // Null at first, then the coroutine that waits. The address of this Outcome when `sent` is set.
+    // Initially null, then the waiting coroutine. The address of this Outcome once `sent` is set.
     std::atomic<void*> waiter = nullptr;
   };
   std::shared_ptr<Outcome> outcome_ = std::make_shared<Outcome>();
@@ -74,14 +74,14 @@ class [[nodiscard]] Task {
 
   struct promise_type {
     absl::Status status;
-    std::shared_ptr<std::binary_semaphore> through = std::make_shared<std::binary_semaphore>(0);
+    std::shared_ptr<std::binary_semaphore> finished = std::make_shared<std::binary_semaphore>(0);
 
     // Copies the pointer, because another thread may destroy the coroutine as soon as the semaphore
     // is released.
     struct Finish {
       bool await_ready() noexcept { return false; }
       void await_suspend(Handle coroutine) noexcept {
-        const auto copy = coroutine.promise().through;
+        const auto copy = coroutine.promise().finished;
         copy->release();
       }
       void await_resume() noexcept {}
@@ -99,7 +99,7 @@ class [[nodiscard]] Task {
   }
 
   absl::Status Wait() {
-    coroutine_.promise().through->acquire();
+    coroutine_.promise().finished->acquire();
     absl::Status status = std::move(coroutine_.promise().status);
     std::exchange(coroutine_, nullptr).destroy();
     return status;
@@ -126,12 +126,12 @@ absl::Status Run(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
   EVENTLOG_ASSIGN_OR_RETURN(auto orders, log.OpenTopic("orders", {.partitions = 4}));
   EVENTLOG_ASSIGN_OR_RETURN(auto producer, log.NewProducer());
-  std::vector<Task> tasks;  // they run at the same time and share syncs
+  std::vector<Task> tasks;  // they run concurrently and share fsyncs
   for (int i = 0; i < 100; ++i) tasks.push_back(Order(producer, orders, std::to_string(i)));
   for (Task& task : tasks) EVENTLOG_RETURN_IF_ERROR(task.Wait());
   std::cout << tasks.size() << " orders placed and paid\n";
 
-  const std::string large(2 << 20, 'x');  // refused: a record is at most 1 MiB
+  const std::string large(2 << 20, 'x');  // rejected: a record is at most 1 MiB
   const absl::Status refused = Order(producer, orders, large).Wait();
   std::cout << "too large: " << eventlog::ErrorReasonName(eventlog::ReasonOf(refused)) << "\n";
   return log.Close();

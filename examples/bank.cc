@@ -1,6 +1,6 @@
-// A bank whose accounts are the histories of their bookings. Many threads transfer money at the
-// same time. Nobody locks an account: a booking names the version that it was decided on, and the
-// log refuses it if another one was first.
+// An event-sourced bank: each account is the history of its bookings. Many threads transfer money
+// concurrently, without locks. Each booking names the account version that it was based on, and the
+// log rejects it if another booking came first (optimistic concurrency).
 //
 //   bank DIRECTORY [COMMANDS] [THREADS]      default: 10000 commands by 8 threads
 #include <atomic>
@@ -23,7 +23,7 @@ constexpr int64_t kOpeningCents = 10'000;
 
 std::string Number(int account) { return "account-" + std::to_string(account); }
 
-// What one thread knows of an account. Only bookings that it has not seen are read again.
+// One thread's cached state of an account. Only bookings that it has not seen yet are read.
 struct Account {
   int64_t cents = 0;
   int64_t version = eventlog::kNoRecord;
@@ -58,7 +58,7 @@ class Teller {
                   {.key = from, .value = std::to_string(-cents), .expected_version = payer.version})
           .Append(bookings_, {.key = to, .value = std::to_string(cents)});
       const absl::Status written = log_->Write(batch);
-      if (absl::IsAborted(written)) continue;  // somebody else was first: decide again
+      if (absl::IsAborted(written)) continue;  // conflict: reread and retry
       EVENTLOG_RETURN_IF_ERROR(written);
       ++counts_->done;
       return absl::OkStatus();
@@ -67,8 +67,8 @@ class Teller {
 
  private:
   absl::Status CatchUp(const std::string& number, Account* account) {
-    EVENTLOG_RETURN_IF_ERROR(bookings_.History(number, account->version + 1, &news_));
-    for (const eventlog::RecordView& booking : news_) account->Apply(booking);
+    EVENTLOG_RETURN_IF_ERROR(bookings_.History(number, account->version + 1, &new_bookings_));
+    for (const eventlog::RecordView& booking : new_bookings_) account->Apply(booking);
     return absl::OkStatus();
   }
 
@@ -76,7 +76,7 @@ class Teller {
   const eventlog::Topic bookings_;
   Counts* const counts_;
   std::map<std::string, Account> accounts_;
-  eventlog::ConsumerRecords news_;
+  eventlog::ConsumerRecords new_bookings_;
 };
 
 absl::Status OpenAccounts(const eventlog::Topic& bookings) {
@@ -86,7 +86,7 @@ absl::Status OpenAccounts(const eventlog::Topic& bookings) {
                                              .value = std::to_string(kOpeningCents),
                                              .expected_version = eventlog::kNoRecord})
                                     .status();
-    if (!absl::IsAborted(opened)) EVENTLOG_RETURN_IF_ERROR(opened);  // else it was there before
+    if (!absl::IsAborted(opened)) EVENTLOG_RETURN_IF_ERROR(opened);  // Aborted: it already exists
   }
   return absl::OkStatus();
 }
@@ -113,10 +113,10 @@ absl::Status Work(eventlog::Log* log, const eventlog::Topic& bookings, int comma
   std::cout << counts.done << " transfers, " << counts.refused << " refused for lack of money, "
             << counts.repeated << " decided again\n";
   if (counts.done + counts.refused == commands) return absl::OkStatus();
-  return absl::InternalError("a command got lost");
+  return absl::InternalError("a command was lost");
 }
 
-// Replays all bookings: no account was ever below zero, and no money came or went.
+// Replays all bookings, and checks that no account was ever overdrawn and the total is unchanged.
 absl::Status Audit(eventlog::Log* log) {
   EVENTLOG_ASSIGN_OR_RETURN(auto consumer, log->NewConsumer({.topics = {"bookings"}}));
   std::map<std::string, int64_t> accounts;
@@ -141,7 +141,7 @@ absl::Status Audit(eventlog::Log* log) {
 
 absl::Status Run(const std::string& directory, int commands, int threads) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
-  // With kDisk, the default, a booking also survives a power cut, and takes the time of a sync.
+  // With kDisk, the default, a booking also survives power loss, at the cost of an fsync.
   EVENTLOG_ASSIGN_OR_RETURN(auto bookings,
                             log.OpenTopic("bookings", {.partitions = 8,
                                                        .durability = eventlog::Durability::kProcess,

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 
 absl::StatusOr<Child> Child::Start(const std::vector<std::string>& arguments) {
-  signal(SIGPIPE, SIG_IGN);  // so that answering a dead child does not end this program
+  signal(SIGPIPE, SIG_IGN);  // writing to a dead child must not kill this process
   std::array<int, 2> up = {-1, -1};
   std::array<int, 2> down = {-1, -1};
   if (pipe(up.data()) != 0 || pipe(down.data()) != 0) {
@@ -61,7 +61,7 @@ absl::StatusOr<std::string> Child::ReadLine() {
     if (c == '\n') return line;
     line.push_back(static_cast<char>(c));
   }
-  return absl::OutOfRangeError("the child says no more");
+  return absl::OutOfRangeError("end of the child's output");
 }
 
 void Child::Answer() {
@@ -81,8 +81,8 @@ absl::Status Child::Wait() {
   return absl::UnknownError(absl::StrCat("exit code ", WEXITSTATUS(how)));
 }
 
-void SayToParent(const std::string& line) {
+void ReportToParent(const std::string& line) {
   std::cout << line << std::endl;
   std::string answer;
-  if (!std::getline(std::cin, answer)) std::_Exit(1);  // the parent is gone
+  if (!std::getline(std::cin, answer)) std::_Exit(1);  // the parent has exited
 }

@@ -19,22 +19,22 @@ class Child {
   Child& operator=(Child&&) = delete;
   ~Child();
 
-  // The next line that the child has printed, without the newline. OutOfRange after the last line.
+  // Returns the child's next output line, without the newline. OutOfRange after the last line.
   absl::StatusOr<std::string> ReadLine();
   // Lets the child continue after it has printed a line.
   void Answer();
-  // Sends SIGKILL, like the kernel when it runs out of memory. The child cannot react to it.
+  // Sends SIGKILL, like the kernel's OOM killer. The child cannot handle it.
   void Kill();
-  // Waits until the child has ended. OK when it has ended by itself and successfully.
+  // Waits for the child to exit. Returns OK if it exited normally with status 0.
   absl::Status Wait();
 
  private:
   Child() = default;
 
-  pid_t pid_ = -1;  // −1: the child has ended
+  pid_t pid_ = -1;  // −1: the child has exited
   std::FILE* from_ = nullptr;
   std::FILE* to_ = nullptr;
 };
 
-// Called by the child: sends a line to the parent and waits for its answer.
-void SayToParent(const std::string& line);
+// Called by the child: sends a line to the parent and waits for its reply.
+void ReportToParent(const std::string& line);

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kFolder = "/var/log";
 constexpr std::string_view kName = "dpkg.log";
 
-// How often the file was rotated: 0 for dpkg.log, 2 for dpkg.log.2.gz, −1 for other files.
+// Returns the rotation count: 0 for dpkg.log, 2 for dpkg.log.2.gz, −1 for other files.
 int Rotations(std::string_view name) {
   if (!name.starts_with(kName)) return -1;
   name.remove_prefix(kName.size());
@@ -120,7 +120,8 @@ absl::StatusOr<std::vector<InstalledPackage>> QueryDpkg() {
   std::vector<InstalledPackage> packages;
   for (const auto row : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
     const std::vector<std::string> field = absl::StrSplit(row, '\t');
-    if (field.size() != 5) return absl::DataLossError(absl::StrCat("dpkg-query says: ", row));
+    if (field.size() != 5)
+      return absl::DataLossError(absl::StrCat("unexpected dpkg-query output: ", row));
     // binary:Package has the architecture only if several can be installed together.
     packages.push_back({.package = field[0].substr(0, field[0].find(':')),
                         .architecture = field[1],
@@ -128,6 +129,6 @@ absl::StatusOr<std::vector<InstalledPackage>> QueryDpkg() {
                         .state = field[3],
                         .version = field[4]});
   }
-  if (packages.empty()) return absl::NotFoundError("dpkg-query knows no package");
+  if (packages.empty()) return absl::NotFoundError("dpkg-query lists no packages");
   return packages;
 }

@@ -8,10 +8,10 @@
 
 #include "absl/status/statusor.h"
 
-// The log's files, oldest first.
+// Returns the log's files, oldest first.
 std::vector<std::string> DpkgLogFiles();
 
-// All lines of these files, in order. The files may be compressed with gzip.
+// Returns all lines of these files, in order. The files may be compressed with gzip.
 absl::StatusOr<std::vector<std::string>> ReadLines(const std::vector<std::string>& files);
 
 // A line of the log about a package.
@@ -24,8 +24,8 @@ struct DpkgEvent {
   std::string_view version;       // only in status lines; "<none>" when there is none
 };
 
-// The result views `line`. nullopt for a line that is not about a package (startup, conffile) or is
-// incomplete.
+// Parses a line; the result points into `line`. Returns nullopt for a line that is incomplete or
+// not about a package (startup, conffile).
 std::optional<DpkgEvent> ParseDpkgLine(std::string_view line);
 
 // A row of dpkg's database.

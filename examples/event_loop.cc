@@ -26,7 +26,7 @@ absl::Status Watch(int epoll, int fd) {
 
 // Waits until a descriptor is ready or the log's next task is due. Returns the descriptor, or −1.
 absl::StatusOr<int> WaitForEvent(int epoll, const eventlog::Log& log) {
-  // Rounds up, so that the loop does not wake too early. Limits an infinite duration.
+  // Round up, so that the loop does not wake too early, and cap an infinite duration.
   const absl::Duration idle = std::min(log.UntilMaintenance(), absl::Hours(1));
   const auto timeout_ms = absl::ToInt64Milliseconds(absl::Ceil(idle, absl::Milliseconds(1)));
   epoll_event event = {};

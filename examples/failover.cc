@@ -1,11 +1,11 @@
-// A service on several machines that survives the loss of one without anybody's help. Start it two
-// or three times, each with a directory and an address of its own. One takes orders; when that is
-// killed, another one goes on, and no order is missing or there twice.
+// A replicated service with automatic failover. Start it two or three times, each with its own
+// directory and address. One instance takes orders; when it is killed, another one takes over, and
+// no order is lost or duplicated.
 //
 //   failover RECORD DIRECTORY ADDRESS
 //
-// RECORD is a file that all of them can reach. It says who leads; etcd and ZooKeeper can keep that
-// too (eventlog/etcd_coordinator.h, eventlog/zookeeper_coordinator.h).
+// RECORD is a file that all instances can reach. It records the leader; etcd and ZooKeeper can do
+// that too (eventlog/etcd_coordinator.h, eventlog/zookeeper_coordinator.h).
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -23,8 +23,8 @@
 
 namespace {
 
-// Any place where a value can be replaced only by whoever knows its version will do. Here it is a
-// file with the version in its first line, and a lock.
+// Any store with compare-and-set can be the coordinator. This one is a locked file with the version
+// in its first line.
 class RecordFile final : public eventlog::Coordinator {
  public:
   explicit RecordFile(std::string path)
@@ -59,11 +59,11 @@ class RecordFile final : public eventlog::Coordinator {
   }
   absl::Status Replace(int64_t version, std::string_view value) const {
     EVENTLOG_ASSIGN_OR_RETURN(const Entry current, Load());
-    if (current.version != version) return absl::AbortedError("somebody else was faster");
+    if (current.version != version) return absl::AbortedError("the version has changed");
     std::ofstream file(path_ + ".new", std::ios::binary);
     file << version + 1 << "\n" << value;
     file.close();
-    if (!file) return absl::UnavailableError("cannot write " + path_);  // the old one stays
+    if (!file) return absl::UnavailableError("cannot write " + path_);  // the old file is intact
     std::filesystem::rename(path_ + ".new", path_);
     return absl::OkStatus();
   }
@@ -100,9 +100,9 @@ absl::Status Run(const std::string& record, const std::string& directory,
     EVENTLOG_RETURN_IF_ERROR(replica.AwaitLeadership());
     const absl::Status status = TakeOrders(replica.log(), address);
     std::cout << address << ": " << status << std::endl;
-    const bool goes_on = eventlog::ReasonOf(status) == eventlog::ErrorReason::kNotLeader ||
-                         absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
-    if (!goes_on) return status;
+    const bool is_transient = eventlog::ReasonOf(status) == eventlog::ErrorReason::kNotLeader ||
+                              absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+    if (!is_transient) return status;
   }
 }
 

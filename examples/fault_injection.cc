@@ -1,5 +1,5 @@
-// Tests how a service that uses a log reacts when the disk is full or a sync fails, and that it
-// loses no acknowledged record when the power fails at any call. It needs no real disk.
+// Tests how a service that uses a log reacts to a full disk or a failed fsync, and that it loses no
+// acknowledged record on power loss at any file system call. It needs no real disk.
 //
 //   fault_injection     exits with 1 when a check fails
 #include <iostream>
@@ -38,8 +38,8 @@ class Payments {
         payments_.Append({.key = id, .value = std::string(1000, 'x')}).status();
     if (appended.ok()) return Answer::kTaken;
     if (eventlog::IsRetriable(appended)) return Answer::kTryLater;  // a full disk
-    // A write or a sync has failed, and the log has stopped. After Reopen it is known which records
-    // exist.
+    // A write or an fsync has failed, and the log is poisoned. After Reopen we can check which
+    // records exist.
     if (!log_.Reopen().ok()) return Answer::kStopped;
     const absl::StatusOr<bool> is_there = IsTaken(id);
     if (!is_there.ok()) return Answer::kStopped;
@@ -73,12 +73,12 @@ void Check(bool holds, std::string_view what) {
 
 void CheckTaken(Payments* service, const std::vector<std::string>& taken) {
   for (const std::string& id : taken) {
-    Check(service->IsTaken(id).value_or(false), id + ", which was taken, is there");
+    Check(service->IsTaken(id).value_or(false), id + ", which was taken, is in the log");
   }
 }
 
 eventlog::LogOptions OptionsOn(eventlog::FileSystem* disk) {
-  // A small journal is full soon. Without a background thread all runs are equal.
+  // A small journal fills up quickly. Without a background thread, runs are deterministic.
   return {.directory = "payments",
           .background_thread = false,
           .max_write_bytes = 512 << 10,
@@ -87,11 +87,11 @@ eventlog::LogOptions OptionsOn(eventlog::FileSystem* disk) {
           .tuning = {.journal_bytes = 1 << 20}};
 }
 
-void TestAFullDiskPasses() {
+void TestRecoversFromAFullDisk() {
   eventlog::MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   Payments service;
-  Check(service.Start(OptionsOn(&disk)).ok(), "it starts");
+  Check(service.Start(OptionsOn(&disk)).ok(), "the service starts");
   // From now on no file can grow. The log first uses the space that it has reserved before.
   disk.FailAll("Allocate", Fault::kDiskFull);
   std::vector<std::string> taken;
@@ -101,42 +101,43 @@ void TestAFullDiskPasses() {
     answer = service.Take(id);
     if (answer == Payments::Answer::kTaken) taken.push_back(std::move(id));
   }
-  Check(answer == Payments::Answer::kTryLater, "on a full disk it says: later");
-  Check(!taken.empty(), "before that it takes payments");
+  Check(answer == Payments::Answer::kTryLater, "a full disk returns kTryLater");
+  Check(!taken.empty(), "payments are taken until the disk is full");
   disk.Heal();
-  Check(service.Take("later") == Payments::Answer::kTaken, "it goes on when there is space again");
+  Check(service.Take("later") == Payments::Answer::kTaken, "payments resume when space is freed");
   CheckTaken(&service, {taken.front(), taken.back(), "later"});
 }
 
-void TestAFailedSyncIsNoAnswer() {
+void TestOutcomeOfAFailedSyncIsAccurate() {
   eventlog::MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   Payments service;
-  Check(service.Start(OptionsOn(&disk)).ok(), "it starts");
-  Check(service.Take("first") == Payments::Answer::kTaken, "it takes a payment");
+  Check(service.Start(OptionsOn(&disk)).ok(), "the service starts");
+  Check(service.Take("first") == Payments::Answer::kTaken, "the service takes a payment");
   disk.FailNext("SyncData", Fault::kIoError);
   const bool taken = service.Take("second") == Payments::Answer::kTaken;
   memory.CutPower();
   Payments after;
-  Check(after.Start(OptionsOn(&memory)).ok(), "it starts after a power cut");
-  Check(after.IsTaken("second").value_or(!taken) == taken, "what it said is what is there");
+  Check(after.Start(OptionsOn(&memory)).ok(), "the service restarts after power loss");
+  Check(after.IsTaken("second").value_or(!taken) == taken, "the reported outcome matches the log");
   CheckTaken(&after, {"first"});
 }
 
-void TestABrokenDiskStopsIt() {
+void TestStopsOnABrokenDisk() {
   eventlog::MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   Payments service;
-  Check(service.Start(OptionsOn(&disk)).ok(), "it starts");
+  Check(service.Start(OptionsOn(&disk)).ok(), "the service starts");
   disk.FailAll("SyncData", Fault::kIoError);
-  Check(service.Take("first") == Payments::Answer::kStopped, "on a broken disk it stops");
+  Check(service.Take("first") == Payments::Answer::kStopped, "the service stops on a broken disk");
   disk.Heal();
-  Check(service.Take("first") == Payments::Answer::kTryLater, "on a mended one it recovers");
-  Check(service.Take("first") == Payments::Answer::kTaken, "and goes on");
+  Check(service.Take("first") == Payments::Answer::kTryLater,
+        "the service recovers on a repaired disk");
+  Check(service.Take("first") == Payments::Answer::kTaken, "the service takes payments again");
 }
 
-// The power fails before the first call of the file system, then before the second, and so on.
-void TestAPowerCutTakesNothingBack() {
+// Simulates power loss before the first file system call, then before the second, and so on.
+void TestPaymentsSurvivePowerLoss() {
   bool finished = false;
   for (int64_t last = 0; !finished; ++last) {
     eventlog::MemoryFileSystem memory;
@@ -156,19 +157,19 @@ void TestAPowerCutTakesNothingBack() {
       memory.CutPower();
     }
     Payments after;
-    Check(after.Start(OptionsOn(&memory)).ok(), "it starts after a power cut");
+    Check(after.Start(OptionsOn(&memory)).ok(), "the service restarts after power loss");
     CheckTaken(&after, taken);
-    Check(!finished || taken.size() == 3, "with power it takes them all");
+    Check(!finished || taken.size() == 3, "without power loss all payments are taken");
   }
 }
 
 }  // namespace
 
 int main() {
-  TestAFullDiskPasses();
-  TestAFailedSyncIsNoAnswer();
-  TestABrokenDiskStopsIt();
-  TestAPowerCutTakesNothingBack();
+  TestRecoversFromAFullDisk();
+  TestOutcomeOfAFailedSyncIsAccurate();
+  TestStopsOnABrokenDisk();
+  TestPaymentsSurvivePowerLoss();
   std::cout << (failures == 0 ? "all checks hold\n" : "some checks failed\n");
   return failures == 0 ? 0 : 1;
 }

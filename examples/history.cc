@@ -57,7 +57,7 @@ std::string Text(const std::string& state, const std::string& version) {
   return state == kNotInstalled ? state : absl::StrCat(state, " ", version);
 }
 
-// The state of the package in this architecture, or in any architecture if it is empty.
+// Returns the package's state in this architecture, or in any if `architecture` is empty.
 std::string Actual(const std::vector<InstalledPackage>& rows, const std::string& architecture) {
   for (const InstalledPackage& row : rows) {
     if (architecture.empty() || row.architecture == architecture) {
@@ -70,15 +70,16 @@ std::string Actual(const std::vector<InstalledPackage>& rows, const std::string&
 }  // namespace
 
 absl::Status Ingest(const std::string& directory, const std::vector<std::string>& lines,
-                    const std::function<void(const Progress&)>& told) {
+                    const std::function<void(const Progress&)>& on_progress) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
   EVENTLOG_ASSIGN_OR_RETURN(auto topic, log.OpenTopic(kTopic, {.partitions = 4}));
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t begin, Cursor(log));
   const int64_t end = static_cast<int64_t>(lines.size());
-  if (begin > end) return absl::OutOfRangeError("the log has been rotated away below the cursor");
+  if (begin > end)
+    return absl::OutOfRangeError("dpkg's log was rotated and is now shorter than the cursor");
   const int64_t chunk = std::clamp<int64_t>(end / 16, 1, kMaxChunkLines);
   Progress progress = {begin, log.recovery_report()};
-  told(progress);
+  on_progress(progress);
   eventlog::WriteBatch batch;
   while (progress.lines < end) {
     const int64_t next = std::min(progress.lines + chunk, end);
@@ -90,7 +91,7 @@ absl::Status Ingest(const std::string& directory, const std::vector<std::string>
     batch.CommitOffsets({.group = kGroup}, {&cursor, 1});
     EVENTLOG_RETURN_IF_ERROR(log.Write(batch));
     progress.lines = next;
-    told(progress);
+    on_progress(progress);
   }
   return log.Close();
 }

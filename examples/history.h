@@ -19,23 +19,23 @@ inline constexpr const char* kGroup = "package_history";
 // The progress of Ingest.
 struct Progress {
   int64_t lines = 0;                       // lines that are done, with or without an event
-  eventlog::RecoveryReport recovery = {};  // of this run's Log::Open
+  eventlog::RecoveryReport recovery = {};  // from this run's Log::Open
 };
 
-// Appends the lines that are not in the log in `directory` yet. Calls `told` once before the first
-// line, and each time a chunk of lines is durable. If the process is killed, the next call
-// continues where this one was, because each chunk and the new position are one atomic write.
+// Appends the lines that are not in the log in `directory` yet. Calls `on_progress` once before the
+// first line, and each time a chunk of lines is durable. If the process is killed, the next call
+// resumes at the same position, because each chunk and the new position are one atomic write.
 absl::Status Ingest(const std::string& directory, const std::vector<std::string>& lines,
-                    const std::function<void(const Progress&)>& told);
+                    const std::function<void(const Progress&)>& on_progress);
 
 // The state of one package in one architecture, according to the log.
 struct PackageState {
   std::string state = "not-installed";
   std::string version;
-  int64_t line = -1;  // the line with this state
+  int64_t line = -1;  // the line that set this state
 };
 
-// The result of all events.
+// The state after applying all events.
 struct History {
   std::map<std::string, std::map<std::string, PackageState>> packages;  // by name, architecture
   std::map<std::string, int64_t> actions;                               // how often each occurred

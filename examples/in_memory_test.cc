@@ -1,5 +1,5 @@
-// Tests a service that uses a log: in memory, with a clock that the test moves. This takes
-// milliseconds and needs no temporary files. Changing one option runs the same test on disk.
+// Tests a service that uses a log: in memory, with a manual clock. This takes milliseconds and
+// needs no temporary files. Changing one option runs the same test on disk.
 //
 //   in_memory_test DIRECTORY     exits with 1 when a check fails
 #include <iostream>
@@ -60,34 +60,35 @@ void CheckOk(const absl::Status& status, std::string_view what) {
 }
 
 // The test. `clock` is the one in `options`, so an hour passes immediately.
-void TestLoginsAreForgotten(const eventlog::LogOptions& options, eventlog::ManualClock* clock) {
+void TestLoginsExpire(const eventlog::LogOptions& options, eventlog::ManualClock* clock) {
   Logins service;
-  CheckOk(service.Start(options), "it starts");
+  CheckOk(service.Start(options), "the service starts");
   CheckOk(service.Login("ann"), "ann logs in");
   clock->Advance(absl::Minutes(50));
   CheckOk(service.Login("bob"), "bob logs in");
   CheckIs<int64_t>(service.Count(), 2, "both are counted");
   clock->Advance(absl::Hours(2));
   CheckOk(service.Maintain(), "retention runs");
-  CheckIs<int64_t>(service.Count(), 0, "after two hours nobody is");
+  CheckIs<int64_t>(service.Count(), 0, "both logins expire after two hours");
   CheckOk(service.Login("cid"), "cid logs in");
   CheckIs<int64_t>(service.Count(), 1, "cid is counted");
-  CheckOk(service.Stop(), "it stops");
+  CheckOk(service.Stop(), "the service stops");
 }
 
-// This test needs a disk. A simulated one keeps its files after Close and can lose its power.
-void TestLoginsSurviveAPowerCut() {
+// This test needs a disk. The simulated one keeps its files after Close, and can simulate power
+// loss.
+void TestLoginsSurvivePowerLoss() {
   eventlog::ManualClock clock;
   eventlog::MemoryFileSystem disk;
   const eventlog::LogOptions options = {
       .directory = "logins", .clock = &clock, .file_system = &disk};
   Logins before;
-  CheckOk(before.Start(options), "it starts on a new disk");
-  CheckOk(before.Login("ann"), "ann logs in before the power cut");
+  CheckOk(before.Start(options), "the service starts on a new disk");
+  CheckOk(before.Login("ann"), "ann logs in before the power loss");
   disk.CutPower();
   Logins after;
-  CheckOk(after.Start(options), "it starts after a power cut");
-  CheckIs<int64_t>(after.Count(), 1, "an acknowledged login survives it");
+  CheckOk(after.Start(options), "the service restarts after power loss");
+  CheckIs<int64_t>(after.Count(), 1, "an acknowledged login survives power loss");
 }
 
 }  // namespace
@@ -98,9 +99,9 @@ int main(int argc, char** argv) {
     return 1;
   }
   eventlog::ManualClock clock;
-  TestLoginsAreForgotten({.memory = true, .clock = &clock}, &clock);
-  TestLoginsAreForgotten({.directory = argv[1], .clock = &clock}, &clock);
-  TestLoginsSurviveAPowerCut();
+  TestLoginsExpire({.memory = true, .clock = &clock}, &clock);
+  TestLoginsExpire({.directory = argv[1], .clock = &clock}, &clock);
+  TestLoginsSurvivePowerLoss();
   std::cout << (failures == 0 ? "all checks hold\n" : "some checks failed\n");
   return failures == 0 ? 0 : 1;
 }

@@ -1,9 +1,10 @@
-// A work queue: invitations that several workers mail. Each goes to one worker, at its time and not
-// before. If the server is busy it is tried again, later and later; an address that does not exist
-// is set aside as a dead letter. A receipt and the end of its job are written together, so whenever
-// the program is killed, each job ends once. The next run goes on.
+// A work queue: several workers mail invitations. Each invitation is delivered to one worker, no
+// earlier than its due time. If the mail server is busy, the job is retried with exponential
+// backoff; an invalid address is dead-lettered. A receipt and the acknowledgement of its job are
+// one atomic write, so each job completes exactly once even if the process is killed. The next run
+// resumes.
 //
-//   job_queue DIRECTORY FILE     mails to the addresses of FILE, and prints what became of each
+//   job_queue DIRECTORY FILE     mails to the addresses of FILE, and prints the outcome of each
 #include <atomic>
 #include <fstream>
 #include <iostream>
@@ -20,7 +21,7 @@ namespace {
 
 constexpr std::size_t kWorkers = 4;
 
-// Stands for a mail server. Returns its receipt. InvalidArgument: there is no such address.
+// Simulates a mail server, and returns its receipt. InvalidArgument: there is no such address.
 absl::StatusOr<std::string> Mail(std::string_view address) {
   static std::atomic<int> requests{0};
   if (address.find('@') == std::string_view::npos) {
@@ -30,7 +31,7 @@ absl::StatusOr<std::string> Mail(std::string_view address) {
   return "invited " + std::string(address);
 }
 
-// Appends the jobs that earlier runs have not. The timestamp says when a job is due.
+// Appends the jobs that earlier runs have not appended. A job's timestamp is its due time.
 absl::Status Enqueue(const eventlog::Topic& jobs, const std::string& file) {
   std::ifstream lines(file);
   if (!lines) return absl::NotFoundError("cannot read " + file);
@@ -44,7 +45,7 @@ absl::Status Enqueue(const eventlog::Topic& jobs, const std::string& file) {
   return absl::OkStatus();
 }
 
-// One worker. Close ends its Poll.
+// Runs one worker, until Close interrupts its Poll.
 absl::Status Work(eventlog::Log& log, eventlog::ShareConsumer& due,
                   const eventlog::Topic& receipts) {
   eventlog::ConsumerRecords jobs;

@@ -3,9 +3,9 @@
 //
 //   log_aggregation DIRECTORY FILE...    runs until SIGTERM or SIGINT and prints its positions
 //
-// Lines and the position after them are written atomically. So after a restart, or a kill, it
-// continues exactly there. It misses only lines that are truncated or deleted before it has read
-// them.
+// Lines and the position after them are written atomically, so after a restart or a kill the
+// program resumes exactly where it stopped. It misses only lines that are truncated or deleted
+// before it has read them.
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -75,8 +75,8 @@ class Tail {
 
  private:
   std::string Name(int age) const { return age == 0 ? path_ : path_ + "." + std::to_string(age); }
-  // How often our file was rotated, and true. If it is gone: one more than the oldest file, and
-  // false.
+  // Returns {how often our file was rotated, true}, or {the oldest file's count + 1, false} if our
+  // file is gone.
   std::pair<int, bool> FindOurs() const {
     int oldest = -1;
     for (int age = 0; age <= oldest + 2; ++age) {  // one may be missing while logrotate runs
@@ -88,7 +88,7 @@ class Tail {
     return {oldest + 1, false};
   }
 
-  // Whether the program that writes it has begun the next file.
+  // Returns whether the writer has moved on to the next file.
   bool Finished() const {
     const int age = FindOurs().first;
     return age > 1 || (age == 1 && std::ifstream(path_).peek() != EOF);
@@ -108,7 +108,7 @@ class Tail {
 
   std::string Read(int64_t offset, std::size_t bytes) {
     std::string text(bytes, '\0');
-    file_.clear(file_.rdstate() & std::ios::badbit);  // an error stays
+    file_.clear(file_.rdstate() & std::ios::badbit);  // keep I/O errors
     file_.seekg(offset).read(text.data(), static_cast<std::streamsize>(bytes));
     text.resize(static_cast<std::size_t>(file_.gcount()));
     return text;

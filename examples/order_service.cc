@@ -1,6 +1,6 @@
 // Stores orders as events (placed, paid, shipped) for two independent groups: analytics, which may
-// read everything again at any time, and notifications, which must not send a mail twice. Each has
-// two consumers that share the work, and one of them dies.
+// reread everything at any time, and notifications, which must not send a mail twice. Each group
+// has two consumers that share the work, and one of them crashes.
 //
 //   order_service DIRECTORY     a second run repeats every event; neither group counts it twice
 #include <algorithm>
@@ -26,7 +26,7 @@ struct Event {
 };
 const Event kEvents[] = {
     {0, "order-1", "placed"}, {5, "order-2", "placed"},   {7, "order-1", "paid"},
-    {8, "order-1", "paid"},  // the bank calls twice
+    {8, "order-1", "paid"},  // the bank reports the payment twice
     {9, "order-3", "placed"}, {30, "order-1", "shipped"}, {31, "order-3", "paid"},
 };
 const absl::Time kOpening = absl::FromUnixSeconds(1772442000);  // 2026-03-02 9:00 UTC
@@ -58,9 +58,10 @@ absl::Status ReadToEnd(eventlog::Consumer& consumer, const Handle& handle) {
   return absl::OkStatus();
 }
 
-// Calls `handle` for what two members of the group are handed, until nothing is left. It commits.
-// The members take turns here; in a service each has a thread. The second one dies as soon as it
-// has work in its hands. It has committed nothing, so the first one gets the same events.
+// Calls `handle`, which must commit, for the records that two group members receive, until none are
+// left. The members take turns here; in a service each has a thread. The second one crashes as soon
+// as it is assigned partitions. It has committed nothing, so the first one receives the same
+// events.
 template <typename Handle>
 absl::Status ReadAsGroup(eventlog::Log& log, const std::string& group, const Handle& handle) {
   std::vector<eventlog::Consumer> members;
@@ -84,8 +85,7 @@ absl::Status ReadAsGroup(eventlog::Log& log, const std::string& group, const Han
 
 int StageOf(std::string_view type) { return type == "placed" ? 1 : type == "paid" ? 2 : 3; }
 
-// Can process repeated events: an order only moves forward, so an event that does not move it is a
-// repetition.
+// Idempotent: an order only moves forward, so an event that does not advance it is a duplicate.
 struct Totals {
   std::map<std::string, int> stages;  // of each order
   int64_t events = 0, repetitions = 0;
@@ -99,7 +99,7 @@ struct Totals {
   }
 };
 
-// Computes the totals from all events in each run. What the group is handed are the new ones.
+// Computes the totals from all events in each run. The group receives only the new events.
 absl::Status Analyse(eventlog::Log& log) {
   std::size_t fresh = 0;
   EVENTLOG_RETURN_IF_ERROR(

@@ -1,12 +1,12 @@
 // The outbox pattern, exactly once from end to end. A service turns requests (lines of a file) into
-// state and events, and writes a change of the state and its event atomically. A relay copies the
-// events to a second log, and writes the copies and its position there atomically. So nothing is
-// lost or doubled, whichever process is killed at any time.
+// state and events, and writes each state change and its event atomically. A relay copies the
+// events to a second log, and writes the copies and its position to that log atomically. Nothing is
+// lost or duplicated, whichever process is killed at any time.
 //
 //   outbox_relay DIRECTORY serve FILE    handles the new requests of FILE
 //   outbox_relay DIRECTORY relay         copies the new events
-//   outbox_relay DIRECTORY both FILE     does both at the same time, in two threads
-//   outbox_relay DIRECTORY print         prints the copied events and checks them with the state
+//   outbox_relay DIRECTORY both FILE     does both concurrently, in two threads
+//   outbox_relay DIRECTORY print         prints the copied events and compares them with the state
 #include <fstream>
 #include <iostream>
 #include <map>
@@ -31,7 +31,7 @@ absl::StatusOr<Clients> LoadState(eventlog::Log& service) {
     EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
     for (const auto& record : records) {
       if (!absl::SimpleAtoi(std::string(record.value()), &clients[std::string(record.key())])) {
-        return absl::DataLossError("a count that is no number");
+        return absl::DataLossError("a stored count is not a number");
       }
     }
   } while (!records.caught_up());
@@ -44,8 +44,8 @@ int64_t Total(const Clients& clients) {
   return total;
 }
 
-// Prints a line at once, so that two threads do not mix their output.
-void SayStart(const std::string& what, int64_t place) {
+// Prints a line in one write, so that the output of two threads is not interleaved.
+void PrintStart(const std::string& what, int64_t place) {
   std::cout << what + " from " + std::to_string(place) + "\n" << std::flush;
 }
 
@@ -58,7 +58,7 @@ absl::Status Serve(eventlog::Log& service, const std::string& file) {
   std::string line;
   const int64_t handled = Total(clients);
   for (int64_t seen = handled; seen > 0 && std::getline(lines, line);) --seen;
-  SayStart("serving", handled);
+  PrintStart("serving", handled);
   eventlog::WriteBatch batch;
   while (std::getline(lines, line)) {
     const std::string client = line.substr(0, line.find(' '));
@@ -77,12 +77,12 @@ absl::StatusOr<eventlog::Consumer> OpenOutbox(eventlog::Log& service,
   EVENTLOG_ASSIGN_OR_RETURN(auto outbox, service.NewConsumer({.topics = {"outbox"}}));
   EVENTLOG_ASSIGN_OR_RETURN(const auto cursor, central.CommittedOffsets("relay"));
   EVENTLOG_RETURN_IF_ERROR(outbox.Seek(cursor));
-  SayStart("relaying", cursor.empty() ? 0 : cursor[0].offset);
+  PrintStart("relaying", cursor.empty() ? 0 : cursor[0].offset);
   return outbox;
 }
 
-// Copies events until somebody calls outbox.Wakeup(), and then the remaining ones. The copies and
-// the new position are written atomically.
+// Copies events until outbox.Wakeup() is called, and then drains the rest. The copies and the new
+// position are written atomically.
 absl::Status Relay(eventlog::Consumer& outbox, eventlog::Log& central) {
   EVENTLOG_ASSIGN_OR_RETURN(auto events, central.OpenTopic("events"));
   eventlog::ConsumerRecords records;
@@ -115,17 +115,18 @@ absl::Status ServeAndRelay(eventlog::Log& service, eventlog::Log& central,
 absl::Status Print(eventlog::Log& service, eventlog::Log& central) {
   EVENTLOG_RETURN_IF_ERROR(central.OpenTopic("events"));
   EVENTLOG_ASSIGN_OR_RETURN(auto consumer, central.NewConsumer({.topics = {"events"}}));
-  Clients told;
+  Clients event_counts;
   eventlog::ConsumerRecords records;
   do {
     EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
     for (const auto& record : records) {
       std::cout << record.value() << "\n";
-      ++told[std::string(record.key())];
+      ++event_counts[std::string(record.key())];
     }
   } while (!records.caught_up());
   EVENTLOG_ASSIGN_OR_RETURN(const Clients clients, LoadState(service));
-  return told == clients ? absl::OkStatus() : absl::DataLossError("events and state differ");
+  return event_counts == clients ? absl::OkStatus()
+                                 : absl::DataLossError("events and state differ");
 }
 
 absl::Status Run(const std::string& directory, const std::string& what, const std::string& file) {

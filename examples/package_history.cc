@@ -1,13 +1,13 @@
 // Stores the history of this machine's packages as events. Reads dpkg's log into a topic, is killed
-// meanwhile, and continues where it was. Then computes the state of every package from the events
-// and compares it with dpkg's database.
+// partway through, and resumes. Then computes the state of every package from the events and
+// compares it with dpkg's database.
 //
 //   package_history              uses a temporary directory and removes it at the end
 //   package_history DIRECTORY    keeps the log there; the next run adds only new events
 //
 // Exits with 1 when there is a difference.
 //
-// As a test it holds [promise:kill].
+// As a test it verifies [promise:kill].
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
@@ -47,12 +47,12 @@ absl::Status RunChild(const std::string& directory, const std::string& end) {
   EVENTLOG_ASSIGN_OR_RETURN(auto lines, ReadLines(DpkgLogFiles()));
   std::size_t count = 0;
   if (!absl::SimpleAtoi(end, &count) || count > lines.size()) {
-    return absl::InvalidArgumentError("dpkg's log has been rotated meanwhile");
+    return absl::InvalidArgumentError("dpkg's log was rotated during the run");
   }
   lines.resize(count);
   return Ingest(directory, lines, [](const Progress& progress) {
-    SayToParent(absl::StrCat(progress.lines, " ", progress.recovery.records_replayed, " ",
-                             progress.recovery.bytes_cut));
+    ReportToParent(absl::StrCat(progress.lines, " ", progress.recovery.records_replayed, " ",
+                                progress.recovery.bytes_cut));
   });
 }
 
@@ -69,7 +69,7 @@ absl::StatusOr<Report> IngestInChild(const std::string& directory, int64_t end, 
     if (words.size() != 3 || !absl::SimpleAtoi(words[0], &report.lines) ||
         !absl::SimpleAtoi(words[1], &report.replayed) ||
         !absl::SimpleAtoi(words[2], &report.cut_bytes)) {
-      return absl::InternalError(absl::StrCat("the child says ", *line));
+      return absl::InternalError(absl::StrCat("unexpected output from the child: ", *line));
     }
     if (first) report.first = report.lines;
     report.time = absl::Now() - begin;
@@ -87,7 +87,7 @@ absl::StatusOr<Report> IngestInChild(const std::string& directory, int64_t end, 
   const absl::Status ended = child.Wait();
   report.killed = kill && absl::IsAborted(ended);
   if (!report.killed && !ended.ok()) {
-    return absl::InternalError(absl::StrCat("the child that ingests: ", ended.ToString()));
+    return absl::InternalError(absl::StrCat("the ingesting child failed: ", ended.ToString()));
   }
   return report;
 }
@@ -110,7 +110,7 @@ absl::Status IngestAll(const std::string& directory, int64_t end) {
               resumed.replayed, resumed.cut_bytes);
   std::printf("          then %" PRId64 " lines in %.0f ms, each chunk one durable, atomic write\n",
               resumed.lines - resumed.first, absl::ToDoubleMilliseconds(resumed.time));
-  if (resumed.first < killed.lines) return absl::DataLossError("acknowledged lines are gone");
+  if (resumed.first < killed.lines) return absl::DataLossError("acknowledged lines were lost");
   if (resumed.lines != end) return absl::DataLossError("not everything was ingested");
   return absl::OkStatus();
 }
@@ -136,22 +136,23 @@ void Print(const Comparison& comparison) {
   }
 }
 
-// Computes the state and compares it with dpkg. Unavailable when dpkg has changed something
-// meanwhile, so that the comparison means nothing.
+// Computes the state and compares it with dpkg. Returns Unavailable if dpkg changed something
+// concurrently, which invalidates the comparison.
 absl::Status FoldAndCompare(const std::string& directory, const std::vector<std::string>& lines) {
   const absl::Time begin = absl::Now();
   EVENTLOG_ASSIGN_OR_RETURN(const History history, Fold(directory, lines));
   const absl::Duration time = absl::Now() - begin;
   EVENTLOG_ASSIGN_OR_RETURN(const auto installed, QueryDpkg());
   EVENTLOG_ASSIGN_OR_RETURN(const auto lines_now, ReadLines(DpkgLogFiles()));
-  if (lines_now != lines) return absl::UnavailableError("dpkg is at work");
+  if (lines_now != lines) return absl::UnavailableError("dpkg is modifying its log");
   const Comparison comparison = Compare(history, installed);
   Print(history, time);
   Print(comparison);
   if (history.missing != 0 || history.doubled != 0) {
-    return absl::DataLossError("events are lost or doubled");
+    return absl::DataLossError("events were lost or duplicated");
   }
-  if (!comparison.mismatches.empty()) return absl::DataLossError("dpkg does not agree");
+  if (!comparison.mismatches.empty())
+    return absl::DataLossError("the state differs from dpkg's database");
   if (history.events < kFewestEvents) {
     return absl::NotFoundError(absl::StrCat("fewer than ", kFewestEvents, " events"));
   }
@@ -186,7 +187,7 @@ int main(int argc, char** argv) {
   if (arguments.empty()) {
     directory = (std::filesystem::temp_directory_path() / "package_history.XXXXXX").string();
     if (mkdtemp(directory.data()) == nullptr) {
-      std::cerr << "package_history: cannot make " << directory << "\n";
+      std::cerr << "package_history: cannot create " << directory << "\n";
       return 1;
     }
   }

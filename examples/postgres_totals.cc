@@ -1,8 +1,8 @@
-// Orders are rows in PostgreSQL. Programs in any language add them, each with an event in the same
-// transaction. This one moves the events into a log, and from there adds them up in another table.
-// Each event counts once, whatever is killed when.
+// Orders are rows in PostgreSQL. Applications in any language add them, each with an event in the
+// same transaction. This program relays the events to a log, and sums them up in another table.
+// Each event counts exactly once, even across crashes.
 //
-//   postgres_totals CONNECTION DIRECTORY    until its input ends: "dbname=shop" /var/lib/shop
+//   postgres_totals CONNECTION DIRECTORY    runs until stdin closes: "dbname=shop" /var/lib/shop
 //
 // docs/howto/postgres.md has the tables.
 #include <iostream>

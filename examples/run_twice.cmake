@@ -1,4 +1,4 @@
-# Runs PROGRAM twice in an empty DIRECTORY: each run sees its own order, and only that.
+# Runs PROGRAM twice in an empty DIRECTORY, and checks that each run sees only its own order.
 file(REMOVE_RECURSE ${DIRECTORY})
 file(MAKE_DIRECTORY ${DIRECTORY})
 foreach(run 1 2)

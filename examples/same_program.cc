@@ -1,5 +1,5 @@
-// One program for a directory and for a cluster of Kafka: an invoice for each order, once, also
-// when it is killed and runs again.
+// One program that runs on either a directory or a Kafka cluster. It writes exactly one invoice per
+// order, even if it is killed and restarted.
 //
 //   same_program shop                     a log in the directory `shop`
 //   same_program kafka://localhost:9092   a cluster

@@ -1,7 +1,7 @@
-// Sensors publish their values over MQTT. This program brings them into a log, and from there into
-// a table of PostgreSQL if it is given one. No value is lost, whatever is killed when.
+// Sensors publish their values over MQTT. This program stores them in a log and, optionally, copies
+// them to a PostgreSQL table. No value is lost, even across crashes.
 //
-//   sensors BROKER DIRECTORY [CONNECTION]    until its input ends:
+//   sensors BROKER DIRECTORY [CONNECTION]    runs until stdin closes:
 //   sensors mqtt://127.0.0.1:1883 /var/lib/plant dbname=plant
 //
 // docs/howto/mqtt.md has the table.
@@ -15,7 +15,7 @@
 
 namespace {
 
-// "sensors/kiln/temperature" is the key of a value of the kiln.
+// The key of a record is its MQTT topic, such as "sensors/kiln/temperature".
 constexpr char kStore[] = R"(
   INSERT INTO temperature(sensor, at, celsius)
     SELECT split_part(key, '/', 2), timestamp, (value->>'celsius')::float8 FROM records)";

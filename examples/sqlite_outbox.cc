@@ -1,6 +1,6 @@
-// A shop with its rows in SQLite. Each sale and its event are one transaction; the event reaches
-// the log by itself, and from there a connector brings it to customers. Whatever is killed when, no
-// sale is without its event, and no event without its sale.
+// A shop that stores its data in SQLite. Each sale and its event are one transaction. The outbox
+// relays the event to the log, and a connector then mails it to the customer. Even across crashes,
+// every sale has its event, and every event has its sale.
 //
 //   sqlite_outbox DIRECTORY    sells three lamps of a stock of two
 #include "eventlog/sqlite_outbox.h"
@@ -27,11 +27,11 @@ absl::Status Sell(sqlite3* shop, eventlog::SqliteOutbox& outbox, const std::stri
   absl::Status sold = outbox.Append(shop, "sales", {.key = customer, .value = "a lamp"});
   if (sold.ok()) sold = Execute(shop, "UPDATE stock SET count = count - 1 WHERE item = 'lamp'");
   if (sold.ok()) return Execute(shop, "COMMIT");
-  static_cast<void>(Execute(shop, "ROLLBACK"));  // takes the event back, too
+  static_cast<void>(Execute(shop, "ROLLBACK"));  // also rolls back the event
   return sold;
 }
 
-// Stands for a service that sends mails. The log keeps its place, so it needs nothing but this.
+// Simulates a mail service. The log stores its offsets, so it only needs to implement Put.
 class Mailer : public eventlog::SinkTask {
  public:
   absl::Status Put(absl::Span<const eventlog::Record> sales,

@@ -1,15 +1,15 @@
 # shellcheck shell=bash
-# Part of ./dev, which sources it: builds the program for each processor, and the packages.
+# Part of ./dev, which sources it: builds the executable for each architecture, and the packages.
 
-# Debian's cross compiler, and its libraries for ARM64 in a folder: the machine's own packages stay
-# as they are.
+# Installs Debian's cross compiler, and unpacks the ARM64 libraries into a folder, so that the
+# machine's own packages are unchanged.
 need_arm64() {
   need g++-aarch64-linux-gnu qemu-user-static
   [ ! -d build-arm64/sysroot ] || return 0
   local apt=$PWD/build-arm64/apt name
   rm -rf "$apt"
   mkdir -p "$apt"/{state,cache,sysroot}
-  for name in libc6 libc6-dev libgcc-s1 libstdc++6; do  # the compiler brings them
+  for name in libc6 libc6-dev libgcc-s1 libstdc++6; do  # provided by the cross compiler
     printf 'Package: %s\nVersion: 999\nArchitecture: arm64\nMulti-Arch: same\n' "$name"
     printf 'Status: install ok installed\nMaintainer: -\nDescription: -\n\n'
   done >"$apt/status"
@@ -23,7 +23,7 @@ need_arm64() {
   rm -r "$apt"
 }
 
-# Builds the program for ARM64 and tries in an emulator what depends on the processor.
+# Builds the executable for ARM64, and runs the architecture-dependent tests in an emulator.
 build_arm64() {
   need_arm64
   local emulator=(qemu-aarch64-static -L /usr/aarch64-linux-gnu
@@ -31,18 +31,18 @@ build_arm64() {
   build_preset arm64 eventlog_static {base,format,journal,partition}_tests
   for folder in base format journal partition; do
     echo "ARM64: tests/$folder"
-    # The emulator's clone(2) does not wipe the page that tells a child.
+    # The emulator's clone(2) does not wipe the page that is used to detect a fork.
     quietly "${emulator[@]}" "build-arm64/tests/${folder}_tests" \
-      '~a fork that runs no handlers is noticed'
+      '~ForkGuard detects a raw clone that runs no fork handlers'
   done
   qemu-aarch64-static build-arm64/static/eventlog serve --memory --topic orders:4 -- \
     examples/clients/billing_test.sh
 }
 
-# The wheels of the library for Python, which are then tried as their users have them.
+# Builds the wheels of the Python library, and tests them as installed packages.
 release_python_library() {
   if [ "$(uname -m)" != x86_64 ] || ! command -v micromamba >/dev/null; then
-    echo "dev: packages/python-library is left out, because it needs micromamba on x86-64"
+    echo "dev: packages/python-library is skipped, because it needs micromamba on x86-64"
     return
   fi
   need dpkg-dev python3-pip
@@ -66,18 +66,18 @@ release() {
   wasm
   version=$(build/static/eventlog --version)
   rm -rf release
-  for kind in java javascript linux python; do
+  for kind in java javascript linux pytest; do
     if command -v "${needed[$kind]:-true}" >/dev/null; then
       quietly "packages/$kind/build" "$programs" "${version#eventlog }" release
     else
-      echo "dev: packages/$kind is left out, because there is no ${needed[$kind]}"
+      echo "dev: packages/$kind is skipped, because ${needed[$kind]} is not installed"
     fi
   done
   release_python_library "${version#eventlog }"
   missing=$(packages/owner)
   if [ -n "$missing" ]; then
-    echo "dev: packages/owner.conf does not say ${missing//$'\n'/, }. The packages work without that,"
-    echo "dev: but Maven Central wants all of it, so there is no maven-central.zip"
+    echo "dev: packages/owner.conf does not set ${missing//$'\n'/, }. The packages work without that,"
+    echo "dev: but Maven Central requires all settings, so maven-central.zip was not built"
   elif command -v mvn >/dev/null; then
     need gpg gpg-agent
     packages/java/bundle "${version#eventlog }" release

@@ -1,4 +1,4 @@
-"""Writes wheels for the packages for Python. The same input makes the same bytes."""
+"""Writes the wheels of the Python packages, reproducibly."""
 
 from base64 import urlsafe_b64encode
 from collections.abc import Collection, Mapping, Sequence
@@ -9,7 +9,7 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 
 def make_metadata(package: Path, version: str) -> bytes:
-    """Of METADATA and README.md in the folder of the package, and of what owner.conf says."""
+    """Builds a wheel's metadata from the package's METADATA and README.md, and from owner.conf."""
 
     def owner(name: str) -> str:
         return check_output([package.parent / "owner", name], encoding="utf-8").strip()
@@ -37,7 +37,7 @@ def write_wheel(
     info: Mapping[str, bytes],
     programs: Collection[str] = (),
 ) -> None:
-    """`release` is like "name-1.0", `python` like "py3-none". `info` goes into .dist-info; `programs` can be run."""
+    """`release` is like "name-1.0", `python` like "py3-none". `info` goes to .dist-info; `programs` get mode 755."""
     folder = f"{release}.dist-info"
     tags = "".join(f"Tag: {python}-{platform}\n" for platform in platforms)
     entries = {**files, **{f"{folder}/{name}": data for name, data in info.items()}}
@@ -50,7 +50,7 @@ def write_wheel(
     out.mkdir(parents=True, exist_ok=True)
     with ZipFile(out / f"{release}-{python}-{'.'.join(platforms)}.whl", "w", ZIP_DEFLATED) as wheel:
         for path, data in entries.items():
-            entry = ZipInfo(path)  # of 1980, whenever this runs
+            entry = ZipInfo(path)  # dated 1980, for reproducibility
             entry.compress_type = ZIP_DEFLATED
             entry.external_attr = (0o100755 if path in programs else 0o100644) << 16
             wheel.writestr(entry, data)

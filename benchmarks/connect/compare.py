@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Measures connectors beside Kafka Connect with Debezium, and prints a table for docs/performance.md.
+"""Compares connectors with Kafka Connect and Debezium, and prints a table for docs/performance.md.
 
     ./dev build && ./dev setup servers && benchmarks/connect/compare.py
 
-`outbox` is an outbox of PostgreSQL, `changes` are the changes of a MariaDB table. Each run begins with new servers and
-an empty database. Their connector has been there before and was off while the events came.
+`outbox` reads a PostgreSQL outbox, and `changes` captures the changes of a MariaDB table. Each run starts with new
+servers and an empty database. The connector has run before, and was stopped while the events were added.
 """
 
 import argparse
@@ -33,7 +33,7 @@ Figures = dict[str, float]
 
 @contextlib.contextmanager
 def consumer(side: Side, offset: int | str, form: str) -> Iterator[Iterator[str]]:
-    """What kcat prints of the records from `offset` on, line by line, as soon as it has them."""
+    """Yields kcat's output for the records from `offset` on, line by line, as they arrive."""
     command = ["kcat", "-C", "-q", "-u", "-b", f"127.0.0.1:{side.port}", "-t", side.topic, "-p", "0"]
     with subprocess.Popen([*command, "-o", str(offset), "-f", form], stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None
@@ -44,7 +44,7 @@ def consumer(side: Side, offset: int | str, form: str) -> Iterator[Iterator[str]
 
 
 def await_topic(side: Side) -> None:
-    while True:  # kcat ends where there is no topic yet
+    while True:  # kcat exits if the topic does not exist yet
         with consumer(side, 0, "%o\n") as lines:
             if next(lines, None) is not None:
                 return
@@ -52,20 +52,20 @@ def await_topic(side: Side) -> None:
 
 
 class Trial:
-    """A database with events that wait, because the side's connector was off."""
+    """A database with a backlog of events, which were added while the connector was stopped."""
 
-    def __init__(self, folder: Path, question: str, side: str, events: int) -> None:
-        self.folder = folder / f"{question}-{side}"
+    def __init__(self, folder: Path, workload: str, side: str, events: int) -> None:
+        self.folder = folder / f"{workload}-{side}"
         self.folder.mkdir()
         self.events = events
-        self.database = DATABASES[question](self.folder)
+        self.database = DATABASES[workload](self.folder)
         self.side = SIDES[side](self.folder, self.database)
         with self.running(self.database):
             self.database.create(side)
             with self.running(self.side):
                 self.database.add(side, 1, 0.001)
                 await_topic(self.side)
-                time.sleep(5)  # Kafka Connect may not end when it is stopped while a connector starts
+                time.sleep(5)  # Kafka Connect may hang if it is stopped while a connector starts
             begin = time.time()
             self.database.add(side, events)
             self.added_per_second = events / (time.time() - begin)
@@ -134,20 +134,20 @@ def get_libraries() -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("questions", nargs="*", default=list(DATABASES), metavar="outbox|changes")
+    parser.add_argument("workloads", nargs="*", default=list(DATABASES), metavar="outbox|changes")
     parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--events", type=int, default=500_000, help="that wait")
-    parser.add_argument("--steady", type=int, default=1_000, help="that come one by one, 10 ms apart")
+    parser.add_argument("--events", type=int, default=500_000, help="events in the backlog")
+    parser.add_argument("--steady", type=int, default=1_000, help="events added one by one, 10 ms apart")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends the servers, too
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # also stops the servers
     get_libraries()
     with tempfile.TemporaryDirectory(prefix="eventlog-connect-") as name:
         folder = Path(name)
-        folder.chmod(0o755)  # PostgreSQL has another user
-        for question in options.questions:
-            trials = [Trial(folder, question, side, options.events) for side in SIDES]
+        folder.chmod(0o755)  # PostgreSQL runs as another user
+        for workload in options.workloads:
+            trials = [Trial(folder, workload, side, options.events) for side in SIDES]
             runs = [[trial.run(options.steady) for trial in trials] for _ in range(options.runs)]
-            print(f"| {question} | {' | '.join(SIDES)} |\n|---|{'---|' * len(SIDES)}")
+            print(f"| {workload} | {' | '.join(SIDES)} |\n|---|{'---|' * len(SIDES)}")
             print(f"| events added/s | {' | '.join(f'{trial.added_per_second:,.0f}' for trial in trials)} |")
             for figure in runs[0][0]:
                 medians = [statistics.median(run[figure] for run in of_side) for of_side in zip(*runs, strict=True)]

@@ -1,4 +1,4 @@
-"""The databases of compare.py: what each side reads there, and how events get in."""
+"""The databases of compare.py: what each side reads from them, and how events are added."""
 
 import signal
 import subprocess
@@ -12,27 +12,27 @@ AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-group
 
 
 class Database(ABC):
-    """A server of its own with the events of an application. `reader` is the side that will read them."""
+    """A private server with an application's events. `reader` is the side that will read them."""
 
-    topics: dict[str, str]  # where each side brings them
-    converter: str  # how Kafka Connect writes them
+    topics: dict[str, str]  # the destination topic of each side
+    converter: str  # the converter class for Kafka Connect
     server: Process
 
     def __init__(self, folder: Path) -> None:
-        """Makes an empty one."""
+        """Creates an empty database."""
         self.folder = folder
         self.port = free_port()
 
     @abstractmethod
     def start(self) -> None:
-        """Returns when it answers."""
+        """Starts the server, and waits until it accepts connections."""
 
     @abstractmethod
     def stop(self) -> None: ...
 
     @abstractmethod
     def source(self, folder: Path) -> str:
-        """The lines of eventlog's connector. May keep a file in the folder."""
+        """Returns the pipeline settings of eventlog's connector. May create a file in the folder."""
 
     @abstractmethod
     def connector(self, kafka_port: int) -> dict[str, object]:
@@ -40,11 +40,11 @@ class Database(ABC):
 
     @abstractmethod
     def create(self, reader: str) -> None:
-        """Makes the table that `reader` reads, if he does not do so himself."""
+        """Creates the table that `reader` reads, unless the reader creates it."""
 
     @abstractmethod
     def add(self, reader: str, count: int, pause_s: float = 0) -> None:
-        """Adds events of about 200 bytes, each in a transaction of its own. Without pauses it does not sync them."""
+        """Adds events of about 200 bytes, one per transaction. Without a pause they are not synced."""
 
 
 class Postgres(Database):

@@ -1,4 +1,4 @@
-"""Servers that compare.py starts, on ports of 127.0.0.1 that nobody uses."""
+"""Server processes that compare.py starts, on free ports of 127.0.0.1."""
 
 import os
 import signal
@@ -24,7 +24,7 @@ class Process:
             self.process = subprocess.Popen([str(word) for word in command], stdout=out, stderr=out, cwd="/")
 
     def await_port(self, port: int) -> None:
-        """Returns when it takes connections."""
+        """Waits until the process accepts connections."""
         while self.process.poll() is None:
             with socket.socket() as client:
                 if client.connect_ex(("127.0.0.1", port)) == 0:
@@ -33,12 +33,12 @@ class Process:
         raise RuntimeError(f"{self.process.args!r} ended: {self.log.read_text()[-2000:]}")
 
     def peak_memory(self) -> int:
-        """The most bytes that were resident."""
+        """Returns the peak resident size in bytes."""
         status = Path(f"/proc/{self.process.pid}/status").read_text()
         return int(status.split("VmHWM:")[1].split()[0]) << 10
 
     def processor_time(self) -> float:
-        """Seconds."""
+        """Returns the CPU time in seconds."""
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")")[-1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 

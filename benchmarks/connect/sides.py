@@ -1,4 +1,4 @@
-"""The two ways from a database to a topic that compare.py measures."""
+"""The two database-to-topic pipelines that compare.py measures."""
 
 import subprocess
 from abc import ABC, abstractmethod
@@ -11,16 +11,16 @@ from processes import Process, free_port
 HERE = Path(__file__).resolve().parent
 BUILD = HERE.parent.parent / "build"
 EVENTLOG = BUILD / "bin/eventlog"
-LIBRARIES = BUILD / "connect-libraries"  # of pom.xml
+LIBRARIES = BUILD / "connect-libraries"  # the dependencies in pom.xml
 CLASSES = ["-cp", f"{LIBRARIES}/*"]
 
-# As Kafka's own scripts start it.
+# The JVM options of Kafka's own start scripts.
 JAVA = ["java", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
 JAVA += ["-XX:+ExplicitGCInvokesConcurrent"]
 
 
 class Side(ABC):
-    """Moves what a database has to `topic`, which clients of Kafka read at `port`."""
+    """Copies a database's events to `topic`, which Kafka clients read at `port`."""
 
     name: str
 

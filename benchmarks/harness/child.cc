@@ -35,7 +35,7 @@ pid_t Fork(const std::function<void()>& work) {
 int Forked(const std::function<void()>& work) {
   const pid_t child = Fork(work);
   int status = 0;
-  Check(waitpid(child, &status, 0) == child, "cannot wait");
+  Check(waitpid(child, &status, 0) == child, "waitpid failed");
   return status;
 }
 
@@ -48,17 +48,19 @@ int64_t EntriesOf(const char* directory) {
 
 double InChild(const std::function<double()>& work) {
   int ends[2];
-  Check(pipe(ends) == 0, "no pipe");
+  Check(pipe(ends) == 0, "cannot create a pipe");
   const int status = Forked([&] {
-    const double answer = work();
-    Check(write(ends[1], &answer, sizeof answer) == sizeof answer, "cannot tell");
+    const double result = work();
+    Check(write(ends[1], &result, sizeof result) == sizeof result,
+          "cannot send the result to the parent");
   });
-  Check(status == 0, "a child has failed");
-  double answer = 0;
-  Check(read(ends[0], &answer, sizeof answer) == sizeof answer, "a child says nothing");
+  Check(status == 0, "a child process failed");
+  double result = 0;
+  Check(read(ends[0], &result, sizeof result) == sizeof result,
+        "a child process returned no result");
   close(ends[0]);
   close(ends[1]);
-  return answer;
+  return result;
 }
 
 void InChildThatDies(const std::function<void()>& work) {
@@ -66,20 +68,23 @@ void InChildThatDies(const std::function<void()>& work) {
     work();
     kill(getpid(), SIGKILL);
   });
-  Check(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL, "a child has not died as it should");
+  Check(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL,
+        "a child process was not killed by SIGKILL as expected");
 }
 
 ServingChild::ServingChild(const std::function<void(const Wait& wait)>& serve) {
   int ends[2];
-  Check(pipe(ends) == 0, "no pipe");
+  Check(pipe(ends) == 0, "cannot create a pipe");
   pid_ = Fork([&] {
     serve([&](uint16_t port) {
-      Check(write(ends[1], &port, sizeof port) == sizeof port, "cannot tell");
+      Check(write(ends[1], &port, sizeof port) == sizeof port,
+            "cannot send the port to the parent");
       while (true) pause();
     });
   });
   close(ends[1]);
-  Check(read(ends[0], &port_, sizeof port_) == sizeof port_, "a child does not serve");
+  Check(read(ends[0], &port_, sizeof port_) == sizeof port_,
+        "a child process did not start its server");
   close(ends[0]);
 }
 
@@ -91,7 +96,8 @@ ServingChild::~ServingChild() {
 double ServingChild::CpuSeconds() const {
   clockid_t clock = 0;
   timespec time = {};
-  Check(clock_getcpuclockid(pid_, &clock) == 0 && clock_gettime(clock, &time) == 0, "no clock");
+  Check(clock_getcpuclockid(pid_, &clock) == 0 && clock_gettime(clock, &time) == 0,
+        "cannot read the child's CPU clock");
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
@@ -114,9 +120,9 @@ RunningProgram::RunningProgram(std::vector<std::string> command) {
   close(nowhere);
 }
 
-// It must have run all the time, or the figure beside it means nothing.
+// The program must have run the whole time, or the concurrent measurement is invalid.
 RunningProgram::~RunningProgram() {
-  Check(waitpid(pid_, nullptr, WNOHANG) == 0, "a program has ended early");
+  Check(waitpid(pid_, nullptr, WNOHANG) == 0, "a program exited early");
   kill(pid_, SIGKILL);
   waitpid(pid_, nullptr, 0);
 }
@@ -126,17 +132,17 @@ int64_t ResidentBytes() {
   int64_t all = 0;
   int64_t resident = 0;
   statm >> all >> resident;
-  Check(static_cast<bool>(statm), "no /proc/self/statm");
+  Check(static_cast<bool>(statm), "cannot read /proc/self/statm");
   return resident * sysconf(_SC_PAGESIZE);
 }
 
 int64_t PeakResidentBytes() {
   rusage usage;
-  Check(getrusage(RUSAGE_SELF, &usage) == 0, "no rusage");
+  Check(getrusage(RUSAGE_SELF, &usage) == 0, "getrusage failed");
   return int64_t{usage.ru_maxrss} << 10;
 }
 
-int64_t OpenFiles() { return EntriesOf("/proc/self/fd") - 1; }  // without the listed directory
+int64_t OpenFiles() { return EntriesOf("/proc/self/fd") - 1; }  // excluding the listing's own
 
 int64_t Threads() { return EntriesOf("/proc/self/task"); }
 

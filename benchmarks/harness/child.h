@@ -1,5 +1,4 @@
-// Runs work in a child process, to measure what belongs to a process: its end, its memory, its
-// threads.
+// Runs work in a child process, to measure per-process properties: crashes, memory and threads.
 #pragma once
 
 #include <cstdint>
@@ -9,18 +8,18 @@
 
 namespace eventlog::bench {
 
-// Forks, runs `work` in the child and returns its result. Call it before there are threads. The
-// child runs no destructors of the parent.
+// Forks, runs `work` in the child and returns its result. Call it before starting any threads. The
+// child does not run the parent's destructors.
 double InChild(const std::function<double()>& work);
 
-// The same, but the child kills itself with SIGKILL at the end of its work.
+// Like InChild, but the child kills itself with SIGKILL after its work.
 void InChildThatDies(const std::function<void()>& work);
 
-// A child process that serves something, until this object is destroyed.
+// A child process that runs a server until this object is destroyed.
 class ServingChild {
  public:
-  // `serve` begins to serve, and calls `wait` with the port, which never returns. Call it before
-  // there are threads.
+  // `serve` starts the server and calls `wait` with its port; `wait` never returns. Call this
+  // before starting any threads.
   using Wait = std::function<void(uint16_t port)>;
   explicit ServingChild(const std::function<void(const Wait& wait)>& serve);
   ~ServingChild();
@@ -28,7 +27,7 @@ class ServingChild {
   ServingChild& operator=(const ServingChild&) = delete;
 
   uint16_t port() const { return port_; }
-  // The processor time that it has taken so far.
+  // Returns the CPU time that the child has used so far.
   double CpuSeconds() const;
 
  private:
@@ -36,8 +35,8 @@ class ServingChild {
   uint16_t port_ = 0;
 };
 
-// A child process that works until it is done, or until this object is destroyed. Make it before
-// there are threads.
+// A child process that runs until its work is done or this object is destroyed. Create it before
+// starting any threads.
 class WorkingChild {
  public:
   explicit WorkingChild(const std::function<void()>& work);
@@ -51,7 +50,7 @@ class WorkingChild {
   const int pid_;
 };
 
-// Another program, which runs until this object is destroyed. What it prints is thrown away.
+// An external program that runs until this object is destroyed. Its output is discarded.
 class RunningProgram {
  public:
   // The path of the program, and its arguments.
@@ -64,7 +63,7 @@ class RunningProgram {
   int pid_ = 0;
 };
 
-// About this process, from /proc.
+// Statistics of this process, from /proc.
 int64_t ResidentBytes();
 int64_t PeakResidentBytes();
 int64_t OpenFiles();

@@ -47,7 +47,7 @@ void Check(bool ok, const char* what) {
 
 Scratch::Scratch(const std::string& parent)
     : path_((std::filesystem::path(parent) / "eventlog_bench.XXXXXX").string()) {
-  Check(mkdtemp(path_.data()) != nullptr, "no scratch directory");
+  Check(mkdtemp(path_.data()) != nullptr, "cannot create a scratch directory");
 }
 
 Scratch::~Scratch() {

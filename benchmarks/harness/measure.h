@@ -1,4 +1,4 @@
-// Tools for measurements.
+// Timing and statistics helpers.
 #pragma once
 
 #include <functional>
@@ -15,15 +15,15 @@ using Work = std::function<void()>;
 
 double SecondsOf(const Work& work);
 
-// The quantile: this part of `values`, from 0 to 1, is not above the result.
+// Returns the quantile: the fraction `part` of `values`, from 0 to 1, is at or below the result.
 double Percentile(std::vector<double> values, double part);
 double Median(std::vector<double> values);
 
-// The seconds of each call of each work. Calls the first, the second and so on, and repeats that
-// `count` times, so that a disturbance affects all of them equally.
+// Returns the duration of each call of each work, in seconds. Interleaves the works for `count`
+// rounds, so that noise affects all of them equally.
 std::vector<std::vector<double>> SecondsInTurn(int64_t count, const std::vector<Work>& works);
 
-// Ends the process with a message unless OK, because a figure for failed work means nothing.
+// Exits with a message unless OK, because a measurement of failed work is meaningless.
 void Check(const absl::Status& status);
 void Check(bool ok, const char* what);
 template <typename T>

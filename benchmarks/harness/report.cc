@@ -11,25 +11,25 @@
 namespace eventlog::bench {
 namespace {
 
-// Rounds to as many digits as people can compare.
+// Rounds to about three significant digits.
 std::string Rounded(double value) {
   char text[32];
   std::snprintf(text, sizeof text, "%.*f", value < 10 ? 2 : value < 100 ? 1 : 0, value);
   return text;
 }
 
-double RatioOf(const Question& question, double ours, double theirs) {
-  if (question.versus.empty()) return ours;
-  return question.ratio == Ratio::kOursByTheirs ? ours / theirs : theirs / ours;
+double RatioOf(const Benchmark& benchmark, double ours, double theirs) {
+  if (benchmark.versus.empty()) return ours;
+  return benchmark.ratio == Ratio::kOursByTheirs ? ours / theirs : theirs / ours;
 }
 
-std::optional<bool> IsMet(const Bar& bar, double figure) {
-  if (bar.bar == 0 && bar.stretch == 0 && bar.side == Bar::Side::kAtLeast) return std::nullopt;
-  return bar.side == Bar::Side::kAtLeast ? figure >= bar.bar : figure <= bar.bar;
+std::optional<bool> IsMet(const Target& bar, double figure) {
+  if (bar.bar == 0 && bar.stretch == 0 && bar.side == Target::Side::kAtLeast) return std::nullopt;
+  return bar.side == Target::Side::kAtLeast ? figure >= bar.bar : figure <= bar.bar;
 }
 
-std::string BarText(const Bar& bar) {
-  return (bar.side == Bar::Side::kAtLeast ? "at least " : "at most ") + Rounded(bar.bar);
+std::string BarText(const Target& bar) {
+  return (bar.side == Target::Side::kAtLeast ? "at least " : "at most ") + Rounded(bar.bar);
 }
 
 }  // namespace
@@ -37,75 +37,75 @@ std::string BarText(const Bar& bar) {
 Report::Report(Settings settings) : settings_(std::move(settings)) {
   if (settings_.compare.empty()) return;
   const auto rows = nlohmann::json::parse(std::ifstream(settings_.compare), nullptr, false);
-  Check(rows.is_array(), "what is to be compared with is no report");
+  Check(rows.is_array(), "the --compare file is not a benchmark report");
   for (const auto& row : rows) {
     before_[row.value("name", "")] = {.low = row.value("low", 0.0), .high = row.value("high", 0.0)};
   }
 }
 
-void Report::Ask(const Question& question) {
+void Report::Measure(const Benchmark& benchmark) {
   std::vector<double> ours;
   std::vector<double> theirs;
   std::vector<double> ratios;
   for (int i = 0; i <= settings_.repetitions; ++i) {
-    const Figures figures = question.measure();
+    const Measurement figures = benchmark.measure();
     if (i == 0) continue;
     ours.push_back(figures.ours);
     theirs.push_back(figures.theirs);
-    ratios.push_back(RatioOf(question, figures.ours, figures.theirs));
+    ratios.push_back(RatioOf(benchmark, figures.ours, figures.theirs));
   }
   Row row = {.value = Median(ours), .versus_value = Median(theirs)};
-  row.ratio = RatioOf(question, row.value, row.versus_value);
+  row.ratio = RatioOf(benchmark, row.value, row.versus_value);
   row.low = *std::min_element(ratios.begin(), ratios.end());
   row.high = *std::max_element(ratios.begin(), ratios.end());
-  answers_.push_back({question, row, IsMet(question.bar, row.ratio)});
-  Print(answers_.back());
+  results_.push_back({benchmark, row, IsMet(benchmark.bar, row.ratio)});
+  Print(results_.back());
 }
 
-void Report::Print(const Answer& answer) {
-  const auto& [question, row, met] = answer;
-  std::printf("%s\n  %s %s", question.name.c_str(), Rounded(row.value).c_str(),
-              question.unit.c_str());
-  if (!question.versus.empty()) {
-    std::printf(", %s %s: ratio %s", question.versus.c_str(), Rounded(row.versus_value).c_str(),
+void Report::Print(const Result& result) {
+  const auto& [benchmark, row, met] = result;
+  std::printf("%s\n  %s %s", benchmark.name.c_str(), Rounded(row.value).c_str(),
+              benchmark.unit.c_str());
+  if (!benchmark.versus.empty()) {
+    std::printf(", %s %s: ratio %s", benchmark.versus.c_str(), Rounded(row.versus_value).c_str(),
                 Rounded(row.ratio).c_str());
   }
   std::printf(" (%s to %s)", Rounded(row.low).c_str(), Rounded(row.high).c_str());
   if (met.has_value()) {
-    std::printf(", %s: %s", BarText(question.bar).c_str(), *met ? "met" : "MISSED");
+    std::printf(", %s: %s", BarText(benchmark.bar).c_str(), *met ? "met" : "MISSED");
   }
-  if (HasMoved(answer)) {
-    const Row& before = before_.at(question.name);
+  if (HasChanged(result)) {
+    const Row& before = before_.at(benchmark.name);
     std::printf(", MOVED from %s to %s", Rounded(before.low).c_str(), Rounded(before.high).c_str());
   }
   std::printf("\n");
-  if (!question.remark.empty()) std::printf("  %s\n", question.remark.c_str());
+  if (!benchmark.remark.empty()) std::printf("  %s\n", benchmark.remark.c_str());
   std::fflush(stdout);
 }
 
-bool Report::HasMoved(const Answer& answer) const {
-  const auto before = before_.find(answer.question.name);
+bool Report::HasChanged(const Result& result) const {
+  const auto before = before_.find(result.benchmark.name);
   if (before == before_.end()) return false;
-  return answer.row.low > before->second.high || answer.row.high < before->second.low;
+  return result.row.low > before->second.high || result.row.high < before->second.low;
 }
 
 void Report::WriteJson() const {
   if (settings_.json.empty()) return;
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
-  for (const auto& [question, row, met] : answers_) {
-    const bool alone = question.versus.empty();
-    nlohmann::ordered_json out = {{"name", question.name},   {"value", row.value},
-                                  {"unit", question.unit},   {"versus", nullptr},
+  for (const auto& [benchmark, row, met] : results_) {
+    const bool alone = benchmark.versus.empty();
+    nlohmann::ordered_json out = {{"name", benchmark.name},  {"value", row.value},
+                                  {"unit", benchmark.unit},  {"versus", nullptr},
                                   {"versus_value", nullptr}, {"ratio", nullptr},
                                   {"low", row.low},          {"high", row.high},
                                   {"bar", nullptr},          {"met", nullptr}};
     if (!alone) {
-      out["versus"] = question.versus;
+      out["versus"] = benchmark.versus;
       out["versus_value"] = row.versus_value;
       out["ratio"] = row.ratio;
     }
     if (met.has_value()) {
-      out["bar"] = question.bar.bar;
+      out["bar"] = benchmark.bar.bar;
       out["met"] = *met;
     }
     rows.push_back(std::move(out));
@@ -113,19 +113,19 @@ void Report::WriteJson() const {
   std::ofstream file(settings_.json);
   file << rows.dump(1) << "\n";
   file.close();
-  Check(static_cast<bool>(file), "cannot write the rows");
+  Check(static_cast<bool>(file), "cannot write the --json file");
 }
 
 void Report::PrintSummary() const {
   std::size_t with_bar = 0;
   std::string missed;
   std::string moved;
-  for (const Answer& answer : answers_) {
-    with_bar += answer.met.has_value() ? 1 : 0;
-    if (!answer.met.value_or(true)) missed += " " + answer.question.name;
-    if (HasMoved(answer)) moved += " " + answer.question.name;
+  for (const Result& result : results_) {
+    with_bar += result.met.has_value() ? 1 : 0;
+    if (!result.met.value_or(true)) missed += " " + result.benchmark.name;
+    if (HasChanged(result)) moved += " " + result.benchmark.name;
   }
-  std::printf("\n%zu rows, %zu with a bar; missed:%s\n", answers_.size(), with_bar,
+  std::printf("\n%zu rows, %zu with a bar; missed:%s\n", results_.size(), with_bar,
               missed.empty() ? " none" : missed.c_str());
   if (!settings_.compare.empty()) {
     std::printf("moved beyond the spread since %s:%s\n", settings_.compare.c_str(),

@@ -1,4 +1,4 @@
-// Runs the questions, prints and stores the answers, and compares them with another run.
+// Runs benchmarks, prints and stores the results, and compares them with another run.
 #pragma once
 
 #include <map>
@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "harness/question.h"
+#include "harness/benchmark.h"
 #include "harness/settings.h"
 
 namespace eventlog::bench {
 
-// The answer to one question: medians, and the lowest and highest ratio, or value if there is no
+// The result of one benchmark: medians, and the lowest and highest ratio, or value if there is no
 // ratio.
 struct Row {
   double value = 0;
@@ -23,28 +23,28 @@ struct Row {
 
 class Report {
  public:
-  // Reads the report of the other run. Ends the process when it is not a report.
+  // Loads the report to compare with, if any. Exits if that file is not a report.
   explicit Report(Settings settings);
 
-  void Ask(const Question& question);
+  void Measure(const Benchmark& benchmark);
   // [{"name", "value", "unit", "versus", "versus_value", "ratio", "low", "high", "bar", "met"}, …];
   // Missing values are null.
   void WriteJson() const;
-  // The summary: the bars that were missed and the rows that have changed.
+  // Prints the summary: missed targets and changed results.
   void PrintSummary() const;
 
  private:
-  struct Answer {
-    Question question;
+  struct Result {
+    Benchmark benchmark;
     Row row;
     std::optional<bool> met;
   };
-  void Print(const Answer& answer);
-  // Whether the row has changed: each run's value lies outside the spread of the other run.
-  bool HasMoved(const Answer& answer) const;
+  void Print(const Result& result);
+  // Returns whether the result has changed, that is, the ranges of the two runs do not overlap.
+  bool HasChanged(const Result& result) const;
 
   const Settings settings_;
-  std::vector<Answer> answers_;
+  std::vector<Result> results_;
   std::map<std::string, Row> before_;  // by name
 };
 

@@ -49,14 +49,16 @@ std::string ProcessorName() {
 Settings ParseArguments(int argc, char** argv) {
   Settings settings;
   settings.directory = std::filesystem::temp_directory_path().string();
-  CLI::App app("Measures eventlog beside peers and beside what the machine can do.");
-  app.add_flag("--quick", settings.quick, "Do less of everything: all rows within six minutes");
-  app.add_option("--json", settings.json, "Write the rows to this file");
-  app.add_option("--compare", settings.compare, "Flag rows that moved beyond their spread since")
+  CLI::App app("Benchmarks eventlog against peer systems and hardware baselines.");
+  app.add_flag("--quick", settings.quick,
+               "Use smaller workloads, so that all benchmarks finish within six minutes");
+  app.add_option("--json", settings.json, "Write the results to this file");
+  app.add_option("--compare", settings.compare,
+                 "Flag results whose range differs from that in this earlier report")
       ->check(CLI::ExistingFile);
-  app.add_option("--directory", settings.directory, "Where scratch directories go")
+  app.add_option("--directory", settings.directory, "Create scratch directories here")
       ->check(CLI::ExistingDirectory);
-  app.add_option("names", settings.names, "Rows, or the beginnings of their names; all of them");
+  app.add_option("names", settings.names, "Benchmarks to run, by name or prefix; default: all");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# measure.sh EVENTLOG [RECORDS]: runs the programs of `./dev bench streams` with Kafka Streams, on a
-# log that the tool EVENTLOG serves. Prints millions of records a second. Needs Java 17 and Maven.
+# measure.sh EVENTLOG [RECORDS]: runs the topologies of `./dev bench streams` with Kafka Streams, on
+# a log that the CLI EVENTLOG serves. Prints millions of records per second. Needs Java 17 and
+# Maven.
 set -euo pipefail
 eventlog=$(readlink -f "$1")
 records=${2:-2000000}

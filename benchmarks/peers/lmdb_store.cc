@@ -31,7 +31,7 @@ void LmdbStore::Append(int64_t count, std::string_view value) {
   Must(mdb_txn_commit(transaction));
 }
 
-void LmdbStore::AppendBehindOthers(std::string_view value) {
+void LmdbStore::AppendAtEnd(std::string_view value) {
   MDB_txn* transaction = nullptr;
   Must(mdb_txn_begin(env_, nullptr, 0, &transaction));
   MDB_stat counts = {};
@@ -57,9 +57,9 @@ std::unique_ptr<Store> OpenLmdb(const std::string& directory, Commits commits) {
   return std::make_unique<LmdbStore>(directory, commits);
 }
 
-Writer LmdbBesideOthers(const std::string& directory, Commits commits) {
+Writer OpenLmdbWriter(const std::string& directory, Commits commits) {
   const auto store = std::make_shared<LmdbStore>(directory, commits);
-  return [store](std::string_view value) { store->AppendBehindOthers(value); };
+  return [store](std::string_view value) { store->AppendAtEnd(value); };
 }
 
 }  // namespace eventlog::bench

@@ -1,5 +1,5 @@
 // LMDB with one database, to which integer keys are appended. kProcess uses MDB_WRITEMAP with
-// MDB_NOSYNC: a commit is in the shared mapping, and a power cut may corrupt the database.
+// MDB_NOSYNC: a commit is in the shared mapping, and power loss may corrupt the database.
 #pragma once
 
 #include <lmdb.h>
@@ -19,9 +19,9 @@ class LmdbStore final : public Store {
   LmdbStore& operator=(const LmdbStore&) = delete;
 
   void Append(int64_t count, std::string_view value) override;
-  // With the number of records as its key.
-  void AppendBehindOthers(std::string_view value);
-  // A copy of the value.
+  // Appends with the current record count as the key, so that several processes can append.
+  void AppendAtEnd(std::string_view value);
+  // Returns a copy of the value.
   std::string Get(std::size_t key);
   // Calls `record` for every key and value, in order. They are views into the mapping.
   template <typename Function>

@@ -20,7 +20,7 @@ class SqliteEvents {
   SqliteEvents(const SqliteEvents&) = delete;
   SqliteEvents& operator=(const SqliteEvents&) = delete;
 
-  // Copies of the values of the key's events, in insertion order.
+  // Returns copies of the values of the key's events, in insertion order.
   std::vector<std::string> History(int64_t key);
 
  private:

@@ -51,7 +51,7 @@ void SqliteQueue::Append(int64_t count, std::string_view value) {
       sqlite3_prepare_v2(takes_->db, "INSERT INTO jobs (value) VALUES (?)", -1, &insert, nullptr));
   for (int64_t i = 0; i < count; ++i) {
     takes_->Must(sqlite3_bind_blob64(insert, 1, value.data(), value.size(), SQLITE_STATIC));
-    Check(sqlite3_step(insert) == SQLITE_DONE, "SQLite does not insert");
+    Check(sqlite3_step(insert) == SQLITE_DONE, "SQLite failed to insert a job");
     takes_->Must(sqlite3_reset(insert));
   }
   sqlite3_finalize(insert);
@@ -75,7 +75,7 @@ void SqliteQueue::Finish(int64_t id) {
   const std::lock_guard lock(mutex_);
   sqlite3_stmt* const finish = finishes_->statement;
   finishes_->Must(sqlite3_bind_int64(finish, 1, id));
-  Check(sqlite3_step(finish) == SQLITE_DONE, "SQLite does not delete");
+  Check(sqlite3_step(finish) == SQLITE_DONE, "SQLite failed to delete a job");
   finishes_->Must(sqlite3_reset(finish));
 }
 

@@ -1,4 +1,4 @@
-// A table of SQLite that is used as a work queue.
+// A SQLite table that is used as a work queue.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ struct sqlite3_stmt;
 
 namespace eventlog::bench {
 
-// Thread-safe: workers take turns, which is faster than connections that wait for each other's
-// locks. Taking a job survives the process; finishing it survives what `commits` says.
+// Thread-safe: workers share one mutex, which is faster than connections that wait for each other's
+// locks. Taking a job survives a process crash; finishing it has the durability of `commits`.
 class SqliteQueue {
  public:
   SqliteQueue(const std::string& directory, Commits commits);
@@ -24,7 +24,8 @@ class SqliteQueue {
   SqliteQueue& operator=(const SqliteQueue&) = delete;
 
   void Append(int64_t count, std::string_view value);
-  // Marks the oldest job that nobody has, counts the delivery and returns its id. 0: there is none.
+  // Claims the oldest unclaimed job, counts the delivery, and returns its ID, or 0 if there is
+  // none.
   int64_t Take(std::string* value);
   void Finish(int64_t id);
 

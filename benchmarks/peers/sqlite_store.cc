@@ -33,10 +33,10 @@ class SqliteStore final : public Store {
     if (count > 1) Run("COMMIT");
   }
 
-  // Without a key that was bound before, SQLite takes the next one.
+  // If no key has been bound, SQLite assigns the next one.
   void Insert(std::string_view value) {
     Must(sqlite3_bind_blob64(insert_, 2, value.data(), value.size(), SQLITE_STATIC));
-    Check(sqlite3_step(insert_) == SQLITE_DONE, "SQLite does not insert");
+    Check(sqlite3_step(insert_) == SQLITE_DONE, "SQLite failed to insert a record");
     Must(sqlite3_reset(insert_));
   }
 
@@ -57,7 +57,7 @@ std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits)
   return std::make_unique<SqliteStore>(directory, commits);
 }
 
-Writer SqliteBesideOthers(const std::string& directory, Commits commits) {
+Writer OpenSqliteWriter(const std::string& directory, Commits commits) {
   const auto store = std::make_shared<SqliteStore>(directory, commits);
   return [store](std::string_view value) { store->Insert(value); };
 }

@@ -13,7 +13,7 @@ namespace eventlog::bench {
 // What a commit survives. A store that does not support one of these uses the next weaker one.
 enum class Commits {
   kProcess,  // SIGKILL
-  kDisk,     // a power cut
+  kDisk,     // power loss
 };
 
 class Store {
@@ -29,16 +29,16 @@ using OpenStore = std::unique_ptr<Store> (*)(const std::string& directory, Commi
 std::unique_ptr<Store> OpenLmdb(const std::string& directory, Commits commits);
 // Uses the write-ahead log, whose buffers are written at each commit.
 std::unique_ptr<Store> OpenRocksDb(const std::string& directory, Commits commits);
-// The same for LevelDB.
+// Configured like OpenRocksDb.
 std::unique_ptr<Store> OpenLevelDb(const std::string& directory, Commits commits);
 // Uses write-ahead logging. kDisk is synchronous=FULL; kProcess is NORMAL, which syncs at
 // checkpoints only.
 std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits);
 
-// Appends a value in a transaction of its own, behind those that other processes have appended.
+// Appends a value in its own transaction, concurrently with other processes.
 using Writer = std::function<void(std::string_view value)>;
-Writer LmdbBesideOthers(const std::string& directory, Commits commits);
-// It waits for the others by SQLite's busy timeout.
-Writer SqliteBesideOthers(const std::string& directory, Commits commits);
+Writer OpenLmdbWriter(const std::string& directory, Commits commits);
+// Waits for other processes with SQLite's busy timeout.
+Writer OpenSqliteWriter(const std::string& directory, Commits commits);
 
 }  // namespace eventlog::bench

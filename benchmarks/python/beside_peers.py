@@ -1,7 +1,7 @@
 """beside_peers.py [--quick]: prints the table of docs/python/README.md. `./dev bench python` runs it.
 
-Each figure is of a new process with an empty directory in the working directory. The stores take turns, and the table
-has the median of five rounds.
+Each measurement runs in a new process, with an empty subdirectory of the working directory. The stores alternate, and
+the table shows the median of five rounds.
 """
 
 import math
@@ -67,7 +67,7 @@ def measure_here(row: str, store: str, directory: str) -> None:
 
 
 def measure_apart(row: str, store: str, parent: str) -> float:
-    os.sync()  # what the one before has left to the kernel
+    os.sync()  # flush the previous run's dirty pages
     return float(subprocess.check_output([sys.executable, __file__, row, store, tempfile.mkdtemp(dir=parent)]))
 
 

@@ -1,6 +1,6 @@
-"""eventlog and what Python's programs take in its place, each as its documentation advises.
+"""eventlog and its alternatives in Python, each configured as its documentation recommends.
 
-`durable` means a sync for each call. Without it a store survives a kill, and not a power cut.
+`durable` means an fsync for each call. Without it a store survives a kill, but not power loss.
 """
 
 from abc import ABC, abstractmethod
@@ -11,7 +11,7 @@ VALUE = b"x" * 100
 
 
 class Store(ABC):
-    """Each imports its own package, so that the memory of a process is that of one store."""
+    """Each store imports its package lazily, so that a process's memory reflects only one store."""
 
     name: str
 
@@ -22,7 +22,7 @@ class Store(ABC):
     def append(self) -> object: ...
 
     def append_many(self, count: int) -> None:
-        """In one transaction."""
+        """Appends `count` records in one transaction."""
         raise NotImplementedError
 
     def read(self) -> int:
@@ -34,7 +34,7 @@ class Store(ABC):
 
     @abstractmethod
     def work(self) -> int:
-        """Takes all jobs on this thread, and notes for each that it is done. Returns how many there were."""
+        """Processes and acknowledges all jobs on this thread, and returns their number."""
 
 
 class Eventlog(Store):
@@ -105,7 +105,7 @@ class Sqlite(Store):
 
 
 class PersistQueue(Store):
-    """It has no setting for syncs, so its connections get SQLite's."""
+    """persist-queue has no sync setting, so this sets SQLite's on its connections."""
 
     name = "persist-queue"
 
@@ -134,7 +134,7 @@ class PersistQueue(Store):
 
 
 class DiskCache(Store):
-    """A job is gone when it is taken, so a worker that is killed loses it."""
+    """Taking a job removes it, so a killed worker loses it."""
 
     name = "diskcache"
 
@@ -165,7 +165,7 @@ class DiskCache(Store):
 
 
 class Huey(Store):
-    """A job is gone when it is taken, so a worker that is killed loses it."""
+    """Taking a job removes it, so a killed worker loses it."""
 
     name = "huey"
 

@@ -34,13 +34,13 @@ final class Billing implements AutoCloseable {
     throw new IllegalStateException("there is no order");
   }
 
-  /** Ends as when the process is killed: the group does not learn it. */
+  /** Simulates a crash: closes without leaving the group. */
   void vanish() {
     var stay = GroupMembershipOperation.REMAIN_IN_GROUP;
     consumer.close(CloseOptions.groupMembershipOperation(stay));
   }
 
-  /** Leaves its share to the others. */
+  /** Leaves the group, so that the other members take over its partitions. */
   @Override
   public void close() {
     consumer.close();

@@ -6,14 +6,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Each order has one bill, whatever happens to the processes that bill them. */
+/** Each order is billed exactly once, whatever happens to the billing processes. */
 class BillingTest {
-  /** Not static: each test has its own, with three brokers. */
+  /** Not static: each test has its own cluster of three brokers. */
   @RegisterExtension
   final KafkaBroker broker = new KafkaBroker().withTopic("orders", 1).withBrokers(3);
 
   @Test
-  void theNextProcessGoesOnWhereTheLastHasStopped() {
+  void theNextProcessResumesWhereTheLastOneStopped() {
     order("order-1");
     order("order-2");
     try (var billing = new Billing(broker.address())) {
@@ -38,7 +38,7 @@ class BillingTest {
   }
 
   @Test
-  void billingGoesOnWhenTheCoordinatorMoves() {
+  void billingContinuesWhenTheCoordinatorMoves() {
     order("order-1");
     try (var billing = new Billing(broker.address())) {
       assertEquals("bill for order-1", billing.bill());

@@ -12,7 +12,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a shop does when its broker is in trouble. Each test has a broker of its own. */
+/** Tests how a shop handles broker failures. Each test has its own broker. */
 @ExtendWith(KafkaExtension.class)
 class OrdersTest {
   @Test
@@ -32,7 +32,7 @@ class OrdersTest {
   }
 
   @Test
-  void anOrderIsThereOnceAlthoughTheAnswerWasLost(KafkaBroker broker) throws Exception {
+  void anOrderIsStoredOnceWhenTheResponseIsLost(KafkaBroker broker) throws Exception {
     broker.inject(KafkaFault.on("Produce").disconnect(true));
     place(broker, "order-1");
     assertEquals(2, broker.requests("Produce").size());
@@ -40,7 +40,7 @@ class OrdersTest {
   }
 
   @Test
-  void anOrderThatIsRefusedIsReported(KafkaBroker broker) {
+  void aRejectedOrderIsReported(KafkaBroker broker) {
     broker.inject(KafkaFault.on("Produce").error("TOPIC_AUTHORIZATION_FAILED"));
     assertThrows(ExecutionException.class, () -> place(broker, "order-1"));
   }

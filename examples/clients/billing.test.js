@@ -1,4 +1,4 @@
-// How orders are billed. These tests need no producer: the broker has the orders from them.
+// Tests of billing. They need no producer, because they append the orders directly to the broker.
 import { Broker } from '@eventlog/broker';
 import { beforeEach, expect, test } from 'vitest';
 import { bill } from './orders.js';
@@ -16,23 +16,23 @@ test('each order is billed', async () => {
   expect(await bill(2)).toEqual(['order-1', 'order-2']);
 });
 
-test('billing goes on where it has stopped', async () => {
+test('billing resumes where it stopped', async () => {
   await bill(2);
   await broker.append('orders', 'order-3');
   expect(await bill(1)).toEqual(['order-3']);
 });
 
-test('billing finds the coordinator again when it is away', async () => {
+test('billing finds the coordinator again after NOT_COORDINATOR', async () => {
   await broker.inject({ api: 'JoinGroup', error: 'NOT_COORDINATOR' });
   expect(await bill(2)).toEqual(['order-1', 'order-2']);
 });
 
-test('billing takes up again when the connection is lost', async () => {
+test('billing resumes after a lost connection', async () => {
   await broker.inject({ api: 'Fetch', disconnect: true });
   expect(await bill(2)).toEqual(['order-1', 'order-2']);
 });
 
-test('orders of last week are not billed any more', async () => {
+test('expired orders are not billed', async () => {
   await broker.advance(week + 1);
   await broker.append('orders', 'order-3');
   expect(await bill(1)).toEqual(['order-3']);

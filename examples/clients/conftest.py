@@ -1,4 +1,4 @@
-"""What the shop expects of its Kafka. A suite without this file has one broker, and no topics."""
+"""The Kafka setup that the shop expects. Without this file a suite has one broker and no topics."""
 
 from collections.abc import Iterator
 

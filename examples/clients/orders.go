@@ -40,7 +40,7 @@ func place(ctx context.Context, client *kgo.Client, orders ...string) error {
 	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
-// bill commits how far it has come, and the next run goes on there.
+// bill commits its progress, so that the next run resumes from it.
 func bill(ctx context.Context, client *kgo.Client, count int) error {
 	for count > 0 {
 		fetches := client.PollFetches(ctx)

@@ -9,7 +9,7 @@ const kafka = new Kafka({
   retry: { initialRetryTime: 50 },
 });
 
-/** Returns when the orders are stored, and throws when they cannot be. Those of a customer stay in their order. */
+/** Returns when the orders are stored, and throws if that fails. Each customer's orders keep their sequence. */
 export async function place(customer, ...orders) {
   const producer = kafka.producer({
     createPartitioner: Partitioners.DefaultPartitioner,
@@ -24,7 +24,7 @@ export async function place(customer, ...orders) {
   }
 }
 
-/** Returns the next orders to bill. The group remembers how far it has come, and the next call goes on there. */
+/** Returns the next orders to bill. The group commits its progress, so the next call resumes from it. */
 export async function bill(count) {
   const consumer = kafka.consumer({ groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100 });
   await consumer.connect();

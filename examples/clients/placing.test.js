@@ -1,4 +1,4 @@
-// What a shop does when its broker is in trouble.
+// Tests how a shop handles broker failures.
 import { Broker } from '@eventlog/broker';
 import { expect, test } from 'vitest';
 import { place } from './orders.js';
@@ -7,7 +7,7 @@ const broker = new Broker();
 
 const stored = async () => (await broker.records('orders')).map(({ value }) => String(value));
 
-test('the orders of a customer stay in their order', async () => {
+test('the orders of one customer are stored in sequence', async () => {
   await broker.createTopic('orders', 4);
   await place('alice', 'order-1', 'order-2', 'order-3');
   expect(await stored()).toEqual(['order-1', 'order-2', 'order-3']);
@@ -20,14 +20,14 @@ test('an order is sent again when the leader moves', async () => {
   expect(await stored()).toEqual(['order-1']);
 });
 
-test('an order is there once although the answer was lost', async () => {
+test('an order is stored once when the response is lost', async () => {
   await broker.inject({ api: 'Produce', disconnect: true });
   await place('alice', 'order-1');
   expect(await broker.requests('Produce')).toHaveLength(2);
   expect(await stored()).toEqual(['order-1']);
 });
 
-test('an order that is refused is reported', async () => {
+test('a rejected order is reported', async () => {
   await broker.inject({ api: 'Produce', error: 'TOPIC_AUTHORIZATION_FAILED' });
   await expect(place('alice', 'order-1')).rejects.toThrow('Not authorized');
   expect(await stored()).toEqual([]);

@@ -33,7 +33,7 @@ class Billing:
         self._consumer.subscribe(["orders"])
 
     def bill(self, wait_seconds: float = 10) -> str | None:
-        """Bills the next order, or returns None when there is none for so long."""
+        """Bills the next order, or returns None if none arrives in time."""
         order = self._consumer.poll(wait_seconds)
         if order is None:
             return None
@@ -42,7 +42,7 @@ class Billing:
         return f"bill for {(order.value() or b'').decode()}"
 
     def close(self) -> None:
-        """Leaves its share to the others."""
+        """Leaves the group, so that the other members take over its partitions."""
         self._consumer.close()
 
 

@@ -1,4 +1,4 @@
-"""Each order has one bill, whatever happens to the processes that bill them."""
+"""Each order is billed exactly once, whatever happens to the billing processes."""
 
 import subprocess
 import sys
@@ -23,7 +23,7 @@ def test_an_order_is_billed(kafka: Broker, billing: Billing) -> None:
     assert billing.bill() == "bill for order-1"
 
 
-def test_the_next_process_goes_on_where_the_last_has_stopped(kafka: Broker, billing: Billing) -> None:
+def test_the_next_process_resumes_where_the_last_one_stopped(kafka: Broker, billing: Billing) -> None:
     kafka.append("orders", "order-1", partition=0)
     kafka.append("orders", "order-2", partition=0)
     assert billing.bill() == "bill for order-1"
@@ -32,7 +32,7 @@ def test_the_next_process_goes_on_where_the_last_has_stopped(kafka: Broker, bill
         assert next_billing.bill() == "bill for order-2"
 
 
-def test_billing_goes_on_when_the_coordinator_moves(kafka: Broker, billing: Billing) -> None:
+def test_billing_continues_when_the_coordinator_moves(kafka: Broker, billing: Billing) -> None:
     kafka.append("orders", "order-1")
     assert billing.bill() == "bill for order-1"
     kafka.move_coordinator("billing", broker=2)

@@ -1,4 +1,4 @@
-"""What a shop does when its broker is in trouble."""
+"""Tests how a shop handles broker failures."""
 
 from datetime import timedelta
 
@@ -22,14 +22,14 @@ def test_an_order_is_sent_again_when_the_leader_moves(kafka: Broker) -> None:
     assert len(kafka.records("orders")) == 1
 
 
-def test_an_order_is_there_once_although_the_answer_was_lost(kafka: Broker) -> None:
+def test_an_order_is_stored_once_when_the_response_is_lost(kafka: Broker) -> None:
     kafka.inject(api="Produce", disconnect=True)
     Shop().place("order-1", "alice")
     assert len(kafka.requests("Produce")) == 2
     assert len(kafka.records("orders")) == 1
 
 
-def test_an_order_that_is_refused_is_reported(kafka: Broker) -> None:
+def test_a_rejected_order_is_reported(kafka: Broker) -> None:
     kafka.inject(api="Produce", error="TOPIC_AUTHORIZATION_FAILED")
     with pytest.raises(KafkaException):
         Shop().place("order-1", "alice")

@@ -1,2 +1,2 @@
-// Each test file has a Kafka broker of its own, and each test finds it empty.
+// Each test file has its own Kafka broker, which is reset before each test.
 export default { test: { setupFiles: ['@eventlog/broker/vitest'] } };

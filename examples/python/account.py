@@ -1,4 +1,4 @@
-"""Event sourcing: an account is what has happened to it. Two withdrawals cannot both see the old balance."""
+"""Event sourcing: an account is its history of events. Two withdrawals cannot both see the old balance."""
 
 import json
 import sys
@@ -19,7 +19,7 @@ def withdraw(accounts: eventlog.Topic, name: str, amount: int) -> int:
         try:
             return accounts.append(json.dumps({"amount": -amount}), key=name, expected_version=version)
         except eventlog.Conflict:
-            pass  # somebody was first: look again
+            pass  # another writer came first: reread and retry
 
 
 with eventlog.open(sys.argv[1]) as log:

@@ -1,4 +1,4 @@
-"""Groups: billing and shipping each get all orders; the two threads of shipping divide them, customer by customer."""
+"""Consumer groups: billing and shipping each receive all orders; two shipping threads divide them by customer."""
 
 import sys
 from threading import Thread
@@ -9,7 +9,7 @@ done: dict[str, list[str]] = {"billing": [], "shipping": []}
 
 
 def work(log: eventlog.Log, group: str) -> None:
-    with log.consumer(group, "orders", timeout=1) as orders:  # a service leaves `timeout` out
+    with log.consumer(group, "orders", timeout=1) as orders:  # a real service omits `timeout`
         for order in orders:
             done[group].append(order.text)
 

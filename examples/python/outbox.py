@@ -1,4 +1,4 @@
-"""An outbox: an order and its mail are stored together, and a relay sends every mail, also after a crash."""
+"""An outbox: an order and its mail are stored atomically, and a relay sends every mail, even after a crash."""
 
 import sys
 from threading import Thread
@@ -11,7 +11,7 @@ def send(address: str, text: str, idempotency_key: str) -> None:
 
 
 def relay(log: eventlog.Log) -> None:
-    with log.consumer("relay", "outbox", timeout=3) as mails:  # a service leaves `timeout` out
+    with log.consumer("relay", "outbox", timeout=3) as mails:  # a real service omits `timeout`
         for mail in mails:
             send(mail.key, mail.text, idempotency_key=f"{mail.partition}-{mail.offset}")
 

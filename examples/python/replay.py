@@ -1,4 +1,4 @@
-"""Replay by time: what was sold between two moments, and a group that does its last hour again."""
+"""Replay by time: reads the sales between two times, and resets a group so that it reprocesses recent records."""
 
 import sys
 from datetime import UTC, datetime, timedelta

@@ -1,4 +1,4 @@
-"""Tests with a log in memory, whose time the test moves."""
+"""Tests that use an in-memory log with a manual clock."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
@@ -20,7 +20,7 @@ def test_an_order_is_stored(log: eventlog.Log) -> None:
     assert (order.key, order.text, order.timestamp.year) == ("ann", "two apples", 2026)
 
 
-def test_a_job_that_fails_comes_back_after_a_minute(log: eventlog.Log) -> None:
+def test_a_failed_job_is_retried_after_a_minute(log: eventlog.Log) -> None:
     mails = log.queue("mails", backoff=timedelta(minutes=1), timeout=0)
     mails.put("hello")
     for job in mails:
@@ -30,7 +30,7 @@ def test_a_job_that_fails_comes_back_after_a_minute(log: eventlog.Log) -> None:
     assert [job.text for job in mails] == ["hello"]
 
 
-def test_the_second_of_two_writers_is_refused(log: eventlog.Log) -> None:
+def test_the_second_of_two_writers_gets_a_conflict(log: eventlog.Log) -> None:
     carts = log.topic("carts", key_index=True)
     version = carts.append("apple", key="ann", expected_version=eventlog.NEW)
     with pytest.raises(eventlog.Conflict) as conflict:

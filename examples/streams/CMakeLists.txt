@@ -1,11 +1,11 @@
-# Programs of eventlog::streams. Each checks its own results.
+# Examples of eventlog::streams. Each checks its own results.
 function(eventlog_streams_example name)
   eventlog_example(${name})
   target_link_libraries(${name} PRIVATE eventlog::streams absl::strings)
 endfunction()
 
 eventlog_streams_example(word_count)
-eventlog_example_test("word_count goes on counting"
+eventlog_example_test("word_count keeps its counts across runs"
   ${tests}/word_count_test.sh $<TARGET_FILE:word_count> ${runs}/word_count)
 eventlog_streams_example(windowed_sums)
 eventlog_example_test("windowed_sums runs on a directory"
@@ -15,5 +15,5 @@ eventlog_example_test("windowed_sums runs on a directory"
 foreach(name alerts deduplication order_matching poison_records regional_sales sessions
              stream_table_join view windowed_sums_test)
   eventlog_streams_example(${name})
-  eventlog_example_test("${name} has the results that it promises" ${name})
+  eventlog_example_test("${name} produces the expected results" ${name})
 endforeach()

@@ -1,4 +1,4 @@
-// Lets each payment through once, however often its sender repeats it within a day.
+// Deduplicates payments: forwards each one once, however often it is repeated within a day.
 #include <string>
 
 #include "eventlog/status_macros.h"
@@ -34,7 +34,7 @@ absl::Status Run() {
 
   EVENTLOG_ASSIGN_OR_RETURN(const auto once,
                             (test.ReadRecords<std::string, std::string>("payments-once")));
-  return Expect(once.size() == 3, "there are p1, p2, and p1 again after more than a day");
+  return Expect(once.size() == 3, "the output is p1, p2, and p1 again after more than a day");
 }
 
 int main() { return ExitCode(Run()); }

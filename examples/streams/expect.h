@@ -1,4 +1,4 @@
-// Ends an example with an error when its results are not those that its comments promise.
+// Makes an example fail if its results differ from what its comments describe.
 #pragma once
 
 #include <iostream>
@@ -7,10 +7,10 @@
 #include "absl/status/status.h"
 
 inline absl::Status Expect(bool holds, const std::string& fact) {
-  return holds ? absl::OkStatus() : absl::InternalError("this does not hold: " + fact);
+  return holds ? absl::OkStatus() : absl::InternalError("check failed: " + fact);
 }
 
-// What `main` returns.
+// Prints any error, and returns the exit code for `main`.
 inline int ExitCode(const absl::Status& status) {
   if (!status.ok()) std::cerr << status << "\n";
   return status.ok() ? 0 : 1;

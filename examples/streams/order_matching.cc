@@ -1,5 +1,5 @@
-// Finds the payment of each order within an hour (a stream with a stream), and shows what the stock
-// is worth (a table with a table).
+// Matches each order with a payment within an hour (a stream-stream join), and computes the value
+// of the stock (a table-table join).
 #include <cstdint>
 #include <string>
 
@@ -47,7 +47,7 @@ absl::Status Value() {
   EVENTLOG_RETURN_IF_ERROR(test.PipeInput("stock", "tea", int32_t{0}));
   EVENTLOG_ASSIGN_OR_RETURN(const auto worth, (test.ReadRecords<std::string, int64_t>("worth")));
   return Expect(worth.size() == 2 && worth[0].value == 1500 && !worth[1].value.has_value(),
-                "the tea was worth 1500, and then it is gone");
+                "the tea is worth 1500, and is then deleted");
 }
 
 int main() {

@@ -1,4 +1,5 @@
-// Some records cannot be read. They go to a topic with the reason, and nothing else stops.
+// Records that cannot be parsed go to a dead-letter topic with the reason, and processing
+// continues.
 #include <algorithm>
 #include <string>
 
@@ -11,7 +12,7 @@
 absl::StatusOr<double> Parse(const std::string& text) {
   double value;
   if (absl::SimpleAtod(text, &value)) return value;
-  return absl::InvalidArgumentError("\"" + text + "\" is no number");
+  return absl::InvalidArgumentError("\"" + text + "\" is not a number");
 }
 
 absl::Status Run() {
@@ -32,10 +33,11 @@ absl::Status Run() {
 
   EVENTLOG_ASSIGN_OR_RETURN(const auto highest, (test.ReadRecords<std::string, double>("highest")));
   EVENTLOG_RETURN_IF_ERROR(
-      Expect(highest.size() == 2 && highest[1].value == 21, "the numbers are counted"));
+      Expect(highest.size() == 2 && highest[1].value == 21, "the valid numbers are aggregated"));
   EVENTLOG_ASSIGN_OR_RETURN(const auto letters,
                             (test.ReadRecords<std::string, std::string>("unreadable")));
-  return Expect(letters.size() == 1 && letters[0].value == "warm", "the word is set aside");
+  return Expect(letters.size() == 1 && letters[0].value == "warm",
+                "the invalid record is dead-lettered");
 }
 
 int main() { return ExitCode(Run()); }

@@ -1,5 +1,5 @@
-// Tills send their sales when they have a connection, each shop to a topic of its own. The program
-// looks the prices up, passes each sale on to its country, and sums up the days of each shop.
+// Cash registers send their sales when they are online, each shop to its own topic. The program
+// looks up the prices, routes each sale to its country's topic, and computes daily totals per shop.
 #include <cstdint>
 #include <string>
 
@@ -12,7 +12,7 @@ struct Sale {
   std::string product;
   std::string country;
   int64_t sold_at = 0;  // seconds since 1970
-  int64_t cents = 0;    // the program adds them
+  int64_t cents = 0;    // filled in by the join
 };
 template <>
 struct eventlog::Serde<Sale>
@@ -42,7 +42,7 @@ absl::Status Run() {
                      [](const Sale& sale, int64_t sum) { return sum + sale.cents; });
 
   EVENTLOG_ASSIGN_OR_RETURN(auto test, eventlog::TopologyTestDriver::Start(builder));
-  // The topics that records choose have to exist.
+  // Topics that are chosen per record must already exist.
   for (const char* topic : {"sales.it", "sales.no"}) {
     EVENTLOG_RETURN_IF_ERROR(test.log().OpenTopic(topic));
   }
@@ -64,7 +64,7 @@ absl::Status Run() {
   EVENTLOG_ASSIGN_OR_RETURN(const auto week,
                             turnover.Fetch("Rome", absl::FromUnixSeconds(kMonday), friday));
   return Expect(week.size() == 2 && week[0].second == 400 && week[1].second == 300,
-                "Rome has sold on Monday and on Tuesday");
+                "Rome has sales on Monday and on Tuesday");
 }
 
 int main() { return ExitCode(Run()); }

@@ -1,4 +1,5 @@
-// How long do people stay? A visit ends when nothing is clicked for half an hour.
+// Measures the length of visits with session windows. A visit ends after half an hour without
+// clicks.
 #include <cstdint>
 #include <string>
 
@@ -20,13 +21,13 @@ absl::Status Run() {
   const absl::Time nine = absl::FromCivil(absl::CivilHour(2026, 5, 1, 9), absl::UTCTimeZone());
   EVENTLOG_RETURN_IF_ERROR(test.PipeInput("clicks", "ada", "/", nine));
   EVENTLOG_RETURN_IF_ERROR(test.PipeInput("clicks", "ada", "/tea", nine + absl::Minutes(40)));
-  // This one comes late, and makes one visit of the two.
+  // This click arrives out of order, and merges the two visits.
   EVENTLOG_RETURN_IF_ERROR(test.PipeInput("clicks", "ada", "/cart", nine + absl::Minutes(20)));
 
   EVENTLOG_ASSIGN_OR_RETURN(const auto changes,
                             (test.ReadRecords<eventlog::Session<std::string>, int64_t>("visits")));
-  EVENTLOG_RETURN_IF_ERROR(
-      Expect(changes.size() == 5, "there are two visits, their tombstones, and the visit of both"));
+  EVENTLOG_RETURN_IF_ERROR(Expect(
+      changes.size() == 5, "the output is two visits, their tombstones, and the merged visit"));
   const auto& visit = changes.back();
   return Expect(visit.key.end - visit.key.start == absl::Minutes(40) && visit.value == 3,
                 "Ada has stayed for 40 minutes and clicked three times");

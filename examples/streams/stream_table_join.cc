@@ -1,4 +1,4 @@
-// Adds to each order what is known about its customer at that time.
+// Enriches each order with the customer's data at that time (a stream-table join).
 #include <optional>
 #include <string>
 
@@ -45,7 +45,7 @@ absl::Status Run() {
   EVENTLOG_ASSIGN_OR_RETURN(const auto strangers,
                             (test.ReadRecords<std::string, std::string>("orders-of-strangers")));
   return Expect(strangers.size() == 1 && strangers[0].value == "tea",
-                "nobody knew the customer of the first order");
+                "the customer of the first order was unknown");
 }
 
 int main() { return ExitCode(Run()); }

@@ -1,5 +1,5 @@
-// The turnover of each shop in windows of five minutes. Each window gives one result, when it is
-// closed. Sales that come too late are kept in a topic of their own.
+// Computes the turnover of each shop in five-minute windows. Each window emits one result, when it
+// closes. Late sales go to a separate topic.
 #pragma once
 
 #include <cstdint>

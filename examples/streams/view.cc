@@ -1,5 +1,5 @@
-// A view that answers questions: the balance of each account, while transfers go on. What it shows
-// is in the log already, so no crash can take an answer back.
+// Interactive queries: reads the balance of each account while transfers are processed. The view
+// shows only what is already in the log, so a crash cannot roll back a result.
 #include <cstdint>
 #include <iostream>
 #include <string>
@@ -46,14 +46,14 @@ absl::Status Run() {
   EVENTLOG_RETURN_IF_ERROR(streams.CatchUp());
 
   EVENTLOG_ASSIGN_OR_RETURN(const auto ada, view.Get("ada"));
-  EVENTLOG_RETURN_IF_ERROR(Expect(ada == -1000, "Ada has given 100 times 10"));
+  EVENTLOG_RETURN_IF_ERROR(Expect(ada == -1000, "Ada has paid 10 cents 100 times"));
   int64_t sum = 0;
   EVENTLOG_RETURN_IF_ERROR(view.All([&](const std::string& account, int64_t cents) {
     std::cout << account << ": " << cents << "\n";
     sum += cents;
     return true;
   }));
-  EVENTLOG_RETURN_IF_ERROR(Expect(sum == 0, "no money was made"));
+  EVENTLOG_RETURN_IF_ERROR(Expect(sum == 0, "the balances sum to zero"));
   return streams.Close();
 }
 

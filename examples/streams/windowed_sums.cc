@@ -15,7 +15,7 @@ absl::Status Run(const std::string& directory) {
   for (const char* topic : {"sales", "late-sales", "turnover"}) {
     EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(topic, {.partitions = 4}));
   }
-  // Quiet shops get their results, too: after a minute without sales, time goes on by the clock.
+  // Idle shops get results too: after a minute without sales, stream time follows the clock.
   EVENTLOG_ASSIGN_OR_RETURN(
       auto streams,
       eventlog::Streams::Start(log, TurnoverProgram(),

@@ -1,4 +1,4 @@
-// Tests the program of turnover.h. Hours pass in a moment, and the code is what runs in production.
+// Tests the topology of turnover.h with a manual clock, using the same code as production.
 #include <string>
 
 #include "eventlog/status_macros.h"
@@ -16,7 +16,7 @@ absl::Status AClosedWindowGivesOneResult() {
       test.PipeInput("sales", "s2", Sale{"Rome", 700}, noon + absl::Minutes(4)));
   EVENTLOG_ASSIGN_OR_RETURN(const auto early,
                             (test.ReadRecords<std::string, std::string>("turnover")));
-  EVENTLOG_RETURN_IF_ERROR(Expect(early.empty(), "an open window tells nothing"));
+  EVENTLOG_RETURN_IF_ERROR(Expect(early.empty(), "an open window emits nothing"));
 
   EVENTLOG_RETURN_IF_ERROR(
       test.PipeInput("sales", "s3", Sale{"Oslo", 100}, noon + absl::Minutes(6)));

@@ -1,4 +1,4 @@
-// Counts the words of the lines that are appended to a topic. Run it again: it goes on counting.
+// Counts the words of the lines that are appended to a topic. The counts persist across runs.
 //
 //   word_count DIRECTORY to be or not to be
 #include <iostream>

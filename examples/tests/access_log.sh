@@ -1,5 +1,5 @@
-# Sourced: `access_log FILE` makes FILE an access log: what EVENTLOG_ACCESS_LOG names, else the
-# sample beside the source tree, else generated lines, the same ones every time.
+# Source this file. `access_log FILE` writes an access log to FILE: the one that EVENTLOG_ACCESS_LOG names,
+# or else the sample next to the source tree, or else deterministic generated lines.
 access_log() {
   local sample=${EVENTLOG_ACCESS_LOG:-$(dirname "${BASH_SOURCE[0]}")/../../../shared/data/apache_access.log}
   if [[ -r $sample ]]; then

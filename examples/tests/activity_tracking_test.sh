@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# activity_tracking_test.sh PROGRAM DIRECTORY: the program's report of an access log is what sort
-# and awk make of it.
+# activity_tracking_test.sh PROGRAM DIRECTORY: checks the program's report of an access log against
+# one computed with sort and awk.
 set -euo pipefail
 program=$1 directory=$2
 source "$(dirname "$0")/access_log.sh"
@@ -18,7 +18,7 @@ END
 access_log "$directory/access.log"
 "$program" "$directory/log" "$directory/access.log" >"$directory/found"
 {
-  # Client and second of each request; a session is a client's requests without a longer pause.
+  # Print the client and time of each request. A session ends after a pause of more than 30 minutes.
   awk -F'[][ :/]' '{
     month = (index("JanFebMarAprMayJunJulAugSepOctNovDec", $6) + 2) / 3
     year = $7 - (month < 3)

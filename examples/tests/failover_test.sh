@@ -1,6 +1,6 @@
 #!/bin/bash
-# Kills the replica that takes orders, twice, and starts it again. Arguments: failover and a
-# directory. Holds [promise:failover].
+# Twice kills and restarts the replica that takes orders. Arguments: the failover executable and a
+# directory. Verifies [promise:failover].
 set -euo pipefail
 program=$1
 rm -rf "$2" && mkdir -p "$2" && cd "$2"
@@ -19,7 +19,7 @@ await() { # <number of orders>
     sleep 0.1
   done
   tail -n 5 ./*.txt >&2
-  echo "there are no $1 orders" >&2
+  echo "timed out waiting for $1 orders" >&2
   exit 1
 }
 
@@ -35,7 +35,7 @@ for _ in 1 2; do
   start "$leader"
 done
 if [ -n "$(orders | sort | uniq -d)" ]; then
-  echo "an order is there twice: $(orders | sort -n | uniq -d | head -n 3)" >&2
+  echo "duplicate orders: $(orders | sort -n | uniq -d | head -n 3)" >&2
   exit 1
 fi
-echo "$(orders | wc -l) orders over two kills"
+echo "$(orders | wc -l) orders across two kills"

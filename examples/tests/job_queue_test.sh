@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# job_queue_test.sh PROGRAM DIRECTORY: the program is killed at random moments until it is through its
-# jobs; then each has ended once. Again, until EVENTLOG_KILLS (10) kills met a running program.
-# EVENTLOG_SEED replays the moments as far as the machine allows.
+# job_queue_test.sh PROGRAM DIRECTORY: kills the program at random moments until it has finished its jobs,
+# and checks that each completed exactly once. Repeats until EVENTLOG_KILLS (10) kills have hit a running
+# process. EVENTLOG_SEED replays the timing as far as the machine allows.
 set -euo pipefail
 program=$1 directory=$2
 kills=${EVENTLOG_KILLS:-10}
@@ -19,20 +19,20 @@ sed '/@/s/^/invited /; /@/!s/$/: there is no such address/' "$directory/input" |
 killed=0
 while ((killed < kills)); do
   rm -rf "$directory/log"
-  through=false
-  while ((killed < kills)) && ! $through; do
+  finished=false
+  while ((killed < kills)) && ! $finished; do
     code=0
     exec 3< <(exec "$program" "$directory/log" "$directory/input")
     pid=$!
-    if ((RANDOM % 4 > 0)); then read -r _ <&3 || true; fi  # at work; else it may be recovering
+    if ((RANDOM % 4 > 0)); then read -r _ <&3 || true; fi  # wait for startup, or else kill during recovery
     sleep "0.0$((RANDOM % 60 + 10))"
     kill -KILL "$pid" 2>/dev/null || true
     wait "$pid" 2>/dev/null || code=$?
     exec 3<&-
     case $code in
       137) killed=$((killed + 1)) ;;
-      0) through=true ;;
-      *) echo "ended with $code" >&2; exit 1 ;;
+      0) finished=true ;;
+      *) echo "exited with $code" >&2; exit 1 ;;
     esac
   done
   "$program" "$directory/log" "$directory/input" | grep -v '^at work$' | sort >"$directory/output"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# json_events_test.sh PROGRAM DIRECTORY: two events are read back; the one in between that is none
-# is told, in words of nlohmann's that are not compared.
+# json_events_test.sh PROGRAM DIRECTORY: checks that two events are read back, and that the
+# malformed one between them is reported. The text of nlohmann's error is not compared.
 set -euo pipefail
 rm -rf "$2"
 mkdir -p "$2"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# log_aggregation_test.sh PROGRAM TOOL DIRECTORY: two files are written, rotated and truncated while
-# the program is killed and restarted; in the end every line is there once, in its file's order.
+# log_aggregation_test.sh PROGRAM TOOL DIRECTORY: writes, rotates and truncates two files while the
+# program is killed and restarted. Checks that every line is stored exactly once, in file order.
 # EVENTLOG_SEED replays a run, EVENTLOG_ROUNDS makes it longer.
 set -euo pipefail
 program=$1 tool=$2 directory=$3
@@ -30,7 +30,7 @@ end() {  # end SIGNAL EXPECTED_CODE
   [[ $code -eq $2 ]] || { echo "ended with $code after SIG$1" >&2; exit 1; }
 }
 
-write() {  # write FILE: a few lines, in two pieces each, so that half of one may be seen
+write() {  # write FILE: appends a few lines, each in two writes, to expose partial lines
   local i text
   for ((i = RANDOM % 5; i >= 0; --i)); do
     text="line $((++lines)) ${text:-}$RANDOM"
@@ -40,14 +40,14 @@ write() {  # write FILE: a few lines, in two pieces each, so that half of one ma
   done
 }
 
-rotate() {  # rotate FILE: logrotate with three old ones
+rotate() {  # rotate FILE: like logrotate, keeping three old files
   [[ ! -e $1.2 ]] || mv "$1.2" "$1.3"
   [[ ! -e $1.1 ]] || mv "$1.1" "$1.2"
   mv "$1" "$1.1"
   : >"$1"
 }
 
-caught_up() {  # caught_up FILE: waits until the running program has all of it
+caught_up() {  # caught_up FILE: waits until the running program has read the whole file
   local i
   : >"$directory/progress"
   write "$1"
@@ -55,11 +55,11 @@ caught_up() {  # caught_up FILE: waits until the running program has all of it
     [[ $(grep -F "$1 " "$directory/progress" | tail -n 1) != "$1 $(stat -c %s "$1")" ]] || return 0
     sleep 0.02
   done
-  echo "$1 is not read to its end" >&2
+  echo "timed out waiting for $1 to be read" >&2
   exit 1
 }
 
-kill_at_work() {  # kill_at_work FILE: while it reads what is being written
+kill_at_work() {  # kill_at_work FILE: kills the program while it is reading new lines
   local i
   caught_up "$1"
   for ((i = RANDOM % 40; i >= 0; --i)); do write "$1"; done

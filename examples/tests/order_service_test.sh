@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# order_service_test.sh PROGRAM DIRECTORY: the second run tells everything twice, and nobody counts
-# or mails it twice.
+# order_service_test.sh PROGRAM DIRECTORY: the second run repeats every event. Checks that no event
+# is counted or mailed twice.
 set -euo pipefail
 program=$1 directory=$2
 rm -rf "$directory"

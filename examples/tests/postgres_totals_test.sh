@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# postgres_totals_test.sh PROGRAM SERVER_PROGRAMS: the totals are those of the orders, over a kill,
-# on a PostgreSQL of its own.
+# postgres_totals_test.sh PROGRAM SERVER_PROGRAMS: checks that the totals match the orders across a
+# kill, using a private PostgreSQL server.
 set -euo pipefail
 program=$1 bin=$2
 directory=$(mktemp -d)
 as_server=()
-if [[ $EUID -eq 0 ]]; then  # it does not run as root
+if [[ $EUID -eq 0 ]]; then  # PostgreSQL does not run as root
   as_server=(setpriv --reuid=postgres --regid=postgres --clear-groups)
   chown postgres "$directory"
 fi

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# sensors_test.sh PROGRAM POSTGRES_PROGRAMS MOSQUITTO: all values reach the table, over a kill, with
-# a broker and a PostgreSQL of its own.
+# sensors_test.sh PROGRAM POSTGRES_PROGRAMS MOSQUITTO: checks that all values reach the table across
+# a kill, using a private MQTT broker and PostgreSQL server.
 set -euo pipefail
 program=$1 bin=$2 mosquitto=$3
 directory=$(mktemp -d)
 as_server=()
-if [[ $EUID -eq 0 ]]; then  # it does not run as root
+if [[ $EUID -eq 0 ]]; then  # PostgreSQL does not run as root
   as_server=(setpriv --reuid=postgres --regid=postgres --clear-groups)
   chown postgres "$directory"
 fi
@@ -13,7 +13,7 @@ cd /
 trap 'kill $(jobs -p)
       "${as_server[@]}" "$bin/pg_ctl" -D "$directory/data" -m immediate stop >/dev/null
       rm -rf "$directory"' EXIT
-for port in $(shuf -i 20000-30000 -n 10); do  # one of them is free
+for port in $(shuf -i 20000-30000 -n 10); do  # find a free port
   printf 'user root\nlog_dest none\nallow_anonymous true\nlistener %s 127.0.0.1\n' "$port" \
     >"$directory/conf"
   "$mosquitto" -c "$directory/conf" 2>/dev/null &

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# word_count_test.sh PROGRAM DIRECTORY: the second run goes on where the first has stopped.
+# word_count_test.sh PROGRAM DIRECTORY: checks that the second run continues the first run's counts.
 set -euo pipefail
 rm -rf "$2"
 mkdir -p "$2"

@@ -1,4 +1,5 @@
-// What is kept of a record that nobody could process: a copy in another topic, with the reason.
+// Dead letters: copies of records that could not be processed, stored in another topic with the
+// reason.
 #pragma once
 
 #include <cstdint>
@@ -11,40 +12,42 @@
 
 namespace eventlog::inline v1 {
 
-// A copy of a record for a topic of dead letters. Work queues, connectors and streams write these,
-// and so can a consumer of your own, in one write with its position:
+// A copy of a record for a dead-letter topic. Work queues, connectors and streams write dead
+// letters. Your own consumer can too, in one atomic write with its position:
 //   batch.Append(failed, DeadLetter(record, "mailer", 1, status.message()).record());
-// `eventlog queue redrive` puts them back where they came from.
+// `eventlog queue redrive` appends them to their original topic again.
 //
-// It has the headers of the record, and behind them Kafka's that say where it comes from and why it
-// is here. It may be larger than LogOptions::max_record_bytes, so every record can become one.
+// A dead letter has the record's headers, followed by Kafka's dead-letter headers with its origin
+// and the reason. It may exceed LogOptions::max_record_bytes, so every record can be dead-lettered.
 class DeadLetter {
  public:
-  // The names of these headers. Their values are text.
-  static constexpr std::string_view kTopic = "__dlq.errors.topic";          // where it comes from
-  static constexpr std::string_view kPartition = "__dlq.errors.partition";  // there
-  static constexpr std::string_view kOffset = "__dlq.errors.offset";        // there
-  static constexpr std::string_view kGroup = "__dlq.errors.group";          // that gave it up
-  static constexpr std::string_view kDeliveryCount = "__dlq.errors.delivery.count";  // to it
-  static constexpr std::string_view kMessage = "__dlq.errors.message";               // why
+  // The names of the dead-letter headers. Their values are text.
+  static constexpr std::string_view kTopic = "__dlq.errors.topic";          // original topic
+  static constexpr std::string_view kPartition = "__dlq.errors.partition";  // original partition
+  static constexpr std::string_view kOffset = "__dlq.errors.offset";        // original offset
+  static constexpr std::string_view kGroup = "__dlq.errors.group";          // group that failed
+  static constexpr std::string_view kDeliveryCount = "__dlq.errors.delivery.count";  // attempts
+  static constexpr std::string_view kMessage = "__dlq.errors.message";               // reason
 
-  // The topic for those of a work queue that names none.
+  // Returns the default dead-letter topic of a work queue.
   static std::string TopicOf(std::string_view group);
 
-  // `group` could not process `original` in so many `deliveries`. Of `why` 4,096 bytes are kept.
+  // Creates the dead letter for `original`, which `group` failed to process in `deliveries`
+  // attempts. `why` is truncated to 4,096 bytes.
   DeadLetter(const RecordView& original, std::string_view group, int32_t deliveries,
              std::string_view why);
   DeadLetter(const DeadLetter&) = delete;
   DeadLetter& operator=(const DeadLetter&) = delete;
 
-  // One more header. Its name begins with "__streams.errors.", as Kafka Streams has them.
+  // Adds a header. Its name must begin with "__streams.errors.", as in Kafka Streams.
   void Add(std::string_view key, std::string_view value);
-  // Valid as long as this object and the original.
+  // Returns the record to append. Valid as long as this object and the original record.
   const ProducerRecord& record() const ABSL_ATTRIBUTE_LIFETIME_BOUND { return record_; }
 
-  // Whether a dead letter got this header when it became one.
+  // Returns whether `header` is one that dead-lettering adds.
   static bool HasAdded(std::string_view header);
-  // The headers that a dead letter had before its last death. Valid as long as `headers`.
+  // Returns the headers that a record had before it was last dead-lettered. Valid as long as
+  // `headers`.
   static std::vector<Header> HeadersBefore(const HeadersView& headers);
 
  private:

@@ -1,5 +1,5 @@
-// Details of a Status of this library. The code is for control flow, the reason distinguishes cases
-// with the same code, and the message is for people.
+// Details of the Status values that this library returns. The code is for control flow, the reason
+// distinguishes cases with the same code, and the message is for humans.
 #pragma once
 
 #include <cstddef>
@@ -29,14 +29,14 @@ enum class ErrorReason : int32_t {
   // AlreadyExists
   kTopicExists = 23,
 
-  // OutOfRange. ActualOffset is the log start, the high watermark, or where the log was cut
+  // OutOfRange. ActualOffset is the log start offset, the high watermark or the truncation point
   kBelowLogStart = 40,
   kBeyondHighWatermark = 41,
   kLogTruncated = 42,
 
   // FailedPrecondition
   kClosed = 80,
-  kPoisoned = 81,  // a write or sync failed: call Log::Reopen
+  kPoisoned = 81,  // a write or fsync failed: call Log::Reopen
   kForked = 82,
   kInCallback = 84,
   kNoGroup = 85,
@@ -45,8 +45,8 @@ enum class ErrorReason : int32_t {
   kNotOnThisFileSystem = 89,
   kGroupActive = 92,  // the group has an open consumer
   kNoKeyIndex = 93,   // the topic does not index its keys: TopicOptions::key_index
-  kNotLeader = 95,    // this log follows another one (see Replica), or is a guest
-  kNotHeld = 94,      // the record was acknowledged before, or no ShareConsumer handed it out
+  kNotLeader = 95,    // this log is a follower (see Replica) or a guest
+  kNotHeld = 94,      // the record was already acknowledged, or no ShareConsumer delivered it
   kInconsistentGroupProtocol = 96,  // a group commits offsets or is a share group, never both
   // The key has records in several partitions, and the call cannot determine their order, or which
   // of them an offset refers to. See Topic::Latest.
@@ -54,7 +54,7 @@ enum class ErrorReason : int32_t {
 
   // ResourceExhausted
   kDiskFull = 100,
-  kBufferFull = 101,  // the buffer of a producer
+  kBufferFull = 101,  // a producer's buffer is full
 
   // DeadlineExceeded
   kTimedOut = 120,
@@ -64,8 +64,8 @@ enum class ErrorReason : int32_t {
   // DataLoss
   kCorruptData = 140,
   kDurableDataMissing = 141,
-  // Aborted; ActualOffset is the version, or the end of the partition, that was found
-  kConflict = 160,  // expected_version or expected_offset was not met: read again, decide again
+  // Aborted. ActualOffset is the actual version, or the actual end of the partition
+  kConflict = 160,  // expected_version or expected_offset did not match: reread and retry
   // Unimplemented
   kNewerFormat = 142,
   // PermissionDenied
@@ -78,22 +78,22 @@ enum class ErrorReason : int32_t {
 
 // These functions are thread-safe and do not block.
 
-// The reason of a Status. kNone for OK and for a Status that does not come from eventlog.
+// Returns the reason of a Status: kNone for OK and for a Status that does not come from eventlog.
 ErrorReason ReasonOf(const absl::Status& status);
 
-// "CORRUPT_DATA" for kCorruptData; "UNKNOWN" for a value that this version does not know. The
-// string is never freed.
+// Returns the name of a reason: "CORRUPT_DATA" for kCorruptData, or "UNKNOWN" for a value that this
+// version does not know. The string is never freed.
 std::string_view ErrorReasonName(ErrorReason reason);
 
-// The offset that an error names: for OutOfRange a valid one to use instead, for kConflict the
-// version or the end of the partition that was found. nullopt when the error has none.
+// Returns the offset attached to an error: for OutOfRange, a valid offset to use instead; for
+// kConflict, the actual version or end of the partition. nullopt if the error has none.
 std::optional<int64_t> ActualOffset(const absl::Status& status);
 
-// The index of the element of an AppendAll or a WriteBatch that was refused. nullopt when the error
+// Returns the index of the rejected element of an AppendAll or a WriteBatch. nullopt if the error
 // is not about one element.
 std::optional<std::size_t> FailedIndex(const absl::Status& status);
 
-// Whether the same call may succeed later without changes: Unavailable, ResourceExhausted.
+// Returns whether the same call may succeed if retried later: Unavailable, ResourceExhausted.
 bool IsRetriable(const absl::Status& status);
 
 }  // namespace eventlog::inline v1

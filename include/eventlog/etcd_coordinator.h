@@ -1,4 +1,5 @@
-// Leadership kept in etcd. Link eventlog::coordination_etcd, which brings libcurl.
+// A Coordinator that stores leadership in etcd. Link eventlog::coordination_etcd, which depends on
+// libcurl.
 #pragma once
 
 #include <memory>
@@ -11,29 +12,30 @@
 
 namespace eventlog::inline v1 {
 
-// Where etcd is, and what is stored there. Checked by NewEtcdCoordinator.
+// The etcd connection and key. Checked by NewEtcdCoordinator.
 struct EtcdCoordinatorOptions {
-  // Its servers: "http://10.0.0.1:2379". They are tried in turn: while there is another one, a
-  // silent server costs half a second. Default: the one on this machine.
+  // The etcd servers: "http://10.0.0.1:2379". The coordinator uses one server until it fails, and
+  // then rotates to the next. An unresponsive server costs half a second, as long as another one
+  // remains. Default: the server on this machine.
   std::vector<std::string> endpoints = {"http://127.0.0.1:2379"};
-  // The key of the one value that is stored: the same for all replicas of a log, and another one
-  // for each log. Never empty.
+  // The key of the single stored value. It must be the same for all replicas of a log, and
+  // different for each log. Never empty.
   std::string key = {};
-  // For endpoints with "https": the authority of their certificates, if it is not one of the
-  // system, and a certificate, if they ask for one. Its key has no password. Default: none.
+  // For "https" endpoints: the CA of their certificates, unless the system trusts it, and a client
+  // certificate if they require one. Its private key must not have a password. Default: none.
   TlsOptions tls = {};
-  // The user that logs in, for an etcd with authentication. It may read and write `key`. Without
-  // "https" others on the network can read the password. Default: none.
+  // The user name, for an etcd with authentication. The user needs read and write access to `key`.
+  // Without "https" the password is sent in clear text. Default: none.
   std::string user = {};
   // The password of that user.
   std::string password = {};
 };
 
-// The leader stores its lease several times in replica_lag_time_max. etcd keeps all of that until
-// it is told to forget: start it with --auto-compaction-retention=1h, or it is full after some
-// months.
+// Creates a coordinator backed by etcd. The leader renews its lease several times per
+// replica_lag_time_max, and etcd keeps every revision until it is compacted. Start etcd with
+// --auto-compaction-retention=1h, or it fills up within months.
 //
-// InvalidArgument (kInvalidOption). Does not connect: an etcd that is away is tried again.
+// InvalidArgument (kInvalidOption). Does not connect; requests to an unavailable etcd are retried.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<Coordinator>> NewEtcdCoordinator(
     const EtcdCoordinatorOptions& options);
 

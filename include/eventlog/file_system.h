@@ -1,5 +1,5 @@
-// The file system that a log uses. A test can replace it, to simulate a full disk, errors or a
-// power cut. eventlog/testing/memory_file_system.h has a file system in memory.
+// The file system that a log uses. Tests can replace it to simulate a full disk, I/O errors or
+// power loss. eventlog/testing/memory_file_system.h provides an in-memory file system.
 #pragma once
 
 #include <cstddef>
@@ -20,15 +20,15 @@ namespace eventlog::inline v1 {
 // writes it. Every method may block on the device. The destructor closes the file without syncing
 // it.
 //
-// Errors of every method: Internal (input or output error), ResourceExhausted (kDiskFull; other
-// limits of the system), PermissionDenied (a change of a file that was opened with kReadOnly).
-// Interrupted and short system calls are continued inside the method.
+// Errors of every method: Internal (I/O error), ResourceExhausted (kDiskFull; other system limits),
+// PermissionDenied (modifying a file that was opened with kReadOnly). Each method retries
+// interrupted and short system calls internally.
 class File {
  public:
   virtual ~File() = default;
 
-  // Reads up to `to.size()` bytes at `offset` and returns the number of bytes read. This is less
-  // only where the file ends, and 0 at or beyond its end.
+  // Reads up to `to.size()` bytes at `offset` and returns the number of bytes read. A short read
+  // occurs only at the end of the file; at or beyond the end it returns 0.
   [[nodiscard]] virtual absl::StatusOr<std::size_t> ReadAt(int64_t offset, absl::Span<char> to) = 0;
 
   // Writes all `pieces` one after another, starting at `offset`. The file grows as needed, and gaps
@@ -43,7 +43,8 @@ class File {
   // by writing zeros. After an error the size of the file may have changed, but not its contents.
   [[nodiscard]] virtual absl::Status Allocate(int64_t offset, int64_t bytes) = 0;
 
-  // Sets the size. Cuts off the rest, or grows the file with zeros. Durable only after SyncData.
+  // Sets the file size, by truncating the file or extending it with zeros. Durable only after
+  // SyncData.
   [[nodiscard]] virtual absl::Status Truncate(int64_t bytes) = 0;
 
   // Returns when the contents and the size are on the device, like fdatasync(2). Covers everything
@@ -51,15 +52,15 @@ class File {
   // unknown which unsynced data is on the device, and a later success does not prove that it is.
   [[nodiscard]] virtual absl::Status SyncData() = 0;
 
-  // The size of the file, including allocated space.
+  // Returns the size of the file, including allocated space.
   [[nodiscard]] virtual absl::StatusOr<int64_t> Size() = 0;
 
-  // Makes later reads of synced bytes come from the device and not from a cache, as far as the
-  // system can. This allows a check of what is really on the device. Has no other effect.
+  // Makes later reads of synced bytes come from the device instead of a cache, as far as the system
+  // allows, so that the stored data can be verified. Has no other effect.
   [[nodiscard]] virtual absl::Status DropCache() = 0;
 
   // Maps the first `bytes` of the file as shared, writable memory until the File is destroyed. A
-  // forked child does not have the mapping. May be called once per File. FailedPrecondition: a
+  // forked child does not inherit the mapping. May be called once per File. FailedPrecondition: a
   // second call, or the file is shorter. Unimplemented: this file system cannot map files, or
   // cannot guarantee disk space for a store into the memory; the log then works without the
   // mapping.
@@ -70,9 +71,9 @@ class File {
 // the device. A FileSystem must outlive every Log that uses it and every File that it has opened.
 //
 // Errors of every method: NotFound, AlreadyExists, PermissionDenied, ResourceExhausted (kDiskFull;
-// too many open files), Internal (input or output error); FailedPrecondition: the path has the
-// wrong kind (a directory instead of a file or the reverse, or for OpenFile a symbolic link), or a
-// directory is not empty.
+// too many open files), Internal (I/O error); FailedPrecondition: the path has the wrong type (a
+// directory instead of a file or the reverse, or for OpenFile a symbolic link), or a directory is
+// not empty.
 class FileSystem {
  public:
   // How OpenFile opens a file.
@@ -91,7 +92,7 @@ class FileSystem {
   // Durable only after SyncDirectory of the parent.
   [[nodiscard]] virtual absl::Status CreateDirectory(const std::string& path) = 0;
 
-  // The names in the directory, without path, in no particular order.
+  // Returns the names of the directory's entries, without the path, in no particular order.
   [[nodiscard]] virtual absl::StatusOr<std::vector<std::string>> List(
       const std::string& directory) = 0;
 
@@ -99,15 +100,15 @@ class FileSystem {
   // stay open. Durable only after SyncDirectory of the parent, or of both parents when they differ.
   [[nodiscard]] virtual absl::Status Rename(const std::string& from, const std::string& to) = 0;
 
-  // Gives the file a second name, for a snapshot. AlreadyExists. Durable only after SyncDirectory.
+  // Creates a hard link, for a snapshot. AlreadyExists. Durable only after SyncDirectory.
   [[nodiscard]] virtual absl::Status Link(const std::string& from, const std::string& to) = 0;
 
   // Removes a file or an empty directory. An open file stays readable until it is closed. Durable
   // only after SyncDirectory.
   [[nodiscard]] virtual absl::Status Remove(const std::string& path) = 0;
 
-  // Makes the names in the directory durable, that is, everything that was created, renamed, linked
-  // or removed there.
+  // Makes the directory's entries durable: everything that was created, renamed, linked or removed
+  // in it.
   [[nodiscard]] virtual absl::Status SyncDirectory(const std::string& path) = 0;
 
   // Locks the directory until the returned File is destroyed. The lock excludes other processes and
@@ -119,9 +120,9 @@ class FileSystem {
   [[nodiscard]] virtual absl::StatusOr<std::unique_ptr<File>> LockDirectory(
       const std::string& path) = 0;
 
-  // The file system of the operating system. It creates files with mode 0600 and directories with
-  // mode 0700, and its descriptors are closed by exec(2). The lock of a directory is a file named
-  // "lock", which stays there. Never null, never destroyed.
+  // Returns the operating system's file system. It creates files with mode 0600 and directories
+  // with mode 0700, and its descriptors are closed by exec(2). A directory is locked through a file
+  // named "lock", which remains after the lock is released. Never null, never destroyed.
   static FileSystem* Posix();
 };
 

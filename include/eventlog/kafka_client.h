@@ -1,4 +1,4 @@
-// A cluster of Apache Kafka, and the same API over it. Link eventlog::kafka_client, which brings
+// The eventlog API on top of an Apache Kafka cluster. Link eventlog::kafka_client, which depends on
 // librdkafka.
 #pragma once
 
@@ -13,38 +13,39 @@
 
 namespace eventlog::inline v1 {
 
-// Checked by the function that takes them.
+// The connection to a Kafka cluster. Checked by the function that receives these options.
 struct KafkaClientOptions {
-  // Where some of the brokers are: "kafka1.example:9092,kafka2.example:9092". Never empty.
+  // The addresses of some of the brokers: "kafka1.example:9092,kafka2.example:9092". Never empty.
   std::string bootstrap_servers = {};
-  // With a ca_file, or with a user, connections have TLS. ca_file is the authority that has signed
-  // the brokers' certificates, unless the system trusts it; the certificate is for a cluster that
-  // wants one. Default: none.
+  // Connections use TLS if a ca_file or a user is set. ca_file is the CA that signed the brokers'
+  // certificates, unless the system trusts it; the certificate is for a cluster that requires a
+  // client certificate. Default: none.
   TlsOptions tls = {};
-  // The user that logs in. Default: none.
+  // The user name for authentication. Default: none.
   std::string user = {};
-  // A file with the password of this user in its only line.
+  // A file whose only line is the user's password.
   std::string password_file = {};
-  // Configs of librdkafka, by its names, such as {"sasl.mechanisms", "SCRAM-SHA-512"} in place of
-  // PLAIN, with which Apache Kafka 4 wants librdkafka 2.6.1. They go before what follows from the
-  // fields above: {"security.protocol", "sasl_plaintext"} is a login without TLS. Those on which
-  // eventlog relies are refused.
+  // librdkafka configs, such as {"sasl.mechanisms", "SCRAM-SHA-512"} instead of PLAIN (SCRAM with
+  // Apache Kafka 4 requires librdkafka 2.6.1). They override the settings derived from the fields
+  // above: {"security.protocol", "sasl_plaintext"} authenticates without TLS. Configs that eventlog
+  // relies on are rejected.
   std::vector<std::pair<std::string, std::string>> configs = {};
 };
 
-// Opens a cluster as a Log, so that a program goes on as it is. Log::Write is a transaction there.
-// What Kafka does not have returns Unimplemented, and the message names it: expected versions and
-// offsets, Topic::Latest and History, key_index, work queues, offsets of topics that the cluster
-// lacks, backups. docs/howto/kafka-cluster.md has the whole list, and what is slower.
+// Opens a Kafka cluster as a Log, so that an application runs on it unchanged. Log::Write becomes a
+// Kafka transaction. Features that Kafka lacks return Unimplemented, with a message that names the
+// feature: expected versions and offsets, Topic::Latest and History, key_index, work queues,
+// offsets of topics that the cluster lacks, and backups. docs/howto/kafka-cluster.md has the full
+// list, and lists what is slower.
 //
-// `name` is this process's own among those that use the cluster, and the same each time it starts:
-// it then goes on at once, without waiting for what it has left. A second process with the name
-// shuts out the first, whose Write returns FailedPrecondition (kLocked). Where an error says
-// kPoisoned, Log::Reopen connects again.
+// `name` must be unique among the processes that use the cluster, and the same on every start. A
+// restarted process then resumes immediately, without waiting for what its previous run left
+// behind. A second process with the same name fences the first, whose Write returns
+// FailedPrecondition (kLocked). After a kPoisoned error, Log::Reopen reconnects.
 //
-// Blocks until a broker answers. InvalidArgument (kInvalidOption); FailedPrecondition: a file
-// cannot be used; Unavailable: none answers; Unauthenticated: all refuse the login, or have a
-// certificate that is not trusted; PermissionDenied.
+// Blocks until a broker responds. InvalidArgument (kInvalidOption); FailedPrecondition: a file
+// cannot be used; Unavailable: no broker responds; Unauthenticated: all brokers reject the login or
+// have an untrusted certificate; PermissionDenied.
 [[nodiscard]] absl::StatusOr<Log> OpenKafka(const KafkaClientOptions& options,
                                             std::string_view name);
 

@@ -1,4 +1,4 @@
-// Copies a log to a cluster of Apache Kafka, as it grows. Link eventlog::kafka_client.
+// Continuously copies a log to an Apache Kafka cluster. Link eventlog::kafka_client.
 #pragma once
 
 #include <cstdint>
@@ -19,79 +19,82 @@ namespace eventlog::inline v1 {
 
 // Checked by KafkaMirror::Start.
 struct KafkaMirrorOptions {
-  // Where the cluster is.
+  // The connection to the cluster.
   KafkaClientOptions kafka = {};
-  // Goes on where the last mirror of this name has ended, in whatever process or machine. So each
-  // log that is mirrored to a cluster has a name of its own there, made like that of a topic. Never
-  // empty.
+  // The name of the mirror, with the syntax of a topic name. A mirror resumes where the last mirror
+  // with this name stopped, in any process or on any machine, so each log that is mirrored to a
+  // cluster needs its own name. Never empty.
   std::string name = {};
-  // As ConsumerOptions::topics: {"*"} is all. Never empty.
+  // The topics to copy, as in ConsumerOptions::topics: {"*"} selects all. Never empty.
   std::vector<std::string> topics = {};
-  // The groups whose places the cluster shall have, too. {"*"}: all but work queues. Default: none.
+  // The groups whose committed offsets are also mirrored. {"*"}: all except work queues. Default:
+  // none.
   std::vector<std::string> groups = {};
-  // The replication factor of the topics that it creates there. -1: as the cluster does it. Default
-  // -1; 1 or more, or -1.
+  // The replication factor of the topics that the mirror creates. -1: the cluster's default.
+  // Default -1; 1 or more, or -1.
   int32_t replication_factor = -1;
 };
 
-// How a mirror stands.
+// The status of a mirror.
 struct KafkaMirrorDescription {
-  // Its `lag` counts the offsets that the cluster does not have yet. A topic that the cluster does
-  // not take holds up no other: the mirror copies these, and is kRetrying with that one's error.
+  // `lag` counts the offsets that the cluster does not have yet. A topic that the cluster rejects
+  // does not block the others: the mirror copies them, and reports kRetrying with that topic's
+  // error.
   ConnectorDescription connector = {};
-  // The groups that are not at their place in the cluster, with the reason. A group that somebody
-  // uses there stays where he has left it.
+  // The groups whose offsets in the cluster are not up to date, each with the reason. The mirror
+  // does not change the offsets of a group that is in use in the cluster.
   std::map<std::string, std::string> groups_left = {};
-  // The partitions of which retention will soon delete records that the cluster does not have yet:
-  // by their timestamps, or by the size of what is missing, three quarters of a limit are reached.
+  // The partitions in which retention will soon delete records that the cluster does not have yet:
+  // their timestamps, or their total size, have reached three quarters of a retention limit.
   std::vector<TopicPartition> expiring = {};
-  // The topics of which the cluster soon deletes records that the log keeps, with what to do: Kafka
-  // counts retention.ms from the timestamps of records, which are old here.
+  // The topics in which the cluster will soon delete records that the log retains, each with a
+  // remedy. Kafka measures retention.ms from record timestamps, and these records have old ones.
   std::map<std::string, std::string> deleted_there = {};
 };
 
-// A running mirror. The cluster gets the same topics with the same number of partitions, and in
-// them the same records in the same order: keys, values, headers and timestamps. Who reads there
-// with isolation.level=read_committed gets each record once, whatever was killed on the way. Only
-// the offsets are others: Kafka counts the ends of transactions, too.
+// A running mirror. The cluster receives the same topics with the same number of partitions, and
+// the same records in the same order: keys, values, headers and timestamps. A consumer of the
+// cluster with isolation.level=read_committed receives each record exactly once, even across
+// crashes. Only the offsets differ, because Kafka's transaction markers also occupy offsets.
 //
-// A group of the log goes on there at the very next record, with the metadata of its offsets. The
-// mirror moves the group's offsets as long as nobody else does.
+// A group of the log resumes in the cluster at exactly the next record, and keeps the metadata of
+// its offsets. The mirror updates the group's offsets as long as no other client does.
 //
-// While the cluster is away, records wait in the log: name the mirror in
-// TopicOptions::retain_for_groups if none may expire before. The mirror tries again for ever, and
-// Describe says why. If a newer mirror takes the same name, the older one waits until that has been
-// silent for a minute.
+// While the cluster is unavailable, records wait in the log: list the mirror in
+// TopicOptions::retain_for_groups if they must not expire first. The mirror retries indefinitely,
+// and Describe reports the error. If a newer mirror uses the same name, the older one waits until
+// the newer one has been inactive for a minute.
 //
-// `log` may be one that is only read (OpenMode::kReadOnly), beside the program that writes it.
+// `log` may be a read-only log (OpenMode::kReadOnly) that another process is writing.
 // Thread-safe; movable while no method runs. May outlive its Log. The destructor closes it.
 class KafkaMirror {
  public:
-  // Returns before the cluster was reached. Errors as Connector::Start.
+  // Starts a mirror, and returns without waiting for the cluster. Same errors as Connector::Start.
   [[nodiscard]] static absl::StatusOr<KafkaMirror> Start(Log& log,
                                                          const KafkaMirrorOptions& options);
 
-  // What is in the way of such a mirror, for people: partitions, names, sizes and timestamps that
-  // the cluster does not take, and configs by which it would delete what is kept here. Creates
-  // nothing there. Blocks until it has read the log. Errors as Start; also Unavailable,
-  // PermissionDenied and Unauthenticated.
+  // Returns human-readable descriptions of the problems that such a mirror would have: partitions,
+  // names, sizes and timestamps that the cluster does not accept, and configs that would make it
+  // delete records that the log retains. Creates nothing in the cluster. Blocks until it has read
+  // the log. Same errors as Start; also Unavailable, PermissionDenied and Unauthenticated.
   [[nodiscard]] static absl::StatusOr<std::vector<std::string>> FindObstacles(
       Log& log, const KafkaMirrorOptions& options);
 
-  // Ends the use of the log in this directory, because the cluster takes its place: from now on it
-  // can only be read. Then waits until the cluster has everything, and each of `options.groups` is
-  // at its place there. Run a mirror of the same name before, beside the program, so that this is a
-  // matter of seconds. No process may have the log open to write it.
+  // Permanently migrates the log in this directory to the cluster. Makes the log read-only, and
+  // then waits until the cluster has all records and the offsets of each group in `options.groups`.
+  // Run a mirror with the same name beforehand, while the application is still running, so that
+  // this takes only seconds. No process may have the log open for writing.
   //
-  // FailedPrecondition (kLocked; a group cannot be moved, or the cluster would soon delete records
-  // that the log keeps, the message says why); DeadlineExceeded (kTimedOut); others as
-  // FindObstacles and Log::Open. After an error the log can still only be read, if it was begun:
-  // call it again, or CancelHandOver. Once it has returned OK there is no way back.
+  // FailedPrecondition (kLocked; a group cannot be migrated, or the cluster would soon delete
+  // records that the log retains, as the message explains); DeadlineExceeded (kTimedOut); other
+  // errors as FindObstacles and Log::Open. If the hand-over has begun, the log remains read-only
+  // after an error: call this again, or call CancelHandOver. Once it has returned OK, it cannot be
+  // undone.
   [[nodiscard]] static absl::Status HandOver(std::string_view directory,
                                              const KafkaMirrorOptions& options,
                                              absl::Duration timeout);
-  // Lets the log be written again. OK for one that is not handed over. FailedPrecondition (kLocked;
-  // HandOver has returned OK).
+  // Makes the log writable again. OK for a log that is not being handed over. FailedPrecondition
+  // (kLocked; HandOver has returned OK).
   [[nodiscard]] static absl::Status CancelHandOver(std::string_view directory);
 
   KafkaMirror();  // closed
@@ -99,13 +102,13 @@ class KafkaMirror {
   KafkaMirror(KafkaMirror&&) noexcept;
   KafkaMirror& operator=(KafkaMirror&&) noexcept;
 
-  // How it stands now. Does not block on input or output.
+  // Returns the current status. Does not block on I/O.
   KafkaMirrorDescription Describe() const;
-  // Waits until the cluster has all records that were there at the call, and the groups at their
-  // places. Errors as Connector::CatchUp.
+  // Waits until the cluster has all records that existed at the time of the call, and the groups'
+  // offsets. Same errors as Connector::CatchUp.
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout);
-  // Errors as Connector::Close. Ends a call to the cluster first, which may take half a minute
-  // when that is away.
+  // Stops the mirror. First finishes a pending call to the cluster, which may take half a minute if
+  // the cluster is unavailable. Same errors as Connector::Close.
   [[nodiscard]] absl::Status Close();
 
  private:

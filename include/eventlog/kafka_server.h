@@ -1,5 +1,4 @@
-// Lets every Kafka client, in every language, use a log that this process has open. Link
-// eventlog::kafka.
+// Serves a log that this process has open to Kafka clients in any language. Link eventlog::kafka.
 #pragma once
 
 #include <cstdint>
@@ -14,86 +13,87 @@
 
 namespace eventlog::inline v1 {
 
-// The users and their rights, by Kafka's SASL and ACLs. Without users everybody who connects may
-// do everything.
+// Authentication and authorization, with Kafka's SASL and ACLs. Without users, every client has
+// full access.
 struct KafkaSecurityOptions {
-  // The passwords of users, by name. They are not stored. For the same user they take precedence
-  // over a password that a client has set, which the log keeps. Default: none.
+  // Passwords by user name. They are not persisted. They take precedence over a password that a
+  // client has set for the same user, which the log stores. Default: none.
   std::map<std::string, std::string> passwords = {};
-  // Users who may do everything. Others may do what ACLs allow them. Default: none.
+  // Users with full access. Other users may do only what ACLs allow. Default: none.
   std::vector<std::string> super_users = {};
 };
 
-// One more address of a server.
+// An additional address of a server.
 struct KafkaListener {
   std::string listen = {};              // as in KafkaServerOptions
-  std::string advertised_address = {};  // the same, for the clients that come by this address
+  std::string advertised_address = {};  // as in KafkaServerOptions, for this listener's clients
 };
 
-// Where clients connect. Checked by KafkaServer::Start.
+// Options of a Kafka server. Checked by KafkaServer::Start.
 struct KafkaServerOptions {
-  // "address:port", with an address of this machine, or a name: all addresses that it has here.
-  // Port 0 is any that is free. Default: only programs on this machine can connect.
+  // "address:port" to listen on. The address is a local IP address, or a host name, which selects
+  // all of its local addresses. Port 0 selects any free port. Default: only processes on this
+  // machine can connect.
   std::string listen = "127.0.0.1:0";
-  // Needed for addresses that other machines reach. When clients have to log in they need a
-  // certificate only if there is a ca_file. Default: none.
+  // Required for addresses that other machines can reach. If clients must log in, they need a
+  // client certificate only if ca_file is set. Default: none.
   TlsOptions tls = {};
-  // Allows these addresses without TLS: whoever reaches the port can read and write the log.
-  // Default false.
+  // Allows such addresses without TLS: any client that can reach the port can read and write the
+  // log. Default false.
   bool insecure_plaintext = false;
-  // How many partitions a topic gets when a client does not say: above all one that is created
-  // because a client wants to use it. Default 1; 1 to 10,000.
+  // The number of partitions of a topic if the client specifies none, mainly for topics that are
+  // created automatically on first use. Default 1; 1 to 10,000.
   int32_t num_partitions = 1;
-  // If it has passwords or super users, clients have to log in. Default: nobody has to.
+  // If it has passwords or super users, clients must log in. Default: no authentication.
   KafkaSecurityOptions security = {};
-  // "host:port" where clients find this server, if that is not where their first connection has
-  // reached it: behind a port mapping, as of containers, or with a certificate for a name. Default:
-  // the address that they have reached.
+  // "host:port" that the server advertises to clients, if it differs from the address of their
+  // first connection: for example behind a container's port mapping, or with a certificate for a
+  // host name. Default: the address on which the client reached the server.
   std::string advertised_address = {};
-  // Serves a page for browsers at http://`address()`/ that shows topics, records and groups while
-  // the log is in use, and can move a group that has no consumer. Where clients have to log in, it
-  // is for super users. A TestBroker always has it, for every user. Default false.
+  // Serves a web console at http://`address()`/ that shows topics, records and groups while the log
+  // is in use, and can reset the offsets of a group that has no consumer. If clients must log in,
+  // only super users have access. A TestBroker always serves it, to every user. Default false.
   bool console = false;
-  // Topics that take events over HTTP, by POST http://`address()`/topics/NAME, each with the token
-  // that a sender has to know. Who knows it need not log in, and pages of any web server may use
-  // it. Without a token a topic takes events from clients that may Write to it. Topics are created
-  // when they are needed. Default: none.
+  // Topics that accept events by HTTP POST to http://`address()`/topics/NAME, each with the token
+  // that senders must present. A sender with the token need not log in, and may be a web page from
+  // any origin. A topic without a token accepts events from clients with Write permission on it.
+  // Topics are created on demand. Default: none.
   std::map<std::string, std::string> http_topics = {};
-  // More addresses, for clients that cannot go on where the others do: a service in a container
-  // beside this one, say, and programs of the host. What the other options say holds there too.
-  // Default: none.
+  // Additional addresses, for clients that cannot all use the same one: for example a service in
+  // another container and processes on the host. The other options apply to them too. Default:
+  // none.
   std::vector<KafkaListener> more_listeners = {};
-  // Where browsers open the console if a proxy passes their requests on:
-  // "https://log.example/shop/". Needed for an address without TLS. Default: none does.
+  // The URL at which browsers open the console through a reverse proxy:
+  // "https://log.example/shop/". Required for an address without TLS. Default: no proxy.
   std::string console_url = {};
 };
 
-// Serves a log over Kafka's protocol until it is destroyed, or the log is closed. On the same port
-// GET /metrics answers with PrometheusText, to users who may describe the cluster. A log has one
-// server at a time, which knows the members of groups and the transactions. It has a thread
-// of its own, and some more for requests that wait for the disk. Thread-safe; movable while nobody
-// is in it.
+// Serves a log over the Kafka protocol until the server is destroyed or the log is closed. On the
+// same port, GET /metrics returns PrometheusText to users who may describe the cluster. A log can
+// have only one server at a time, because the server tracks group members and transactions. The
+// server has its own thread, and more threads for requests that wait for the disk. Thread-safe;
+// movable while no method runs.
 //
 // Clients receive only an error code when the disk is full or a segment is corrupt. To log the
 // cause, set LogOptions::observer and print each LogEvent::Kind::kStorageError.
 class KafkaServer {
  public:
-  // InvalidArgument (kInvalidOption: the address, or a file of `tls`; kInvalidTopicName);
-  // PermissionDenied (kReservedTopic); FailedPrecondition (kClosed,
-  // kForked; the address is taken; another server serves the log); ResourceExhausted (too many open
-  // files); DataLoss (kCorruptData: the users or ACLs that the log keeps); Unimplemented: the log
-  // is a cluster itself. Blocks on the disk to read and write those.
+  // Starts a server. InvalidArgument (kInvalidOption: the address, or a file of `tls`;
+  // kInvalidTopicName); PermissionDenied (kReservedTopic); FailedPrecondition (kClosed, kForked;
+  // the address is in use; another server serves the log); ResourceExhausted (too many open files);
+  // DataLoss (kCorruptData: the users or ACLs stored in the log); Unimplemented: the log is itself
+  // a Kafka cluster. Blocks on the disk to read and write the users and ACLs.
   [[nodiscard]] static absl::StatusOr<KafkaServer> Start(Log& log,
                                                          const KafkaServerOptions& options = {});
 
   KafkaServer();  // serves nothing
-  // Closes all connections. Waits for requests that wait for the disk.
+  // Closes all connections. Waits for requests that are blocked on the disk.
   ~KafkaServer();
   KafkaServer(KafkaServer&&) noexcept;
   KafkaServer& operator=(KafkaServer&&) noexcept;
 
-  // For the clients' bootstrap.servers, with the port that was found: "127.0.0.1:43121". Empty when
-  // it serves nothing. Does not block.
+  // Returns the address for the clients' bootstrap.servers, with the actual port:
+  // "127.0.0.1:43121". Empty for a default-constructed or moved-from server. Does not block.
   std::string address() const;
 
  private:
@@ -103,9 +103,9 @@ class KafkaServer {
   std::unique_ptr<State> state_;
 };
 
-// Lets this process read records that Kafka's clients have compressed by gzip, snappy or zstd;
-// those by LZ4 can always be read. KafkaServer::Start does it too. Without it a reader of such
-// records gets Unimplemented. Thread-safe; does not block.
+// Enables this process to read records that Kafka clients have compressed with gzip, snappy or
+// zstd; LZ4 is always supported. KafkaServer::Start calls it too. Without it, reading such records
+// returns Unimplemented. Thread-safe; does not block.
 void AddKafkaCodecs();
 
 }  // namespace eventlog::inline v1

@@ -1,7 +1,7 @@
-// Events of a PostgreSQL database, from an outbox table into a log. Link eventlog::postgres, which
-// brings libpq.
+// Relays events from an outbox table in PostgreSQL to a log. Link eventlog::postgres, which depends
+// on libpq.
 //
-// Any program in any language adds events, in the transaction that changes its own rows:
+// An application in any language adds events in the same transaction that changes its own rows:
 //
 //   INSERT INTO eventlog_outbox(topic, key, value) VALUES ('orders', 'order-1', 'paid');
 #pragma once
@@ -21,41 +21,42 @@ namespace eventlog::inline v1 {
 
 // Checked by Connector::Start.
 struct PostgresOutboxOptions {
-  // As for PQconnectdb: "host=/run/postgresql dbname=shop". Never has a password, because that
-  // belongs into a file: see `passfile` of libpq. Not by way of a pooler that gives a session to
-  // several clients.
+  // The connection string, as for PQconnectdb: "host=/run/postgresql dbname=shop". It must not
+  // contain a password: use libpq's `passfile`. Do not connect through a pooler that shares a
+  // session among several clients.
   std::string connection = {};
-  // The table to which programs add events: a name that needs no quotes, with its schema if that is
-  // not `public`: "shop.outbox". If there is no such table, it is created by PostgresOutboxSchema.
+  // The table to which applications add events. The name must not need quoting, and includes the
+  // schema unless that is `public`: "shop.outbox". A missing table is created with
+  // PostgresOutboxSchema.
   std::string table = "eventlog_outbox";
-  // How often to look for new events. Default 100 ms; 1 ms to 1 min.
+  // How often to poll for new events. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
 };
 
-// A source for Connector::Start: writes each committed event into the log once, then deletes its
-// row. Where a transaction could see the changes of another, its events come later. Those of one
-// transaction are one Log::Write, up to 1,000 events and 4 MiB. One connector at a time reads a
-// table; others wait for it.
+// Returns a source for Connector::Start that writes each committed event to the log exactly once,
+// and then deletes its row. If a transaction could see the changes of another, its events come
+// after the other's. The events of one transaction are one Log::Write, up to 1,000 events and 4
+// MiB. Only one connector at a time reads a table; others wait.
 //
-// Its user needs SELECT and DELETE on the table, SELECT and UPDATE on the sequence TABLE_batches,
-// and no right to replicate.
+// The database user needs SELECT and DELETE on the table, and SELECT and UPDATE on the sequence
+// TABLE_batches. It needs no replication privilege.
 std::unique_ptr<SourceTask> PostgresOutbox(PostgresOutboxOptions options);
 
-// The statements that create the table with all that belongs to it, for a migration. They change
-// nothing when they are executed again. Whoever adds events needs INSERT on the table, and no more.
+// Returns the SQL that creates the table and its related objects, for a migration. It is
+// idempotent. Adding events requires only INSERT on the table.
 std::string PostgresOutboxSchema(std::string_view table = "eventlog_outbox");
 
-// The statement that makes a table of commit 022beb8 like a new one, to which adding an event takes
-// a third of the time. Its owner executes it when no connector of that commit reads the table any
-// more. Events that wait stay, and the connector goes on. It waits for the transactions that have
-// added events, and holds up new ones. As with any ALTER TABLE, PostgreSQL may end it or one of
-// them as a deadlock. It can be repeated.
+// Returns the SQL that upgrades a table created by commit 022beb8 to the current schema, with which
+// adding an event takes a third of the time. Run it as the table's owner, once no connector of that
+// commit reads the table. Pending events are kept, and the connector continues. It waits for
+// transactions that have added events, and blocks new ones. As with any ALTER TABLE, PostgreSQL may
+// abort it or one of those transactions as a deadlock. It can be repeated.
 std::string PostgresOutboxUpgrade(std::string_view table = "eventlog_outbox");
 
-// Adds an event by an INSERT in the transaction that is open on this connection. The key decides
-// its partition. Blocks for the answer. InvalidArgument: the table refuses it, for example because
-// of the topic's name (kInvalidOption: it names a partition or expects something); Unavailable: the
-// connection is lost; Internal: another error of PostgreSQL.
+// Adds an event with an INSERT in the connection's open transaction. The key determines its
+// partition. Blocks until PostgreSQL responds. InvalidArgument: the table rejects the event, for
+// example because of the topic name (kInvalidOption: the record sets partition, expected_version or
+// expected_offset); Unavailable: the connection was lost; Internal: any other PostgreSQL error.
 [[nodiscard]] absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
                                           const ProducerRecord& record,
                                           std::string_view table = "eventlog_outbox");

@@ -1,5 +1,5 @@
-// Records of a log into the tables of a PostgreSQL database, by SQL of your own. Link
-// eventlog::postgres, which brings libpq.
+// Writes the records of a log to PostgreSQL tables, with your own SQL. Link eventlog::postgres,
+// which depends on libpq.
 #pragma once
 
 #include <memory>
@@ -11,34 +11,36 @@ namespace eventlog::inline v1 {
 
 // Checked by Connector::Start.
 struct PostgresSinkOptions {
-  // As for PQconnectdb: "host=/run/postgresql dbname=plant". Never has a password, because that
-  // belongs into a file: see `passfile` of libpq. Not by way of a pooler that gives a session to
-  // several clients.
+  // The connection string, as for PQconnectdb: "host=/run/postgresql dbname=plant". It must not
+  // contain a password: use libpq's `passfile`. Do not connect through a pooler that shares a
+  // session among several clients.
   std::string connection = {};
-  // The name under which the database keeps the offsets, in the table `public.eventlog_offsets`,
-  // which is created if it does not exist. Another one for each connector that writes to the
-  // database, and the same as long as it does. Never empty.
+  // The name under which the offsets are stored in the table `public.eventlog_offsets`, which is
+  // created if it does not exist. It must be unique among the connectors that write to the
+  // database, and must not change. Never empty.
   std::string name = {};
-  // What to do with some records: any statements, separated by semicolons, but for those that end a
-  // transaction. Never empty. They read
+  // The SQL to run for each batch of records: any statements, separated by semicolons, except those
+  // that end a transaction. Never empty. They can read these relations:
   //
-  //   records  all, in order, with the columns topic, partition, "offset", timestamp, key (text),
-  //            value (jsonb), raw (the value as bytea) and headers (jsonb, an object)
-  //   latest   the same without those that have a newer one of their topic and key here. For ON
-  //            CONFLICT DO UPDATE, which takes no key twice
+  //   records  all records, in order, with the columns topic, partition, "offset", timestamp,
+  //            key (text), value (jsonb), raw (the value as bytea) and headers (a jsonb object)
+  //   latest   the same, without records that are superseded by a newer one with the same topic
+  //            and key in the batch. For ON CONFLICT DO UPDATE, which rejects a repeated key
   //
-  // The value of a tombstone is null. A record is refused if a statement uses its value, and it is
-  // no JSON; or its key, and it is no text. A constraint refuses one too, and whatever else has a
-  // SQLSTATE of the classes 22 and 23, 44000, 54000 or 54001. But a missing partition or a sequence
-  // at its end does not: like all other errors they are tried again.
+  // The value of a tombstone is null. A record is rejected if a statement uses its value and that
+  // is not JSON, or uses its key and that is not text. It is also rejected by a constraint
+  // violation or any other error with a SQLSTATE of class 22 or 23, or 44000, 54000 or 54001. The
+  // exceptions are a missing partition and an exhausted sequence, which are retried like all other
+  // errors.
   std::string statement = {};
 };
 
-// A sink for Connector::Start: executes the statement and moves the offsets in one transaction. So
-// each record counts once, whatever is killed. When the database is restored from a backup, the
-// connector goes on from there, if the log still has the records.
+// Returns a sink for Connector::Start that executes the statement and updates the offsets in one
+// transaction, so each record takes effect exactly once, even across crashes. If the database is
+// restored from a backup, the connector resumes at the restored offsets, provided that the log
+// still has the records.
 //
-// Tries the statement without records whenever it connects, and takes that back.
+// On every connect, it tests the statement without records and rolls that back.
 std::unique_ptr<SinkTask> PostgresSink(PostgresSinkOptions options);
 
 }  // namespace eventlog::inline v1

@@ -5,13 +5,13 @@
 
 namespace eventlog::inline v1 {
 
-// A log takes the random bytes of its id and of its topics' ids from here. They need not be secret.
+// Supplies the random bytes for the IDs of a log and its topics. They need not be secret.
 // Implementations must be thread-safe. A Random must outlive every Log that uses it.
 class Random {
  public:
   virtual ~Random() = default;
 
-  // Fills `bytes` with random bytes. Cannot fail, and blocks at most while the system starts.
+  // Fills `bytes` with random bytes. Cannot fail, and may block only while the system is booting.
   virtual void Fill(absl::Span<char> bytes) = 0;
 
   // Uses getrandom(2). Never null, never destroyed.

@@ -1,5 +1,5 @@
-// One log on several machines: one of them leads, the others follow and can take over. Link
-// eventlog::replication.
+// Replicates a log across machines: one replica leads, and the others follow and can take over.
+// Link eventlog::replication.
 #pragma once
 
 #include <cstdint>
@@ -20,105 +20,106 @@ class ReplicaNode;
 class Turns;
 }  // namespace internal
 
-// How replicas reach each other: requests and answers, as bytes. Any way of calling a function on
-// another machine makes one.
+// Carries requests and responses between replicas, as bytes. Any RPC mechanism can implement it.
 //
-// Messages may be lost, late, repeated or out of order; replication copes. None is longer than 1
-// MiB. Implementations are thread-safe, and outlive every Replica that was given them.
+// Messages may be lost, delayed, duplicated or reordered; replication tolerates that. No message
+// exceeds 1 MiB. Implementations must be thread-safe, and must outlive every Replica that uses
+// them.
 class Transport {
  public:
-  // Takes the answer to one request. Call it once, from any thread, or never. It does not block.
+  // Receives the response to one request. Call it at most once, from any thread. It does not block.
   using Answer = std::function<void(absl::StatusOr<std::string> answer)>;
-  // Answers one request, immediately or later. Call it from any thread, even after the Replica is
-  // gone. It does not block.
+  // Responds to one request, immediately or later. May be called from any thread, even after the
+  // Replica is destroyed. It does not block.
   using Handler = std::function<void(std::string request, Answer answer)>;
 
   virtual ~Transport() = default;
 
-  // From now on gives `handler` every request that arrives at `address`, in place of the handler
-  // before. Replica::Open returns any error of it.
+  // Passes every request that arrives at `address` to `handler` from now on, replacing the previous
+  // handler. Replica::Open returns any error from this method.
   [[nodiscard]] virtual absl::Status Serve(const std::string& address, Handler handler) = 0;
   // Sends a request to the replica that serves `address`. Does not block.
   virtual void Call(const std::string& address, std::string request, Answer answer) = 0;
-  // Whether others can reach a replica at this address. Replica::Open asks it about the one that
-  // they are told, and returns any error. Default: they can.
+  // Checks that other replicas can reach a replica at this address. Replica::Open calls it with the
+  // advertised address, and returns any error. The default implementation returns OK.
   [[nodiscard]] virtual absl::Status CheckReachable(const std::string& /*address*/) {
     return absl::OkStatus();
   }
-  // For FaultNetwork, whose replicas take turns on a manual clock. Others leave it as it is.
+  // For FaultNetwork, whose replicas take turns on a manual clock. Do not override it.
   virtual std::shared_ptr<internal::Turns> turns() { return nullptr; }
 };
 
-// One value that all replicas of a log can read and change, outside of them: who leads, and who may
-// take over. A row in a database can be one.
+// An external store for one value that all replicas of a log can read and update. The value records
+// the leader and the replicas that may take over. A database row is sufficient.
 //
-// Leadership is a lease that the leader renews here, by its own clock; an implementation knows
-// nothing of time. Implementations are thread-safe, may block for some seconds, and outlive every
-// Replica that was given them.
+// Leadership is a lease that the leader renews in this value, by its own clock; an implementation
+// needs no notion of time. Implementations must be thread-safe, may block for a few seconds, and
+// must outlive every Replica that uses them.
 class Coordinator {
  public:
-  // What is stored.
+  // The stored value and its version.
   struct Entry {
     std::string value = {};
-    int64_t version = 0;  // rises with each change; 0: nothing was stored yet
+    int64_t version = 0;  // increases with each change; 0: nothing has been stored yet
   };
 
   virtual ~Coordinator() = default;
 
-  // What is stored now, not what was a moment ago. Any error: nothing is known. Most are temporary,
-  // and the replica tries again. Those for which somebody has to change a setting are
-  // Unauthenticated, PermissionDenied and Unimplemented: AwaitLeadership returns them.
+  // Returns the current value, never a stale one. After any error the value is unknown. Most errors
+  // are treated as transient, and the replica retries. Unauthenticated, PermissionDenied and
+  // Unimplemented mean that a setting must be changed, and AwaitLeadership returns them.
   [[nodiscard]] virtual absl::StatusOr<Entry> Read() = 0;
   // Replaces the value and returns its new version. Aborted: the version is no longer `version`,
-  // and nothing was changed. Any other error: it was changed or not.
+  // and nothing was changed. After any other error the value may or may not have changed.
   [[nodiscard]] virtual absl::StatusOr<int64_t> CompareAndSet(int64_t version,
                                                               std::string_view value) = 0;
 };
 
 // How a replica finds the others. Checked by Replica::Open.
 struct ReplicaOptions {
-  // How it reaches them. Never null.
+  // The transport to the other replicas. Never null.
   Transport* transport = nullptr;
-  // Where it listens, and they reach it, as the transport understands it: "10.0.0.2:7000". Empty:
-  // nobody can follow it.
+  // The address on which this replica listens and others reach it, in the transport's format:
+  // "10.0.0.2:7000". Empty: no replica can follow it.
   std::string address = {};
-  // Whom it follows until Promote. Empty: it leads, or the coordinator says who does.
+  // The address of the leader to follow until Promote. Empty: this replica leads, or the
+  // coordinator determines the leader.
   std::string leader = {};
-  // Decides who leads, and replaces a leader that is gone. Not together with `leader`. Null: you
-  // decide.
+  // Elects the leader, and replaces a failed one. Mutually exclusive with `leader`. Null: failover
+  // is manual.
   Coordinator* coordinator = nullptr;
-  // How long a replica may be silent. After that it no longer counts as in sync, no append waits
-  // for it, and a silent leader is replaced. The same for all replicas of a log. Default 10 s; 100
-  // ms to 1 h.
+  // How long a replica may be unresponsive. After that it leaves the in-sync replicas (ISR),
+  // appends stop waiting for it, and an unresponsive leader is replaced. Must be the same for all
+  // replicas of a log. Default 10 s; 100 ms to 1 h.
   absl::Duration replica_lag_time_max = absl::Seconds(10);
-  // How much this replica reads from the leader while it copies a log, so that the leader has time
-  // for others. 0: no limit. Default 0; 0 or more.
+  // Limits the rate at which this replica reads from the leader while it copies a log, so that the
+  // leader can serve other work. 0: no limit. Default 0; 0 or more.
   int64_t copy_bytes_per_second = 0;
-  // Where others reach it, if that is not where it listens: behind a port mapping, as of
-  // containers, or when `address` is "0.0.0.0:7000". The coordinator tells it to them. Default:
-  // `address`.
+  // The address at which other replicas reach this one, if it differs from the listening address:
+  // behind a container's port mapping, or when `address` is "0.0.0.0:7000". They learn it from the
+  // coordinator. Default: `address`.
   std::string advertised_address = {};
 };
 
-// A log that others follow, or that follows another one. Its topics, records, configs, committed
-// offsets and work queues are the leader's. Thread-safe. It can be moved while no method runs.
-// Destroying it closes the log.
+// A leader or follower of a replicated log. Its topics, records, configs, committed offsets and
+// work queues are the leader's. Thread-safe. It can be moved while no method runs. Destroying it
+// closes the log.
 //
-// An append returns when all replicas that are in sync have the record on their disks, whatever the
-// durability of its topic. Consumers see it from then on, so they never read what a failover would
-// take away. For Durability::kReplicated there must be another replica: the append waits up to
+// An append returns when all in-sync replicas have the record on disk, regardless of the topic's
+// durability. Consumers see it only from then on, so they never read a record that a failover would
+// lose. Durability::kReplicated requires a second in-sync replica: the append waits up to
 // replica_lag_time_max for one, and then returns Unavailable (kNotEnoughReplicas: nothing was
-// appended). DeadlineExceeded (kTimedOut): the leadership was lost meanwhile, and the record may be
-// there or not.
+// appended). DeadlineExceeded (kTimedOut): leadership was lost during the call, and the record may
+// or may not exist.
 //
-// While a replica follows, you can read everything. Whatever changes the log returns
-// FailedPrecondition (kNotLeader). Handles that you opened meanwhile work when it leads.
+// A follower supports all reads. Calls that change the log return FailedPrecondition (kNotLeader).
+// Handles that were opened on a follower keep working when it becomes the leader.
 class Replica {
  public:
-  // Opens the log and begins to lead or to follow. An empty directory becomes a copy of the
-  // leader's log. Does not wait for the others. Blocks on the disk. InvalidArgument
-  // (kInvalidOption: also for a recovery_mode that repairs); FailedPrecondition: it would lead, but
-  // its copy of the log is not complete; errors of Log::Open, Transport::Serve and
+  // Opens the log and starts leading or following. An empty directory becomes a copy of the
+  // leader's log. Does not wait for other replicas. Blocks on the disk. InvalidArgument
+  // (kInvalidOption: including a repairing recovery_mode); FailedPrecondition: it would be the
+  // leader, but its copy of the log is incomplete; errors of Log::Open, Transport::Serve and
   // Transport::CheckReachable.
   [[nodiscard]] static absl::StatusOr<Replica> Open(LogOptions log, ReplicaOptions options);
 
@@ -127,27 +128,28 @@ class Replica {
   Replica(Replica&&) noexcept;
   Replica& operator=(Replica&&) noexcept;
 
-  // The log, to use as any other. It lives as long as this replica, wherever that is moved to.
-  // Closing it ends replication and gives the lead back. Another replica then leads within about a
-  // fifth of ReplicaOptions::replica_lag_time_max.
+  // Returns the log, which is used like any other. It lives as long as this replica, even if the
+  // replica is moved. Closing it ends replication and gives up leadership. Another replica then
+  // leads within about a fifth of ReplicaOptions::replica_lag_time_max.
   Log& log() & ABSL_ATTRIBUTE_LIFETIME_BOUND;
 
-  // Waits until this replica leads: put it before what the service does with the log.
-  // DeadlineExceeded (kTimedOut: the message has the last error of the leader or coordinator);
-  // Unauthenticated, PermissionDenied, Unimplemented (the coordinator refuses this replica);
-  // FailedPrecondition (kClosed; kPoisoned: call Log::Reopen, or close the replica and open it
-  // again if the message says so); InvalidArgument (kWrongLog: the leader or the coordinator has
+  // Waits until this replica is the leader. Call it before the service starts using the log.
+  // DeadlineExceeded (kTimedOut: the message has the last error from the leader or coordinator);
+  // Unauthenticated, PermissionDenied, Unimplemented (the coordinator rejects this replica);
+  // FailedPrecondition (kClosed; kPoisoned: call Log::Reopen, or close and reopen the replica if
+  // the message says so); InvalidArgument (kWrongLog: the leader or the coordinator belongs to
   // another log); DataLoss (kCorruptData).
   [[nodiscard]] absl::Status AwaitLeadership(absl::Duration timeout = absl::InfiniteDuration());
-  // Makes this replica the leader, with all that it has. Stop the old leader first. OK when it
-  // leads already. FailedPrecondition (kClosed; kPoisoned; the coordinator decides who leads; the
-  // copy of the log is not complete). Blocks on the disk.
+  // Makes this replica the leader, with all the data that it has. Stop the old leader first. OK if
+  // it is already the leader. FailedPrecondition (kClosed; kPoisoned; a coordinator elects the
+  // leader; the copy of the log is incomplete). Blocks on the disk.
   [[nodiscard]] absl::Status Promote();
 
-  // The leader's address. Empty when none is known. May wait for a sync, but not for the network.
+  // Returns the leader's address, or an empty string if it is unknown. May wait for an fsync, but
+  // not for the network.
   std::string leader() const;
-  // How old the state is that this replica shows: zero when it leads, infinite before it has heard
-  // from a leader. May wait for a sync, but not for the network.
+  // Returns the staleness of this replica's state: zero on the leader, infinite before the first
+  // contact with a leader. May wait for an fsync, but not for the network.
   absl::Duration lag() const;
 
  private:

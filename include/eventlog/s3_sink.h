@@ -1,4 +1,4 @@
-// Archives records in Amazon S3, or in a store that speaks its protocol. Link eventlog::http_sinks.
+// Archives records in Amazon S3 or an S3-compatible store. Link eventlog::http_sinks.
 #pragma once
 
 #include <cstdint>
@@ -13,27 +13,27 @@ namespace eventlog::inline v1 {
 
 // Checked by Connector::Start.
 struct S3SinkOptions {
-  // Where the objects are. Never empty. Must exist.
+  // The bucket to write to. Never empty. Must exist.
   std::string bucket = {};
-  // Before the names of all objects, with the last '/' if it is a folder. Default: none.
+  // The prefix of all object names, including the trailing '/' if it is a folder. Default: none.
   std::string prefix = {};
-  // Where the bucket is. Never empty.
+  // The bucket's region. Never empty.
   std::string region = "us-east-1";
-  // Where another store is: "http://127.0.0.1:9000". Default: Amazon's, for the region, through the
-  // proxy that HTTPS_PROXY names, unless NO_PROXY excludes it.
+  // The URL of an S3-compatible store: "http://127.0.0.1:9000". Default: Amazon's endpoint for the
+  // region, through the proxy in HTTPS_PROXY unless NO_PROXY excludes it.
   std::string endpoint = {};
   // For `https`: as ElasticsearchSinkOptions::tls.
   TlsOptions tls = {};
-  // A file in the form of ~/.aws/credentials, which is read again for each object. Default: the
+  // A file in the format of ~/.aws/credentials, which is reread for each object. Default: the
   // environment (AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN) if `profile` is not
-  // set, then the file that AWS_SHARED_CREDENTIALS_FILE names, then that one.
+  // set, then the file that AWS_SHARED_CREDENTIALS_FILE names, then ~/.aws/credentials.
   std::string credentials_file = {};
-  // Whose credentials of the file to take. Default: AWS_PROFILE, then "default".
+  // The profile to use from the credentials file. Default: AWS_PROFILE, then "default".
   std::string profile = {};
-  // An object ends when it has this size, compressed. The sink takes so much memory for each
+  // The compressed size at which an object is completed. The sink uses this much memory for each
   // partition that it reads. Default 8 MiB; 64 KiB to 1 GiB.
   int64_t object_bytes = int64_t{8} << 20;
-  // The longest time that a record waits for others of its object. Default 1 h; 1 s to 1 day.
+  // The maximum time that a record waits for its object to fill up. Default 1 h; 1 s to 1 day.
   absl::Duration object_age = absl::Hours(1);
 };
 

@@ -1,7 +1,7 @@
-// Events that an application stores in the same transaction as its own rows, in SQLite. Link
-// eventlog::sqlite.
+// A transactional outbox for SQLite: an application stores events in the same transaction as its
+// own rows. Link eventlog::sqlite.
 //
-// Programs in other languages add events to the same database, too:
+// Applications in other languages can also add events to the same database:
 //
 //   INSERT INTO eventlog_outbox(topic, key, value) VALUES ('orders', 'order-1', 'paid');
 #pragma once
@@ -22,31 +22,32 @@ namespace eventlog::inline v1 {
 
 // Checked by SqliteOutbox::Open.
 struct SqliteOutboxOptions {
-  // The file of the application's database. It is in WAL mode, where readers never block a writer.
-  // When another file takes its place, the outbox goes on there, or says why it cannot.
+  // The application's database file. It must be in WAL mode, where readers never block a writer. If
+  // the file is replaced, the outbox continues with the new file, or reports why it cannot.
   std::string database = {};
-  // The name of the connector, and of the group that has its position in the log. Each database
-  // needs a name of its own.
+  // The name of the connector, and of the group that stores its position in the log. Each database
+  // needs its own name.
   std::string name = "sqlite-outbox";
-  // How often it looks for events that were not added by Append. Default 100 ms; 1 ms to 1 min.
+  // How often to poll for events that were not added by Append. Default 100 ms; 1 ms to 1 min.
   absl::Duration poll_interval = absl::Milliseconds(100);
 };
 
-// Moves the rows of the table `eventlog_outbox` into the log, each once and in the order in which
-// their transactions were committed. Those of one transaction may be in several writes.
+// Relays the rows of the table `eventlog_outbox` to the log, each exactly once and in commit order.
+// The rows of one transaction may be split across several writes.
 //
-// It makes the database durable before it writes to the log, also where the application does not
-// (synchronous=NORMAL). So the log never has an event whose transaction a power cut has taken back.
-// It never writes to the database, so no statement of yours gets SQLITE_BUSY because of it.
-// Thread-safe; movable while no method runs. Close your last connection after this object: it
-// cannot do what SQLite does then, which is to move the -wal file into the database.
+// It syncs the database before it writes to the log, even if the application does not
+// (synchronous=NORMAL), so the log never has an event whose transaction was lost to power loss. It
+// never writes to the database, so it never causes SQLITE_BUSY in your statements. Thread-safe;
+// movable while no method runs. Close your last connection after this object, because the outbox
+// cannot do what SQLite does on the last close: move the -wal file into the database.
 class SqliteOutbox {
  public:
-  // Creates the table if there is none: this is the only write. Waits up to 5 s for other writers.
-  // FailedPrecondition: the database is not in WAL mode; or the events that the log has do not fit
-  // to it, because one of them was restored from a backup, and the message says how to go on; also
-  // (kGroupActive) the database or the name is in use. NotFound: there is no database.
-  // InvalidArgument (kInvalidOption). Other errors as Connector::Start and Append.
+  // Opens the outbox. Creates the table if it is missing, which is its only write, and waits up to
+  // 5 s for other writers. FailedPrecondition: the database is not in WAL mode; or the log's events
+  // do not match the database because one of the two was restored from a backup, and the message
+  // explains how to proceed; or (kGroupActive) the database or the name is in use. NotFound: the
+  // database does not exist. InvalidArgument (kInvalidOption). Other errors as Connector::Start and
+  // Append.
   [[nodiscard]] static absl::StatusOr<SqliteOutbox> Open(Log& log,
                                                          const SqliteOutboxOptions& options);
 
@@ -55,20 +56,21 @@ class SqliteOutbox {
   SqliteOutbox(SqliteOutbox&&) noexcept;
   SqliteOutbox& operator=(SqliteOutbox&&) noexcept;
 
-  // Adds the record to the transaction that is open on `database`; without one it is a transaction
-  // by itself. It reaches the log when that is committed, and never if it is rolled back. The key
-  // decides its partition. Also deletes rows that the log has.
+  // Adds the record to the open transaction of `database`, or in its own transaction if none is
+  // open. The record reaches the log when the transaction commits, and never if it rolls back. The
+  // key determines its partition. Also deletes rows that were already relayed.
   //
-  // InvalidArgument: the log would refuse the record (kInvalidTopicName, kRecordTooLarge,
-  // kInvalidOption: it names a partition or expects something). Unavailable: SQLITE_BUSY;
-  // ResourceExhausted: SQLITE_FULL; Internal: other errors of SQLite. FailedPrecondition (kClosed).
+  // InvalidArgument: the log would reject the record (kInvalidTopicName, kRecordTooLarge,
+  // kInvalidOption: it sets partition, expected_version or expected_offset). Unavailable:
+  // SQLITE_BUSY; ResourceExhausted: SQLITE_FULL; Internal: other SQLite errors. FailedPrecondition
+  // (kClosed).
   [[nodiscard]] absl::Status Append(sqlite3* database, std::string_view topic,
                                     const ProducerRecord& record);
-  // Deletes the rows that the log has, but for the last one, by which the outbox knows its place.
-  // Call it from time to time where nobody uses Append. The same errors.
+  // Deletes the relayed rows except the last one, which marks the outbox's position. Call it
+  // periodically if Append is not used. Same errors as Append.
   [[nodiscard]] absl::Status DeleteRelayed(sqlite3* database);
-  // What moves the rows: its state and errors, and CatchUp. As long as this object, which must not
-  // be closed.
+  // Returns the connector that relays the rows, for its state, its errors and CatchUp. Valid as
+  // long as this object, which must not be closed.
   Connector& connector() ABSL_ATTRIBUTE_LIFETIME_BOUND;
 
  private:

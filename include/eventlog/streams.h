@@ -1,4 +1,4 @@
-// Stream processing inside your process: what Kafka Streams is to Kafka. Link eventlog::streams.
+// In-process stream processing, modeled on Kafka Streams. Link eventlog::streams.
 //
 //   StreamsBuilder builder;
 //   builder.Stream<std::string, std::string>("lines")
@@ -51,72 +51,73 @@ namespace streams_internal {
 class Runner;
 }  // namespace streams_internal
 
-// How a program runs. Checked by Streams::Start.
+// Options of a streams application. Checked by Streams::Start.
 struct StreamsOptions {
-  // Names the program: its consumer group, and the beginning of the names of its own topics. Never
-  // empty. A program with this name continues where the last one has stopped.
+  // The name of the application's consumer group, and the prefix of its internal topics. Never
+  // empty. An application resumes where the last one with this ID stopped.
   std::string application_id = {};
-  // Threads that process records. They change how fast it is, and never a result. 0: none;
-  // Streams::CatchUp processes on the thread that calls it, and nothing happens in between. A
-  // manual clock counts as 0. Default 1; 0 to 100.
+  // The number of threads that process records. It affects throughput, but never the results. 0: no
+  // threads; Streams::CatchUp processes on the calling thread, and nothing happens between calls.
+  // With a manual clock the number is always 0. Default 1; 0 to 100.
   int32_t num_stream_threads = 1;
-  // How long results may wait so that more records share one write. Zero: no longer than it takes
-  // to process what is there. Default 0; 0 to 1 h.
+  // How long results may wait so that more records share one write. Zero: only as long as it takes
+  // to process the available records. Default 0; 0 to 1 h.
   absl::Duration commit_interval = absl::ZeroDuration();
   // A record for which a function or a Serde returns an error is copied to this topic as a
-  // DeadLetter, also with Kafka's headers __streams.errors.exception and .message. It has no other
-  // effect. Empty: the program stops at the record. It also stops at an error for a result that
-  // has waited for its time, such as that of a closed window, which is no record's fault.
+  // DeadLetter, with Kafka's additional headers __streams.errors.exception and .message. The record
+  // has no other effect. Empty: the application stops at the record. It always stops at an error in
+  // a deferred result, such as that of a closed window, because no single record caused it.
   std::string dead_letter_topic = {};
-  // Closes windows, and ends other waits for a time, also when no records come: the time of a
-  // partition that has been read to its end goes on with the log's clock, so much behind it. A
-  // replay may then close windows elsewhere. Infinite: only records move the time. Default
-  // infinite; 1 ms or more.
+  // Closes windows and fires other timers even when no records arrive: the time of a fully read
+  // partition advances with the log's clock, lagging it by this duration. A replay may then close
+  // windows at different points. Infinite: only records advance the time. Default infinite; 1 ms or
+  // more.
   absl::Duration idle_time = absl::InfiniteDuration();
-  // The durability of the program's own topics. Default: the weakest of the topics that it reads,
-  // because what is lost can be computed again from them.
+  // The durability of the application's internal topics. Default: kProcess if all of the topics
+  // that it reads and writes have kProcess, and otherwise kDisk.
   std::optional<Durability> durability = {};
 };
 
-// What a program does now.
+// The status of a streams application.
 struct StreamsDescription {
-  // Whether it processes records.
+  // Whether the application is processing records.
   enum class State {
-    kRunning,    // it does, or waits for some
-    kRetrying,   // after `error`; it goes on by itself
-    kFollowing,  // the log follows another one; the program begins when it leads
-    kStopped,    // by Close, with the log, or at a record that it could not process: see `error`
+    kRunning,    // processing records, or waiting for new ones
+    kRetrying,   // retrying after `error`; resumes automatically
+    kFollowing,  // the log is a follower; the application starts when it becomes the leader
+    kStopped,    // by Close, with the log, or at a record that could not be processed: see `error`
   };
-  // A part of the program for one partition.
+  // One sub-topology running on one partition.
   struct Task {
-    int32_t part = 0;  // as StreamsBuilder::Describe numbers its sub-topologies
+    int32_t part = 0;  // the sub-topology, as numbered by StreamsBuilder::Describe
     int32_t partition = 0;
-    int64_t lag = 0;           // records that are still to process
-    int64_t records = 0;       // that were processed since the start
-    int64_t dropped = 0;       // without effect, because they had no key or value
-    int64_t late = 0;          // without effect, because they were too old for a window or table
-    int64_t dead_letters = 0;  // that could not be processed
-    absl::Time stream_time = absl::InfinitePast();  // the highest time of its records
+    int64_t lag = 0;           // records not yet processed
+    int64_t records = 0;       // records processed since the start
+    int64_t dropped = 0;       // records ignored because they had no key or value
+    int64_t late = 0;          // records ignored because they were too old for a window or table
+    int64_t dead_letters = 0;  // records that could not be processed
+    absl::Time stream_time = absl::InfinitePast();  // the highest record time seen
   };
-  State state = State::kStopped;  // of the whole program
-  absl::Status error = {};        // why it does not run
-  std::vector<Task> tasks = {};   // by part and partition
+  State state = State::kStopped;  // state of the whole application
+  absl::Status error = {};        // why it is not running
+  std::vector<Task> tasks = {};   // sorted by part and partition
 };
 
-// A program that runs. Each record has its effect exactly once, whatever crashes: its results, the
-// changes of stores and the position behind it are one Log::Write. Thread-safe. It can be moved
-// while no method runs. The destructor closes it. It may outlive its Log, and stops with that.
+// A running streams application. Each record takes effect exactly once, even across crashes: its
+// results, its store updates and the position after it are one Log::Write. Thread-safe. It can be
+// moved while no method runs. The destructor closes it. It may outlive its Log, and stops when the
+// log is closed.
 class Streams {
  public:
-  // Starts the program, or continues it. Creates its own topics. Blocks until the stores are
-  // restored. On a log that follows another one it returns at once, and begins when the log leads.
-  // InvalidArgument (kInvalidOption: the message lists all mistakes of the program and of the
-  // options); NotFound (kUnknownTopic: the message names all that are missing); FailedPrecondition
-  // (kGroupActive: it runs already; kConfigMismatch: its own topics do not fit, because a topic has
-  // got more partitions, or a store has windows of another size or entries of another type than the
-  // program now wants); PermissionDenied (kReadOnly); Unimplemented: the log is
-  // a cluster (OpenKafka); ResourceExhausted: no thread can be
-  // started; and the errors of Log::OpenTopic and Consumer::Poll.
+  // Starts or resumes the application, and creates its internal topics. Blocks until the stores are
+  // restored. On a follower it returns immediately, and starts when the log becomes the leader.
+  // InvalidArgument (kInvalidOption: the message lists all validation errors of the topology and
+  // the options); NotFound (kUnknownTopic: the message names all missing topics);
+  // FailedPrecondition (kGroupActive: it is already running; kConfigMismatch: its internal topics
+  // are incompatible, because partitions were added to a topic, or a store has a different window
+  // size or entry type than the application now uses); PermissionDenied (kReadOnly); Unimplemented:
+  // the log is a Kafka cluster (OpenKafka); ResourceExhausted: no thread can be started; and the
+  // errors of Log::OpenTopic and Consumer::Poll.
   [[nodiscard]] static absl::StatusOr<Streams> Start(Log& log, const StreamsBuilder& program,
                                                      const StreamsOptions& options);
 
@@ -125,26 +126,27 @@ class Streams {
   Streams(Streams&&) noexcept;
   Streams& operator=(Streams&&) noexcept;
 
-  // Waits until everything that was in its topics at the time of the call is processed and written.
-  // Without threads it does this itself, and returns the first error. FailedPrecondition (kClosed);
-  // DeadlineExceeded (kTimedOut: the message has what it is waiting for); the error that has
-  // stopped the program.
+  // Waits until everything that was in the input topics at the time of the call is processed and
+  // written. Without threads it does the processing itself, and returns the first error.
+  // FailedPrecondition (kClosed); DeadlineExceeded (kTimedOut: the message states what it is
+  // waiting for); or the error that stopped the application.
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout = absl::InfiniteDuration());
 
-  // The values of a table of this program. InvalidArgument (kInvalidOption: a table of another
-  // program; one that Filter, MapValues, Suppress or a join by key has made, which is not kept:
-  // give it a name with ToStream and ToTable); FailedPrecondition (kClosed). Does not block.
+  // Returns a read-only view of a table of this application. InvalidArgument (kInvalidOption: the
+  // table belongs to another application, or is not materialized because it comes from Filter,
+  // MapValues, Suppress or a join by key: name it with ToStream and ToTable); FailedPrecondition
+  // (kClosed). Does not block.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(const KTable<K, V>& table) const {
     return Open<K, V>(table.topology_.get(), table.is_stored_ ? table.store_ : -1);
   }
-  // Those of a global table.
+  // Returns a read-only view of a global table.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(
       const GlobalKTable<K, V>& table) const {
     return Open<K, V>(table.topology_.get(), table.store_);
   }
-  // Those of a store that functions of the program fill.
+  // Returns a read-only view of a state store that the application's functions write.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<ReadOnlyKeyValueStore<K, V>> Store(
       const StateStoreHandle<K, V>& store) const {
@@ -155,16 +157,16 @@ class Streams {
       const WindowStoreHandle<K, V>& store) const {
     return Open<Windowed<K>, V>(store.topology_, store.store_);
   }
-  // Does not wait for records that are being processed.
+  // Returns the current status. Does not wait for records that are being processed.
   [[nodiscard]] StreamsDescription Describe() const;
 
-  // Stops after the records that are being processed. Returns the error that has stopped it before.
-  // Closing it again is OK.
+  // Stops after the records that are being processed. If an error had already stopped the
+  // application, returns that error. Closing it again is OK.
   absl::Status Close();
 
-  // Deletes what a program that does not run has stored, so that it begins anew: its own topics and
-  // its position. NotFound (kUnknownGroup: it has never run); FailedPrecondition (kGroupActive: it
-  // runs); and the errors of Log::DeleteTopic.
+  // Deletes the internal topics and the position of a stopped application, so that it starts over.
+  // NotFound (kUnknownGroup: it has never run); FailedPrecondition (kGroupActive: it is running);
+  // and the errors of Log::DeleteTopic.
   [[nodiscard]] static absl::Status Reset(Log& log, const StreamsBuilder& program,
                                           std::string_view application_id);
 

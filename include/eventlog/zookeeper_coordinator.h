@@ -1,4 +1,5 @@
-// Leadership kept in ZooKeeper. Link eventlog::coordination_zookeeper, which brings its C client.
+// A Coordinator that stores leadership in ZooKeeper. Link eventlog::coordination_zookeeper, which
+// depends on ZooKeeper's C client.
 #pragma once
 
 #include <memory>
@@ -9,22 +10,22 @@
 
 namespace eventlog::inline v1 {
 
-// Where ZooKeeper is, and what is stored there. Checked by NewZooKeeperCoordinator.
+// The ZooKeeper connection and node. Checked by NewZooKeeperCoordinator.
 struct ZooKeeperCoordinatorOptions {
-  // Its servers: "10.0.0.1:2181,10.0.0.2:2181". Default: the one on this machine.
+  // The ZooKeeper servers: "10.0.0.1:2181,10.0.0.2:2181". Default: the server on this machine.
   std::string hosts = "127.0.0.1:2181";
-  // The node with the one value that is stored: the same for all replicas of a log, and another one
-  // for each log. Missing parents are created. It begins with "/".
+  // The node that holds the single stored value. It must begin with "/", be the same for all
+  // replicas of a log, and be different for each log. Missing parents are created.
   std::string path = {};
-  // The user that logs in, by "digest". Nodes that are created then belong to this user alone. The
-  // client has no TLS and no SASL, so others on the network can read the password. Default: none.
+  // The user name, for "digest" authentication. Created nodes then belong to this user alone. The
+  // client supports neither TLS nor SASL, so the password is sent in clear text. Default: none.
   std::string user = {};
   // The password of that user.
   std::string password = {};
 };
 
-// InvalidArgument (kInvalidOption). Does not wait for a connection: a ZooKeeper that is away is
-// tried again.
+// Creates a coordinator backed by ZooKeeper. InvalidArgument (kInvalidOption). Does not wait for a
+// connection; requests to an unavailable ZooKeeper are retried.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<Coordinator>> NewZooKeeperCoordinator(
     const ZooKeeperCoordinatorOptions& options);
 

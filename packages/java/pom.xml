@@ -1,11 +1,11 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <!-- ./build sets the group and the version, and adds what ../owner.conf says. -->
+  <!-- ./build sets the group and the version, and adds the settings of ../owner.conf. -->
   <groupId>eventlog</groupId>
   <artifactId>eventlog-junit</artifactId>
   <version>0-SNAPSHOT</version>
   <name>eventlog-junit</name>
-  <description>A Kafka broker in memory for tests, which misbehaves on demand</description>
+  <description>An in-memory Kafka broker for tests, with fault injection</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -17,12 +17,12 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <chicory.version>1.7.5</chicory.version>
-    <!-- The same input makes the same bytes. -->
+    <!-- Makes the build reproducible. -->
     <project.build.outputTimestamp>2000-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
   <dependencies>
-    <!-- It goes into the jar under another name: a project may have a version of its own. -->
+    <!-- Shaded into the jar, because a project may have its own version. -->
     <dependency>
       <groupId>com.dylibso.chicory</groupId>
       <artifactId>wasi</artifactId>
@@ -61,7 +61,7 @@
             <configuration>
               <name>eventlog.junit.WasmBroker</name>
               <wasmFile>broker.wasm</wasmFile>
-              <!-- A few functions are too long for a method. -->
+              <!-- A few functions exceed the JVM's method size limit. -->
               <interpreterFallback>SILENT</interpreterFallback>
             </configuration>
           </execution>
@@ -72,7 +72,7 @@
         <version>3.14.1</version>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all,-classfile</arg> <!-- Chicory's annotations are not there -->
+            <arg>-Xlint:all,-classfile</arg> <!-- Chicory's annotations are not on the class path -->
             <arg>-Xdoclint:all,-missing</arg>
             <arg>-Werror</arg>
           </compilerArgs>

@@ -1,4 +1,4 @@
-// How `./dev tidy` reads the project's JavaScript and TypeScript.
+// The ESLint configuration that `./dev tidy` uses for JavaScript and TypeScript.
 import eslint from '@eslint/js';
 import { defineConfig } from 'eslint/config';
 import tseslint from 'typescript-eslint';
@@ -14,7 +14,7 @@ export default defineConfig(
     rules: { 'no-undef': 'off', '@typescript-eslint/no-require-imports': 'off' },
   },
   {
-    // The build makes one script of these.
+    // The build concatenates these files into one script.
     files: ['src/components/kafka/console/page/*.js'],
     languageOptions: { sourceType: 'script' },
     rules: { '@typescript-eslint/no-unused-vars': ['error', { vars: 'local' }] },

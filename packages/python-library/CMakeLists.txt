@@ -1,5 +1,5 @@
-# The package in <build>/python/eventlog, with a module for each Python of EVENTLOG_PYTHON. These
-# link the libraries of this machine; manylinux/ makes the modules of the wheels.
+# Builds the package in <build>/python/eventlog, with a module for each Python in EVENTLOG_PYTHON.
+# These modules link this machine's libraries; manylinux/ builds the modules for the wheels.
 set(package ${PROJECT_BINARY_DIR}/python/eventlog)
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/eventlog
   eventlog/*.py eventlog/*.pyi eventlog/py.typed)

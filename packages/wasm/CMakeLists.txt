@@ -1,4 +1,5 @@
-# The test broker as one file of WebAssembly. ./build runs this; src/components/wasm has the code.
+# Builds the test broker as one WebAssembly file. ./build runs this; src/components/wasm has the
+# code.
 cmake_minimum_required(VERSION 3.25)
 project(eventlog_wasm LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 20)
@@ -13,7 +14,7 @@ if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 
-# -Os: every host compiles the file once more, and that takes time by its size.
+# -Os: every host compiles the file again, which takes time proportional to its size.
 add_compile_options(--sysroot=${sysroot} -Os -DNDEBUG -fno-exceptions -mbulk-memory
   -mnontrapping-fptoint -fmacro-prefix-map=${root}/=)
 set(emulated signal mman getpid process-clocks)
@@ -28,15 +29,15 @@ include_directories(SYSTEM one_thread
 
 include(libraries.cmake)
 
-# Whole folders, so that a new file which needs Linux is noticed at once. These are left out:
-# src/components/wasm stands in for what a log in memory needs of them.
+# Compile whole folders, so that a new Linux-only file is noticed immediately. The following files
+# are excluded: src/components/wasm replaces the parts of them that a memory log needs.
 set(linux
   base/checksum_avx2 base/fork_guard base/futex base/system_random base/thread
   io/absolute_path io/descriptor io/directory_lock io/event_fd io/file_identity io/file_watch
   io/local_socket io/network_file_system io/owned_descriptor io/posix_file io/posix_file_system
   io/presence io/secret_file io/shared_memory
-  engine/backup engine/log_follower engine/read_only engine/take_over
-  net/deputy net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
+  engine/backup engine/log_tailer engine/read_only engine/failover
+  net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
   security/digest)
 list(JOIN linux | linux)
 add_executable(broker)
@@ -66,6 +67,6 @@ target_compile_options(broker PRIVATE -Wall -Werror)
 list(TRANSFORM emulated PREPEND wasi-emulated-)
 target_link_libraries(broker PRIVATE libraries ${emulated} c++ c++abi c
   ${sysroot}/lib/llvm-19/lib/clang/19/lib/wasi/libclang_rt.builtins-wasm32.a)
-# The stack comes first, so that one which overflows traps.
+# Place the stack first, so that a stack overflow traps.
 target_link_options(broker PRIVATE --sysroot=${sysroot} -nodefaultlibs -mexec-model=reactor
   LINKER:--strip-all,--stack-first,-z,stack-size=1048576)

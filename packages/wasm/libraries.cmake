@@ -1,5 +1,5 @@
-# The libraries of others, as far as the broker uses them. Their own builds ask for threads and for
-# programs that run.
+# The parts of third-party libraries that the broker uses. Their own builds need threads, and need
+# to run programs at configure time.
 set(absl ${libraries}/abseil/absl)
 file(GLOB abseil_sources ${absl}/base/*.cc ${absl}/base/internal/*.cc ${absl}/numeric/*.cc
   ${absl}/status/*.cc ${absl}/strings/*.cc ${absl}/strings/internal/*.cc

@@ -23,11 +23,13 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
     return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
   if (has(CatalogPath(directory)) || has(CheckpointPath(directory))) return absl::OkStatus();
-  return MakeError(ErrorReason::kDirectoryNotFound, directory + ": there is no log or backup");
+  return MakeError(ErrorReason::kDirectoryNotFound,
+                   directory + ": the directory contains no log or backup");
 }
 
-// A file that looks missing or corrupt may be one that the writer is replacing. Then the next
-// attempt ends differently.
+// Retries `attempt` while it returns Unavailable. NotFound and DataLoss can also be transient,
+// because the writer may be replacing the file. They are retried until the same error occurs twice
+// in a row.
 absl::Status RetryWhileChanging(absl::FunctionRef<absl::Status()> attempt) {
   absl::Status status;
   for (int i = 0; i < kMostAttempts; ++i) {
@@ -51,7 +53,7 @@ absl::StatusOr<LogMetadataFiles> ReadSourceMetadata(FileSystem* file_system,
   return metadata;
 }
 
-// What a backup and a restore have in common.
+// The steps that are common to a backup and a restore.
 class CopyRun {
  public:
   explicit CopyRun(const BackupInput& input) : input_(input), time_(input.clock) {}
@@ -59,7 +61,8 @@ class CopyRun {
   absl::Status Start();
   const Uuid& log_id() const { return log_id_; }
   const CutSource& source() const { return source_; }
-  // Returns the metadata of the cut that was copied.
+  // Finds a consistent cut of the source and copies it. Returns the catalog and checkpoint of that
+  // cut.
   absl::StatusOr<LogMetadataFiles> CopyWith(LogCopier* copier);
 
  private:
@@ -122,9 +125,9 @@ absl::Status BackUp(const BackupInput& input) {
   LogCopier copier(run.source(), target->staging(), target->previous(),
                    {.verify_all = input.options.verify, .on_copied = input.on_copied});
   const auto source = run.CopyWith(&copier);
-  EVENTLOG_RETURN_IF_ERROR(
-      WithRemedy(source.status(),
-                 "no backup was made or replaced. Repair the log, then run the backup again"));
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(source.status(),
+                                      "no backup was made or replaced. Repair the log with "
+                                      "`eventlog recover`, then run the backup again"));
   if (!target->previous().empty() && !input.options.force) {
     EVENTLOG_RETURN_IF_ERROR(WithRemedy(
         CheckNothingIsLost(
@@ -144,9 +147,9 @@ absl::Status Restore(const BackupInput& input) {
       RestoreTarget::Open(input.file_system, input.directory, input.log_directory));
   LogCopier copier(run.source(), target->staging(), /*previous=*/"",
                    {.may_link = false, .on_copied = input.on_copied});
-  EVENTLOG_RETURN_IF_ERROR(WithRemedy(
-      run.CopyWith(&copier).status(),
-      "nothing was restored. Use another backup, or copy this one and run a repair on the copy"));
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(run.CopyWith(&copier).status(),
+                                      "nothing was restored. Use another backup, or copy this one "
+                                      "and run `eventlog recover` on the copy"));
   return target->Publish();
 }
 

@@ -17,24 +17,26 @@
 namespace eventlog::inline v1::internal {
 
 struct BackupInput {
-  FileSystem* file_system = nullptr;  // has both directories
-  std::string log_directory = {};     // the source
-  std::string directory = {};         // the target
+  FileSystem* file_system = nullptr;  // the file system of both directories
+  std::string log_directory = {};     // the log to copy
+  std::string directory = {};         // the directory that receives the copy
   BackupOptions options = {};
   Clock* clock = Clock::System();
   HoldMetadata hold_metadata = [](const auto& read) { read(); };
   OnCopied on_copied = [](int64_t) { return absl::OkStatus(); };
 };
 
-// As Log::Backup. Also NotFound (kDirectoryNotFound: there is no log), and Unavailable if the log
-// keeps changing faster than it can be copied.
+// Implements Log::Backup. In addition to its errors, returns NotFound (kDirectoryNotFound) if the
+// source contains no log, and Unavailable if the log keeps changing faster than it can be copied.
 absl::Status BackUp(const BackupInput& input);
 
-// As Log::Restore. The source is the backup, and `options` has no effect.
+// Implements Log::Restore. `input.log_directory` is the backup to restore. `input.options` is
+// ignored.
 absl::Status Restore(const BackupInput& input);
 
-// When the run that made this backup began. NotFound (kDirectoryNotFound: there is no log);
-// FailedPrecondition: the log is not a backup, or was opened for writing; DataLoss.
+// Returns the start time of the backup run that created the backup in `directory`. NotFound
+// (kDirectoryNotFound): the directory contains no log. FailedPrecondition: the log is not a backup,
+// or was opened for writing. DataLoss: its metadata is missing or corrupt.
 absl::StatusOr<absl::Time> ReadBackupTime(FileSystem* file_system, const std::string& directory);
 
 }  // namespace eventlog::inline v1::internal

@@ -24,7 +24,8 @@ bool IsAmong(std::string_view name, const Names& names) {
   return std::find(std::begin(names), std::end(names), name) != std::end(names);
 }
 
-// `parent`: relative to the backup.
+// Whether a backup can contain the file `name` in the directory `parent`, which is relative to the
+// backup's root.
 bool BelongsToBackup(std::string_view parent, std::string_view name) {
   static constexpr std::string_view kTopNames[] = {"catalog", "checkpoint", "journal", "lock",
                                                    "segments"};
@@ -97,7 +98,8 @@ absl::Status CheckIsLeftover(FileSystem* file_system, const std::string& directo
   }
   if (is_leftover) return absl::OkStatus();
   return absl::AlreadyExistsError(fmt::format(
-      "{} is needed as a temporary directory, but has other data; move it elsewhere", directory));
+      "{} is needed as a temporary directory, but contains other data; move it elsewhere",
+      directory));
 }
 
 absl::StatusOr<std::unique_ptr<File>> PrepareStagingDirectory(FileSystem* file_system,
@@ -123,7 +125,7 @@ std::string ResolveTarget(FileSystem* file_system, std::string directory) {
     directory.pop_back();
   }
   if (!IsPosix(file_system)) return directory;
-  // The parent is resolved too, for a directory that does not exist yet.
+  // Resolve the parent separately, because the directory itself may not exist yet.
   const std::size_t name = directory.rfind('/') + 1;
   const std::string parent = RealPath(ParentDirectory(directory));
   return RealPath((parent == "/" ? parent : parent + "/") + directory.substr(name));
@@ -144,7 +146,8 @@ absl::Status CheckTargetPath(FileSystem* file_system, const std::string& directo
   }
   for (std::string below = directory, above = parent; above != below;) {
     if (ReadCheckpoint(file_system, above).ok()) {
-      return absl::AlreadyExistsError(fmt::format("{} lies in the log {}", directory, above));
+      return absl::AlreadyExistsError(fmt::format(
+          "cannot use {} as the target: it is inside the log directory {}", directory, above));
     }
     below = std::exchange(above, ParentDirectory(above));
   }

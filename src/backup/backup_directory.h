@@ -1,4 +1,5 @@
-// The files that make up a backup: recognizing them, and removing them without touching others.
+// Helpers for backup directories. They recognize the files that belong to a backup, and remove
+// those files without touching any others.
 #pragma once
 
 #include <memory>
@@ -12,39 +13,44 @@
 
 namespace eventlog::inline v1::internal {
 
-// As FileSystem::List, without the metadata files that macOS and Windows leave in directories.
+// Like FileSystem::List, but omits the metadata files that macOS and Windows create in directories.
 absl::StatusOr<std::vector<std::string>> ListWithoutOsMetadata(FileSystem* file_system,
                                                                const std::string& directory);
 
-// The relative path of a file that no backup has, whether complete or interrupted.
+// Searches `directory` for a file that cannot belong to a complete or interrupted backup. Returns
+// its relative path, or nullopt if there is no such file.
 absl::StatusOr<std::optional<std::string>> FindForeignFile(FileSystem* file_system,
                                                            const std::string& directory);
 
-// Removes all files of a backup except the lock. The checkpoint goes first, so that the rest cannot
-// be opened as a log.
+// Removes all files of a backup except the lock file. The checkpoint is removed first, so that a
+// partly removed backup cannot be opened as a log.
 absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& directory);
-// Removes the lock and the directory too. The next run removes what is left after an error.
+// Like RemoveBackupFiles, but also removes the lock file and the directory. Errors are ignored,
+// because the next backup or restore removes any remaining files.
 void RemoveBackupDirectory(FileSystem* file_system, const std::string& directory);
 
-// Creates and locks the directory in which a copy of the log in `source` is assembled, and removes
-// what an interrupted run has left there. AlreadyExists: it is locked, or has anything else.
+// Creates and locks the staging directory, in which a copy of the log in `source` is assembled.
+// Removes any files that an interrupted backup or restore left in it. AlreadyExists: the directory
+// is locked, or contains other files.
 absl::StatusOr<std::unique_ptr<File>> PrepareStagingDirectory(FileSystem* file_system,
                                                               const std::string& directory,
                                                               const std::string& source);
-// AlreadyExists unless the directory is missing, or has only what a run has left that copied the
-// log in `source`.
+// Checks that `directory` is safe to delete: it is missing, or contains only files left by an
+// earlier backup or restore of the log in `source`. Returns AlreadyExists otherwise.
 absl::Status CheckIsLeftover(FileSystem* file_system, const std::string& directory,
                              const std::string& source);
 
-// As FileSystem::LockDirectory, but AlreadyExists if the directory is locked.
+// Like FileSystem::LockDirectory, but returns AlreadyExists if the directory is already locked.
 absl::StatusOr<std::unique_ptr<File>> LockTarget(FileSystem* file_system,
                                                  const std::string& directory);
 
-// Removes trailing slashes and resolves symbolic links, so that a link to the target stays one.
+// Removes trailing slashes and resolves symbolic links. If the path is a symbolic link, the copy
+// then replaces the directory that it points to, and not the link itself.
 std::string ResolveTarget(FileSystem* file_system, std::string directory);
-// NotFound (kDirectoryNotFound): more than the directory and its parent are missing, or one of the
-// two is a dangling symbolic link. Both suggest a mistyped path or a disk that is not mounted.
-// AlreadyExists: the directory lies inside a log.
+// Validates the target path of a backup or restore. NotFound (kDirectoryNotFound): even the
+// grandparent directory is missing, or the directory or its parent is a dangling symbolic link.
+// Both cases suggest a mistyped path or an unmounted disk. AlreadyExists: the path is inside the
+// directory of a log.
 absl::Status CheckTargetPath(FileSystem* file_system, const std::string& directory);
 
 }  // namespace eventlog::inline v1::internal

@@ -63,8 +63,9 @@ absl::Status LogCopier::CopySegments(const LogCut& cut, const PartitionKey& key,
   return file_system_->SyncDirectory(copy.target);
 }
 
-// Records of the cut can be missing for three reasons: a segment was removed after a newer
-// checkpoint, power loss has truncated a `process` partition, or the log is corrupt.
+// Checks that the partition's records, which were found up to `end_offset`, reach the end of the
+// cut. Records can be missing for three reasons: the log made a newer checkpoint and deleted a
+// segment, power loss truncated a `process` partition, or the log is corrupt.
 absl::Status LogCopier::CheckComplete(const LogCut& cut, const PartitionCut& partition,
                                       int64_t end_offset) const {
   if (end_offset >= partition.end_offset) return absl::OkStatus();
@@ -74,9 +75,10 @@ absl::Status LogCopier::CheckComplete(const LogCut& cut, const PartitionCut& par
     return absl::UnavailableError("the log removes segments faster than they can be copied");
   }
   if (!partition.is_durable) return absl::OkStatus();
-  return MakeError(ErrorReason::kDurableDataMissing,
-                   fmt::format("{}: acknowledged records from offset {} on are missing or corrupt",
-                               partition.directory, end_offset));
+  return MakeError(
+      ErrorReason::kDurableDataMissing,
+      fmt::format("{}: acknowledged records starting at offset {} are missing or corrupt",
+                  partition.directory, end_offset));
 }
 
 absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key) {
@@ -99,8 +101,9 @@ bool LogCopier::WasDeleted(int32_t topic_id) const {
   return now.ok() && FindCatalogTopic(now->catalog, topic_id) == nullptr;
 }
 
-// The longer a partition waits after the cut, the more likely the log removes one of its files. So
-// those that have lost one before come first, and then the newest topics, which are often
+// Returns the order in which to copy the partitions. The later a partition is copied, the more
+// likely it is that the log has deleted one of its files. Partitions where that has already
+// happened are therefore copied first. The newest topics are next, because they are often
 // short-lived.
 std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
   std::vector<PartitionKey> keys;
@@ -112,8 +115,9 @@ std::vector<PartitionKey> LogCopier::CopyOrder(const LogCut& cut) const {
   return keys;
 }
 
-// Continues after a file was removed, so that the next attempt has less to copy. Removes topics
-// from `catalog` that were created and deleted during the run.
+// Copies all partitions. If the log has deleted a file of one partition, the others are still
+// copied, so that the retry has less to do. Topics that were both created and deleted during the
+// backup run are removed from `catalog`.
 absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) {
   absl::Status outdated;
   std::set<int32_t> deleted;
@@ -135,7 +139,7 @@ absl::Status LogCopier::CopyPartitions(const LogCut& cut, CatalogFile* catalog) 
   return outdated;
 }
 
-// Those of topics that an earlier cut had.
+// Removes the partitions that an earlier attempt copied if their topic is no longer in `catalog`.
 absl::Status LogCopier::RemoveOtherPartitions(const CatalogFile& catalog) {
   for (auto each = copied_.begin(); each != copied_.end();) {
     const auto [topic_id, number] = each->first;
@@ -150,7 +154,8 @@ absl::Status LogCopier::RemoveOtherPartitions(const CatalogFile& catalog) {
   return absl::OkStatus();
 }
 
-// Each group gets a file of its own, which the restored log reuses.
+// Writes the journal of the copy, with one file per journal group. The restored log reuses these
+// files.
 absl::Status LogCopier::WriteJournal(Checkpoint* checkpoint) {
   EVENTLOG_RETURN_IF_ERROR(MakeDirectory(file_system_, JournalDirectory(target_)));
   JournalList list = {.log_id = checkpoint->log_id, .files = {}};
@@ -178,7 +183,8 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   auto [checkpoint, catalog] = cut.metadata;
   const std::string segments = SegmentsDirectory(target_);
   if (std::exchange(generation_, checkpoint.generation) != checkpoint.generation) {
-    // A recovery may have truncated or repaired what was copied.
+    // The source log was reopened, and its recovery may have truncated or repaired segments that
+    // are already copied. Discard them.
     EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system_, segments, /*depth=*/1));
     copied_.clear();
   }
@@ -188,7 +194,7 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   EVENTLOG_RETURN_IF_ERROR(RemoveOtherPartitions(catalog));
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(segments));
   EVENTLOG_RETURN_IF_ERROR(WriteJournal(&checkpoint));
-  if (!IsBackupEpoch(checkpoint.leader_epoch)) {  // a copy of a backup is the same backup (R17)
+  if (!IsBackupEpoch(checkpoint.leader_epoch)) {  // a copy of a backup keeps its epoch (R17)
     catalog.next_topic_id = NextBackupBlock(catalog.next_topic_id);
     checkpoint.leader_epoch = NextBackupBlock(checkpoint.leader_epoch);
     checkpoint.made = started;

@@ -1,5 +1,6 @@
-// Writes a cut of a log as a log directory of its own. If the source removes a file before it is
-// copied, the next call with a newer cut keeps the segments that are already in place.
+// Copies a log into a new log directory, up to a consistent cut (an end offset for each partition,
+// see cut.h). If the log deletes a file before it is copied, the caller retries with a newer cut.
+// The retry keeps the segments that were already copied.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,8 @@ namespace eventlog::inline v1::internal {
 
 class LogCopier {
  public:
-  // `target`: an empty directory. `previous`: the previous backup, or empty if there is none.
+  // `target` must be an empty directory. `previous` is the directory of the previous backup, or an
+  // empty string if there is none.
   LogCopier(const CutSource& source, std::string target, std::string previous, CopyPolicy policy)
       : source_(source),
         file_system_(source.file_system),
@@ -26,18 +28,18 @@ class LogCopier {
         previous_(std::move(previous)),
         policy_(std::move(policy)) {}
 
-  // After OK the copy is complete, verified and durable. `started`: when the backup run began.
-  // Errors as FindCut.
+  // Copies the log up to `cut`. On success, the copy is complete, verified and durable. `started`
+  // is the start time of the backup run. Returns the same errors as FindCut.
   absl::Status Copy(const LogCut& cut, const LogMoment& started);
 
-  // Whether the copy shares this file with the previous backup.
+  // Whether the copied segment is a hard link to the file in the previous backup.
   bool IsReused(const PartitionKey& partition, const SegmentName& segment) const;
 
  private:
   struct CopiedSegment {
     bool is_complete = false;
     bool is_reused = false;
-    int64_t bytes = 0;  // as in SegmentExtent
+    int64_t bytes = 0;  // see SegmentExtent::bytes
     int64_t end_offset = 0;
   };
   using CopiedSegments = std::map<SegmentName, CopiedSegment>;
@@ -58,10 +60,13 @@ class LogCopier {
   const std::string target_;
   const std::string previous_;
   const CopyPolicy policy_;
-  uint64_t generation_ = 0;  // of the source when `copied_` was filled
+  // The source log's generation at the time when the segments in `copied_` were copied.
+  uint64_t generation_ = 0;
   std::map<PartitionKey, CopiedSegments> copied_;
-  std::set<PartitionKey> overtaken_;   // the log has removed one of their files during an attempt
-  std::vector<GroupBuilder> journal_;  // the records of this cut that no copied segment has
+  // Partitions whose copy failed in an earlier attempt because the log deleted one of their files.
+  std::set<PartitionKey> overtaken_;
+  // The records of the cut that are in no copied segment. They become the journal of the copy.
+  std::vector<GroupBuilder> journal_;
 };
 
 }  // namespace eventlog::inline v1::internal

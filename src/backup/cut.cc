@@ -64,7 +64,8 @@ class CutFinder {
   std::map<PartitionKey, int64_t> scanned_ends_;
 };
 
-// A chunk that is recycled during the read fails its checksum. Its records are in a segment then.
+// Reads the arena, and retries if a chunk fails its checksum. That happens when the writer reuses
+// the chunk during the read, in which case the chunk's records are already in a segment.
 absl::StatusOr<ArenaContents> CutFinder::ReadLiveArena(const Checkpoint& checkpoint) const {
   for (int i = 1;; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(ArenaContents arena,
@@ -84,7 +85,8 @@ absl::Status CutFinder::ListAll(const CatalogFile& catalog) {
   return absl::OkStatus();
 }
 
-// Step 1, in the order in which records move: from the arena to segments.
+// Step 1 of cut.h. Reads the arena before the segments, because records move from the arena to
+// segments.
 absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
   EVENTLOG_ASSIGN_OR_RETURN(const ArenaContents arena, ReadLiveArena(metadata.checkpoint));
   for (const JournalFrame& chunk : arena.frames) {
@@ -92,8 +94,9 @@ absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
     int64_t& end = scanned_ends_[{chunk.topic_id, chunk.partition}];
     end = std::max(end, chunk.end_offset());
   }
-  // After a newer checkpoint, retention or compaction may remove a segment ahead of the scan. Such
-  // a partition is scanned again from the segment that the newer checkpoint names.
+  // If the writer makes a new checkpoint, retention or compaction may delete a segment that the
+  // scan has not reached yet. In that case, scan the partition again, starting at the segment that
+  // the new checkpoint references.
   std::map<PartitionKey, int64_t> reached_segments;
   for (;;) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto partitions,
@@ -104,7 +107,8 @@ absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
       if (!is_selected(key.first) || (!is_first && named <= reached->second)) continue;
       reached->second = named;
       const auto tail = ScanAfterCheckpoint(file_system_, partition, kNoEndLimit);
-      if (absl::IsNotFound(tail.status())) continue;  // removed, or the copy reports it as missing
+      // Either the log has just deleted the segment, or it is lost and LogCopier will report that.
+      if (absl::IsNotFound(tail.status())) continue;
       EVENTLOG_RETURN_IF_ERROR(tail);
       if (!tail->segments.empty()) reached->second = tail->segments.back().name.base_offset;
       scanned_ends_[key] = std::max(scanned_ends_[key], tail->end_offset);
@@ -123,21 +127,24 @@ absl::Status CutFinder::Scan(LogMetadataFiles metadata, Selection is_selected) {
   }
 }
 
-// Step 2. The catalog is read last, so that it has every topic of the journal.
+// Step 2 of cut.h. The catalog is read last, so that it lists every topic that occurs in the
+// journal.
 absl::Status CutFinder::ReadJournalAndMetadata() {
   const std::string& directory = source_.log_directory;
   EVENTLOG_ASSIGN_OR_RETURN(const Checkpoint before, ReadLiveCheckpoint(file_system_, directory));
   auto journal = ReadJournal(file_system_, directory, before, RecoveryMode::kRefuse,
                              /*in_use=*/true);
   EVENTLOG_ASSIGN_OR_RETURN(cut_.metadata, ReadMetadataFiles(file_system_, directory));
-  // Journal files may be reused as soon as there is another checkpoint.
+  // If the checkpoint was replaced, the writer may have reused journal files during the read.
   if (cut_.metadata.checkpoint != before) return ChangedDuringCut();
   EVENTLOG_ASSIGN_OR_RETURN(cut_.journal, std::move(journal));
   return absl::OkStatus();
 }
 
-// A recovery may have truncated what the scan has found. And no note precedes the deletion of a
-// topic, whose records may have moved to a topic that was scanned before.
+// Whether the scan of step 1 must be repeated. That is the case if the log was reopened, because
+// recovery may have truncated scanned records. It is also the case if a topic was deleted: the
+// application may first have copied its records to a topic that was already scanned, and no
+// watermark note is written before a topic deletion.
 bool CutFinder::IsScanOutdated(const LogMetadataFiles& before_scan) const {
   const auto is_deleted = [this](const CatalogTopic& topic) {
     return topic.id < source_.first_new_topic_id &&
@@ -148,7 +155,9 @@ bool CutFinder::IsScanOutdated(const LogMetadataFiles& before_scan) const {
          std::any_of(topics.begin(), topics.end(), is_deleted);
 }
 
-// Null: the topic is deleted. The catalog has a partition before any other file names it (R13).
+// Returns the partition's entry in the cut, or null if its topic was deleted. Any other unknown
+// partition is corruption, because a partition is added to the catalog before any other file refers
+// to it (R13).
 absl::StatusOr<PartitionCut*> CutFinder::FindPartition(const PartitionKey& key) {
   const auto found = cut_.partitions.find(key);
   if (found != cut_.partitions.end()) return &found->second;
@@ -157,8 +166,8 @@ absl::StatusOr<PartitionCut*> CutFinder::FindPartition(const PartitionKey& key) 
     return nullptr;
   }
   return MakeError(ErrorReason::kCorruptData,
-                   fmt::format("{}: is older than the log's other files, which have a partition "
-                               "{}-{}",
+                   fmt::format("{}: the catalog is older than the log's other files, which refer "
+                               "to the unknown partition {}-{}",
                                CatalogPath(source_.log_directory), key.first, key.second));
 }
 
@@ -168,7 +177,7 @@ absl::Status CutFinder::ExtendTo(const PartitionKey& key, int64_t end_offset) {
   return absl::OkStatus();
 }
 
-// Step 3.
+// Step 3 of cut.h: extends each partition to its last journal frame and watermark note.
 absl::Status CutFinder::AddJournal() {
   for (const JournalFrame& frame : cut_.journal.frames) {
     if (IsWatermarkNote(frame)) {
@@ -187,7 +196,8 @@ absl::Status CutFinder::AddJournal() {
   return absl::OkStatus();
 }
 
-// These chunks only supply records. They do not extend the cut.
+// Adds the arena's chunks as a source of records for the copy. They do not raise the end offsets of
+// the cut.
 void CutFinder::AddArena() {
   for (const JournalFrame& chunk : cut_.arena.frames) {
     const auto partition = cut_.partitions.find({chunk.topic_id, chunk.partition});
@@ -195,8 +205,9 @@ void CutFinder::AddArena() {
   }
 }
 
-// For writers of released versions that write no notes. An offset that the partition does not
-// reach refers to no record: a group may commit any offset.
+// Fallback for logs written by older releases, which write no watermark notes. Extends the cut to
+// the offsets that the journal's records refer to, such as committed offsets. An offset beyond the
+// partition's actual end is ignored, because a consumer group may commit any offset.
 absl::Status CutFinder::AddReferenced() {
   const std::vector<JournalFrame>& frames = cut_.journal.frames;
   if (std::any_of(frames.begin(), frames.end(), IsWatermarkNote)) return absl::OkStatus();
@@ -212,8 +223,9 @@ absl::Status CutFinder::AddReferenced() {
   return absl::OkStatus();
 }
 
-// A job may be acknowledged through the arena, where no note precedes it. So the state of queues is
-// scanned first, and the topics that have the jobs' output after it.
+// Scans the work queue state first, and all other topics afterwards. A job acknowledgement may be
+// stored in the arena, without a preceding watermark note. This order ensures that a cut that
+// includes the acknowledgement also includes the job's output records.
 absl::Status CutFinder::ScanAll(LogMetadataFiles metadata) {
   const int32_t queues = FindTopicId(metadata.catalog, kShareStateTopic);
   if (queues >= 0) {

@@ -1,12 +1,12 @@
-// Finds a consistent cut of a log, an end offset for each partition, by reading its files. The
-// writer may be running, stopped or gone, and takes no part.
+// Finds a consistent cut of a log by reading its files. A cut is an end offset for each partition.
+// The writing process is not involved, and may be running, suspended or no longer exist.
 //
-// 1. Scan the arena and the segments. This finds every acknowledged record that has bypassed the
+// 1. Scan the arena and the segments. This finds all acknowledged records that bypassed the
 //    journal.
-// 2. Read the checkpoint and the journal. A Write is in the journal before any part of it is in a
-//    segment, so each Write that step 1 saw is found whole.
-// 3. Extend each partition to its last frame and its last watermark note. The notes cover all
-//    records that were acknowledged before anything that steps 1 and 2 have found (R22).
+// 2. Read the checkpoint and the journal. An atomic write is journaled before any of its records
+//    reach a segment, so this step completes every atomic write that step 1 saw in part.
+// 3. Extend each partition to its last journal frame and its last watermark note. The notes cover
+//    all records that were acknowledged earlier than any record found in steps 1 and 2 (R22).
 #pragma once
 
 #include <cstdint>
@@ -28,44 +28,46 @@ namespace eventlog::inline v1::internal {
 
 struct LogMetadataFiles {
   Checkpoint checkpoint = {};
-  CatalogFile catalog = {};  // at least as new as the checkpoint
+  CatalogFile catalog = {};  // read after the checkpoint, so it is at least as new
 };
 
-// Safe while a writer replaces the files. NotFound; DataLoss (kCorruptData); Unimplemented.
+// Reads the checkpoint and the catalog. Safe to call while a writer replaces these files. Errors:
+// NotFound, DataLoss (kCorruptData), Unimplemented.
 absl::StatusOr<LogMetadataFiles> ReadMetadataFiles(FileSystem* file_system,
                                                    const std::string& log_directory);
 absl::StatusOr<Checkpoint> ReadLiveCheckpoint(FileSystem* file_system,
                                               const std::string& log_directory);
 
-// The partitions of the catalog, each ending where the checkpoint says.
+// Returns all partitions in the catalog, each with the end offset that the checkpoint records for
+// it.
 absl::StatusOr<std::map<PartitionKey, PartitionCut>> CheckpointedPartitions(
     const std::string& log_directory, const LogMetadataFiles& metadata);
 
 struct LogCut {
   LogMetadataFiles metadata = {};
   std::map<PartitionKey, PartitionCut> partitions = {};
-  // These own the records of the partitions' frames.
+  // The frames in `partitions` point into the buffers of these two members.
   JournalContents journal = {};
   ArenaContents arena = {};
 };
 
-// Runs its argument while no checkpoint is made and no topic is changed. A reader outside the
-// writer's process cannot prevent that, and retries instead.
+// Runs the given function while checkpoints and topic changes are blocked. A backup that runs
+// outside the writer's process cannot block them, so it retries when they occur.
 using HoldMetadata = std::function<void(absl::FunctionRef<void()>)>;
 
 struct CutSource {
   FileSystem* file_system = nullptr;
   std::string log_directory = {};
   HoldMetadata hold_metadata = {};
-  // Topics from this id on are newer than the backup run. If one is deleted during the run, it is
-  // left out. The deletion of an older topic requires a new cut, which has everything that was
-  // acknowledged before the deletion.
+  // Topics with this ID or a higher one were created after the backup run started. If such a topic
+  // is deleted during the run, the backup omits it. If an older topic is deleted, the run must find
+  // a new cut, which then includes all records that were acknowledged before the deletion.
   int32_t first_new_topic_id = 0;
 };
 
-// Unavailable: the log has changed, so retry. NotFound and DataLoss may have the same cause, and
-// are real only if a retry returns them again. Unimplemented (kNewerFormat); other errors as
-// FileSystem.
+// Finds a consistent cut. Returns Unavailable if the log changed concurrently; the caller should
+// retry. A concurrent change can also cause NotFound or DataLoss, so these errors are final only if
+// a retry returns them again. Also returns Unimplemented (kNewerFormat) and FileSystem errors.
 absl::StatusOr<LogCut> FindCut(const CutSource& source);
 
 }  // namespace eventlog::inline v1::internal

@@ -48,7 +48,8 @@ absl::Status Fingerprints::AddSegment(FileSystem* file_system, const std::string
     if (header.base_offset >= end_offset_) return absl::CancelledError();
     if (header.next_offset() <= next_offset_) return absl::OkStatus();
     if (batch.records.empty() && header.record_count > 0) {
-      // This program lacks the codec. Such a batch is never encoded anew.
+      // This build cannot decompress the batch, so fingerprint it as a whole. Such a batch is never
+      // re-encoded, so its checksum is the same in both copies.
       Add({header.last_offset(), header.body_hash});
     }
     AddRecords(batch.records, header.base_offset, header.base_timestamp_ms, header.leader_epoch,

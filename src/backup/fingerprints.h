@@ -15,23 +15,24 @@ namespace eventlog::inline v1::internal {
 
 struct RecordFingerprint {
   int64_t offset = 0;
-  uint64_t hash = 0;      // of leader epoch, timestamp, key, value and headers
-  uint64_t key_hash = 0;  // 0: no key
+  uint64_t hash = 0;      // hash of the leader epoch, timestamp, key, value and headers
+  uint64_t key_hash = 0;  // 0 if the record has no key
   bool is_tombstone = false;
   bool is_transactional = false;
 };
 
-// Collects the fingerprints of the records in a range of offsets. Add sources in offset order.
+// Collects the fingerprints of the records in a range of offsets. Segments and frames must be added
+// in offset order.
 class Fingerprints {
  public:
   Fingerprints(int64_t first_offset, int64_t end_offset)
       : next_offset_(first_offset), end_offset_(end_offset) {}
 
-  // Skips corrupt batches. Errors as FileSystem.
+  // Adds the records of a segment file, skipping corrupt batches. Returns FileSystem errors.
   absl::Status AddSegment(FileSystem* file_system, const std::string& path, uint64_t identity_seed);
   void AddFrame(const JournalFrame& frame);
 
-  // Sorted by offset.
+  // Returns the fingerprints, sorted by offset.
   const std::vector<RecordFingerprint>& all() const { return all_; }
 
  private:

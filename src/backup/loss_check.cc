@@ -21,7 +21,8 @@ namespace {
 
 constexpr int64_t kAllOffsets = std::numeric_limits<int64_t>::max();
 
-// Reads as much of a backup as is intact.
+// Reads the metadata and the journal of a backup. Corrupt or missing parts of the journal are
+// skipped.
 absl::StatusOr<LogCut> ReadBackup(FileSystem* file_system, const std::string& directory) {
   LogCut backup;
   auto metadata = ReadMetadataFiles(file_system, directory);
@@ -41,11 +42,12 @@ absl::StatusOr<LogCut> ReadBackup(FileSystem* file_system, const std::string& di
   return backup;
 }
 
-// Compares one partition of the two backups.
+// Compares one partition in the previous backup with the same partition in the new backup.
 class PartitionComparison {
  public:
-  // `next` has no directory if the new backup lacks the partition. `keys_may_vanish`: compaction
-  // may have removed a tombstone that is newer than the previous backup.
+  // `next.directory` is empty if the new backup lacks the partition. `keys_may_vanish` means that a
+  // key may be missing legitimately: since the previous backup, the key may have been deleted and
+  // compaction may have removed its tombstone.
   PartitionComparison(const BackupPair& backups, PartitionKey key, const PartitionCut& previous,
                       const PartitionCut& next, bool keys_may_vanish)
       : backups_(backups),
@@ -56,7 +58,8 @@ class PartitionComparison {
         log_start_(
             std::max(previous.checkpoint.log_start_offset, next.checkpoint.log_start_offset)) {}
 
-  // The offset of a record that only the previous backup has.
+  // Returns the offset of a record that is in the previous backup but lost from the new one, or
+  // nullopt if there is none.
   absl::StatusOr<std::optional<int64_t>> FindLost();
 
  private:
@@ -74,8 +77,10 @@ class PartitionComparison {
   const int64_t log_start_;
   std::vector<SegmentName> previous_segments_;
   std::vector<SegmentName> next_segments_;
-  std::optional<std::vector<uint64_t>> next_keys_;  // sorted hashes; read on first use
-  // The offsets of values whose key the new backup lacks, by key hash.
+  // Sorted hashes of all keys in the new backup. Loaded on first use.
+  std::optional<std::vector<uint64_t>> next_keys_;
+  // Keys that have a value in the previous backup but no record in the new one. Maps the key hash
+  // to the offset of that value.
   std::unordered_map<uint64_t, int64_t> vanished_;
 };
 
@@ -122,12 +127,14 @@ absl::StatusOr<bool> PartitionComparison::NextHasKey(uint64_t key_hash) {
   return std::binary_search(next_keys_->begin(), next_keys_->end(), key_hash);
 }
 
-// Compaction removes a value only if its key has a later record. So a key that is gone, and has no
-// tombstone in the previous backup, was lost before the compaction.
+// Handles a record of the previous backup whose offset has since been compacted. Compaction removes
+// a value only if its key has a newer record. So if the new backup lacks the key entirely, and the
+// previous backup has no tombstone for it, the record was lost before the compaction.
 absl::Status PartitionComparison::NoteCompacted(const RecordFingerprint& record) {
   if (keys_may_vanish_ || record.key_hash == 0) return absl::OkStatus();
   if (record.is_tombstone) vanished_.erase(record.key_hash);
-  if (record.is_tombstone || record.is_transactional) return absl::OkStatus();  // may be aborted
+  // Compaction also removes the records of aborted transactions.
+  if (record.is_tombstone || record.is_transactional) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_key, NextHasKey(record.key_hash));
   if (!has_key) vanished_[record.key_hash] = record.offset;
   return absl::OkStatus();
@@ -167,7 +174,8 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   for (std::size_t i = 0; i < previous_segments_.size(); ++i) {
     const SegmentName& segment = previous_segments_[i];
     const bool is_last = i + 1 == previous_segments_.size();
-    // The last segment always shows whether the histories have diverged.
+    // Never skip the last segment: comparing it reveals whether the log's history has diverged from
+    // the previous backup.
     const bool is_removed =
         !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
                      (keys_may_vanish_ && IsCompactedSince(segment.base_offset)));
@@ -185,8 +193,9 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   return lost;
 }
 
-// After a restore, a key that was deleted looks like one that the restored backup never had. Both
-// count as lost.
+// Whether the backups are far enough apart that compaction may have removed a deleted key together
+// with its tombstone. Returns false if the log was restored in between: a deleted key then cannot
+// be distinguished from one that the restored log never had, so both count as lost.
 bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
@@ -202,8 +211,9 @@ bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next)
   return false;
 }
 
-// A log that went back to an older state lacks topics that were never deleted. After a restore the
-// two cases look alike, so a missing topic counts as lost.
+// Whether a topic of the previous backup was deleted on purpose. A log that was reverted to an
+// older state also lacks topics, although they were never deleted. After a restore, the two cases
+// cannot be distinguished, so a missing topic counts as lost.
 bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, const LogCut& next,
                           const LogMetadataFiles& source) {
   const Checkpoint& before = previous.metadata.checkpoint;
@@ -222,7 +232,8 @@ absl::Status CheckNothingIsLost(const BackupPair& backups) {
   const PartitionCut missing;
   for (const auto& [key, partition] : previous->partitions) {
     const CatalogTopic& topic = *FindCatalogTopic(previous->metadata.catalog, key.first);
-    // Each checkpoint deletes the records of these topics. They only describe other records.
+    // Skip these internal topics. They only track progress in other topics, and each checkpoint
+    // deletes their old records.
     if (topic.name == kConsumerOffsetsTopic || topic.name == kShareStateTopic) continue;
     if (WasDeletedFromSource(topic, *previous, next, *backups.source)) continue;
     const auto found = next.partitions.find(key);
@@ -232,10 +243,11 @@ absl::Status CheckNothingIsLost(const BackupPair& backups) {
                                    MayKeysVanish(topic.id, *previous, next));
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, comparison.FindLost());
     if (!lost.has_value()) continue;
-    return MakeError(ErrorReason::kDurableDataMissing,
-                     fmt::format("the previous backup has records that the log lacks, the first at "
-                                 "offset {} of {}-{}",
-                                 *lost, topic.name, key.second));
+    return MakeError(
+        ErrorReason::kDurableDataMissing,
+        fmt::format("the previous backup has records that the log lacks; the first of them is at "
+                    "offset {} of {}-{}",
+                    *lost, topic.name, key.second));
   }
   return absl::OkStatus();
 }

@@ -1,8 +1,10 @@
-// Checks that a new backup has every readable record of the previous one, before it replaces it.
-// Records that retention, compaction or a deletion has removed from the log do not count.
+// Checks that a new backup contains every readable record of the previous backup, before the
+// previous one is replaced. Records that the log removed by retention, compaction or explicit
+// deletion do not count as lost.
 //
-// The copy verifies checksums, so this finds the losses that leave a valid log behind: a repair,
-// the restore of an older backup or snapshot, and `process` records that power loss has truncated.
+// Copying already verifies checksums. This check detects losses after which the log is still valid:
+// a repair dropped records, the log was restored from an older backup or snapshot, or power loss
+// truncated `process` records.
 #pragma once
 
 #include <string>
@@ -16,14 +18,16 @@ namespace eventlog::inline v1::internal {
 
 struct BackupPair {
   FileSystem* file_system = nullptr;
-  std::string previous = {};  // may be corrupt or incomplete
+  // directory of the previous backup, which may be corrupt or incomplete
+  std::string previous = {};
   std::string next = {};
-  const LogMetadataFiles* source = nullptr;  // of the cut that `next` has
-  const LogCopier* copier = nullptr;         // which has written `next`
+  const LogMetadataFiles* source = nullptr;  // the log's metadata when `next` was copied
+  const LogCopier* copier = nullptr;         // the copier that wrote `next`
 };
 
-// DataLoss (kDurableDataMissing) names the first lost record. DataLoss (kCorruptData): the previous
-// backup's catalog is unreadable. Other errors as FileSystem.
+// Returns DataLoss (kDurableDataMissing) if a record was lost; the message identifies the first
+// one. Returns DataLoss (kCorruptData) if the previous backup's catalog is unreadable. Also returns
+// FileSystem errors.
 absl::Status CheckNothingIsLost(const BackupPair& backups);
 
 }  // namespace eventlog::inline v1::internal

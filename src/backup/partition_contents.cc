@@ -13,7 +13,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Appends the records of `frame` that lie below `limit`.
+// Adds `frame` to `contents`, without the records at or above the offset `limit`.
 absl::Status AddFrame(JournalFrame frame, int64_t limit, PartitionContents* contents) {
   if (frame.end_offset() > limit) {
     frame.record_count = static_cast<int32_t>(limit - frame.first_offset);
@@ -67,7 +67,8 @@ absl::Status ScanLastSegment(FileSystem* file_system, const PartitionCut& cut, i
   return scan->newer_format ? scan->stopped : absl::OkStatus();
 }
 
-// Adds the segment that begins where the last one ends. False: there is none.
+// Adds the segment whose base offset is the current end offset of `contents`. Returns false if
+// there is no such segment.
 absl::StatusOr<bool> AddNextSegment(FileSystem* file_system, const PartitionCut& cut,
                                     PartitionContents* contents) {
   const int64_t base_offset = contents->end_offset;
@@ -80,12 +81,14 @@ absl::StatusOr<bool> AddNextSegment(FileSystem* file_system, const PartitionCut&
   EVENTLOG_RETURN_IF_ERROR(file);
   const auto header = ReadSegmentHeader(file->get());
   if (!header.ok() && !absl::IsDataLoss(header.status())) return header.status();
-  if (!header.ok() || header->identity != cut.identity) return false;  // it is being created
+  // The writer is still creating the segment if its header is not valid yet.
+  if (!header.ok() || header->identity != cut.identity) return false;
   contents->segments.push_back({base_offset, kSegmentHeaderBytes, base_offset});
   return true;
 }
 
-// Each one must end where the next one begins, which the copy verifies.
+// Lists the rolled segments that precede the checkpointed segment. Each is assumed to end at the
+// base offset of the next one; CopySegment verifies that.
 absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
                                                         const PartitionCut& cut) {
   const PartitionCheckpoint& entry = cut.checkpoint;
@@ -93,7 +96,8 @@ absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
   if (entry.segment_base_offset <= entry.log_start_offset) return finished;
   std::vector<SegmentName> listed = cut.listed;
   if (listed.empty() || listed.back().base_offset < entry.segment_base_offset) {
-    // The checkpoint is newer than the listing, and names a segment that was created in between.
+    // The checkpoint references a segment that was created after the directory was listed, so list
+    // it again.
     EVENTLOG_ASSIGN_OR_RETURN(const auto now, ListSegments(file_system, cut.directory));
     for (const SegmentName& segment : now) {
       const bool is_new = listed.empty() || segment.base_offset > listed.back().base_offset;
@@ -131,8 +135,9 @@ absl::StatusOr<PartitionContents> ScanAfterCheckpoint(FileSystem* file_system,
   return contents;
 }
 
-// The frames were read before the segments. So a record that no frame has is in a segment by now,
-// together with all records before it.
+// The journal and arena frames in `cut` were read before this function reads the segments. Any
+// record that is not in a frame has therefore reached a segment by now, and so have all records
+// with lower offsets.
 absl::StatusOr<PartitionContents> ReadPartitionContents(FileSystem* file_system,
                                                         const PartitionCut& cut) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto finished, ListFinished(file_system, cut));

@@ -1,7 +1,8 @@
-// Locates the records of one partition up to the end of a cut, while the writer continues.
+// Locates the records of one partition up to the end offset of a backup's cut. The writer may
+// append concurrently.
 //
-// Written bytes never change, so the result stays valid until retention or compaction removes a
-// file.
+// Segment bytes never change once written, so the result stays valid until retention or compaction
+// deletes a segment.
 #pragma once
 
 #include <cstdint>
@@ -24,36 +25,41 @@ struct PartitionCut {
   bool is_durable = true;  // false: power loss may truncate the partition
   PartitionCheckpoint checkpoint = {};
   int64_t end_offset = 0;
-  // The segments that existed before the cut was found. A later compaction may remove a record in
-  // favor of one beyond the cut, so its output must not be copied.
+  // The segments that existed before the cut was determined. Segments written by a later compaction
+  // must not be copied, because it may have removed a record whose newer version is beyond the cut.
   std::vector<SegmentName> listed = {};
   std::vector<JournalFrame> frames = {};  // from the journal and the arena, in any order
 };
 
 struct SegmentExtent {
-  // `bytes` of a finished segment, which precedes the checkpointed one and is never written again.
+  // The value of `bytes` for a segment that is copied in full. Such a segment precedes the one that
+  // the checkpoint references, and is never written again.
   static constexpr int64_t kWholeFile = -1;
 
   SegmentName name = {};
-  int64_t bytes = kWholeFile;  // where its last batch within the cut ends
+  int64_t bytes = kWholeFile;  // file position at which the last batch within the cut ends
   int64_t end_offset = 0;
 };
 
 struct PartitionContents {
   std::vector<SegmentExtent> segments = {};  // in offset order
-  std::vector<JournalFrame> frames = {};     // these continue the segments
+  std::vector<JournalFrame> frames = {};     // the records that follow the segments
   int64_t end_offset = 0;
-  std::shared_ptr<const void> split_batch = {};  // owns the first frame if it is part of a batch
+  // If the cut ends inside a batch, the first frame points into that batch. This pointer keeps the
+  // batch alive.
+  std::shared_ptr<const void> split_batch = {};
 };
 
-// The checkpointed segment and the later ones, up to `limit` or the first invalid batch. A batch
-// that crosses the limit becomes a frame that ends there, unless a Kafka client has encoded it.
-// NotFound: the checkpointed segment is missing. Unimplemented (kNewerFormat).
+// Scans the segment that the checkpoint references and all later segments. Stops at the offset
+// `limit` or at the first invalid batch. If `limit` is inside a batch, the records below it are
+// returned as a frame; batches encoded by a Kafka client are never split. NotFound: the
+// checkpointed segment is missing. Unimplemented (kNewerFormat).
 absl::StatusOr<PartitionContents> ScanAfterCheckpoint(FileSystem* file_system,
                                                       const PartitionCut& cut, int64_t limit);
 
-// All records from the log start to the end of the cut, or to the first missing record after the
-// checkpoint. DataLoss (kDurableDataMissing): the first segment is missing. Other errors as above.
+// Locates all records from the log start offset to the end of the cut. Stops early if a record
+// beyond the checkpointed end offset is missing. DataLoss (kDurableDataMissing): the first segment
+// is missing. Also returns the errors of ScanAfterCheckpoint.
 absl::StatusOr<PartitionContents> ReadPartitionContents(FileSystem* file_system,
                                                         const PartitionCut& cut);
 

@@ -42,7 +42,8 @@ class ReferenceReader {
 
  private:
   void Add(const PartitionKey& key, int64_t end) { ends_[key] = std::max(ends_[key], end); }
-  // An unknown topic was deleted, or belongs to another system.
+  // Ignores a topic that is not in the catalog. It was deleted, or it belongs to an external
+  // system.
   void Add(std::string_view topic, int32_t partition, int64_t end) {
     const auto id = topic_ids_.find(topic);
     if (id != topic_ids_.end()) Add({id->second, partition}, end);

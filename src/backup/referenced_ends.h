@@ -1,6 +1,7 @@
-// Finds the offsets that the log's own records refer to: a group has read the records below its
-// committed offset, a queue has the jobs that it has finished, and a transaction has all its
-// records when it ends. This orders bypassing records against a journal without watermark notes.
+// Finds the offsets that the records of the internal topics refer to. A committed offset, a
+// finished job or a completed transaction each implies that certain records exist, so a consistent
+// backup must include those records. This is needed for journals without watermark notes, because
+// the records may have bypassed the journal.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +16,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// -1: the catalog has no such topic.
+// Returns the ID of the topic, or -1 if the catalog has no such topic.
 int32_t FindTopicId(const CatalogFile& catalog, std::string_view name);
 
-// The highest offset for each partition. DataLoss (kCorruptData); Unimplemented (kNewerFormat).
+// Returns, for each partition, the highest end offset that the records in `frames` refer to.
+// Errors: DataLoss (kCorruptData), Unimplemented (kNewerFormat).
 absl::StatusOr<std::map<PartitionKey, int64_t>> FindReferencedEnds(
     const CatalogFile& catalog, absl::Span<const JournalFrame> frames);
 

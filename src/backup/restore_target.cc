@@ -15,7 +15,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Its contents are deleted, so it must differ from any name that a user would give a backup.
+// Name of the staging directory. A restore deletes its contents, so this must not be a name that a
+// user might choose for a backup.
 constexpr std::string_view kStagingName = ".eventlog-restore.tmp";
 
 }  // namespace
@@ -33,8 +34,9 @@ RestoreTarget::~RestoreTarget() {
   if (staging_lock_ != nullptr) RemoveBackupDirectory(file_system_, staging_);
 }
 
-// Returns whether the directory has the first files of an interrupted Publish. The staging
-// directory still has the checkpoint then.
+// Fails unless the target directory is empty or contains only files that an interrupted Publish
+// moved into it. Returns true in the second case, which is recognized by the checkpoint still being
+// in the staging directory.
 absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
   auto names = ListWithoutOsMetadata(file_system_, directory_);
   if (absl::IsFailedPrecondition(names.status())) {
@@ -48,7 +50,7 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
   });
   if (names->empty()) return is_interrupted;
   return absl::AlreadyExistsError(
-      fmt::format("cannot restore into {}: it must be missing or empty, but has {}; move its "
+      fmt::format("cannot restore into {}: it must be missing or empty, but contains {}; move its "
                   "contents away first",
                   directory_, *std::min_element(names->begin(), names->end())));
 }
@@ -59,7 +61,7 @@ absl::Status RestoreTarget::Prepare(const std::string& backup) {
     staging_ = directory_ + std::string(kStagingName);
   } else {
     staging_ = fmt::format("{}/{}", directory_, kStagingName);
-    EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // before the lock creates a file there
+    EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // check before locking creates a lock file
     if (IsPosix(file_system_)) EVENTLOG_RETURN_IF_ERROR(CheckRootOwnsDirectory(directory_));
     EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());
@@ -72,7 +74,8 @@ absl::Status RestoreTarget::Prepare(const std::string& backup) {
   return absl::OkStatus();
 }
 
-// Without a checkpoint, Open rejects a directory that has segments or a catalog with topics.
+// Moves the checkpoint last. Until then, Log::Open rejects the incomplete directory, because it has
+// segments or topics but no checkpoint.
 absl::Status RestoreTarget::MoveIntoDirectory() {
   for (const auto path_of : {CatalogPath, SegmentsDirectory, JournalDirectory, CheckpointPath}) {
     EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(path_of(staging_), path_of(directory_)));
@@ -84,7 +87,8 @@ absl::Status RestoreTarget::MoveIntoDirectory() {
 }
 
 absl::Status RestoreTarget::Publish() {
-  // After an error the next run removes what is left.
+  // From here on, the destructor does not remove the staging directory. After an error, the next
+  // restore removes it.
   const std::unique_ptr<File> lock = std::move(staging_lock_);
   if (directory_lock_ != nullptr) return MoveIntoDirectory();
   EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(staging_, directory_));

@@ -1,8 +1,9 @@
-// The directory that receives a restored log. It cannot be opened as a log before it is complete.
+// The target directory of a restore. It cannot be opened as a log until the restore is complete.
 //
-// A missing directory is assembled as a sibling and renamed into place. An empty one is filled from
-// a subdirectory, with the checkpoint last. So it keeps its owner, mode and encryption policy, and
-// may be a mount point.
+// If the directory does not exist, the log is assembled in a sibling directory, which is then
+// renamed. If the directory exists and is empty, the log is assembled in a subdirectory, and its
+// files are then moved up, with the checkpoint last. An existing directory thus keeps its owner,
+// mode and encryption policy, and may be a mount point.
 #pragma once
 
 #include <memory>
@@ -17,19 +18,20 @@ namespace eventlog::inline v1::internal {
 
 class RestoreTarget {
  public:
-  // AlreadyExists: `directory` is not empty, lies inside a log, or is in use. PermissionDenied:
-  // root restores into another user's directory.
+  // AlreadyExists: `directory` is not empty, is inside a log, or is in use. PermissionDenied: the
+  // process runs as root, and the directory belongs to another user.
   static absl::StatusOr<std::unique_ptr<RestoreTarget>> Open(FileSystem* file_system,
                                                              const std::string& directory,
                                                              const std::string& backup);
-  // Removes a copy that was not published.
+  // Removes the staging directory unless Publish was called.
   ~RestoreTarget();
   RestoreTarget(const RestoreTarget&) = delete;
   RestoreTarget& operator=(const RestoreTarget&) = delete;
 
-  // An empty directory for the copy.
+  // Returns the empty staging directory, in which the caller assembles the restored log.
   const std::string& staging() const { return staging_; }
-  // Moves the copy, which must be durable, into place.
+  // Moves the restored log from the staging directory to the target. Its files must already be
+  // durable.
   absl::Status Publish();
 
  private:
@@ -42,8 +44,8 @@ class RestoreTarget {
   FileSystem* const file_system_;
   const std::string directory_;
   std::string staging_;
-  std::unique_ptr<File> directory_lock_;  // null: the directory did not exist
-  std::unique_ptr<File> staging_lock_;    // null: this object does not own the staging directory
+  std::unique_ptr<File> directory_lock_;  // null if the target directory did not exist
+  std::unique_ptr<File> staging_lock_;    // null unless this object owns the staging directory
 };
 
 }  // namespace eventlog::inline v1::internal

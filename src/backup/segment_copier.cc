@@ -16,7 +16,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kComparedBytes = 1 << 20;  // per read
+constexpr int64_t kComparedBytes = 1 << 20;  // bytes per read in HaveSameBytes
 
 using PathOfFile = std::string (*)(const std::string&, const SegmentName&);
 constexpr PathOfFile kIndexPaths[] = {OffsetIndexPath, TimeIndexPath, KeyIndexPath};
@@ -53,7 +53,8 @@ class SegmentCopier {
   int64_t bytes_ = 0;
 };
 
-// Null unless the previous backup has a file of this name and size.
+// Opens this segment in the previous backup. Returns null unless that backup has a file with the
+// same name and size.
 std::unique_ptr<File> SegmentCopier::OpenPrevious() const {
   if (copy_.previous.empty()) return nullptr;
   auto file =
@@ -61,8 +62,9 @@ std::unique_ptr<File> SegmentCopier::OpenPrevious() const {
   return file.ok() && (*file)->Size().value_or(-1) == bytes_ ? *std::move(file) : nullptr;
 }
 
-// The last batches identify a finished segment: their headers have offsets, checksums and the
-// leader epoch, which never decreases.
+// Whether the previous backup's file has the same header and the same last batches as the source.
+// That is enough to identify a rolled segment, because batch headers contain offsets, checksums and
+// the leader epoch, which never decreases.
 bool SegmentCopier::HasSameEnds(File* previous) const {
   const std::optional<int64_t> last =
       LastIndexedPosition(file_system_, copy_.previous, name_, bytes_);
@@ -73,7 +75,8 @@ bool SegmentCopier::HasSameEnds(File* previous) const {
          HaveSameBytes(source_.get(), previous, *last, bytes_);
 }
 
-// Reads the copy, so the check covers the transfer too. Errors name the source.
+// Verifies the segment by reading the target file, so that corruption during copying is detected
+// too. Error messages contain the path of the source file.
 absl::Status SegmentCopier::Verify() const {
   EVENTLOG_ASSIGN_OR_RETURN(const auto file,
                             file_system_->OpenFile(target_path_, FileSystem::Open::kReadOnly));
@@ -104,7 +107,8 @@ absl::Status SegmentCopier::Verify() const {
                                source_path_, scan.next_offset, expected - 1));
 }
 
-// A missing index is left out, because the restored log rebuilds it.
+// Copies or hard-links the indexes of a rolled segment. A missing index is skipped, because the
+// restored log rebuilds it.
 absl::Status SegmentCopier::CopyIndexes(const std::string* link_from) const {
   if (!is_finished()) return absl::OkStatus();
   for (const PathOfFile path_of : kIndexPaths) {
@@ -117,9 +121,10 @@ absl::Status SegmentCopier::CopyIndexes(const std::string* link_from) const {
   return absl::OkStatus();
 }
 
-// A finished segment of the previous backup comes first. It was verified when it was copied, and
-// stays intact if the source becomes corrupt later. An unfinished segment is never linked to the
-// source, because both the log and a restored copy append to it.
+// For a rolled segment, a hard link to the previous backup's file is preferred. That file was
+// verified when it was copied, and is unaffected if the source has become corrupt since. The active
+// segment is never hard-linked to the source, because both the log and a restored copy would append
+// to the same file.
 absl::StatusOr<bool> SegmentCopier::Run() {
   EVENTLOG_ASSIGN_OR_RETURN(source_,
                             file_system_->OpenFile(source_path_, FileSystem::Open::kReadOnly));

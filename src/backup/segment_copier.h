@@ -1,4 +1,5 @@
-// Places one segment in a copy of a log, by the cheapest safe method, and verifies it.
+// Adds one segment to a copy of a log, and verifies it. The file is hard-linked where that is safe,
+// and copied otherwise.
 #pragma once
 
 #include <cstdint>
@@ -13,37 +14,39 @@
 
 namespace eventlog::inline v1::internal {
 
-// Called regularly with the number of segment bytes completed since the last call, which may be 0.
-// An error cancels the copy.
+// Progress callback. It is called regularly with the number of segment bytes completed since the
+// last call, which may be 0. If it returns an error, the copy is cancelled.
 using OnCopied = std::function<absl::Status(int64_t bytes)>;
 
 struct CopyPolicy {
-  bool may_link = true;     // hard-link finished segments of the source where that is possible
-  bool verify_all = false;  // also read the finished segments that the previous backup has
+  bool may_link = true;     // hard-link the source's rolled segments where possible
+  bool verify_all = false;  // also verify rolled segments that are in the previous backup
   OnCopied on_copied = {};
 };
 
 struct SegmentCopy {
-  // The partition's directories.
+  // The partition's directory in the source log, in the previous backup and in the new copy.
   std::string source = {};
-  std::string previous = {};  // in the previous backup; empty or missing if there is none
+  std::string previous = {};  // empty or nonexistent if there is no previous backup
   std::string target = {};
   PartitionIdentity identity = {};
   SegmentExtent segment = {};
   int32_t max_epoch = 0;
 };
 
-// Returns whether the previous backup's file was reused. The file's name is durable only after the
-// target directory is synced. NotFound: the source is gone. DataLoss (kCorruptData,
-// kDurableDataMissing): the source is corrupt or ends early.
+// Copies or hard-links one segment. Returns whether the file of the previous backup was reused. The
+// new directory entry is durable only after the caller syncs the target directory. NotFound: the
+// source file was deleted. DataLoss (kCorruptData, kDurableDataMissing): the source file is corrupt
+// or truncated.
 absl::StatusOr<bool> CopySegment(FileSystem* file_system, const SegmentCopy& copy,
                                  const CopyPolicy& policy);
 
-// Removes a segment and its indexes from a copy, as far as they exist.
+// Removes a segment and its indexes from a copy. Missing files are ignored.
 absl::Status RemoveCopiedSegment(FileSystem* file_system, const std::string& partition_directory,
                                  const SegmentName& segment);
 
-// Whether both files have the bytes [begin, end) and agree in them. False after any error.
+// Whether both files have identical contents in the byte range [begin, end). Returns false if a
+// file is too short or cannot be read.
 bool HaveSameBytes(File* one, File* other, int64_t begin, int64_t end);
 
 }  // namespace eventlog::inline v1::internal

@@ -14,8 +14,8 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 absl::Status NotReplaceable(const std::string& directory, std::string_view why) {
-  return absl::AlreadyExistsError(
-      fmt::format("{} {}; choose another directory, or move this one away", directory, why));
+  return absl::AlreadyExistsError(fmt::format(
+      "{} {}; choose another target directory, or move this one elsewhere", directory, why));
 }
 
 }  // namespace
@@ -34,7 +34,8 @@ BackupTarget::~BackupTarget() {
   if (lock_ != nullptr) RemoveBackupDirectory(file_system_, staging_);
 }
 
-// False: the directory is missing or empty.
+// Returns true if the target contains a backup of this log, and false if it is missing or empty.
+// Fails if it contains anything else.
 absl::StatusOr<bool> BackupTarget::HasPrevious() const {
   const auto names = ListWithoutOsMetadata(file_system_, directory_);
   if (absl::IsNotFound(names.status())) return false;
@@ -51,7 +52,7 @@ absl::StatusOr<bool> BackupTarget::HasPrevious() const {
     return NotReplaceable(directory_, fmt::format("has an unreadable checkpoint ({})",
                                                   std::string(checkpoint.status().message())));
   }
-  if (checkpoint->log_id != log_id_) return NotReplaceable(directory_, "has another log");
+  if (checkpoint->log_id != log_id_) return NotReplaceable(directory_, "contains a different log");
   if (!IsBackupEpoch(checkpoint->leader_epoch)) {
     return NotReplaceable(directory_,
                           "is the log itself, or a backup that was opened for writing and may "
@@ -59,7 +60,8 @@ absl::StatusOr<bool> BackupTarget::HasPrevious() const {
   }
   EVENTLOG_ASSIGN_OR_RETURN(const auto foreign, FindForeignFile(file_system_, directory_));
   if (!foreign.has_value()) return true;
-  return NotReplaceable(directory_, fmt::format("has {}, which no backup has", *foreign));
+  return NotReplaceable(directory_,
+                        fmt::format("contains {}, which is not part of a backup", *foreign));
 }
 
 absl::Status BackupTarget::Prepare(const std::string& source) {
@@ -67,13 +69,15 @@ absl::Status BackupTarget::Prepare(const std::string& source) {
   EVENTLOG_ASSIGN_OR_RETURN(has_previous_, HasPrevious());
   EVENTLOG_RETURN_IF_ERROR(CheckIsLeftover(file_system_, aside_, source));
   EVENTLOG_ASSIGN_OR_RETURN(lock_, PrepareStagingDirectory(file_system_, staging_, source));
-  EVENTLOG_ASSIGN_OR_RETURN(has_previous_, HasPrevious());  // another run may have just ended
+  // Check again with the lock held, because another backup run may have just finished.
+  EVENTLOG_ASSIGN_OR_RETURN(has_previous_, HasPrevious());
   if (!has_previous_) {
-    // An empty directory that cannot be replaced, such as a mount point, fails before the copy.
+    // Remove the empty target now. If it cannot be replaced, for example because it is a mount
+    // point, the backup then fails before anything is copied.
     const absl::Status removed = RemoveTree(file_system_, directory_, /*depth=*/0);
     EVENTLOG_RETURN_IF_ERROR(
         Annotate(removed, "cannot replace the target; if it is a mount point, use a subdirectory"));
-    // A crash may have interrupted Publish.
+    // If a crash interrupted Publish between its two renames, move the previous backup back.
     if (ReadCheckpoint(file_system_, aside_).ok()) {
       EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(aside_, directory_));
       has_previous_ = true;
@@ -83,14 +87,16 @@ absl::Status BackupTarget::Prepare(const std::string& source) {
   return absl::OkStatus();
 }
 
-// Exchanges the two directories atomically where the system can. Elsewhere it takes two renames.
+// Swaps the staging and target directories atomically if the system supports that. Otherwise uses
+// two renames.
 absl::Status BackupTarget::Publish() {
   std::unique_ptr<File> previous_lock;
-  if (has_previous_) {  // a process may have opened it since
+  if (has_previous_) {  // a process may have opened the previous backup since Prepare
     EVENTLOG_ASSIGN_OR_RETURN(previous_lock, LockTarget(file_system_, directory_));
     EVENTLOG_RETURN_IF_ERROR(HasPrevious());
   }
-  // After an error it is unknown which name each directory has on the device, so both stay.
+  // From here on, the destructor does not remove the staging directory. After a failed rename or
+  // fsync, it is unknown which backup has which name on disk, so both must be kept.
   const std::unique_ptr<File> lock = std::move(lock_);
   std::string replaced = staging_;
   absl::Status renamed = has_previous_ ? ExchangePosixNames(file_system_, staging_, directory_)

@@ -1,5 +1,5 @@
-// The directory that receives a backup. The copy is assembled in a sibling directory, which
-// replaces the previous backup when it is complete.
+// The target directory of a backup. The new backup is assembled in a sibling staging directory.
+// Once it is complete, it replaces the previous backup.
 #pragma once
 
 #include <memory>
@@ -15,22 +15,24 @@ namespace eventlog::inline v1::internal {
 
 class BackupTarget {
  public:
-  // `source`, `log_id`: of the log that is copied. AlreadyExists: `directory` has anything but a
-  // backup of this log, lies inside a log, or is in use by another backup run.
+  // `source` and `log_id` are the directory and ID of the log to back up. AlreadyExists:
+  // `directory` contains something other than a backup of this log, is inside a log, or is in use
+  // by another backup run.
   static absl::StatusOr<std::unique_ptr<BackupTarget>> Open(FileSystem* file_system,
                                                             const std::string& directory,
                                                             const std::string& source,
                                                             const Uuid& log_id);
-  // Removes a copy that was not published.
+  // Removes the staging directory unless Publish has started to rename it.
   ~BackupTarget();
   BackupTarget(const BackupTarget&) = delete;
   BackupTarget& operator=(const BackupTarget&) = delete;
 
-  // An empty directory for the copy.
+  // Returns the empty staging directory, in which the caller assembles the new backup.
   const std::string& staging() const { return staging_; }
-  // The previous backup. Empty if there is none.
+  // Returns the directory of the previous backup, or an empty string if there is none.
   std::string previous() const { return has_previous_ ? directory_ : std::string(); }
-  // Renames the copy, which must be durable, into place, and removes the previous backup.
+  // Renames the staging directory to the target, and removes the previous backup. The files of the
+  // new backup must already be durable.
   absl::Status Publish();
 
  private:
@@ -45,12 +47,14 @@ class BackupTarget {
 
   FileSystem* const file_system_;
   const std::string directory_;
-  // A run deletes backups in these two directories, so they have names that no user would choose.
+  // A backup run deletes the contents of these two directories, so they have names that no user
+  // would choose.
   const std::string staging_;
-  const std::string aside_;  // has the previous backup between the two renames of Publish
+  const std::string aside_;  // holds the previous backup between the two renames in Publish
   const Uuid log_id_;
   bool has_previous_ = false;
-  std::unique_ptr<File> lock_;  // of the staging directory; null: this object does not own it
+  // Lock on the staging directory. Null unless this object owns that directory.
+  std::unique_ptr<File> lock_;
 };
 
 }  // namespace eventlog::inline v1::internal

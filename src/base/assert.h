@@ -1,11 +1,13 @@
-// Assertions catch bugs in the code. Bad bytes are never an assertion, but an error Status.
+// Assertions catch programming errors. Invalid data is reported with a Status, never by an
+// assertion.
 #pragma once
 
 namespace eventlog::inline v1::internal {
 [[noreturn]] void AssertionFailed(const char* expression, const char* file, int line);
 }  // namespace eventlog::inline v1::internal
 
-// Also checked in release builds. Aborts and prints the expression with its file and line.
+// If `condition` is false, prints it with its file and line, and aborts. Also checked in release
+// builds.
 #define EVENTLOG_ASSERT(condition) \
   (static_cast<bool>(condition)    \
        ? static_cast<void>(0)      \

@@ -15,8 +15,8 @@ int64_t ByteReader::ReadLongVarint() {
     const auto byte = static_cast<unsigned char>(*at_++);
     value |= static_cast<uint64_t>(byte & 0x7f) << shift;
     if (byte < 0x80) {
-      // A last byte of zero makes the encoding longer than necessary. The tenth byte has room for
-      // one bit.
+      // Reject a final zero byte, which means that the varint is not in its shortest form. Also
+      // reject a tenth byte above 1, which would overflow 64 bits.
       if (byte == 0 || (shift == 63 && byte > 1)) break;
       return UnZigZag(value);
     }

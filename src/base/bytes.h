@@ -1,5 +1,5 @@
-// Little-endian integers in byte strings, and varints. Every read is bounded, so hostile bytes
-// cannot move a cursor past its end.
+// Encoding of little-endian integers and varints. Every read is bounds-checked, so malformed input
+// cannot move a cursor past the end.
 #pragma once
 
 #include <bit>
@@ -12,7 +12,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// The platform is little-endian, so a load is a copy (bytes.cc asserts it).
+// Reads a little-endian integer. This is a plain copy, because the platform is little-endian
+// (bytes.cc asserts it).
 template <typename T>
 T LoadLe(const char* from) {
   static_assert(std::is_integral_v<T>);
@@ -33,7 +34,7 @@ void AppendLe(std::string* to, T value) {
   to->append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
-// The least multiple of `unit` that is not below `value`.
+// Returns the smallest multiple of `unit` that is at least `value`.
 template <typename T>
 constexpr T RoundUp(T value, std::type_identity_t<T> unit) {
   return (value + unit - 1) / unit * unit;
@@ -47,13 +48,13 @@ inline uint64_t ZigZag(int64_t value) {
 inline int64_t UnZigZag(uint64_t value) {
   return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
 }
-// How many bytes the signed varint of `value` takes.
+// Returns the size of `value` as a signed varint.
 inline std::size_t VarintBytes(int64_t value) {
   const uint64_t bits = ZigZag(value);
   if (bits < 0x80) return 1;
   return (static_cast<std::size_t>(std::bit_width(bits)) + 6) / 7;
 }
-// Writes a value that is zigzag-encoded already. Returns the end.
+// Writes an already zigzag-encoded value as a varint. Returns a pointer past the last byte written.
 inline char* StoreZigZag(char* to, uint64_t bits) {
   while (bits >= 0x80) {
     *to++ = static_cast<char>(bits | 0x80);
@@ -62,16 +63,18 @@ inline char* StoreZigZag(char* to, uint64_t bits) {
   *to++ = static_cast<char>(bits);
   return to;
 }
-// Writes `value` as a signed varint and returns the end. `to` has room for kMaxVarintBytes.
+// Writes `value` as a signed varint and returns a pointer past it. `to` must have room for
+// kMaxVarintBytes.
 inline char* StoreVarint(char* to, int64_t value) { return StoreZigZag(to, ZigZag(value)); }
-// Stores a size, which must be below 2^63.
+// Like StoreVarint, for a size. The size must be below 2^63.
 inline char* StoreVarintSize(char* to, std::size_t size) {
   return StoreZigZag(to, uint64_t{size} << 1);
 }
 
-// Reads a varint of at most kMaxShortVarintBytes at *at and leaves it zigzag-encoded. At least two
-// bytes must lie before `end`. Returns false when the varint is longer than that, is not in its
-// shortest form, or ends after `end`; *at may then be anywhere.
+// LoadShortVarint reads the varint at *at into *zigzag, without zigzag-decoding it, and advances
+// *at. At least two bytes must remain before `end`. It returns false if the varint is longer than
+// kMaxShortVarintBytes, is not in its shortest form, or extends past `end`; *at is then
+// unspecified.
 inline constexpr std::size_t kMaxShortVarintBytes = 3;
 inline bool LoadShortVarint(const char** at, const char* end, uint32_t* zigzag) {
   const auto byte = [at](int i) -> uint32_t { return static_cast<unsigned char>((*at)[i]); };
@@ -94,9 +97,9 @@ inline bool LoadShortVarint(const char** at, const char* end, uint32_t* zigzag) 
   return third - 1 < 0x7f;
 }
 
-// Reads forward through bytes that may be hostile. After a failed read ok() is false, and every
-// later read fails too and returns zero or an empty string. So a decoder checks ok() once at its
-// end, and before it allocates or loops by a number that it has read.
+// Reads untrusted bytes sequentially. After a failed read, ok() is false, and every later read also
+// fails and returns zero or an empty string. A decoder therefore checks ok() only at the end, and
+// before it uses a decoded number as an allocation size or loop count.
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
@@ -112,8 +115,8 @@ class ByteReader {
     at_ += sizeof(T);
     return value;
   }
-  // Reads a signed varint of at most 64 bits. Fails for one that is longer than necessary or has
-  // more bits.
+  // Reads a signed varint. Fails if the encoding is longer than necessary, or if the value has more
+  // than 64 bits.
   int64_t ReadVarint() {
     // Nearly all varints of a record take one or two bytes.
     if (at_ == end_) return ReadLongVarint();
@@ -125,7 +128,7 @@ class ByteReader {
     at_ += 2;
     return UnZigZag((first & 0x7f) | second << 7);
   }
-  // The same, but fails when the value does not fit into int32_t.
+  // Like ReadVarint, but fails if the value does not fit into int32_t.
   int32_t ReadVarint32() {
     const int64_t value = ReadVarint();
     if (value != static_cast<int32_t>(value)) return Fail(), 0;

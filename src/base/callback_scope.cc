@@ -19,8 +19,9 @@ bool CallbackScope::Active() { return depth > 0; }
 
 absl::Status CheckNotInCallback(std::string_view call) {
   if (!CallbackScope::Active()) return absl::OkStatus();
-  return MakeError(ErrorReason::kInCallback,
-                   std::string(call) + " is not for observers, callbacks and partitioners");
+  return MakeError(
+      ErrorReason::kInCallback,
+      std::string(call) + " cannot be called from an observer, callback or partitioner");
 }
 
 }  // namespace eventlog::inline v1::internal

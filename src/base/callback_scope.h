@@ -1,4 +1,4 @@
-// Marks a thread that runs a function of the user: an observer, a callback or a partitioner.
+// Marks a thread that is running user code: an observer, a callback or a partitioner.
 #pragma once
 
 #include <string_view>
@@ -19,8 +19,8 @@ class CallbackScope {
   static bool Active();
 };
 
-// FailedPrecondition (kInCallback) inside a callback. For calls that would wait for the callback
-// itself and so never return.
+// Returns FailedPrecondition (kInCallback) if the calling thread is inside a callback. Used by API
+// calls that wait for callbacks to finish, and so would deadlock if a callback made them.
 absl::Status CheckNotInCallback(std::string_view call);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,6 +1,6 @@
 #include "base/checksum.h"
 
-// Hashes short inputs without a function call, because there are many of them.
+// Inlines XXH3, because short inputs are hashed very frequently.
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -24,7 +24,7 @@ auto* FastestHash() {
   return &HashPlainly;
 }
 
-// A function of its own, so that hashing a short input needs no room on the stack.
+// Not inlined, so that hashing a short input needs no stack frame.
 ABSL_ATTRIBUTE_NOINLINE uint64_t HashLong(std::string_view bytes, uint64_t seed) {
   static const auto fastest = FastestHash();
   return fastest(bytes.data(), bytes.size(), seed);

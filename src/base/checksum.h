@@ -1,4 +1,4 @@
-// The library's hash: XXH3. It detects accidents, not attackers.
+// The library's checksum, XXH3. It detects accidental corruption, not tampering.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,8 @@ namespace eventlog::inline v1::internal {
 
 uint64_t Hash64(std::string_view bytes, uint64_t seed = 0);
 
-// XXH3-128, to tell things apart by their hashes alone.
+// An XXH3-128 hash. Collisions are so unlikely that values with equal hashes can be treated as
+// equal.
 struct WideHash {
   uint64_t low = 0;
   uint64_t high = 0;

@@ -1,4 +1,4 @@
-// The hash, compiled for processors with AVX2. It hashes a batch in half the time.
+// XXH3 compiled for CPUs with AVX2, which halves the time to checksum a batch.
 #pragma once
 
 #include <cstddef>

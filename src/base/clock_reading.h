@@ -9,12 +9,13 @@ namespace eventlog::inline v1::internal {
 
 struct ClockReading {
   int64_t wall_ms = 0;       // Unix time
-  int64_t monotonic_ms = 0;  // since a fixed moment of the clock
+  int64_t monotonic_ms = 0;  // since the clock's arbitrary origin
 };
 
-// Returns clock->Now() and clock->Monotonic() in milliseconds, both rounded down. Does not call the
-// system's clock while the processor's counter proves that neither value has changed. If somebody
-// sets the wall clock, this notices within a millisecond. Thread-safe.
+// Returns clock->Now() and clock->Monotonic() in milliseconds, both rounded down. For the system
+// clock, returns a cached reading as long as the CPU's timestamp counter shows that both clocks are
+// still in the same millisecond. If the wall clock is set to another time, the result reflects that
+// within a millisecond. Thread-safe.
 ClockReading ReadClock(Clock* clock);
 
 }  // namespace eventlog::inline v1::internal

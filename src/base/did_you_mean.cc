@@ -7,7 +7,7 @@
 namespace eventlog::inline v1::internal {
 
 std::size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);  // distances of a's prefix to each prefix of b
+  std::vector<std::size_t> row(b.size() + 1);  // row[j]: distance from a[0, i) to b[0, j)
   std::iota(row.begin(), row.end(), std::size_t{0});
   for (std::size_t i = 0; i < a.size(); ++i) {
     std::size_t diagonal = row[0];
@@ -22,7 +22,7 @@ std::size_t EditDistance(std::string_view a, std::string_view b) {
 }
 
 std::string DidYouMean(std::string_view name, const std::vector<std::string>& names) {
-  constexpr std::size_t kLetters = 3;  // with one difference
+  constexpr std::size_t kLetters = 3;  // one edit is allowed per this many characters
   std::string_view nearest;
   std::size_t fewest = name.size() + 1;
   for (const std::string& each : names) {

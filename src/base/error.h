@@ -1,5 +1,6 @@
-// Builds every Status of the library. The code is for control flow, the reason tells cases apart,
-// and the message is for people. Programs read them with eventlog/errors.h.
+// Functions that create the library's Status values. Each has a status code for control flow, an
+// ErrorReason that distinguishes errors with the same code, and a message for humans. Applications
+// inspect them with eventlog/errors.h.
 #pragma once
 
 #include <cstddef>
@@ -13,28 +14,28 @@
 
 namespace eventlog::inline v1::internal {
 
-// The status code of a reason, grouped as in errors.h.
+// Returns the status code of a reason, as grouped in errors.h.
 absl::StatusCode CodeOf(ErrorReason reason);
 
-// A Status with the code CodeOf(reason).
+// Returns a Status with this reason and the code CodeOf(reason).
 absl::Status MakeError(ErrorReason reason, std::string_view message);
-// A Status without a reason, for the few that have none.
+// Returns a Status that has no ErrorReason. Most errors should use the overload above.
 absl::Status MakeError(absl::StatusCode code, std::string_view message);
-// kCorruptData: "`what`: `why`", such as "record batch: body cut short".
+// Returns kCorruptData with the message "`what`: `why`", such as "record batch: body is truncated".
 absl::Status Corrupt(std::string_view what, std::string_view why);
 
-// kNotLeader, for whatever would change a log that follows another one.
+// Returns kNotLeader, the error for any write to a follower.
 absl::Status NotLeaderError();
-// kReadOnly, for whatever would change a log that was opened to read it.
+// Returns kReadOnly, the error for any write to a read-only log.
 absl::Status ReadOnlyError();
 
-// Return the same Status with the offset or index added. They accept an OK Status and one without
-// payloads.
+// Return `status` with a payload added, which ActualOffset or FailedIndex can read. `status` may be
+// OK, and need not have other payloads.
 absl::Status WithActualOffset(absl::Status status, int64_t offset);
 absl::Status WithFailedIndex(absl::Status status, std::size_t index);
-// Returns a copy that shares no memory with `status`, for use by another thread. Abseil counts the
-// references to a Status. Where Abseil is built without ThreadSanitizer, the sanitizer cannot see
-// that these counts order the accesses, and reports a race.
+// Returns a deep copy of `status`, for use by another thread. An ordinary copy shares
+// reference-counted memory with the original. That is thread-safe, but ThreadSanitizer reports a
+// false data race on it unless Abseil itself was built with the sanitizer.
 absl::Status OwnCopy(const absl::Status& status);
 // Returns the Status with the message "`context`: message" and the same code and payloads.
 absl::Status Annotate(const absl::Status& status, std::string_view context);
@@ -48,10 +49,12 @@ absl::Status Annotate(const absl::Status& status, std::string_view context);
 // - all others, mainly EIO: Internal
 absl::Status ErrnoError(int error_number, std::string_view call, std::string_view path);
 
-// Whether the system refused a call before anything changed: for lack of space, inodes,
-// descriptors, memory or permission. The same call may succeed later.
+// Returns whether the OS rejected a call before it changed anything, for lack of space, inodes,
+// file descriptors, memory or permission. A retry may succeed.
 bool IsRefusal(const absl::Status& status);
-// The same failure of a call that may have changed something: never a refusal.
+// If IsRefusal(status), returns the error with the code Internal; otherwise returns `status`. Use
+// it when the operation may already have changed something, so that callers do not assume that it
+// had no effect.
 absl::Status AsFailure(const absl::Status& status);
 
 inline bool IsDiskFull(const absl::Status& status) {

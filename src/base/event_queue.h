@@ -1,4 +1,4 @@
-// Keeps the events for the log's observer until the thread holds no lock.
+// Buffers events for the log's observer until they can be delivered with no lock held.
 #pragma once
 
 #include <atomic>
@@ -24,7 +24,7 @@ class EventQueue {
     std::string message = {};
   };
 
-  // Keeps a copy of each event that this thread pushes while the object exists.
+  // While a Tap exists, each event that the current thread pushes is also copied to `copies`.
   class Tap {
    public:
     explicit Tap(std::vector<Event>* copies);
@@ -35,10 +35,11 @@ class EventQueue {
 
   explicit EventQueue(Observer observer) : observer_(std::move(observer)) {}
 
-  // May be called anywhere, under any lock.
+  // Queues an event. May be called on any thread, while holding any lock.
   void Push(Event event);
-  // Calls the observer with the events that were pushed, in order and on one thread at a time,
-  // inside a CallbackScope. No other call waits for a lock that is held meanwhile.
+  // Calls the observer with the pushed events, in order and on one thread at a time, inside a
+  // CallbackScope. If another thread is already delivering, returns without waiting for it, so a
+  // slow observer blocks no other thread.
   void Deliver() {
     if (waiting_.load(std::memory_order_acquire)) DeliverAll();
   }
@@ -48,7 +49,7 @@ class EventQueue {
   void DeliverWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(delivery_mutex_);
 
   const Observer observer_;
-  Mutex delivery_mutex_;  // its holder calls the observer; taken by TryLock only
+  Mutex delivery_mutex_;  // held while calling the observer; acquired only by TryLock
   std::atomic<bool> waiting_{false};
   Mutex mutex_;
   std::vector<Event> events_ ABSL_GUARDED_BY(mutex_);

@@ -1,9 +1,10 @@
-// Precompiled for every file, so that only error.cc compiles fmt's engine. It takes each file that
-// formats a message two to three seconds, and 70 KB of its object.
+// This header is precompiled into every source file, so that only error.cc instantiates fmt's
+// formatting engine. Each additional instantiation would cost two to three seconds of compile time
+// and 70 KB of object code.
 #pragma once
 
 #include "fmt/format.h"
 
-#if FMT_VERSION / 10000 == 9  // other versions declare it differently
+#if FMT_VERSION / 10000 == 9  // other fmt versions have a different signature
 extern template void fmt::detail::vformat_to(buffer<char>&, string_view, format_args, locale_ref);
 #endif

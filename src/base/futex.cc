@@ -13,7 +13,8 @@ namespace {
 
 // The kernel reads four bytes at the futex's address.
 static_assert(sizeof(Futex) == sizeof(uint32_t));
-// On platforms where time_t is wider than a register, this system call expects the narrow one.
+// SYS_futex takes a timespec whose tv_sec is a long. That would not match libc's timespec on a
+// 32-bit platform with a 64-bit time_t.
 static_assert(sizeof(timespec::tv_sec) == sizeof(long));
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Lets threads of one process sleep on a word and wakes them: futex(2).
+// Wrappers of futex(2) for the threads of one process.
 #pragma once
 
 #include <atomic>
@@ -10,11 +10,12 @@ namespace eventlog::inline v1::internal {
 
 using Futex = std::atomic<uint32_t>;
 
-// Sleeps while the word has this value, until another thread wakes it, for at most `timeout` of
-// real time. May return early for no reason. All three functions may change errno.
+// If *word equals `value`, sleeps until another thread wakes this one or `timeout` of real time has
+// passed. May wake up spuriously. All three functions in this file may change errno.
 void FutexWait(Futex* word, uint32_t value, absl::Duration timeout);
 
-// These two do not access the word, so it may be destroyed already.
+// Wake one or all threads that sleep on `word`. They use only its address and never dereference it,
+// so it may already have been destroyed.
 void FutexWakeOne(Futex* word);
 void FutexWakeAll(Futex* word);
 

@@ -5,7 +5,7 @@
 
 namespace eventlog::inline v1::internal {
 
-absl::Status Gate::Refuse() {
+absl::Status Gate::EnterSlowPath() {
   Leave();
   MutexLock lock(&mutex_);
   while (is_paused_) resumed_.Wait(&mutex_);

@@ -1,8 +1,8 @@
 // A list that grows while other threads read it without a lock.
 //
-// The entries lie in chunks of 1, 2, 4, ... entries, which never move. The size is stored last. So
-// every entry below a size that a thread has read exists, and stays in place as long as the list
-// does.
+// Entries are stored in chunks of 1, 2, 4, ... entries, which never move. An append increments the
+// size only after it has stored the entry. So a reader can access every index below the size that
+// it has read. Entries keep their address for the lifetime of the list.
 #pragma once
 
 #include <array>
@@ -38,33 +38,34 @@ class GrowingList {
   };
 
   std::size_t size() const { return size_.load(); }
-  // `number` must be below a size that this thread has read.
+  // Returns the entry at index `number`, which must be below a value that size() has returned to
+  // this thread.
   const T& operator[](std::size_t number) const {
-    return chunks_[ChunkOf(number)][PlaceOf(number)];
+    return chunks_[ChunkOf(number)][IndexInChunk(number)];
   }
-  T& operator[](std::size_t number) { return chunks_[ChunkOf(number)][PlaceOf(number)]; }
+  T& operator[](std::size_t number) { return chunks_[ChunkOf(number)][IndexInChunk(number)]; }
   const T& front() const { return (*this)[0]; }
   Iterator begin() const { return {this, 0}; }
   Iterator end() const { return {this, size()}; }
 
   void Append(T entry) {
     *Next() = std::move(entry);
-    ShowNext();
+    PublishNext();
   }
   // Appends a default-constructed entry.
   void Grow() {
     Next();
-    ShowNext();
+    PublishNext();
   }
 
  private:
   static constexpr std::size_t kChunks = 14;  // for 16,383 entries
 
   static std::size_t ChunkOf(std::size_t number) {
-    // The `| 1` changes no result, but shows the compiler that the width is not 0.
+    // The `| 1` does not change the result. It lets the compiler prove that bit_width is not 0.
     return static_cast<std::size_t>(std::bit_width((number + 1) | 1)) - 1;
   }
-  static std::size_t PlaceOf(std::size_t number) {
+  static std::size_t IndexInChunk(std::size_t number) {
     return number + 1 - (std::size_t{1} << ChunkOf(number));
   }
 
@@ -73,11 +74,11 @@ class GrowingList {
     const std::size_t chunk = ChunkOf(number);
     EVENTLOG_ASSERT(chunk < kChunks);
     if (chunks_[chunk] == nullptr) chunks_[chunk] = std::make_unique<T[]>(std::size_t{1} << chunk);
-    return &chunks_[chunk][PlaceOf(number)];
+    return &chunks_[chunk][IndexInChunk(number)];
   }
-  // Sequentially consistent: a thread that first registers for notifications of growth and then
-  // reads the size misses no growth.
-  void ShowNext() { size_.store(size_.load(std::memory_order_relaxed) + 1); }
+  // Makes the new entry visible to readers. The store is sequentially consistent, so a reader that
+  // registers for growth notifications and then reads size() either sees the entry or is notified.
+  void PublishNext() { size_.store(size_.load(std::memory_order_relaxed) + 1); }
 
   std::array<std::unique_ptr<T[]>, kChunks> chunks_;
   std::atomic<std::size_t> size_{0};

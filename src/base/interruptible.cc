@@ -17,7 +17,8 @@ Interruptible::Interruptible(absl::AnyInvocable<bool()> gives_up)
 Interruptible::~Interruptible() { newest_interruptible = outer_; }
 
 bool internal::IsInterrupted() {
-  // Taken away meanwhile, so that calls inside the function do not ask it again.
+  // Unregister the Interruptible while its callback runs, so that eventlog calls made by the
+  // callback do not invoke it recursively.
   const Interruptible* const asked = std::exchange(newest_interruptible, nullptr);
   if (asked == nullptr) return false;
   const CallbackScope scope;

@@ -1,5 +1,5 @@
-// The system's monotonic clock for what is measured all the time. absl::Duration would cost more
-// than the clock itself.
+// Reads the system's monotonic clock as integer nanoseconds, for hot paths. Converting to
+// absl::Duration would cost more than reading the clock.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// The library's lock, with clang's thread-safety annotations. Taking a free lock and releasing it
-// take one inline atomic operation each; std::mutex takes ninety instructions, and Debian's
-// absl::Mutex more. A thread that finds the lock held spins for a moment, then sleeps.
+// The library's mutex, with clang's thread-safety annotations. Without contention, Lock and Unlock
+// are one inline atomic operation each. For comparison, std::mutex needs ninety instructions, and
+// Debian's absl::Mutex needs more. Under contention, a thread spins briefly and then sleeps.
 #pragma once
 
 #include <atomic>
@@ -20,10 +20,10 @@ class ABSL_LOCKABLE Mutex {
 
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if (!TryLock()) [[unlikely]]
-      LockHeld();
+      LockContended();
   }
   void Unlock() ABSL_UNLOCK_FUNCTION() {
-    if (state_.exchange(kFree, std::memory_order_release) == kAwaited) [[unlikely]]
+    if (state_.exchange(kFree, std::memory_order_release) == kContended) [[unlikely]]
       FutexWakeOne(&state_);
   }
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
@@ -35,9 +35,9 @@ class ABSL_LOCKABLE Mutex {
  private:
   static constexpr uint32_t kFree = 0;
   static constexpr uint32_t kHeld = 1;
-  static constexpr uint32_t kAwaited = 2;  // held, and a thread may be sleeping
+  static constexpr uint32_t kContended = 2;  // held, and a thread may be sleeping
 
-  void LockHeld();
+  void LockContended();
 
   Futex state_{kFree};
 };
@@ -55,8 +55,8 @@ class ABSL_SCOPED_LOCKABLE MutexLock {
   Mutex* const mutex_;
 };
 
-// A wait may end for no reason. So always wait in a loop that checks the condition, and change the
-// condition under the mutex only.
+// Waits may wake up spuriously. Always wait in a loop that checks the condition, and change the
+// condition only under the mutex.
 class CondVar {
  public:
   void Wait(Mutex* mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
@@ -66,21 +66,22 @@ class CondVar {
   void WaitFor(Mutex* mutex, absl::Duration timeout) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
   void NotifyOne() {
-    if (NoteNews()) FutexWakeOne(&news_);
+    if (AdvanceSequence()) FutexWakeOne(&sequence_);
   }
   void NotifyAll() {
-    if (NoteNews()) FutexWakeAll(&news_);
+    if (AdvanceSequence()) FutexWakeAll(&sequence_);
   }
 
  private:
-  // Returns whether a thread may be waiting. A waiting thread has counted itself under the mutex,
-  // before the condition changed there.
-  bool NoteNews() {
-    news_.fetch_add(1);
+  // Increments sequence_, and returns whether a thread may be waiting. No waiter is missed: a
+  // waiter increments waiters_ while it holds the mutex, so it does so before the notifying thread
+  // can change the condition.
+  bool AdvanceSequence() {
+    sequence_.fetch_add(1);
     return waiters_.load() > 0;
   }
 
-  Futex news_{0};
+  Futex sequence_{0};
   std::atomic<int32_t> waiters_{0};
 };
 

@@ -1,5 +1,5 @@
-// Blocks signals on the log's own thread. The program's signal handlers then run on the program's
-// threads, and no signal interrupts a call on the log's thread.
+// Blocks signals on the log's background threads. The application's signal handlers then run on its
+// own threads, and no signal interrupts a system call on the log's threads.
 #pragma once
 
 #include <pthread.h>
@@ -9,9 +9,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Blocks signals on the calling thread while it exists. A thread that is started meanwhile keeps
-// them blocked for good. Signals that a thread causes itself, such as by a bad address, are not
-// blocked.
+// Blocks signals on the calling thread for the lifetime of this object. A thread started during
+// that time keeps them blocked permanently. Synchronous signals, such as SIGSEGV, are not blocked.
 class SignalBlock {
  public:
   SignalBlock() {

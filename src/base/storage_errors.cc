@@ -16,7 +16,7 @@ void StorageErrors::RecordFileError(const absl::Status& status) {
                   {.message = fmt::format("disk full: {}; free space or delete records", cause)});
   }
   const bool is_failure = absl::IsInternal(status) || IsRefusal(status);
-  // kReadOnly comes from a read-only log, which never passed the call to the operating system.
+  // kReadOnly is not an I/O error: a read-only log rejected the write without making a system call.
   if (!is_failure || ReasonOf(status) == ErrorReason::kReadOnly) return;
   Record(Kind::kIo, {.message = fmt::format("I/O error: {}", cause)});
 }

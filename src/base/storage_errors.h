@@ -30,11 +30,11 @@ class StorageErrors {
   // Both arguments must outlive this object.
   StorageErrors(Clock* clock, EventQueue* events) : clock_(clock), events_(events) {}
 
-  // Records the result of a file system call if it is a failure of the storage. Results that
-  // callers expect, such as NotFound, are ignored.
+  // Counts and reports `status`, the result of a file system call, if it indicates a storage
+  // failure. Errors that occur in normal operation, such as NotFound, are ignored.
   void RecordFileError(const absl::Status& status);
-  // Records the result of reading a partition if it is DataLoss. Other errors are ignored, because
-  // RecordFileError has already received them.
+  // Counts and reports `status`, the result of reading a partition, if it is DataLoss. Other errors
+  // are ignored, because they have already been passed to RecordFileError.
   void RecordCorruption(const absl::Status& status, std::string_view topic, int32_t partition);
 
   // The number of errors since construction, including suppressed ones.
@@ -43,7 +43,7 @@ class StorageErrors {
  private:
   struct Counter {
     int64_t total = 0;
-    int64_t suppressed = 0;                                   // since the last report
+    int64_t suppressed = 0;                                   // errors since the last report
     absl::Duration interval_end = -absl::InfiniteDuration();  // on the monotonic clock
     std::vector<std::string> reported = {};                   // in the current interval
   };

@@ -1,4 +1,4 @@
-// How long syncs take, counted as Prometheus wants it: so many up to each of some bounds.
+// Histogram of fsync latencies, in buckets with upper bounds as in Prometheus.
 #pragma once
 
 #include <algorithm>
@@ -12,16 +12,17 @@
 
 namespace eventlog::inline v1::internal {
 
-// Thread-safe, and takes no lock.
+// Thread-safe and lock-free.
 class SyncTimes {
  public:
-  // From memory that a battery keeps to disks that are about to fail.
+  // Upper bounds of the buckets. They cover fsync latencies from those of a battery-backed write
+  // cache to those of a failing disk.
   static constexpr std::array<int64_t, 17> kBoundsNs = {
       50'000,      100'000,       250'000,       500'000,       1'000'000,     2'500'000,
       5'000'000,   10'000'000,    25'000'000,    50'000'000,    100'000'000,   250'000'000,
       500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
 
-  // Calls `sync` and returns its result.
+  // Calls `sync`, adds its duration to the histogram, and returns its result.
   template <typename Sync>
   absl::Status Measure(const Sync& sync) {
     const int64_t begun = MonotonicNs();
@@ -33,8 +34,9 @@ class SyncTimes {
     total_ns_.fetch_add(ns);
     return synced;
   }
-  // How many took at most as long as this bound, but longer than the one before. The one behind the
-  // last bound has all others.
+  // Returns the number of fsyncs in the bucket with index `bound`: those that took at most
+  // kBoundsNs[bound], and longer than the previous bound. The index kBoundsNs.size() counts all
+  // slower fsyncs.
   int64_t count(std::size_t bound) const { return counts_[bound].load(); }
   int64_t total_ns() const { return total_ns_.load(); }
 

@@ -1,4 +1,4 @@
-// Random::System(): getrandom(2).
+// Implements Random::System() with getrandom(2).
 #include <errno.h>
 #include <sys/random.h>
 

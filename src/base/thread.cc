@@ -29,11 +29,11 @@ absl::Status Thread::Start(std::function<void()> run) {
   const int error = pthread_create(&thread, nullptr, &Main, owned.get());
   if (error != 0) {
     return absl::ResourceExhaustedError(
-        fmt::format("no further thread can be started ({}): the limit of the user (ulimit -u), the "
+        fmt::format("cannot start a thread ({}): the thread limit of the user (ulimit -u), the "
                     "service (TasksMax=) or the container (pids.max) is reached",
                     std::generic_category().message(error)));
   }
-  static_cast<void>(owned.release());  // the thread has it
+  static_cast<void>(owned.release());  // now owned by the thread
   thread_ = thread;
   return absl::OkStatus();
 }

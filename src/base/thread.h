@@ -1,4 +1,4 @@
-// A thread of the log's own.
+// A background thread of the log.
 #pragma once
 
 #include <pthread.h>
@@ -10,8 +10,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// std::thread ends the process when the system refuses another thread, as TasksMax= and pids.max
-// make it do; this returns an error. Not thread-safe.
+// std::thread terminates the process if a thread cannot be created, for example because of
+// TasksMax= or pids.max. This class returns an error instead. Not thread-safe.
 class Thread {
  public:
   Thread() = default;
@@ -19,8 +19,8 @@ class Thread {
   Thread(const Thread&) = delete;
   Thread& operator=(const Thread&) = delete;
 
-  // Runs `run` on a new thread, which gets none of the program's signals. ResourceExhausted: there
-  // can be no further thread; nothing was started.
+  // Runs `run` on a new thread, on which the application's signals are blocked. Returns
+  // ResourceExhausted if the thread cannot be created.
   absl::Status Start(std::function<void()> run);
   // True from Start until Join.
   bool joinable() const { return thread_.has_value(); }

@@ -2,7 +2,7 @@
 
 namespace eventlog::inline v1::internal {
 
-std::size_t LetterBytes(std::string_view text, std::size_t at) {
+std::size_t Utf8CharBytes(std::string_view text, std::size_t at) {
   const auto lead = static_cast<unsigned char>(text[at]);
   if (lead < 0x80) return 1;
   const std::size_t bytes = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;

@@ -1,4 +1,4 @@
-// Text whose bytes others have chosen.
+// UTF-8 helpers for untrusted text.
 #pragma once
 
 #include <cstddef>
@@ -8,11 +8,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// The bytes of the UTF-8 letter that begins at `at`; 0: none does, because the bytes are cut off,
+// Returns the length in bytes of the UTF-8 character at `at`, or 0 if the sequence is truncated,
 // overlong, a surrogate or above U+10FFFF.
-std::size_t LetterBytes(std::string_view text, std::size_t at);
+std::size_t Utf8CharBytes(std::string_view text, std::size_t at);
 
-// Appends the letter with this number.
+// Appends the UTF-8 encoding of a code point.
 void AppendUtf8(uint32_t point, std::string* to);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,5 +1,5 @@
-// 128 random bits that identify a log or a topic, so that bytes of another log or topic are
-// recognised.
+// 128 random bits that identify a log or a topic. Used to detect stored data that belongs to a
+// different log or topic.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@ struct Uuid {
   static Uuid Generate(Random* random);
   std::string_view view() const { return {bytes.data(), bytes.size()}; }
   std::string ToString() const;  // 8-4-4-4-12 hexadecimal digits
-  std::string ToBase64() const;  // 22 characters that are safe in URLs, as Kafka writes ids
+  std::string ToBase64() const;  // 22 URL-safe characters, Kafka's format for IDs
   friend bool operator==(const Uuid&, const Uuid&) = default;
 };
 

@@ -9,7 +9,8 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int64_t kMaxCatalogBytes = int64_t{256} << 20;
-// Up to here a replacement takes no longer than a change, and older programs can open the log.
+// A catalog up to this size reserves no space for appends. Rewriting it is as fast as appending,
+// and older eventlog versions can still open the log.
 constexpr int64_t kSmallCatalogBytes = 32 << 10;
 
 }  // namespace
@@ -31,7 +32,8 @@ absl::StatusOr<CatalogFile> CatalogWriter::Read() {
   return catalog;
 }
 
-// The bytes are written again, because after a failed sync the next one would leave them out.
+// Writes the same bytes again before the fsync. If an earlier fsync failed, the kernel has marked
+// their pages as clean, and another fsync alone would not write them.
 absl::Status CatalogWriter::Settle() {
   if (unproven_.empty()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(WriteAndSync(room_.proven, unproven_));
@@ -44,9 +46,10 @@ absl::StatusOr<bool> CatalogWriter::Add(const CatalogChange& change) {
   CatalogRoom after = room_;
   const std::string bytes = EncodeCatalogChange(change, &after);
   if (after.next > after.end || !unproven_.empty()) return false;
-  // After an error the room is not used again.
+  // Clear room_ during the write, so that the reserved space is not used again after an error.
   const absl::Status written = WriteAndSync(std::exchange(room_, {}).next, bytes);
-  // Where a write needs new space although the file has it, the spare may still have some.
+  // On a copy-on-write file system, even overwriting reserved space can fail for lack of space.
+  // Return false, because rewriting the catalog into the spare file may still work.
   if (IsDiskFull(written)) return false;
   EVENTLOG_RETURN_IF_ERROR(written);
   EVENTLOG_RETURN_IF_ERROR(AsFailure(WriteAndSync(kCatalogHeaderBytes, EncodeCatalogProof(after))));
@@ -66,11 +69,12 @@ absl::Status CatalogWriter::Replace(const CatalogFile& catalog) {
   const int64_t bytes = std::ssize(whole);
   if (bytes > kMaxCatalogBytes) {
     return MakeError(ErrorReason::kInvalidOption,
-                     "the names and configs of all topics take more than 256 MiB");
+                     "the names and configs of all topics exceed the catalog limit of 256 MiB");
   }
   room_ = {};
   unproven_.clear();
-  // A half more: so replacements write, on average, a few times as much as the changes.
+  // Reserve 50% of the catalog's size for appends. The total bytes written by rewrites are then
+  // only a few times the total size of the changes.
   const int64_t room_bytes = bytes / 2;
   if (bytes > kSmallCatalogBytes && 2 * bytes < kMaxCatalogBytes &&
       catalog.hand_over == HandOver::kNone) {

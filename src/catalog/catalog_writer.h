@@ -1,5 +1,7 @@
-// The file of a catalog. A change is added where the file has room, which takes the same time
-// however many topics there are. Otherwise the file is replaced, and a large one gets new room.
+// Reads and writes the catalog file. A topic change is appended to space that is reserved at the
+// end of the file (CatalogRoom), so its cost does not depend on the number of topics. If the change
+// does not fit there, the whole file is rewritten. Only a large catalog reserves such space when it
+// is rewritten.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +16,23 @@
 
 namespace eventlog::inline v1::internal {
 
-// One caller at a time. Each call blocks on the disk. After an error that is no refusal
-// (IsRefusal), the disk may have the catalog with or without the change.
+// Not thread-safe. Each call blocks on disk I/O. If a call is rejected (see IsRefusal), the catalog
+// on disk is unchanged. After any other error, it may or may not contain the change.
 class CatalogWriter {
  public:
   CatalogWriter(FileSystem* file_system, std::string path);
 
-  // NotFound; DataLoss (kCorruptData); Unimplemented (kNewerFormat).
+  // Errors: NotFound; DataLoss (kCorruptData); Unimplemented (kNewerFormat).
   absl::StatusOr<CatalogFile> Read();
-  // Makes durable what Read has found: a killed process may not have synced its last change (R14).
-  // Needs space only where blocks are copied when they are written. It can be repeated.
+  // Makes the catalog that Read returned durable. This is necessary because the previous process
+  // may have been killed before it fsynced its last change (R14). Needs free disk space only on
+  // copy-on-write file systems. Can be retried.
   absl::Status Settle();
-  // False, and nothing has changed: there is no room for it.
+  // Appends the change to the reserved space. Returns false, without changing anything, if it does
+  // not fit.
   absl::StatusOr<bool> Add(const CatalogChange& change);
-  // InvalidArgument (kInvalidOption): the catalog is too large.
+  // Rewrites the whole file. Fails with InvalidArgument (kInvalidOption) if the catalog is too
+  // large.
   absl::Status Replace(const CatalogFile& catalog);
 
  private:
@@ -37,7 +42,7 @@ class CatalogWriter {
   const std::string path_;
   ReplacedFile file_;
   CatalogRoom room_;
-  std::string unproven_;  // the last changes that Read has found
+  std::string unproven_;  // changes found by Read that are not known to be fsynced
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -12,11 +12,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// That of a log which nobody changes meanwhile. DataLoss (kDurableDataMissing: there is none;
-// kCorruptData); Unimplemented (kNewerFormat).
+// Reads the checkpoint of a log that is not being modified concurrently. Fails with DataLoss
+// (kDurableDataMissing if the file is missing, or kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<Checkpoint> ReadCheckpoint(FileSystem* file_system,
                                           const std::string& log_directory);
-// Replaces it, durably. ResourceExhausted (kDiskFull): the old one is there.
+// Replaces the checkpoint durably. On ResourceExhausted (kDiskFull), the old one remains.
 absl::Status WriteCheckpoint(ReplacedFile* file, const Checkpoint& checkpoint);
 
 }  // namespace eventlog::inline v1::internal

@@ -131,7 +131,8 @@ absl::StatusOr<CatalogTopic> TopicCatalog::Altered(int32_t id, const TopicConfig
 absl::Status TopicCatalog::Put(std::vector<CatalogTopic> topics) {
   MutexLock change(&change_mutex_);
   if (!topics.empty() && topics.back().id == kNoIdLeft) {
-    return MakeError(ErrorReason::kInvalidOption, "the log has used up the ids of topics");
+    return MakeError(ErrorReason::kInvalidOption,
+                     "cannot create a topic: all topic ids have been used");
   }
   return Change({.topics = std::move(topics)});
 }

@@ -1,6 +1,6 @@
-// The topics of a log, on disk and in memory. A change is completely on disk before it is visible
-// here. The catalog changes first, then the files (R13). Topic ids come from a counter that never
-// goes back.
+// The list of a log's topics, on disk and in memory. A change is made durable before it becomes
+// visible in memory. When a topic is created or deleted, the catalog is updated first and the
+// topic's files afterwards (R13). Topic ids come from a counter that never decreases.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +20,9 @@
 
 namespace eventlog::inline v1::internal {
 
-// Thread-safe. Changes run one at a time and block on the disk. Each change may also return the
-// errors of CatalogWriter. After such an error nothing has changed in memory, but the disk may have
-// either version.
+// Thread-safe. Changes run one at a time and block on disk I/O. Each change may also return the
+// errors of CatalogWriter. After such an error the catalog in memory is unchanged, but the file may
+// contain either the old or the new catalog.
 class TopicCatalog {
  public:
   // A null `file_system` is for a memory log, whose catalog is not stored.
@@ -30,12 +30,13 @@ class TopicCatalog {
 
   // Writes an empty catalog for a new log.
   absl::Status Create(const Uuid& log_id);
-  // Reads the catalog of a log on disk. NotFound; DataLoss (kCorruptData); Unimplemented
-  // (kNewerFormat, also for unknown configs).
+  // Reads the catalog of a log on disk. Errors: NotFound; DataLoss (kCorruptData); Unimplemented
+  // (kNewerFormat, also for unknown topic configs).
   absl::Status Load();
-  // Makes durable what Load has read. Call it before anything is written that relies on that.
+  // Makes the loaded catalog durable. Call it before writing anything that depends on the catalog.
   absl::Status Settle();
-  // As Load, with what was read already. Unimplemented (kNewerFormat: unknown configs).
+  // Like Load, for a catalog file that the caller has already read. Fails with Unimplemented
+  // (kNewerFormat) if a topic has an unknown config.
   absl::Status Take(CatalogFile stored);
 
   Uuid log_id() const;
@@ -43,18 +44,19 @@ class TopicCatalog {
   int32_t next_topic_id() const;
   std::vector<CatalogTopic> topics() const;
 
-  // Adds a new topic to `drafts`, which are for one Put. No other may be put in between. The caller
-  // knows that the name is free.
+  // Builds the catalog entry for a new topic and adds it to `drafts`, without changing the catalog.
+  // The caller later passes all drafts to a single Put, and no other Put may run in between. The
+  // caller must have checked that the name is unused.
   void Draft(std::string_view name, const TopicConfig& config, int64_t created_ms, Random* random,
              std::vector<CatalogTopic>* drafts) const;
-  // The topic for Put with this config, which has its number of partitions too. NotFound
-  // (kUnknownTopic).
+  // Returns a copy of the topic's entry with the given config and partition count, to be passed to
+  // Put. Fails with NotFound (kUnknownTopic).
   absl::StatusOr<CatalogTopic> Altered(int32_t id, const TopicConfig& config) const;
-  // Adds each topic, or puts it in the place of the one with its id: all or none.
+  // Atomically adds each topic, or replaces the existing topic with the same id.
   absl::Status Put(std::vector<CatalogTopic> topics);
-  // Gives no ids below `next_topic_id` to new topics.
+  // Ensures that new topics get no id below `next_topic_id`.
   absl::Status SkipIds(int32_t next_topic_id);
-  // NotFound (kUnknownTopic).
+  // Removes a topic. Fails with NotFound (kUnknownTopic) if it does not exist.
   absl::Status Remove(int32_t id);
   absl::Status SetHandOver(HandOver hand_over);
 
@@ -65,7 +67,7 @@ class TopicCatalog {
 
   const bool is_stored_;
   const std::string path_;
-  Mutex change_mutex_;  // one change at a time; taken before mutex_
+  Mutex change_mutex_;  // serializes changes; acquired before mutex_
   CatalogWriter file_ ABSL_GUARDED_BY(change_mutex_);
   mutable Mutex mutex_;
   CatalogFile catalog_ ABSL_GUARDED_BY(mutex_);

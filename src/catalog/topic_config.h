@@ -1,6 +1,6 @@
-// A topic's config with every field set, and its conversions from and to two other forms: the
-// options of a caller (TopicOptions, where unset means "not asked for") and the text that the
-// catalog stores under Kafka's names.
+// A topic's complete config, and its conversions to and from two other forms: the caller's
+// TopicOptions, in which a field can be unset, and the text that the catalog stores under Kafka's
+// config names.
 #pragma once
 
 #include <cstdint>
@@ -39,49 +39,54 @@ struct TopicConfig {
   int64_t min_cleanable_dirty_permille = 500;
   int64_t retain_for_groups_bytes = kUnlimited;
   std::vector<std::string> retain_for_groups = {};  // sorted
-  // "kafka." and the name of a config that only Kafka's clients meet, with any text but an empty
-  // one. In the order in which they were set.
+  // Configs that only matter to Kafka clients, in the order in which they were set. Each key has
+  // the prefix "kafka.", and each value is any non-empty text.
   ConfigPairs kafka = {};
 
-  // Whether Latest, History and expected versions work.
+  // Whether the topic supports lookups by key: Topic::Latest, Topic::History and expected_version.
   bool HasKeys() const { return key_index || cleanup_policy != CleanupPolicy::kDelete; }
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };
 
-// The config of a new topic with these options. InvalidArgument (kInvalidOption): fields are
-// checked one by one and then together, and the message lists everything that is wrong.
+// Returns the config of a new topic with these options. Validates each field, and then the
+// combinations of fields. Fails with InvalidArgument (kInvalidOption) and a message that lists all
+// validation errors.
 absl::StatusOr<TopicConfig> ConfigFromOptions(const TopicOptions& options);
 
-// `stored` with the fields that `asked` sets. The result is checked, with the errors of
-// ConfigFromOptions. The number of partitions can only grow.
+// Returns a copy of `stored` in which the fields that are set in `asked` are overridden. Validates
+// the result like ConfigFromOptions. The number of partitions can only grow.
 absl::StatusOr<TopicConfig> AlteredConfig(const TopicConfig& stored, const TopicOptions& asked);
 
-// Checks that every field set in `asked` has the stored value. FailedPrecondition
-// (kConfigMismatch): the message names each field that differs, with both values. InvalidArgument
-// as ConfigFromOptions.
+// Checks that every field set in `asked` has the stored value. Otherwise fails with
+// FailedPrecondition (kConfigMismatch) and a message that names each differing field with both
+// values. Fails with InvalidArgument like ConfigFromOptions.
 absl::Status CheckCompatible(const TopicConfig& stored, const TopicOptions& asked);
 
-// Options with every field set, for descriptions. Configs without a field of their own are in
-// `configs`.
+// Returns options with every field set, for describing a topic. Configs without a dedicated field
+// are in `configs`.
 TopicOptions ToOptions(const TopicConfig& config);
 
-// All configs except the number of partitions, as the catalog stores them.
+// Returns all configs except the number of partitions, as the key-value strings that the catalog
+// stores.
 ConfigPairs ToConfigPairs(const TopicConfig& config);
-// The reverse of ToConfigPairs. Configs that are not stored get their defaults. Unimplemented
-// (kNewerFormat): a key, or a word as a value, that this version does not know; DataLoss
-// (kCorruptData): a value that is not a number or out of range, a duplicate key, or `partitions`
-// out of range.
+// The reverse of ToConfigPairs. Configs that are not stored get their defaults. Fails with
+// Unimplemented (kNewerFormat) if this eventlog version does not know a key or an enum value. Fails
+// with DataLoss (kCorruptData) if a numeric value is malformed or out of range, a key is
+// duplicated, or `partitions` is out of range.
 absl::StatusOr<TopicConfig> FromConfigPairs(int32_t partitions, const ConfigPairs& pairs);
 
-// All configs, each with what it takes, for people: {"durability", "disk, process or replicated"}.
+// Returns each config with its valid values, for help texts: {"durability", "disk, process or
+// replicated"}.
 ConfigPairs ConfigRanges();
 
-// Checks Kafka's rule: 1 to 249 of a-z, A-Z, 0-9, '.', '_', '-'; not "." or "..". InvalidArgument
-// (kInvalidTopicName).
+// Checks Kafka's rule for topic names: 1 to 249 characters from a-z, A-Z, 0-9, '.', '_' and '-',
+// and not "." or "..". Fails with InvalidArgument (kInvalidTopicName).
 absl::Status CheckTopicName(std::string_view name);
-// PermissionDenied (kReservedTopic) for names that begin with "__", which are reserved for the log.
+// Fails with PermissionDenied (kReservedTopic) if the name begins with "__", which is reserved for
+// internal topics.
 absl::Status CheckNotReserved(std::string_view name);
-// Makes both checks, for topics that a program creates, alters or deletes.
+// Runs CheckTopicName and CheckNotReserved, for a topic that an application creates, alters or
+// deletes.
 absl::Status CheckUserTopicName(std::string_view name);
 
 }  // namespace eventlog::inline v1::internal

@@ -12,7 +12,7 @@ ConsumerRecords::~ConsumerRecords() = default;
 
 ConsumerRecords::ConsumerRecords(ConsumerRecords&& other) noexcept { *this = std::move(other); }
 
-// Drops the old views before the bytes that they point to. Leaves `other` empty.
+// Destroys the old views before the bytes that they point to. Leaves `other` empty.
 ConsumerRecords& ConsumerRecords::operator=(ConsumerRecords&& other) noexcept {
   if (this == &other) return *this;
   records_ = std::exchange(other.records_, {});

@@ -27,7 +27,7 @@ DeadLetter::DeadLetter(const RecordView& original, std::string_view group, int32
   headers_.Add(kDeliveryCount, std::to_string(deliveries));
   headers_.Add(kMessage, why.substr(0, kMaxReasonBytes));
   record_.headers = headers_.view();
-  // Kafka's clients may have written a time that an append here refuses.
+  // A Kafka client may have written a timestamp before 1970, which Append rejects.
   if (original.timestamp() < absl::UnixEpoch()) record_.timestamp.reset();
 }
 
@@ -40,7 +40,8 @@ bool DeadLetter::HasAdded(std::string_view header) {
   return header.starts_with(kOfQueues) || header.starts_with(kOfStreams);
 }
 
-// A death adds its headers at the end, and begins with the topic.
+// A record can be dead-lettered several times. Each time, a set of error headers that starts with
+// kTopic is appended. This function removes only the last set.
 std::vector<Header> DeadLetter::HeadersBefore(const HeadersView& headers) {
   std::vector<Header> before;
   std::size_t death = 0;

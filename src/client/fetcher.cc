@@ -11,14 +11,15 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// A request to one batch: views of at most `count` records in `range`.
+// Selects the records of one batch to deliver: at most `count` records with offsets in `range`.
 struct Wanted {
   ViewedBatch batch;
   OffsetRange range;
   std::size_t count = 0;
 };
 
-// Decodes the next records of *left, appends their views, and removes them from *left.
+// Decodes records from the front of *left, removes their bytes from *left, and appends a view of
+// each to *records.
 absl::Status AppendDecoded(const Wanted& wanted, std::string_view* left,
                            std::vector<RecordView>* records) {
   const std::size_t before = records->size();
@@ -30,7 +31,8 @@ absl::Status AppendDecoded(const Wanted& wanted, std::string_view* left,
   return status;
 }
 
-// Appends copies of views that were decoded earlier. Empties *left when the range has no more.
+// Like AppendDecoded, for a batch whose records are already decoded: copies them from `views`.
+// Clears *left once all records in the wanted range have been appended.
 void AppendCopies(const Wanted& wanted, absl::Span<const RecordView> views, std::string_view* left,
                   std::vector<RecordView>* records) {
   const auto before = [](const RecordView& view, int64_t offset) { return view.offset() < offset; };
@@ -62,7 +64,7 @@ void PartitionFetcher::SetPosition(int64_t offset) {
   Forget();
 }
 
-bool PartitionFetcher::has_news() const {
+bool PartitionFetcher::has_updates() const {
   if (!position_.has_value() || !topic()->CheckNotDeleted().ok()) return true;
   return position_epoch_ != partition()->leader_epoch() ||
          *position_ > partition()->high_watermark() || *position_ < std::min(end(), visible_end());
@@ -80,11 +82,12 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   EVENTLOG_RETURN_IF_ERROR(topic()->CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(CheckPosition());
   if (caught_up()) return false;
-  // Before the batches are read: what lies below it is committed or aborted then.
+  // For read_committed, load the last stable offset before reading any batches. Every transaction
+  // below that offset is then already known to be committed or aborted.
   const int64_t no_end = std::numeric_limits<int64_t>::max();
   const bool only_committed = isolation_level_ == IsolationLevel::kReadCommitted;
   const int64_t until = std::min(until_.value_or(no_end), only_committed ? visible_end() : no_end);
-  // Hand out the batches from before first, because reading may block or fail.
+  // Deliver the buffered batches first, because reading may block or fail.
   if (batches_.empty()) EVENTLOG_RETURN_IF_ERROR(FillBatches(limits.fetch_bytes));
   const int64_t before = *position_;
   FetchLimits left = limits;
@@ -92,10 +95,10 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   while (current_ < batches_.size() && left.max_records > 0 && *position_ < until) {
     const StoredBatch& batch = batches_[current_];
     if (!IsHidden(batch.header)) {
-      const std::size_t handed_out = records->size();
-      status = HandOut(batch, until, left, records, pins);
+      const std::size_t delivered = records->size();
+      status = DeliverRecords(batch, until, left, records, pins);
       if (!status.ok()) break;
-      left.max_records -= records->size() - handed_out;
+      left.max_records -= records->size() - delivered;
       if (!left_.empty()) break;
     }
     position_ = std::max(*position_, std::min(batch.header.next_offset(), until));
@@ -104,11 +107,11 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   }
   if (current_ == batches_.size() || *position_ >= until) DropBatches();
   if (*position_ == before) EVENTLOG_RETURN_IF_ERROR(status);
-  return *position_ != before;  // if it has moved, the next call meets the error again
+  return *position_ != before;  // if it advanced, the next call reports the error
 }
 
-// A new epoch means that the log was recovered. Records that were read may have been cut off and
-// replaced by others, so the batches from before are dropped too.
+// A new leader epoch means that the log was recovered. Records that were already read may have been
+// truncated and replaced, so the buffered batches are discarded too.
 absl::Status PartitionFetcher::CheckPosition() {
   const int32_t epoch = partition()->leader_epoch();
   if (epoch != position_epoch_ || *position_ > partition()->high_watermark()) {
@@ -139,11 +142,11 @@ absl::Status PartitionFetcher::FillBatches(int64_t max_bytes) {
   return absl::OkStatus();
 }
 
-// Decodes records in chunks and filters each chunk afterwards. This keeps the loop that decodes
-// small and fast.
-absl::Status PartitionFetcher::HandOut(const StoredBatch& batch, int64_t until,
-                                       const FetchLimits& limits, std::vector<RecordView>* records,
-                                       RecordPins* pins) {
+// Decodes records in chunks and filters each chunk afterwards. This keeps the decoding loop small
+// and fast.
+absl::Status PartitionFetcher::DeliverRecords(const StoredBatch& batch, int64_t until,
+                                              const FetchLimits& limits,
+                                              std::vector<RecordView>* records, RecordPins* pins) {
   constexpr std::size_t kChunk = 32;
   const BatchSource* const source =
       pins->AddSource({topic()->name(), number(), batch.header.leader_epoch});

@@ -1,8 +1,9 @@
 // Reads one partition for a consumer. Holds the position and the verified batches that were read
-// but not handed out yet.
+// but not yet delivered.
 //
-// Invariant: the records before the position were in the log when its leader epoch was
-// position_epoch(). As long as the partition has the same epoch, none of them was cut off.
+// Invariant: all records before position() were in the log at the time when the partition's leader
+// epoch was position_epoch(). As long as the partition still has that epoch, none of those records
+// has been truncated.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +24,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// Limits what one fetch reads and hands out.
+// Limits on how much one fetch reads and delivers.
 struct FetchLimits {
   std::size_t max_records = 0;
   int64_t fetch_bytes = 0;
@@ -37,49 +38,51 @@ class PartitionFetcher : public PartitionOffsets {
 
   void SetIsolationLevel(IsolationLevel level) { isolation_level_ = level; }
 
-  // As for any reader, but the records of open transactions are not there yet for one that reads
-  // committed ones only.
+  // Like PartitionOffsets::Resolve, but a read_committed consumer does not see open transactions.
   absl::StatusOr<int64_t> Resolve(const OffsetSpec& spec) const {
     return PartitionOffsets::Resolve(spec, visible_end());
   }
 
-  // The offset of the next record to hand out; nullopt when it is not known yet.
+  // The offset of the next record to deliver, or nullopt if it is not resolved yet.
   std::optional<int64_t> position() const { return position_; }
   int32_t position_epoch() const { return position_epoch_; }
   void SetPosition(int64_t offset);
-  // Records from `offset` on are not handed out.
+  // Stops delivery before `offset`.
   void SetUntil(int64_t offset) { until_ = offset; }
   void SetPaused(bool paused) { paused_ = paused; }
   bool paused() const { return paused_; }
 
-  // The offset at which reading ends: SetUntil's, else that of the newest record that it may see.
+  // The offset at which reading ends: the SetUntil offset, or else the end of the visible records.
   int64_t end() const { return until_.value_or(visible_end()); }
   bool caught_up() const { return position_.has_value() && *position_ >= end(); }
-  // Whether Fetch would hand out a record, move the position or fail. Does not block.
-  bool has_news() const;
+  // Whether Fetch would deliver a record, advance the position or fail. Does not block.
+  bool has_updates() const;
 
-  // Hands out records from the position on and moves the position, also past offsets without a
-  // record and past records that the filter refuses. Reads the partition at most once, and only
-  // when no batches are left from before. Returns whether the position has moved. After an error it
-  // has not: OutOfRange (kBelowLogStart, kLogTruncated), NotFound (kUnknownTopic), DataLoss.
+  // Delivers records starting at the position, and advances the position. It also advances past
+  // offset gaps and past records that the filter rejects. Reads from the partition at most once,
+  // and only if no batches are buffered. Returns whether the position advanced. On error the
+  // position is unchanged. Errors: OutOfRange (kBelowLogStart, kLogTruncated), NotFound
+  // (kUnknownTopic), DataLoss.
   absl::StatusOr<bool> Fetch(const FetchLimits& limits, std::vector<RecordView>* records,
                              RecordPins* pins);
 
  private:
-  // The first read is small, so that looking up one record is cheap. Each further read doubles it.
+  // The first read is small, so that looking up one record is cheap. The size doubles with each
+  // read.
   static constexpr int64_t kFirstFetchBytes = 64 << 10;
 
   int64_t visible_end() const {
     return isolation_level_ == IsolationLevel::kReadCommitted ? partition()->last_stable_offset()
                                                               : partition()->high_watermark();
   }
-  // Whether the batch has markers, or records of an aborted transaction that are not to be seen.
+  // Whether the batch holds transaction markers, or aborted records that this consumer must not
+  // see.
   bool IsHidden(const BatchHeader& header) const;
   absl::Status CheckPosition();
   absl::Status FillBatches(int64_t max_bytes);
-  // Hands out records of the batch from the position to `until`.
-  absl::Status HandOut(const StoredBatch& batch, int64_t until, const FetchLimits& limits,
-                       std::vector<RecordView>* records, RecordPins* pins);
+  // Delivers the batch's records from the position up to `until`.
+  absl::Status DeliverRecords(const StoredBatch& batch, int64_t until, const FetchLimits& limits,
+                              std::vector<RecordView>* records, RecordPins* pins);
   void DropBatches();
   void Forget();
 
@@ -89,11 +92,12 @@ class PartitionFetcher : public PartitionOffsets {
   IsolationLevel isolation_level_ = IsolationLevel::kReadUncommitted;
   bool paused_ = false;
   FetchCursor cursor_;
-  int64_t fetch_bytes_ = kFirstFetchBytes;  // how much to read next
-  std::vector<StoredBatch> batches_;        // read, not completely handed out
-  std::size_t current_ = 0;                 // the first of them that has records left
-  // The encoded records of that batch that are left. If the batch has decoded views, all its
-  // records until the last is handed out.
+  int64_t fetch_bytes_ = kFirstFetchBytes;  // size of the next read
+  std::vector<StoredBatch> batches_;        // read but not fully delivered
+  std::size_t current_ = 0;                 // the first batch with undelivered records
+  // The encoded records of the current batch that are not delivered yet. Exception: if the batch
+  // comes with already decoded views (StoredBatch::views), this covers the whole batch until its
+  // last record is delivered.
   std::string_view left_ = {};
 };
 

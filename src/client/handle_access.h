@@ -6,21 +6,21 @@
 namespace eventlog::inline v1::internal {
 
 struct HandleAccess {
-  // Creates a handle for `state`, which is the same kind of pointer as the handle has.
+  // Creates a handle for `state`, which must have the pointer type of the handle's state.
   template <typename Handle, typename Pointer>
   static Handle Make(Pointer state) {
     Handle handle;
     handle.state_ = std::move(state);
     return handle;
   }
-  // Makes a handle of a cluster (engine/cluster_handles.h).
+  // Creates a handle that is backed by a Kafka cluster (engine/cluster_handles.h).
   template <typename Handle, typename Pointer>
   static Handle MakeOfCluster(Pointer cluster) {
     Handle handle;
     handle.cluster_ = std::move(cluster);
     return handle;
   }
-  // The pointer in the handle. Null for a handle that was default-constructed or moved from.
+  // Returns the handle's state pointer, which is null if it was default-constructed or moved from.
   template <typename Handle>
   static auto& State(Handle& handle) {
     return handle.state_;

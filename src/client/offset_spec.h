@@ -10,8 +10,8 @@ namespace eventlog::inline v1::internal {
 struct OffsetSpecAccess {
   using Kind = OffsetSpec::Kind;
   static Kind kind(const OffsetSpec& spec) { return spec.kind_; }
-  // kAt: the offset. kForTimestamp: milliseconds since 1970, rounded down. kLast: the number of
-  // records, at least 0.
+  // Returns the argument of the spec. For kAt it is the offset, for kForTimestamp the Unix time in
+  // milliseconds (rounded down), and for kLast the number of records (at least 0).
   static int64_t value(const OffsetSpec& spec) { return spec.value_; }
 };
 

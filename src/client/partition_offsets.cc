@@ -61,7 +61,8 @@ absl::StatusOr<int64_t> PartitionOffsets::EndOfEpoch(int32_t leader_epoch, int64
   return end;
 }
 
-// The epochs of replicas rise with elections, which the generation does not count.
+// Always false for a replica. The check compares the leader epoch with the checkpoint generation,
+// and leader elections increase only the epoch.
 bool PartitionOffsets::IsFromOtherRestore(int32_t leader_epoch, int32_t record_epoch) const {
   const Engine& engine = *topic_->engine();
   return engine.kind() == LogKind::kDisk &&
@@ -82,7 +83,9 @@ absl::Status PartitionOffsets::CheckExternalPosition(int64_t offset, int32_t lea
   if (!IsRestoredEpoch(leader_epoch)) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(int32_t record_epoch, EpochBefore(offset));
   if (record_epoch < 0) return absl::OkStatus();
-  // If the log has been restored again since that epoch, only a record can confirm it.
+  // The log may have been restored from a backup again since `leader_epoch` was issued. In that
+  // case, accept the position only if the log still contains a record from the same range of
+  // epochs.
   const int32_t block = EpochBlockStart(leader_epoch);
   const bool needs_record =
       record_epoch < block && block < EpochBlockStart(partition()->leader_epoch());
@@ -93,19 +96,21 @@ absl::Status PartitionOffsets::CheckExternalPosition(int64_t offset, int32_t lea
   }
   const bool is_confirmed = !needs_record || EpochBlockStart(record_epoch) == block;
   if (is_confirmed && !IsFromOtherRestore(leader_epoch, record_epoch)) return absl::OkStatus();
-  // The reader may come from an older backup than this log, and nothing shows where that ended.
+  // The position may belong to a copy that was restored from an older backup. It is unknown where
+  // that backup ended, so report a truncation at the log start offset.
   return TruncatedAt(partition()->log_start_offset(), offset);
 }
 
 absl::Status PartitionOffsets::TruncatedAt(int64_t cut, int64_t position) const {
-  return WithActualOffset(
-      MakeError(ErrorReason::kLogTruncated,
-                fmt::format("{}-{}: the log was cut at offset {}, and the position {} is beyond it",
-                            *topic_->name(), number_, cut, position)),
-      cut);
+  return WithActualOffset(MakeError(ErrorReason::kLogTruncated,
+                                    fmt::format("{}-{}: the log was truncated at offset {}, and "
+                                                "the consumer position {} is beyond it",
+                                                *topic_->name(), number_, cut, position)),
+                          cut);
 }
 
-// −1 when the record is deleted, perhaps while this reads.
+// Returns the leader epoch of the record before `offset`, or −1 if that record has been deleted
+// (possibly during this call).
 absl::StatusOr<int32_t> PartitionOffsets::EpochBefore(int64_t offset) const {
   if (offset <= partition()->log_start_offset()) return -1;
   FetchCursor cursor;

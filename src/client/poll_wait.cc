@@ -4,8 +4,8 @@
 
 namespace eventlog::inline v1::internal {
 
-void WaitForNews(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
-                 absl::FunctionRef<bool()> has_news) {
+void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
+                    absl::FunctionRef<bool()> has_updates) {
   Clock* const clock = engine->clock();
   const bool runs_tasks = engine->callers_run_tasks();
   if (runs_tasks) sets.push_back(engine->task_waiters());
@@ -13,18 +13,19 @@ void WaitForNews(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> 
   const WaitRegistration registration(&event, std::move(sets));
   absl::Duration end = deadline;
   if (runs_tasks) {
-    engine->RunOneDue();  // it may have shown records, of a producer or of another process
+    engine->RunOneDue();  // may publish records of a producer or of another process
     end = std::min(deadline, clock->Monotonic() + engine->UntilDue());
   }
-  if (has_news()) return;
+  if (has_updates()) return;
   if (clock->IsManual() && end != absl::InfiniteDuration()) return clock->AdvanceTo(end);
   event.Wait(end - clock->Monotonic());
 }
 
-// Looks again after Clear: later news set the event again, earlier news are found here.
-void Readiness::Update(absl::FunctionRef<bool()> has_news) {
-  if (!has_news()) event.Clear();
-  if (has_news()) event.Set();
+// Check has_updates again after Clear. An update that arrives just before Clear would otherwise be
+// lost. An update that arrives after Clear sets the event itself.
+void Readiness::Update(absl::FunctionRef<bool()> has_updates) {
+  if (!has_updates()) event.Clear();
+  if (has_updates()) event.Set();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,4 @@
-// How a poll waits for records, and the descriptor that shows when one need not wait.
+// Blocking waits for polls, and the readiness descriptor for event loops.
 #pragma once
 
 #include <optional>
@@ -13,18 +13,20 @@
 
 namespace eventlog::inline v1::internal {
 
-// Waits until `has_news` returns true, but at most until `deadline` of the monotonic clock. `sets`
-// are notified when it may. It can return earlier: where callers run the log's tasks, it runs one
-// that is due, and returns when the next one is. A manual clock it moves there, but not beyond the
-// deadline.
-void WaitForNews(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
-                 absl::FunctionRef<bool()> has_news);
+// Waits until `has_updates` returns true or the monotonic clock reaches `deadline`. One of `sets`
+// must be notified whenever `has_updates` may become true.
+//
+// May return early. If the log has no background thread, this function runs one due maintenance
+// task, and returns when the next task is due. With a manual clock, it advances the clock to that
+// time instead of sleeping, but not past the deadline.
+void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
+                    absl::FunctionRef<bool()> has_updates);
 
 // The descriptor for event loops. It is readable when a Poll would return something.
 struct Readiness {
   explicit Readiness(EventFd event_fd) : fd(event_fd.fd()), event(std::move(event_fd)) {}
-  // Call it after each poll.
-  void Update(absl::FunctionRef<bool()> has_news);
+  // Updates the descriptor's state. Call it after each poll.
+  void Update(absl::FunctionRef<bool()> has_updates);
 
   const int fd;
   Event event;

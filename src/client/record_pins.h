@@ -1,4 +1,4 @@
-// The data that the views of a ConsumerRecords point to, and the way to fill a ConsumerRecords.
+// Owns the data that the views of a ConsumerRecords point to, and helps to fill a ConsumerRecords.
 #pragma once
 
 #include <cstddef>
@@ -20,20 +20,21 @@ struct BatchSource {
   std::shared_ptr<const std::string> topic;  // never null
   int32_t partition = 0;
   int32_t leader_epoch = 0;
-  const ShareHold* hold = nullptr;  // of the share consumer that has handed them out; null: none
+  const ShareHold* hold = nullptr;  // set if a share consumer delivered the records
 };
 
-// Keeps the data alive that the views of one poll point to. The address of a source does not change
-// until Clear.
+// Keeps alive the data that the RecordViews of one poll point to. The address of each BatchSource
+// is stable until Clear.
 class RecordPins {
  public:
   const BatchSource* AddSource(BatchSource source) {
     return &sources_.emplace_back(std::move(source));
   }
-  // No view may point to it.
+  // Removes the last source. No view may point to it.
   void DropLastSource() { sources_.pop_back(); }
   void Pin(std::shared_ptr<const void> owner) { pins_.push_back(std::move(owner)); }
-  // What was added since a mark can be dropped again. No view may point to it.
+  // A saved state of this object. DropSince removes all sources and pins that were added after the
+  // mark was taken. No view may still point to them.
   struct Mark {
     std::size_t sources = 0;
     std::size_t pins = 0;
@@ -43,7 +44,7 @@ class RecordPins {
     sources_.erase(sources_.begin() + static_cast<std::ptrdiff_t>(mark.sources), sources_.end());
     pins_.resize(mark.pins);
   }
-  // Pins the hold of all records that were added since.
+  // Pins `hold` and attaches it to all sources that were added after `since`.
   void PinHold(std::shared_ptr<const ShareHold> hold, const Mark& since) {
     for (std::size_t i = since.sources; i < sources_.size(); ++i) sources_[i].hold = hold.get();
     Pin(std::move(hold));
@@ -59,15 +60,15 @@ class RecordPins {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
-// Fills a ConsumerRecords: call Clear, add views to records() and what they point to to pins(),
-// then call Finish. The views of one partition must be next to each other and in offset order.
+// Fills a ConsumerRecords: call Clear, add the views to records() and their data to pins(), then
+// call Finish. The views of one partition must be contiguous and in offset order.
 struct ConsumerRecordsAccess {
   static std::vector<RecordView>* records(ConsumerRecords* to) { return &to->records_; }
-  static RecordPins* pins(ConsumerRecords* to);  // creates them when there are none
+  static RecordPins* pins(ConsumerRecords* to);  // created on first use
   static void SetRevoked(ConsumerRecords* to, std::vector<TopicPartition> revoked) {
     to->revoked_ = std::move(revoked);
   }
-  // Finds the records of each partition. ConsumerRecords::partitions() is valid only afterwards.
+  // Groups the records by partition. ConsumerRecords::partitions() is valid only afterwards.
   static void Finish(ConsumerRecords* to, bool caught_up);
 };
 

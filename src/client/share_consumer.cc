@@ -1,4 +1,5 @@
-// ShareConsumer: each method enters the log through a Call and forwards to ShareConsumerState.
+// Implements ShareConsumer. Each method creates a Call, which keeps the log open while the method
+// runs, and forwards to ShareConsumerState.
 #include "eventlog/share_consumer.h"
 
 #include <utility>

@@ -1,4 +1,4 @@
-// The state behind a ShareConsumer handle. Thread-safe.
+// Implementation of a ShareConsumer handle. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -16,7 +16,7 @@
 #include "client/fetcher.h"
 #include "client/poll_wait.h"
 #include "client/record_pins.h"
-#include "client/share_taker.h"
+#include "client/share_acquirer.h"
 #include "engine/acknowledgements.h"
 #include "engine/engine.h"
 #include "engine/topic_state.h"
@@ -26,19 +26,20 @@
 
 namespace eventlog::inline v1::internal {
 
-// A partition from which a share consumer takes records.
+// A partition from which a share consumer acquires records.
 struct ShareSource {
   ShareSource(SharedPartition partition, bool named)
       : of(std::move(partition)), is_named(named), fetcher(of.topic, of.number()) {}
 
   const SharedPartition of;
-  const bool is_named;       // not by a pattern, so it is an error when the topic is deleted
-  PartitionFetcher fetcher;  // of untouched records; used under of.queue->reading
+  const bool is_named;       // subscribed by name, so deleting the topic is an error
+  PartitionFetcher fetcher;  // reads never-delivered records; guarded by of.queue->reading
 };
 
 class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerState> {
  public:
-  // Checks the options, joins the group and finds the topics. Errors as Log::NewShareConsumer.
+  // Validates the options, joins the group and resolves the topics. Fails like
+  // Log::NewShareConsumer.
   static absl::StatusOr<std::shared_ptr<ShareConsumerState>> Create(std::shared_ptr<Engine> engine,
                                                                     ShareConsumerOptions options);
   ~ShareConsumerState();
@@ -46,20 +47,24 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   Engine* engine() const { return engine_.get(); }
   const ShareRetries& retries() const { return retries_; }
   void Close();
-  // Leaves the group, too. Call it when the handle goes; records may keep this object.
+  // Closes the consumer and leaves the group. Call it when the handle is destroyed; delivered
+  // records may keep this object alive longer.
   void Dispose();
 
   // --- polling (share_poll.cc)
-  // Call it outside the gate. It enters the gate to take records and waits outside.
+  // The caller must not hold a Call (see call.h). Poll holds one while it acquires records, and
+  // releases it while it waits.
   absl::Status Poll(absl::Duration timeout, ConsumerRecords* records);
   absl::StatusOr<int> ReadyFd();
-  // Whether a poll would return something, and when it will without a change of anything else.
-  bool has_news();
+  // has_updates returns whether a poll would return records or an error. UntilDue returns the time
+  // until the next delayed or retried record can be delivered.
+  bool has_updates();
   absl::Duration UntilDue();
-  // Sets the event whenever has_news may have become true, as long as the result is kept.
+  // Sets `event` whenever has_updates may have become true. This stops when the returned object is
+  // destroyed.
   std::shared_ptr<void> Watch(Event* event);
 
-  // --- acknowledging. Call them inside the gate.
+  // --- acknowledgements. The caller must hold a Call, which keeps the log open.
   absl::Status Accept(const RecordView& record);
   absl::Status Release(const RecordView& record, absl::Duration delay);
   absl::Status Reject(const RecordView& record, std::string_view reason);
@@ -69,37 +74,40 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
 
   ShareConsumerState(std::shared_ptr<Engine> engine, ShareConsumerOptions options);
   absl::Status Subscribe();
-  // The partitions of all topics now.
+  // Returns the current partitions of all subscribed topics.
   std::shared_ptr<const Sources> FollowTopics();
-  // Whether they are the same as before.
+  // Updates matching_, the topics that match the subscribed patterns. Returns true if it is
+  // unchanged.
   bool FindMatching() ABSL_EXCLUSIVE_LOCKS_REQUIRED(sources_mutex_);
   HeldRecord HeldBy(const RecordView& record) const;
 
   absl::Status PollOnce(ConsumerRecords* records);
-  absl::Status TakeFrom(ShareSource* source, ShareRoom* room, ConsumerRecords* to);
+  absl::Status TakeFrom(ShareSource* source, ShareBudget* room, ConsumerRecords* to);
   absl::Status TakeFromOwner(ConsumerRecords* to);
   absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);
   std::vector<WaitSet*> WaitSets(const Sources& sources);
   void UpdateReadiness();
-  // For a forked child, where the locks may be held for ever.
+  // Leaks readiness_ and registration_ in a forked child. Their destructors take locks that a
+  // thread of the parent may have held during the fork.
   void AbandonReadiness() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     static_cast<void>(readiness_.release());
-    static_cast<void>(seat_.release());
+    static_cast<void>(registration_.release());
   }
 
   const std::shared_ptr<Engine> engine_;
   const ShareConsumerOptions options_;
   const ShareRetries retries_;
   bool joined_ = false;
-  std::unique_ptr<WorkerSeat> seat_;  // null unless it was made in a guest
+  std::unique_ptr<WorkerRegistration> registration_;  // null unless created in a guest
   std::atomic<bool> closed_{false};
-  std::atomic<std::size_t> next_{0};  // the partition that the next poll looks at first
+  std::atomic<std::size_t> next_{0};  // the partition that the next poll reads first
   Mutex waiters_mutex_;
   WaitSet waiters_{&waiters_mutex_};  // notified when closed_ is set
 
-  Mutex readiness_mutex_;  // taken before all others
+  Mutex readiness_mutex_;  // acquired before all other locks
   std::unique_ptr<Readiness> readiness_ ABSL_GUARDED_BY(readiness_mutex_);
-  std::shared_ptr<const Sources> watched_ ABSL_GUARDED_BY(readiness_mutex_);  // by readiness_
+  // The partitions whose wait sets readiness_ is registered with.
+  std::shared_ptr<const Sources> watched_ ABSL_GUARDED_BY(readiness_mutex_);
 
   const Subscription subscription_;
   std::vector<std::shared_ptr<TopicState>> named_;  // never changes after Subscribe
@@ -109,14 +117,14 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   std::shared_ptr<const Sources> sources_ ABSL_GUARDED_BY(sources_mutex_);
 };
 
-// The records of one partition that one poll has handed out, for as long as its ConsumerRecords has
-// them. Its end lets go of those that were not acknowledged.
+// The records of one partition that one poll delivered. Lives as long as the poll's
+// ConsumerRecords. The destructor releases the records that were not acknowledged.
 class ShareHold {
  public:
   ShareHold(std::shared_ptr<const ShareConsumerState> consumer, const SharedPartition& of,
             ShareHolder holder, std::vector<ShareRange> records)
       : consumer_(std::move(consumer)),
-        topic_(KeepWith(consumer_, of.topic)),  // a WriteBatch may have it for longer
+        topic_(KeepWith(consumer_, of.topic)),  // a WriteBatch may outlive this hold
         queue_(of.queue),
         holder_(holder),
         records_(std::move(records)) {}
@@ -124,15 +132,15 @@ class ShareHold {
   ShareHold(const ShareHold&) = delete;
   ShareHold& operator=(const ShareHold&) = delete;
 
-  // The hold of a record. Null: no share consumer has handed it out.
+  // Returns the record's hold, or null if no share consumer delivered the record.
   static const ShareHold* Of(const RecordView& record);
   const ShareConsumerState* consumer() const { return consumer_.get(); }
   HeldRecord At(int64_t offset) const { return {topic_, queue_, offset, holder_}; }
-  // How often the record was handed out. 0: it is not among them.
+  // Returns the record's delivery count, or 0 if it is not in this hold.
   int32_t DeliveriesOf(int64_t offset) const;
-  // Returns the records, which the end of this object then leaves held. For the owner of a shared
-  // log, which holds them for a guest.
-  std::vector<ShareRange> HandOver() const { return std::exchange(records_, {}); }
+  // Removes and returns the records, so that the destructor does not release them. The owner of a
+  // shared log uses it to hold records on behalf of a guest.
+  std::vector<ShareRange> Detach() const { return std::exchange(records_, {}); }
 
  private:
   const std::shared_ptr<const ShareConsumerState> consumer_;

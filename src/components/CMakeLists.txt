@@ -1,9 +1,9 @@
-# What a program may leave out. Each of these has a target of its own, because it brings libraries
-# along. The folders of this list are in the way of includes here, and not for the core.
+# Optional components. Each is a separate target, because it has its own dependencies. This
+# directory is on the include path of the components, but not of the core.
 include_directories(${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_SOURCE_DIR})
 
 # eventlog_component(<name> [PUBLIC <target>...] [PRIVATE <target>...] SOURCES <file>...):
-# eventlog::<name>, with the core and these libraries.
+# defines eventlog::<name>, linked with the core and these libraries.
 function(eventlog_component name)
   cmake_parse_arguments(PARSE_ARGV 1 with "" "" "PUBLIC;PRIVATE;SOURCES")
   add_library(eventlog_${name} STATIC ${with_SOURCES})

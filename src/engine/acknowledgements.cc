@@ -20,14 +20,15 @@ Acknowledgements::~Acknowledgements() {
 
 absl::StatusOr<int32_t> Acknowledgements::Add(const HeldRecord& record) {
   if (record.queue == nullptr) {
-    return MakeError(ErrorReason::kNotHeld, "no share consumer has handed out this record");
+    return MakeError(ErrorReason::kNotHeld,
+                     "cannot acknowledge a record that no share consumer delivered");
   }
   MutexLock lock(&record.queue->mutex);
   const auto deliveries = record.queue->records.Held(record.offset, record.holder);
   if (!deliveries.has_value()) {
     return MakeError(
         ErrorReason::kNotHeld,
-        fmt::format("{}-{}: offset {} was acknowledged or let go before", *record.topic->name(),
+        fmt::format("{}-{}: offset {} was already acknowledged or released", *record.topic->name(),
                     record.queue->key.partition, record.offset));
   }
   record.queue->records.Settle(record.offset);

@@ -1,4 +1,4 @@
-// Records that share consumers have handed out, and the writes that acknowledge them.
+// Records that workers hold, and the writes that acknowledge them.
 #pragma once
 
 #include <cstdint>
@@ -15,32 +15,34 @@ namespace eventlog::inline v1::internal {
 
 class TopicState;
 
-// A record in the hands of a worker.
+// A record that a worker holds.
 struct HeldRecord {
-  std::shared_ptr<TopicState> topic = {};  // null: no share consumer handed it out
+  std::shared_ptr<TopicState> topic = {};  // null if no share consumer delivered it
   std::shared_ptr<ShareQueue> queue = {};
   int64_t offset = 0;
   ShareHolder holder = 0;
 };
 
-// The records that one write acknowledges. While it exists, nobody else can acknowledge them. Not
-// thread-safe.
+// The held jobs that one write acknowledges. While this object exists, no other caller can
+// acknowledge them. Not thread-safe.
 class Acknowledgements {
  public:
   Acknowledgements() = default;
-  ~Acknowledgements();  // without Finish or Release the records stay with their holders
+  ~Acknowledgements();  // without Finish or Release, the records remain held
   Acknowledgements(const Acknowledgements&) = delete;
   Acknowledgements& operator=(const Acknowledgements&) = delete;
 
-  // Returns how often the record was handed out. FailedPrecondition (kNotHeld).
+  // Adds a record and returns its delivery count. Fails with FailedPrecondition (kNotHeld).
   absl::StatusOr<int32_t> Add(const HeldRecord& record);
   bool empty() const { return held_.empty(); }
-  // Whether all their topics are synced. An acknowledgement is as durable as the weakest.
+  // Whether the acknowledgement must be fsynced. True only if the topics of all the records require
+  // an fsync, so the least durable topic decides.
   bool need_sync() const;
-  // What to write to __share_group_state so that nobody gets the records again. Call it once, after
-  // the last Add. It points into this object.
+  // Returns the write to __share_group_state that marks the records as finished. Call it once,
+  // after the last Add. The result points into this object.
   WritePart PartFor(std::shared_ptr<Partition> partition);
-  // Call one of these two when it is written. `not_before_ms`: in the log's time.
+  // Call Finish or Release after the write succeeds. Release makes the records deliverable again at
+  // `not_before_ms`, which is measured by the log's own clock (see log_time.h).
   void Finish();
   void Release(int64_t not_before_ms);
 
@@ -52,7 +54,7 @@ class Acknowledgements {
   };
 
   std::vector<HeldRecord> held_;
-  std::vector<Changes> changes_;  // of one queue after another
+  std::vector<Changes> changes_;  // one entry per run of records from the same queue
   std::vector<ProducerRecord> records_;
 };
 

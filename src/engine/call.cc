@@ -10,9 +10,10 @@ absl::Status ClosedError(std::string_view what) {
   return MakeError(ErrorReason::kClosed, std::string(what) + " is closed");
 }
 
-absl::Status Call::Refusal() const {
+absl::Status Call::EntryError() const {
   if (engine_ == nullptr) return ClosedError("the handle");
-  return MakeError(ErrorReason::kForked, "the log was opened by the parent of this process");
+  return MakeError(ErrorReason::kForked,
+                   "cannot use the log after fork: it was opened by the parent process");
 }
 
 }  // namespace eventlog::inline v1::internal

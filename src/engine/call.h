@@ -1,4 +1,4 @@
-// Lets a public call into the log, or refuses it.
+// Tracks the public API calls in progress, so that the log is not closed while one is running.
 #pragma once
 
 #include <string_view>
@@ -8,36 +8,39 @@
 
 namespace eventlog::inline v1::internal {
 
-// One public call. It is refused in a forked child and on a closed log, and Close and Reopen wait
-// for it. Its destructor handles the events that have occurred meanwhile.
+// Scope of one public API call. The constructor enters the log's Gate, which counts the calls in
+// progress, and the destructor leaves it. Close and Reopen wait until all calls have left. status()
+// is an error if the log is closed or this process is a forked child. The destructor also delivers
+// pending events to the observer.
 class Call {
  public:
   // `engine` is null for a handle without a log.
   explicit Call(Engine* engine)
       : engine_(engine),
-        status_(engine == nullptr || engine->fork_guard().Forked() ? Refusal()
+        status_(engine == nullptr || engine->fork_guard().Forked() ? EntryError()
                                                                    : engine->gate()->Enter()) {}
   ~Call() {
     if (!status_.ok()) return;
     engine_->gate()->Leave();
-    engine_->HandleNews();
+    engine_->DispatchEvents();
   }
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
   const absl::Status& status() const { return status_; }
 
  private:
-  absl::Status Refusal() const;
+  absl::Status EntryError() const;
 
   Engine* const engine_;
   const absl::Status status_;
 };
 
-// A public call that reads. In a guest it sees all that any process had acknowledged before.
+// Scope of a public API call that reads. In a guest, it first loads new data from the log's files,
+// so that the call sees every write that has been acknowledged in any process.
 class ReadingCall {
  public:
   explicit ReadingCall(Engine* engine)
-      : call_(engine), status_(call_.status().ok() ? engine->Look() : call_.status()) {}
+      : call_(engine), status_(call_.status().ok() ? engine->Refresh() : call_.status()) {}
   const absl::Status& status() const { return status_; }
 
  private:

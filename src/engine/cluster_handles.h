@@ -1,8 +1,9 @@
-// A log that is no directory but a cluster of servers, behind the same handles. A handle has either
-// an engine or one of these. A component implements them, so the core knows no client of a server.
+// Interfaces that let the public handles (Log, Topic, Producer and Consumer) use a Kafka cluster
+// instead of a directory. A handle has either an Engine or one of these objects. They are
+// implemented in src/components, so the core library does not depend on a network client.
 //
-// The errors are those of the public methods of the same names. What a cluster does not have is
-// Unimplemented, and the message names it.
+// Methods fail like the public methods of the same names. A feature that a cluster lacks fails with
+// Unimplemented, and the message names the feature.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// Behind a Topic. Thread-safe.
+// Implements a Topic. Thread-safe.
 class ClusterTopic {
  public:
   virtual ~ClusterTopic() = default;
@@ -34,7 +35,7 @@ class ClusterTopic {
   virtual absl::Status Compact() = 0;
 };
 
-// Behind a Producer. Thread-safe. The destructor closes it.
+// Implements a Producer. Thread-safe. The destructor closes it.
 class ClusterProducer {
  public:
   virtual ~ClusterProducer() = default;
@@ -44,7 +45,7 @@ class ClusterProducer {
   virtual absl::Status Close(absl::Duration timeout) = 0;
 };
 
-// Behind a Consumer. Not thread-safe, except for Wakeup. The destructor closes it.
+// Implements a Consumer. Not thread-safe, except for Wakeup. The destructor closes it.
 class ClusterConsumer {
  public:
   virtual ~ClusterConsumer() = default;
@@ -67,7 +68,7 @@ class ClusterConsumer {
   virtual absl::Status Close() = 0;
 };
 
-// Behind a Log. Thread-safe. The destructor closes it.
+// Implements a Log. Thread-safe. The destructor closes it.
 class ClusterLog {
  public:
   virtual ~ClusterLog() = default;

@@ -1,4 +1,4 @@
-// Compacts topics: in small steps on the log's thread, or at once for a caller.
+// Compacts topics, either incrementally on the background thread or synchronously for a caller.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// The parts of the log that it uses. They must outlive it.
+// The parts of the log that the Compactor uses. They must outlive it.
 struct CompactorEnvironment {
   const OpenTopics* topics = nullptr;
   const LogTime* time = nullptr;
@@ -29,26 +29,29 @@ struct CompactorEnvironment {
   Eraser* eraser = nullptr;
 };
 
-// Thread-safe. Lock order: call_mutex_, the lock of checkpoints, mutex_.
+// Thread-safe. Lock order: call_mutex_, the engine's checkpoint lock, mutex_.
 class Compactor {
  public:
-  // `make_checkpoint`: see Compact.
+  // `make_checkpoint` is called after segments are rolled, to make them eligible for compaction.
   Compactor(const CompactorEnvironment& environment, std::function<absl::Status()> make_checkpoint);
 
-  // `files` of an opened log. Call it before anything else.
+  // Sets the file cache of the opened log. Must be called before any other method.
   void Start(FileCache* files) { files_ = files; }
-  // Looks for work soon. The log's thread then does it in steps.
+  // Schedules a search for partitions to compact. The background thread compacts them in steps.
   void Schedule() { log_.scheduler->Schedule(task_, absl::ZeroDuration()); }
-  // Rolls the segments that have reached max.compaction.lag.ms, so that they can be compacted.
-  // Blocks on the disk. Call it from a task. The next call retries what has failed.
+  // Rolls each active segment that has reached max.compaction.lag.ms, so that it can be compacted.
+  // Blocks on disk I/O. Must be called from a maintenance task. If a roll fails, the next call
+  // retries it.
   void RollOverdueSegments();
-  // Leaves only the newest record of each key, whatever the topic's configs say about when. Blocks
-  // until that is done, one caller at a time. DataLoss (kCorruptData), ResourceExhausted,
-  // FailedPrecondition (kPoisoned).
+  // Compacts the whole partition now, keeping only the newest record of each key. Ignores the
+  // topic's min.cleanable.dirty.ratio and compaction lag settings. Blocks until done; concurrent
+  // calls are serialized. Errors: DataLoss (kCorruptData), ResourceExhausted, FailedPrecondition
+  // (kPoisoned).
   absl::StatusOr<CompactionReport> Compact(const std::shared_ptr<Partition>& partition);
-  // Ends what is under way, because the segments are about to change. What was done so far stays.
+  // Cancels the running compaction. Call it before other code changes the segments. Segments that
+  // are already compacted are kept.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
-  // Runs `work` while no step is under way.
+  // Runs `work` while no compaction step is running.
   void RunBetweenSteps(absl::FunctionRef<void()> work) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -64,8 +67,8 @@ class Compactor {
   bool needs_checkpoint_ = false;                                // used by RollOverdueSegments only
   Mutex call_mutex_;                                             // one Compact at a time
   Mutex mutex_;                                                  // one step at a time
-  std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null: none
-  bool is_called_ ABSL_GUARDED_BY(mutex_) = false;               // by Compact
+  std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null if idle
+  bool is_called_ ABSL_GUARDED_BY(mutex_) = false;  // running_ was started by Compact()
 };
 
 }  // namespace eventlog::inline v1::internal

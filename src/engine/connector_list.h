@@ -1,4 +1,4 @@
-// The connectors of a log, for its metrics.
+// Registry of a log's connectors, used for metrics.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace eventlog::inline v1::internal {
 struct ConnectorCounts {
   std::string name = {};
   bool is_running = false;
-  int64_t records = 0;  // since it was started
+  int64_t records = 0;  // since the connector started
   int64_t dead_letters = 0;
 };
 

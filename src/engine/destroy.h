@@ -8,8 +8,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Removes the files that the log has made, and the directory when it is empty then. NotFound
-// (kDirectoryNotFound), FailedPrecondition (kLocked; not a log), PermissionDenied.
+// Removes the log's files, and the directory if it is then empty. Errors: NotFound
+// (kDirectoryNotFound), FailedPrecondition (kLocked, or not a log), PermissionDenied.
 absl::Status DestroyLog(FileSystem* file_system, const std::string& directory);
 
 }  // namespace eventlog::inline v1::internal

@@ -57,7 +57,7 @@ void Eraser::Schedule() {
 
 void Eraser::RunPending() {
   MutexLock lock(&mutex_);
-  if (is_pending_.load()) EraseOrReport().IgnoreError();  // the observer learns of a poisoned log
+  if (is_pending_.load()) EraseOrReport().IgnoreError();  // the observer receives the error
 }
 
 bool Eraser::IsErasedBelow(const Partition& partition, int64_t offset) const {
@@ -98,13 +98,15 @@ absl::Status Eraser::RunSteps(Offsets* erased_below) {
     for (const auto& partition : engine_->topics().Partitions()) {
       (*erased_below)[KeyOf(*partition)] = partition->high_watermark();
     }
-    // A group that is being written may have records of a topic that was just deleted.
+    // Wait for the journal group that is being written, because it may contain records of a topic
+    // that was just deleted.
     EVENTLOG_RETURN_IF_ERROR(journal->SyncAndMark().status());
     journal->MarkStale();
     unmapped = arena->MarkStale();
     return absl::OkStatus();
   };
-  // Another checkpoint in between could carry old records over into a file that is not stale.
+  // No other checkpoint may run between the marking and this checkpoint. It could copy old records
+  // into a journal file that is not marked as stale (see partition/carry_over.h).
   EVENTLOG_RETURN_IF_ERROR(checkpoint_after_(mark_stale));
   absl::Status erased = journal->EraseStale();
   EVENTLOG_RETURN_IF_ERROR(engine_->health().Check());

@@ -1,13 +1,13 @@
-// Erases the copies of removed records from the journal and the arena. Both reuse their files, so
-// a record's bytes stay there after it has left its segment.
+// Erases the leftover copies of deleted records from the journal and the arena. Both reuse their
+// files, so a record's bytes remain in those files after it is removed from its segment.
 //
 // An erasure has three steps:
-// 1. Mark everything that the journal and the arena contain as stale. New records then go only to
-//    space that was zeroed since.
-// 2. Make a checkpoint that carries nothing over. It frees the stale journal files (R4).
-// 3. Overwrite the stale space with zeros, and sync it.
-// Only space that is free for reuse is overwritten (R4, R18). To recovery and to readers in other
-// processes, an erasure is therefore the same as reuse.
+// 1. Mark everything that the journal and the arena contain as stale. From then on, new records
+//    are written only to space that has been zeroed since.
+// 2. Make a checkpoint that seals all records into segments. It frees the stale journal files (R4).
+// 3. Overwrite the stale space with zeros, and fsync it.
+// Only space that is free for reuse is overwritten (R4, R18). Recovery and readers in other
+// processes therefore handle an erasure like normal reuse of that space.
 #pragma once
 
 #include <atomic>
@@ -27,9 +27,8 @@ namespace eventlog::inline v1::internal {
 class Engine;
 class TopicState;
 
-// Thread-safe. Every method blocks on the disk, and does nothing in a memory log. An erasure that
-// fails is retried every checkpoint_interval and at Close. Lock order: mutex_, then the checkpoint
-// lock.
+// Thread-safe. Every method blocks on disk I/O, and does nothing in a memory log. A failed erasure
+// is retried every checkpoint_interval and at Close. Lock order: mutex_, then the checkpoint lock.
 class Eraser {
  public:
   // Runs its argument and then makes a checkpoint, with no other checkpoint in between.
@@ -38,14 +37,16 @@ class Eraser {
   // `engine` and `scheduler` must outlive this object.
   Eraser(Engine* engine, Scheduler* scheduler, CheckpointAfter checkpoint_after);
 
-  // Erases all records that have been removed so far. ResourceExhausted (kDiskFull);
-  // FailedPrecondition (kPoisoned).
+  // Erases the leftover copies of all records that have been deleted so far. Errors:
+  // ResourceExhausted (kDiskFull), FailedPrecondition (kPoisoned).
   absl::Status Erase();
-  // The next three methods follow a deletion, which must succeed on a full disk. They report an
-  // incomplete erasure to the observer, and fail only with FailedPrecondition (kPoisoned).
-  // Erases the records of a deleted topic, unless an earlier erasure has covered them.
+  // The next three methods are called after records or topics were deleted. Deletion must succeed
+  // even on a full disk, so they report an incomplete erasure to the observer instead of returning
+  // an error. They fail only with FailedPrecondition (kPoisoned).
+  //
+  // Erases the records of a deleted topic, unless an earlier erasure has already covered them.
   absl::Status EraseTopic(const TopicState& topic);
-  // Likewise for the segments that were deleted from the start of the partition.
+  // Like EraseTopic, for the records of segments that were deleted from the start of the partition.
   absl::Status EraseDeletedSegments(const Partition& partition);
   // Completes an erasure that has failed, or that a crash may have interrupted.
   absl::Status EraseAfterInterruption();
@@ -54,7 +55,8 @@ class Eraser {
   void Schedule();
   // Runs the erasure that is scheduled or has failed, if there is one.
   void RunPending();
-  // Call it after each recovery, which may have lowered offsets. Does not block.
+  // Forgets which records are already erased. Call it after each recovery, because recovery may
+  // truncate partitions, whose offsets are then reused. Does not block.
   void Reset() { is_current_.store(false); }
 
  private:
@@ -73,7 +75,8 @@ class Eraser {
   std::atomic<bool> is_pending_{false};
   std::atomic<bool> is_current_{false};  // an erasure has completed since the last recovery
   Mutex mutex_;                          // one erasure at a time
-  // If is_current_: the journal and the arena have no records below these offsets.
+  // For each partition, the offset below which the journal and the arena contain no records. Valid
+  // only if is_current_ is set.
   Offsets erased_below_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -26,7 +26,7 @@ std::string VersionText(int64_t version) {
   return version == kNoValue ? "no value" : fmt::format("version {}", version);
 }
 
-// Waits until all records of the partition are visible or refused.
+// Waits until all appended records of the partition are visible or rejected.
 absl::Status AwaitAppended(Journal* journal, const std::shared_ptr<Partition>& partition) {
   const absl::Status awaited = AwaitAppend(journal, partition, partition->AppendedSoFar());
   return IsRefusal(awaited) ? absl::OkStatus() : awaited;
@@ -94,8 +94,9 @@ absl::StatusOr<AppendCondition> Expectations::Check(const End& end) const {
     const int64_t visible_end = end.partition->high_watermark();
     if (end.expected < visible_end || end.expected > log_end) {
       return Conflict(*end.partition,
-                      fmt::format("the next offset is {}, not {}", log_end, end.expected), log_end,
-                      end.element);
+                      fmt::format("expected_offset conflict: the next offset is {}, not {}",
+                                  log_end, end.expected),
+                      log_end, end.element);
     }
     EVENTLOG_RETURN_IF_ERROR(AwaitAppended(journal_, end.partition));
   }

@@ -1,9 +1,9 @@
-// What the records of one call expect: ProducerRecord::expected_version and expected_offset, and
-// WriteBatch::ExpectVersion.
+// The preconditions of a conditional append (optimistic concurrency control):
+// ProducerRecord::expected_version and expected_offset, and WriteBatch::ExpectVersion.
 //
-// The versions of keys are looked up without the locks of the partitions, because that may read the
-// disk. The append then happens under conditions that show whether somebody came in between; if so,
-// the call looks again.
+// Key versions are looked up without holding the partition locks, because a lookup may read the
+// disk. The lookup yields AppendConditions, which the append checks under the lock to detect a
+// concurrent write. If there was one, the lookup and the append are retried.
 #pragma once
 
 #include <cstddef>
@@ -31,22 +31,23 @@ class Expectations {
   explicit Expectations(Journal* journal) : journal_(journal) {}
 
   bool empty() const { return versions_.empty() && ends_.empty(); }
-  // Adds what the record expects, if anything. It is number `position` of the records that the call
-  // appends to this partition, and number `element` of the whole call.
+  // Adds the record's preconditions, if any. `position` is its index among the records that the
+  // call appends to this partition, and `element` its index in the whole call.
   void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
            std::size_t position, std::size_t element) {
     if (HasExpectation(record)) [[unlikely]]
       AddRecord(topic, partition, record, position, element);
   }
-  // `partition`: the one to which the key is appended, or kAnyPartition.
+  // `partition` is the partition to which the key is appended, or kAnyPartition.
   void AddVersion(const TopicState& topic, int32_t partition, BytesView key, int64_t version,
                   std::size_t element) {
     versions_.push_back({&topic, partition, key, version, element});
   }
 
-  // Calls `append` when everything is as expected, with the conditions under which that is still
-  // so. Repeats both when `append` returns Aborted. Aborted (kConflict, ActualOffset, FailedIndex):
-  // something is not as expected; what shows it can be read. Errors as KeySearch and `append`.
+  // Checks the preconditions, then calls `append` with AppendConditions that detect any conflicting
+  // write since the check. Retries both steps if `append` returns Aborted. If a precondition is
+  // violated, fails with Aborted (kConflict, with ActualOffset and FailedIndex); by then the
+  // conflicting record is visible to readers. Also returns the errors of KeySearch and `append`.
   template <typename AppendFunction>
   absl::Status Append(AppendFunction append) const {
     if (empty()) [[likely]] {
@@ -55,7 +56,7 @@ class Expectations {
     }
     return AppendAsExpected(append);
   }
-  // One round of Append: the conditions under which everything is as expected. Errors as there.
+  // Checks the preconditions once and returns the AppendConditions for them. Fails like Append.
   absl::StatusOr<std::vector<AppendCondition>> Conditions() const;
 
  private:
@@ -68,7 +69,7 @@ class Expectations {
   };
   struct End {
     std::shared_ptr<Partition> partition;
-    int64_t expected = 0;  // the log end before the call
+    int64_t expected = 0;  // the expected log end offset before the append
     std::size_t element = 0;
   };
 

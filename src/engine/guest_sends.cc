@@ -13,8 +13,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Every owner takes a request of this size, which is the least max_write_bytes. A larger record
-// goes alone.
+// Maximum size of a request. It equals the lowest allowed value of max_write_bytes, so every owner
+// accepts it. A larger record is sent in a request of its own.
 constexpr std::size_t kRequestBytes = 64 << 10;
 constexpr std::size_t kRequestParts = 128;
 
@@ -74,21 +74,22 @@ bool GuestSends::Run() {
   std::vector<std::vector<ProducerRecord>> records;
   std::vector<GuestPart> parts = Collect(&records);
   if (parts.empty()) return false;
-  // Not by a Call, whose end would run the observer inside this task.
+  // Enter the log's gate directly instead of creating a Call. The destructor of Call would run the
+  // observer callback, which must not run inside a scheduler task.
   absl::Status sent = engine_->gate()->Enter();
   if (sent.ok()) {
-    sent = engine_->sharing()->owner()->Append(absl::MakeSpan(parts), /*wall_ms=*/0);
+    sent = engine_->sharing()->owner_client()->Append(absl::MakeSpan(parts), /*wall_ms=*/0);
     engine_->gate()->Leave();
   }
   MutexLock lock(&mutex_);
   for (const GuestPart& part : parts) Finish(part);
-  if (!sent.ok()) {  // the others would only meet the same error, one request after another
+  if (!sent.ok()) {  // fail all queued records now: each later request would fail the same way
     for (auto& [key, queue] : queues_) {
       for (Item& item : queue.items) Report(&item, sent);
     }
     queues_.clear();
   }
-  HandResults();
+  FlushResults();
   return !queues_.empty();
 }
 
@@ -101,7 +102,7 @@ void GuestSends::Finish(const GuestPart& part) {
   }
   const std::optional<std::size_t> invalid = FailedIndex(part.status);
   const std::size_t left = part.records.size() - part.offsets.size();
-  if (left > 1 && invalid.has_value() && *invalid < left) {  // it must not take the others along
+  if (left > 1 && invalid.has_value() && *invalid < left) {  // resend the invalid record alone
     std::next(items.begin(), static_cast<std::ptrdiff_t>(*invalid))->is_alone = true;
   } else if (!part.status.ok()) {
     for (std::size_t i = 0; i < left; ++i, items.pop_front()) Report(&items.front(), part.status);
@@ -116,7 +117,7 @@ void GuestSends::Disown(const SendSink* sink, const absl::Status& why) {
       if (item.send.sink == sink) Report(&item, why);
     }
   }
-  HandResults();
+  FlushResults();
 }
 
 bool GuestSends::Close() {
@@ -128,14 +129,14 @@ bool GuestSends::Close() {
 void GuestSends::Report(Item* item, absl::StatusOr<RecordMetadata> result) {
   SendSink* const sink = std::exchange(item->send.sink, nullptr);
   if (sink == nullptr) return;
-  if (sink != results_sink_) HandResults();
+  if (sink != results_sink_) FlushResults();
   results_sink_ = sink;
-  if (!result.ok()) result = OwnCopy(result.status());  // another thread will read it
+  if (!result.ok()) result = OwnCopy(result.status());  // deep copy for another thread
   results_.push_back({std::move(item->send.done), item->send.bytes, item->send.flush_epoch,
                       /*needs_replicas=*/false, std::move(result)});
 }
 
-void GuestSends::HandResults() {
+void GuestSends::FlushResults() {
   if (!results_.empty()) results_sink_->OnResolved(&results_);
 }
 

@@ -1,6 +1,6 @@
-// The records that the producers of a guest have sent, on their way to the owner. The send task
-// takes them there, one request at a time, so they keep their order when the owner changes. What is
-// sent meanwhile goes with the next request.
+// Queues the records that a guest's producers have sent. The send task forwards them to the owner
+// process with only one request in flight, which preserves their order across an owner failover.
+// Records that are queued while a request is in flight go into the next request.
 #pragma once
 
 #include <cstddef>
@@ -22,50 +22,52 @@ namespace eventlog::inline v1::internal {
 
 class Engine;
 
-// Thread-safe. Lock order: mutex_, then a producer's.
+// Thread-safe. Lock order: mutex_, then ProducerState::mutex_.
 class GuestSends {
  public:
   explicit GuestSends(Engine* engine) : engine_(engine) {}
 
-  // Queues a copy of the checked record, which takes *send. False: the caller has to append it,
-  // because this process is the owner and has no earlier records here. FailedPrecondition
-  // (kClosed).
+  // Queues a copy of the validated record and consumes *send. Returns false if this process is the
+  // owner and the queue is empty; the caller must then append the record itself. Fails with
+  // FailedPrecondition (kClosed).
   absl::StatusOr<bool> Push(const TopicState& topic, int32_t partition,
                             const ProducerRecord& record, SendQueue::Send* send);
-  // For the send task. Makes one request and reports its results. Returns whether records are left.
+  // Sends one request to the owner and reports the results to the producers. Returns whether
+  // records remain queued. Called by the send task.
   bool Run();
-  // As SendQueue::Disown.
+  // Fails the queued records of one producer with the error `why`. See SendQueue::Disown.
   void Disown(const SendSink* sink, const absl::Status& why);
-  // Refuses further records. Returns whether any are left.
+  // Rejects further records. Returns whether any records are still queued.
   bool Close();
 
  private:
   struct Item {
-    SendQueue::Send send;   // without a sink: nobody waits for the result any more
+    SendQueue::Send send;   // send.sink is null once the result is reported
     std::string encoded;    // the key, value and headers
     ProducerRecord record;  // points into `encoded`
-    bool is_alone = false;  // in its part of a request
+    bool is_alone = false;  // must be sent in a GuestPart of its own
   };
   struct Queue {
     std::shared_ptr<TopicState> topic;
-    std::list<Item> items;  // which never move
+    std::list<Item> items;  // a list, because items must not move
   };
   using Key = std::pair<int32_t, int32_t>;  // the topic's id and the partition
 
-  // Chooses the first records of as many partitions as one request takes. The parts point into
-  // *records.
+  // Builds the next request from the oldest queued records, with one GuestPart per partition, until
+  // the request is full. The parts point into *records.
   std::vector<GuestPart> Collect(std::vector<std::vector<ProducerRecord>>* records);
   void Finish(const GuestPart& part) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Report(Item* item, absl::StatusOr<RecordMetadata> result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void HandResults() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void FlushResults() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Engine* const engine_;
   Mutex mutex_;
-  std::map<Key, Queue> queues_ ABSL_GUARDED_BY(mutex_);  // those with records
-  Key next_ ABSL_GUARDED_BY(mutex_);                     // where the next request begins
+  std::map<Key, Queue> queues_ ABSL_GUARDED_BY(mutex_);  // only non-empty queues
+  // The partition at which the next request starts, so that the partitions are served round-robin.
+  Key next_ ABSL_GUARDED_BY(mutex_);
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
-  // These are handed to results_sink_ next.
+  // Results that are waiting to be passed to results_sink_.
   std::vector<SendResult> results_ ABSL_GUARDED_BY(mutex_);
   SendSink* results_sink_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };

@@ -1,4 +1,4 @@
-// Ends the use of a log, because another system takes its place.
+// Marks a log as handed over, that is, permanently migrated to another system.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@
 
 namespace eventlog::inline v1::internal {
 
-// Whether the log is handed over. Errors as TopicCatalog::Load.
+// Returns the log's hand-over state. Fails like TopicCatalog::Load.
 absl::StatusOr<HandOver> ReadHandOver(FileSystem* file_system, const std::string& directory);
-// Changes that, durably, for a log that is not open. Also FailedPrecondition (kLocked).
+// Durably sets the hand-over state of a log that is not open. Can also fail with FailedPrecondition
+// (kLocked).
 absl::Status SetHandOver(FileSystem* file_system, const std::string& directory, HandOver hand_over);
-// The error of who would write to such a log.
+// Returns the error for an attempt to write to a log that was handed over.
 absl::Status HandedOverError(const std::string& directory, HandOver hand_over);
 
 }  // namespace eventlog::inline v1::internal

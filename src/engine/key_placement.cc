@@ -15,9 +15,10 @@ namespace {
 
 constexpr std::size_t kSampleKeys = 40;
 constexpr int64_t kMaxSampleBytes = 4 << 20;  // per partition
-constexpr int64_t kOneBatch = 1;              // as max_bytes of a read
+constexpr int64_t kOneBatch = 1;              // the max_bytes that reads one batch
 
-// Adds the hashes of the batch's keys. False: one of the keys has another home partition.
+// Adds the hashes of the batch's keys to *hashes. Returns false if one of the keys hashes to
+// another partition.
 absl::StatusOr<bool> AddKeys(const StoredBatch& batch, int32_t partition, int32_t count,
                              std::set<int32_t>* hashes) {
   if ((batch.header.attributes & kControlBatch) != 0) return true;
@@ -32,7 +33,7 @@ absl::StatusOr<bool> AddKeys(const StoredBatch& batch, int32_t partition, int32_
   return true;
 }
 
-// Whether the oldest keys of the partition show that it has no displaced key.
+// Samples the oldest keys of the partition. Returns true if they all hash to this partition.
 absl::StatusOr<bool> HasOnlyHomeKeys(Partition* partition, int32_t count) {
   EVENTLOG_RETURN_IF_ERROR(partition->CheckReadable());
   const int32_t number = partition->name().identity.partition;
@@ -79,7 +80,8 @@ void KeyPlacement::Load(const CatalogTopic& stored) {
   std::vector<Growth> history = GrowthHistoryOf(stored);
   const bool grows =
       partitions_->size() > 0 && partitions_->size() < static_cast<std::size_t>(stored.partitions);
-  // Even an empty topic can still receive records that were routed by the old count.
+  // Assume displaced keys even if the topic is empty, because a writer may already have chosen a
+  // partition with the old partition count.
   if (grows || !history.empty()) is_displaced_.store(true);
   MutexLock lock(&mutex_);
   history_ = std::move(history);

@@ -2,11 +2,13 @@
 // is the one that their hash selects at the current partition count. Adding partitions displaces
 // at least half of the existing keys.
 //
-// The catalog has the topic's growth history, unless commit 4c7c82a or an earlier one added the
-// partitions. For such topics the first lookup after Open samples the records. Records written
-// before partitions were added are the oldest of their partition, and each of their keys keeps its
-// partition with a probability of at most 1/2. So if a partition's oldest 40 distinct keys are all
-// at home, it almost certainly has no displaced key.
+// The catalog normally records when partitions were added (the growth history). That history is
+// missing if eventlog commit 4c7c82a or an earlier version added them. For such topics, the first
+// lookup after Open samples the records instead.
+//
+// Records that were written before partitions were added are the oldest in their partition. Each of
+// their keys still hashes to that partition with a probability of at most 1/2. So if the oldest 40
+// distinct keys of a partition all hash to it, the partition almost certainly has no displaced key.
 #pragma once
 
 #include <atomic>
@@ -28,22 +30,27 @@ class KeyPlacement {
   explicit KeyPlacement(const GrowingList<std::shared_ptr<Partition>>* partitions)
       : partitions_(partitions) {}
 
-  // Whether lookups must also search the former partitions of a key. `count` is the partition
-  // count, and `max_former_count` the highest count that the topic can have had before. True also
-  // if the sample is inconclusive or unreadable. The first call blocks on disk reads.
+  // Whether lookups must also search the partitions that a key hashed to before partitions were
+  // added. `count` is the current partition count, and `max_former_count` is the highest count that
+  // the topic can have had before. Also returns true if sampling the records is inconclusive or
+  // fails. The first call blocks on disk reads.
   bool MayHaveDisplacedKeys(int32_t count, int32_t max_former_count) {
     if (is_displaced_.load()) return true;
     return sampled_count_.load() != count && Sample(count, max_former_count);
   }
-  // Takes the growth history from the catalog's entry. Call it before partitions are added.
+  // Loads the history of partition additions from the topic's catalog entry. When the topic grows,
+  // call it before the new partitions are added in memory.
   void Load(const CatalogTopic& stored);
-  // Discards the sample. Call it after old records were copied into the partitions.
+  // Makes the next lookup sample the records again. Call it after old records were copied into the
+  // partitions from another replica.
   void Resample() { sampled_count_.store(0); }
-  // The partition count when this record was appended. 0 if the history has no growth in the
-  // record's leader epoch before it.
+  // Returns the topic's partition count at the time when the given record was appended. Returns 0
+  // if no partitions were added between the start of the record's leader epoch and its append.
   int32_t CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const;
-  // A partition that received the key with this hash after the given record was appended, and whose
-  // log start offset shows that records from that time on were deleted. -1 if there is none.
+  // Checks whether a newer record of a key may have been deleted. `hash` is the key's hash, and the
+  // other arguments identify one of its records. Returns a partition that became the key's home
+  // after that record was appended, and that has since lost records from that period to deletion.
+  // Returns -1 if there is none.
   int32_t FindTrimmedSuccessor(int32_t hash, int32_t leader_epoch, int32_t partition,
                                int64_t offset) const;
 
@@ -52,7 +59,9 @@ class KeyPlacement {
 
   const GrowingList<std::shared_ptr<Partition>>* const partitions_;
   std::atomic<bool> is_displaced_{false};
-  std::atomic<int32_t> sampled_count_{0};  // the partition count at which all keys were at home
+  // The topic's partition count when sampling last found no displaced keys, or 0 if the records
+  // must be sampled.
+  std::atomic<int32_t> sampled_count_{0};
   mutable Mutex mutex_;
   std::vector<Growth> history_ ABSL_GUARDED_BY(mutex_);
 };

@@ -33,7 +33,8 @@ KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t targ
   const int32_t hash = count_ == 1 ? 0 : PartitioningHash(key);
   sources_.push_back({hash % count_, count_, count_});
   if (count_ == 1) return;
-  // key.index can be enabled only while a topic has one partition, and prevents later growth.
+  // With key.index, the only possible earlier partition count is 1: the index can be enabled only
+  // on a new or single-partition topic, and no partitions can be added afterwards.
   const int32_t max_former_count = topic.key_decides_partition() ? 1 : count_ - 1;
   const bool is_elsewhere = target != kAnyPartition && target != home();
   if (is_elsewhere || topic.key_placement()->MayHaveDisplacedKeys(count_, max_former_count)) {
@@ -123,7 +124,8 @@ absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& 
                   *topic_.name(), record.offset(), partition, successor));
 }
 
-// False also if the order is unknown.
+// Returns whether `a` is newer than `b`, by the rules in key_search.h. Returns false if their order
+// is unknown.
 bool KeySearch::IsNewer(const Found& a, const Found& b) const {
   const auto period = [this](const Found& found) {
     const int32_t epoch = found.record.batch.header.leader_epoch;
@@ -170,8 +172,8 @@ absl::Status KeySearch::CheckVersionIsUnique(const Found& newest) const {
         }));
     if (!is_shared) continue;
     return Ambiguous(newest.partition, source.partition,
-                     fmt::format("both have one at offset {}, so expected_version does not "
-                                 "identify a record; use expected_offset for this append",
+                     fmt::format("both have a record at offset {}, so expected_version is "
+                                 "ambiguous; use expected_offset for this append",
                                  version));
   }
   return absl::OkStatus();
@@ -227,8 +229,8 @@ absl::Status KeySearch::VisitStored(
     const auto precedes = [from](const Found& found) { return found.record.offset() == from - 1; };
     if (std::count_if(merged.begin(), merged.end(), precedes) != 1) {
       return Ambiguous(newest.front().partition, newest.back().partition,
-                       fmt::format("offset {} does not follow exactly one of them; read the "
-                                   "history from offset 0",
+                       fmt::format("the start offset {} does not directly follow exactly one "
+                                   "record; read the history from offset 0",
                                    from));
     }
     next = std::next(std::find_if(next, merged.rend(), precedes));
@@ -238,7 +240,8 @@ absl::Status KeySearch::VisitStored(
 }
 
 bool KeySearch::MayHaveValueOutside(int32_t partition) const {
-  if (FindSource(partition) == nullptr) return false;  // no search finds the key there
+  // Key lookups never search this partition for the key, so its records cannot hide any others.
+  if (FindSource(partition) == nullptr) return false;
   return std::any_of(sources_.begin(), sources_.end(), [&](const Source& source) {
     if (source.partition == partition) return false;
     const auto newest = LookupIn(source.partition).FindNewest();

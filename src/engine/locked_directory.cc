@@ -10,7 +10,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Locking writes into the directory, which may belong to somebody else.
+// Checks that the directory contains a log. This is done before locking it, so that no lock file is
+// created in an unrelated directory.
 absl::Status CheckHasLog(FileSystem* files, const std::string& directory) {
   for (const std::string& path : {CheckpointPath(directory), CatalogPath(directory)}) {
     if (!absl::IsNotFound(files->OpenFile(path, FileSystem::Open::kReadOnly).status())) {

@@ -1,4 +1,4 @@
-// Takes the directory of a log for this process.
+// Locks a log's directory for this process.
 #pragma once
 
 #include <memory>
@@ -10,13 +10,14 @@
 namespace eventlog::inline v1::internal {
 
 struct LockedDirectory {
-  // The files, wherever the directory is moved. Null: options.file_system is not the system's.
+  // A file system that keeps accessing the same directory even if it is renamed. Null if the
+  // application has set its own LogOptions::file_system.
   std::unique_ptr<FileSystem> files;
   std::unique_ptr<File> lock;
 };
 
-// Creates the directory if `mode` allows that. Does not wait for another process. Errors as
-// Log::Open.
+// Locks the directory, and creates it if `mode` allows. Does not wait for another process. Fails
+// like Log::Open.
 absl::StatusOr<LockedDirectory> LockLogDirectory(const LogOptions& options, OpenMode mode);
 
 }  // namespace eventlog::inline v1::internal

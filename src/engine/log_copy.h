@@ -1,4 +1,4 @@
-// What a replica needs to know of a log that it copies.
+// The metadata that a replica needs to copy a log.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ class Partition;
 
 struct LogCopy {
   CatalogFile catalog = {};
-  Checkpoint checkpoint = {};  // says what each partition has, and what groups have done
+  Checkpoint checkpoint = {};  // the offsets of each partition, and the state of groups
 };
 
-// The records that the copy lacks of a partition: from its high watermark to `end_offset`.
+// The records of a partition that remain to be copied: from its high watermark to `end_offset`.
 struct MissingRecords {
   std::shared_ptr<Partition> partition;
-  std::pair<int32_t, int32_t> key;  // topic id, number
+  std::pair<int32_t, int32_t> key;  // topic id and partition number
   int64_t end_offset = 0;
 };
 

@@ -6,7 +6,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// InvalidArgument (kInvalidOption): the message lists all mistakes, and the options are unchanged.
+// Fails with InvalidArgument (kInvalidOption), listing all invalid options, and leaves `options`
+// unchanged.
 absl::Status ResolveOptions(LogOptions* options);
 
 }  // namespace eventlog::inline v1::internal

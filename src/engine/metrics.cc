@@ -24,7 +24,8 @@ std::string Heading(std::string_view name, std::string_view type, std::string_vi
   return fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type);
 }
 
-// A number for each partition, which gives way to their sums where there are too many.
+// A metric with labeled samples. If there are more than kMaxSamples, the last label is dropped and
+// samples with the same remaining labels are summed.
 class Metric {
  public:
   using Labels = std::vector<std::string>;  // {`topic="orders"`, `partition="0"`}
@@ -57,11 +58,12 @@ class Metric {
   std::map<Labels, int64_t> samples_;
 };
 
-// Clients choose the names of groups. One that is no UTF-8 would make Prometheus refuse everything.
+// Formats a label whose value is a name chosen by a client. Invalid UTF-8 is escaped, because it
+// would make Prometheus reject the whole scrape.
 std::string NameLabel(std::string_view what, std::string_view name) {
   std::string label = fmt::format("{}=\"", what);
   for (std::size_t at = 0; at < name.size();) {
-    const std::size_t bytes = LetterBytes(name, at);
+    const std::size_t bytes = Utf8CharBytes(name, at);
     if (bytes == 0) {
       fmt::format_to(std::back_inserter(label), "\\\\x{:02x}", static_cast<uint8_t>(name[at]));
     } else if (name[at] == '\n') {
@@ -75,7 +77,7 @@ std::string NameLabel(std::string_view what, std::string_view name) {
   return label + '"';
 }
 
-// Names of topics have no letter that needs an escape.
+// Topic names contain no characters that need escaping.
 std::string TopicLabel(std::string_view name) { return fmt::format("topic=\"{}\"", name); }
 std::string PartitionLabel(int32_t number) { return fmt::format("partition=\"{}\"", number); }
 
@@ -87,7 +89,7 @@ std::string TextOfPartitions(const OpenTopics& topics) {
   Metric bytes("eventlog_segments_bytes", "gauge", "Size of the segments.");
   for (const std::string& name : topics.Names()) {
     const auto topic = topics.Find(name);
-    if (!topic.ok()) continue;  // it was deleted since
+    if (!topic.ok()) continue;  // deleted concurrently
     const auto partitions = static_cast<int32_t>((*topic)->partitions().size());
     for (int32_t number = 0; number < partitions; ++number) {
       const Partition& partition = *(*topic)->partition(number);
@@ -103,7 +105,7 @@ std::string TextOfPartitions(const OpenTopics& topics) {
   return appended.Text() + deleted.Text() + bytes.Text();
 }
 
-// `queues`: of a share group. It also has jobs in partitions of which it has done nothing yet.
+// Adds the lag of a share group, including partitions in which it has no progress yet.
 void AddJobs(const std::string& group, const std::vector<std::shared_ptr<ShareQueue>>& queues,
              Engine* engine, Metric* lags) {
   std::set<int32_t> topics;
@@ -132,8 +134,8 @@ std::string TextOfGroups(Engine* engine) {
       continue;
     }
     const auto described = engine->groups()->Describe(group);
-    if (!described.ok()) continue;  // it was deleted since
-    // Only the owner knows the members of all processes.
+    if (!described.ok()) continue;  // deleted concurrently
+    // Guests omit this metric, because only the owner knows the group members in all processes.
     if (!engine->is_guest())
       members.Add({NameLabel("group", group)}, std::ssize(described->members));
     for (const auto& [committed, lag] : described->partitions) {
@@ -149,10 +151,12 @@ std::string TextOfGroups(Engine* engine) {
 
 std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
   if (connectors.empty()) return {};
-  Metric running("eventlog_connector_running", "gauge", "0: it tries again after an error.");
-  Metric records("eventlog_connector_records_total", "counter", "Records that it has moved.");
+  Metric running("eventlog_connector_running", "gauge",
+                 "1 if the connector is running, 0 if it is retrying after an error.");
+  Metric records("eventlog_connector_records_total", "counter",
+                 "Records that the connector has transferred.");
   Metric refused("eventlog_connector_dead_letters_total", "counter",
-                 "Records that its target refused for good.");
+                 "Records that the connector's target has permanently rejected.");
   for (const ConnectorCounts& each : connectors) {
     const Metric::Labels name = {NameLabel("connector", each.name)};
     running.Add(name, each.is_running ? 1 : 0);
@@ -164,15 +168,15 @@ std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
 
 std::string TextOfSharing(const Engine& engine) {
   if (engine.sharing() == nullptr) return {};
-  Metric owner("eventlog_shared_owner", "gauge", "1: this process is the owner of the shared log.");
+  Metric role("eventlog_shared_owner", "gauge", "1: this process is the owner of the shared log.");
   Metric guests("eventlog_shared_guests", "gauge", "Guests that this process serves as the owner.");
   Metric available("eventlog_shared_owner_available", "gauge",
-                   "0: the owner does not answer, or no process can take over.");
+                   "0 if the owner is unresponsive or no process can become the owner, else 1.");
   const Sharing::Counts counts = engine.sharing()->Count();
-  owner.Add({}, engine.is_guest() ? 0 : 1);
+  role.Add({}, engine.is_guest() ? 0 : 1);
   guests.Add({}, counts.guests);
   available.Add({}, counts.has_owner ? 1 : 0);
-  return owner.Text() + guests.Text() + available.Text();
+  return role.Text() + guests.Text() + available.Text();
 }
 
 std::string TextOf(const StorageErrors& errors) {
@@ -188,7 +192,7 @@ std::string TextOf(const StorageErrors& errors) {
 std::string TextOf(const SyncTimes& times) {
   constexpr std::string_view kName = "eventlog_sync_duration_seconds";
   constexpr double kSecond = 1e9;  // in nanoseconds
-  std::string text = Heading(kName, "histogram", "Syncs for which appends wait.");
+  std::string text = Heading(kName, "histogram", "Duration of the fsyncs that appends wait for.");
   int64_t count = 0;
   for (std::size_t i = 0; i < SyncTimes::kBoundsNs.size(); ++i) {
     count += times.count(i);
@@ -204,15 +208,16 @@ std::string TextOf(const SyncTimes& times) {
 
 std::string PrometheusText(Engine* engine) {
   const Call call(engine);
-  // While Log::Reopen runs, nobody else gets in.
+  // All calls are rejected while Log::Reopen runs.
   const bool is_reopening = ReasonOf(call.status()) == ErrorReason::kPoisoned;
   if (!call.status().ok() && !is_reopening) return {};
   Metric poisoned("eventlog_poisoned", "gauge", "1: appends fail until the log is reopened.");
-  const Owner* const owner = engine->owner();
-  const absl::Status health = owner != nullptr ? owner->CheckWritable() : engine->health().Check();
+  const OwnerClient* const owner_client = engine->owner_client();
+  const absl::Status health =
+      owner_client != nullptr ? owner_client->CheckWritable() : engine->health().Check();
   poisoned.Add({}, is_reopening || ReasonOf(health) == ErrorReason::kPoisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();
-  engine->Look().IgnoreError();  // the numbers of the last look are better than none
+  engine->Refresh().IgnoreError();  // stale numbers are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) +
          TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
          TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage_errors()) +

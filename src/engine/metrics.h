@@ -1,4 +1,4 @@
-// The state of a log in Prometheus' text format. include/eventlog/metrics.h lists what there is.
+// Formats a log's metrics in the Prometheus text format. include/eventlog/metrics.h lists them.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@ namespace eventlog::inline v1::internal {
 
 class Engine;
 
-// As eventlog::PrometheusText. Null: a handle without a log. Thread-safe.
+// Implements eventlog::PrometheusText. `engine` is null for a handle without a log. Thread-safe.
 std::string PrometheusText(Engine* engine);
 
 }  // namespace eventlog::inline v1::internal

@@ -92,7 +92,8 @@ absl::StatusOr<std::vector<std::shared_ptr<TopicState>>> OpenTopics::Subscribe(
     Membership* member, const Subscription& subscription) const {
   std::vector<std::shared_ptr<TopicState>> named;
   std::vector<TopicSize> existing;
-  // No topic may come or go before the group knows the subscription: it is told of changes only.
+  // Hold the lock until the group has the subscription. The group is notified only of later topic
+  // changes, so it would miss a change between the lookup and Subscribe.
   MutexLock lock(&mutex_);
   for (const std::string& name : subscription.names()) {
     const auto found = topics_.find(name);
@@ -109,7 +110,8 @@ absl::StatusOr<std::vector<std::shared_ptr<TopicState>>> OpenTopics::Subscribe(
   return named;
 }
 
-bool OpenTopics::Show(const std::shared_ptr<TopicState>& topic, absl::FunctionRef<bool()> prepare) {
+bool OpenTopics::Publish(const std::shared_ptr<TopicState>& topic,
+                         absl::FunctionRef<bool()> prepare) {
   MutexLock lock(&mutex_);
   if (!prepare()) return false;
   topics_[*topic->name()] = topic;

@@ -1,5 +1,5 @@
-// The topics that are open. Whoever needs to find one, or to do something for each partition, needs
-// this and not the Engine.
+// The set of open topics. Code that only looks up topics or iterates over partitions depends on
+// this class instead of Engine.
 #pragma once
 
 #include <atomic>
@@ -22,53 +22,58 @@ namespace eventlog::inline v1::internal {
 
 class TopicState;
 
-// Thread-safe. The groups are told of each change under the same lock, so they see what this has.
+// Thread-safe. Consumer groups are notified of each topic change while the lock is held, so they
+// see the changes in the same order as this class.
 class OpenTopics {
  public:
   using Topics = std::map<std::string, std::shared_ptr<TopicState>, std::less<>>;
 
   explicit OpenTopics(Memberships* memberships) : memberships_(memberships) {}
 
-  // For a log that is only read: calls `read` before Find or ById returns a topic for the first
-  // time. Topics from the other functions may lack their records then. Call it before any of those.
+  // For a read-only log, which loads a topic's records on first use. Sets the function that Find
+  // and ById call before they first return a topic. The other methods may return topics whose
+  // records are not loaded yet. Must be called before any lookup.
   void ReadOnUse(std::function<void(const TopicState&)> read) { read_ = std::move(read); }
 
-  // NotFound (kUnknownTopic).
+  // Fails with NotFound (kUnknownTopic).
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name) const;
-  // NotFound also if it has another id, unless that is 0: the one that was meant is deleted.
+  // Like Find by name, but also fails if `id` is not 0 and the topic has a different id. That means
+  // the topic was deleted and recreated.
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const;
-  // Null when there is none.
+  // Returns null if no topic has this ID.
   std::shared_ptr<TopicState> ById(int32_t id) const;
   Topics all() const;
-  // Without the log's own.
+  // Returns the topic names, excluding internal topics.
   std::vector<std::string> Names() const;
-  // Of all topics, by the topic's id and the partition's number, as checkpoints list them.
+  // Returns all partitions in checkpoint order: by topic ID, then by partition number.
   std::vector<std::shared_ptr<Partition>> Partitions() const;
-  // Those that match a pattern of the subscription, and when there may be others.
+  // Returns the topics that match a pattern of the subscription. The result can change only when
+  // changes() does.
   std::vector<std::shared_ptr<TopicState>> Matching(const Subscription& subscription) const;
   int64_t changes() const { return changes_.load(); }
-  // Lets a member of a group follow topics. Returns those that the subscription names. NotFound
-  // (kUnknownTopic).
+  // Subscribes a group member to topics. Returns the topics that the subscription lists by name.
+  // Fails with NotFound (kUnknownTopic).
   absl::StatusOr<std::vector<std::shared_ptr<TopicState>>> Subscribe(
       Membership* member, const Subscription& subscription) const;
 
-  // Shows a topic that is new or has more partitions. First calls `prepare`, while nobody can
-  // subscribe; if it returns false, nothing is shown.
-  bool Show(const std::shared_ptr<TopicState>& topic, absl::FunctionRef<bool()> prepare);
+  // Makes a new topic, or a topic's added partitions, visible. First calls `prepare` under the
+  // lock, so that no consumer can subscribe concurrently. If `prepare` returns false, nothing is
+  // published.
+  bool Publish(const std::shared_ptr<TopicState>& topic, absl::FunctionRef<bool()> prepare);
   void Remove(const TopicState& topic);
-  // What a recovery has found.
+  // Replaces all topics with those that a recovery found.
   void Replace(Topics topics);
-  // When the log closes.
+  // Removes all topics when the log closes.
   void Clear();
 
  private:
   void Use(TopicState* topic) const ABSL_LOCKS_EXCLUDED(mutex_);
 
   Memberships* const memberships_;
-  std::function<void(const TopicState&)> read_;  // null unless the log is only read
+  std::function<void(const TopicState&)> read_;  // null unless the log is read-only
   mutable Mutex mutex_;                          // not held during disk I/O
   Topics topics_ ABSL_GUARDED_BY(mutex_);
-  std::atomic<int64_t> changes_{1};  // rises when topics come and go
+  std::atomic<int64_t> changes_{1};  // incremented when topics are added or removed
 };
 
 absl::Status UnknownTopic(std::string_view name);

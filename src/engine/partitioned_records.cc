@@ -29,7 +29,7 @@ std::vector<WritePart> PartitionedRecords::Parts() {
 }
 
 void PartitionedRecords::AddTo(Expectations* expectations) const {
-  std::size_t first = 0;  // of the partition
+  std::size_t first = 0;  // index of the current partition's first record
   for (std::size_t i = 0; i < places_.size(); ++i) {
     if (places_[i].partition_key != places_[first].partition_key) first = i;
     const Place& place = places_[i];

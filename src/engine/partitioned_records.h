@@ -1,4 +1,4 @@
-// The records of one call, sorted by partition.
+// Groups the records of one AppendAll or Write call by partition.
 #pragma once
 
 #include <cstddef>
@@ -20,14 +20,14 @@ class PartitionedRecords {
  public:
   explicit PartitionedRecords(std::size_t count) { places_.reserve(count); }
 
-  // `record` and `topic` must outlive this object. `element`: the record's number in the call,
-  // for errors.
+  // `record` and `topic` must outlive this object. `element` is the record's index in the call, for
+  // error reporting.
   void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
            std::size_t element);
-  // One part for each partition, with its records in the order in which they were added. The
-  // parts point into this object.
+  // Returns one part per partition, with its records in insertion order. The parts point into this
+  // object.
   std::vector<WritePart> Parts();
-  // Adds what the records expect. Call Parts first.
+  // Adds the records' preconditions to `expectations`. Call Parts first.
   void AddTo(Expectations* expectations) const;
   // Returns metadata in the order in which the records were added. `parts` are the result of
   // Parts() after the append; more parts may follow them.
@@ -36,7 +36,7 @@ class PartitionedRecords {
 
  private:
   struct Place {
-    std::pair<int32_t, int32_t> partition_key;  // topic id and number
+    std::pair<int32_t, int32_t> partition_key;  // topic id and partition number
     std::size_t index = 0;                      // in the order of Add
     std::size_t element = 0;
     const TopicState* topic = nullptr;

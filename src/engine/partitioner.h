@@ -1,4 +1,5 @@
-// Chooses the partition of a record that does not name one: see also PartitionForKey in record.h.
+// Chooses the partition of a record that does not specify one. See also PartitionForKey in
+// record.h.
 #pragma once
 
 #include <atomic>
@@ -12,11 +13,11 @@ namespace eventlog::inline v1::internal {
 // Kafka's variant of MurmurHash2 (org.apache.kafka.common.utils.Utils.murmur2).
 int32_t Murmur2(std::string_view bytes);
 
-// The non-negative hash whose remainder by the partition count is the partition of the key.
+// Returns the key's non-negative hash. The key's partition is this hash modulo the partition count.
 inline int32_t PartitioningHash(std::string_view key) { return Murmur2(key) & 0x7fffffff; }
 
-// For records without a key. Chooses one partition until it has got about a batch of bytes, then
-// the next, so that batches become full. Thread-safe.
+// Chooses partitions for records without a key. It uses one partition until about `batch_bytes`
+// have been written and then moves to the next, so that batches fill up. Thread-safe.
 class StickyPartitioner {
  public:
   // Starts at partition `first_turn` modulo the number of partitions.
@@ -27,7 +28,9 @@ class StickyPartitioner {
   int32_t Next(int32_t partitions, int64_t batch_bytes, int64_t record_bytes);
 
  private:
-  std::atomic<uint64_t> turn_and_bytes_;  // high half: the turn; low half: its bytes so far
+  // The high 32 bits count the partition switches, and select the current partition. The low 32
+  // bits count the bytes written since the last switch.
+  std::atomic<uint64_t> turn_and_bytes_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,4 @@
-// The checks that every record must pass before it is appended, by whatever call.
+// Validation that every record must pass before it is appended, through any API.
 #pragma once
 
 #include <cstddef>
@@ -13,11 +13,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// What a topic demands of keys, as bits.
+// Bit set of a topic's requirements on record keys.
 using KeyRules = uint8_t;
-inline constexpr KeyRules kHasKeyIndex = 1;  // so a version can be expected
-inline constexpr KeyRules kNeedsKey = 2;     // it is compacted
-inline constexpr KeyRules kKeyDecides = 4;   // about the partition
+inline constexpr KeyRules kHasKeyIndex = 1;  // expected_version is allowed
+inline constexpr KeyRules kNeedsKey = 2;     // the topic is compacted
+inline constexpr KeyRules kKeyDecides = 4;   // the key determines the partition
 inline KeyRules KeyRulesOf(const TopicConfig& config) {
   KeyRules rules = config.HasKeys() ? kHasKeyIndex : 0;
   if (config.cleanup_policy != CleanupPolicy::kDelete) rules |= kNeedsKey;
@@ -26,18 +26,19 @@ inline KeyRules KeyRulesOf(const TopicConfig& config) {
 }
 
 struct RecordLimits {
-  int32_t partitions = 1;        // of its topic
+  int32_t partitions = 1;        // partition count of the topic
   int64_t max_record_bytes = 0;  // LogOptions::max_record_bytes
   KeyRules key_rules = 0;
-  bool any_time = false;  // also before 1970
+  bool any_time = false;  // allow timestamps before 1970
 };
 
 inline bool HasExpectation(const ProducerRecord& record) {
   return record.expected_version != kAnyOffset || record.expected_offset != kAnyOffset;
 }
 
-// Whether the records expect nothing, or only that the log ends at *log_end before them (-1: it may
-// end anywhere). An append can check that while it appends.
+// Returns true if the records have no preconditions other than expected_offset values that all
+// imply the same log end offset. The fast append path can check such a precondition itself. Sets
+// *log_end to that offset, or leaves it at -1 if there is no precondition.
 inline bool ExpectsAtMostLogEnd(absl::Span<const ProducerRecord> records, int64_t* log_end) {
   for (std::size_t i = 0; i < records.size(); ++i) {
     if (!HasExpectation(records[i])) continue;
@@ -49,16 +50,17 @@ inline bool ExpectsAtMostLogEnd(absl::Span<const ProducerRecord> records, int64_
   return true;
 }
 
-// The difference of any two timestamps that pass this fits into the field that a batch has for it.
+// Whether the timestamp is finite and not before 1970. The difference of two such timestamps fits
+// in a batch's timestamp delta field.
 inline bool IsStorable(absl::Time timestamp) {
   return timestamp >= absl::UnixEpoch() && timestamp != absl::InfiniteFuture();
 }
 
-// CheckRecord for any record. The error lists everything that is wrong.
+// Slow path of CheckRecord. The error lists all problems.
 absl::Status CheckAnyRecord(const ProducerRecord& record, const RecordLimits& limits);
 
-// Whether the record passes CheckRecord if it expects nothing, and its topic demands nothing of
-// keys.
+// Whether the record's size, partition and timestamp are valid and its topic has no key rules. Such
+// a record passes CheckRecord unless it has a precondition.
 inline bool FitsIntoTopic(const ProducerRecord& record, const RecordLimits& limits) {
   const bool fits =
       MaxEncodedRecordBytes(record) <= static_cast<std::size_t>(limits.max_record_bytes);
@@ -68,14 +70,15 @@ inline bool FitsIntoTopic(const ProducerRecord& record, const RecordLimits& limi
       !record.timestamp.has_value() || IsStorable(*record.timestamp) || limits.any_time;
   return fits && has_place && has_time && limits.key_rules == 0;
 }
-// Whether besides it expects nothing. Nearly all records are so.
+// Whether the record passes FitsIntoTopic and has no precondition. This holds for nearly all
+// records.
 inline bool IsPlainRecord(const ProducerRecord& record, const RecordLimits& limits) {
   return FitsIntoTopic(record, limits) && !HasExpectation(record);
 }
 
-// InvalidArgument (kRecordTooLarge; kInvalidOption: its timestamp, key, or what it expects);
-// NotFound (kUnknownPartition); FailedPrecondition (kNoKeyIndex). After OK the encoded record takes
-// at most max_record_bytes, whatever its offset and timestamp deltas are.
+// Validates a record. On success its encoded size is at most max_record_bytes, regardless of its
+// position in a batch. Errors: InvalidArgument (kRecordTooLarge; kInvalidOption for a bad
+// timestamp, key or precondition), NotFound (kUnknownPartition), FailedPrecondition (kNoKeyIndex).
 inline absl::Status CheckRecord(const ProducerRecord& record, const RecordLimits& limits) {
   if (IsPlainRecord(record, limits)) [[likely]]
     return absl::OkStatus();

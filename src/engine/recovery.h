@@ -1,6 +1,6 @@
-// Recovers a whole log, in the same way after a close, a kill or a power cut (rules R14 to R17).
-// Starts from the checkpoint, reads only newer data, and takes effect by writing one new
-// checkpoint.
+// Recovers a whole log, in the same way after a clean close, a kill or power loss (rules R14 to
+// R17). Recovery starts from the checkpoint and reads only the data written after it. Its result
+// takes effect atomically when it writes a new checkpoint.
 #pragma once
 
 #include <cstdint>
@@ -30,25 +30,25 @@ struct RecoveryInput {
   const TopicCatalog* catalog = nullptr;
   RecoveryMode mode = RecoveryMode::kRefuse;
   LogTime* time = nullptr;
-  LogKind kind = LogKind::kDisk;  // kReplicated: the leader epoch stays, because nobody leads yet
+  LogKind kind = LogKind::kDisk;  // for kReplicated, the leader epoch is not incremented
   Random* random = nullptr;       // for the first leader epoch of a restored log
 };
 
 struct RecoveredLog {
-  Checkpoint checkpoint;  // the new one, which is durable; with the new generation and leader epoch
+  Checkpoint checkpoint;  // already durable; has the new generation and leader epoch
   std::map<PartitionKey, RecoveredPartition> partitions;
   RecoveryReport report;
 };
 
-// DataLoss: the message names what is missing or damaged; no records were changed. Unimplemented
-// (kNewerFormat). ResourceExhausted (kDiskFull): nothing is lost, and recovery can be repeated with
-// more space.
+// Recovers the log. Errors: DataLoss (the message names the missing or corrupt data; no records
+// were changed), Unimplemented (kNewerFormat), ResourceExhausted (kDiskFull: nothing is lost, and
+// recovery can be retried with more space).
 absl::StatusOr<RecoveredLog> RecoverLog(const RecoveryInput& input);
 
-// Makes the next recovery start at this place in the journal.
+// Makes the next recovery start at this journal position.
 void StartFrom(const Journal::Mark& mark, Checkpoint* checkpoint);
 
-// The names of a partition, and the directory of its files.
+// Returns a partition's identifiers and the directory of its files.
 PartitionName NameOfPartition(const std::string& log_directory, const CatalogTopic& topic,
                               int32_t partition);
 PartitionConfig ConfigOfPartition(const TopicConfig& config, LogKind kind);

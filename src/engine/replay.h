@@ -1,4 +1,4 @@
-// Reads the records of a folded topic: one whose result is kept in memory, and in each checkpoint.
+// Replays the records of a CheckpointedTopic into its in-memory state.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Applies the records that the store does not have yet, up to `end`, which is at most the high
-// watermark. Store: OffsetStore, or what has the same upto, SkipTo and ApplyRecord.
+// Applies the partition's records from store->upto() to `end`, which is at most the high watermark.
+// Store is OffsetStore, or a type with the same upto, SkipTo and ApplyRecord methods.
 template <typename Store>
 absl::Status Replay(Partition* partition, int64_t end, Store* store) {
   store->SkipTo(partition->log_start_offset());
@@ -32,7 +32,7 @@ absl::Status Replay(Partition* partition, int64_t end, Store* store) {
         EVENTLOG_RETURN_IF_ERROR(store->ApplyRecord(
             {record.key, record.key_size}, value, batch.header.base_offset + record.offset_delta));
       }
-      store->SkipTo(batch.header.next_offset());  // offsets without a record
+      store->SkipTo(batch.header.next_offset());  // skip offset gaps
     }
   }
   return absl::OkStatus();

@@ -1,4 +1,4 @@
-// What an engine needs to know of the replicas of its log.
+// The interface through which an engine communicates with the other replicas of its log.
 #pragma once
 
 #include <string>
@@ -13,20 +13,22 @@ namespace eventlog::inline v1::internal {
 class Replicas {
  public:
   virtual ~Replicas() = default;
-  // Gives a change (format/change.h) to the others. Calls `make` when all have it or will have it,
-  // and only then. Blocks until that is decided. When `make` fails this replica follows until it
-  // has made the change. FailedPrecondition (kNotLeader): nobody has it; DeadlineExceeded
-  // (kTimedOut): another replica leads now, which may have it.
+  // Sends a change (format/change.h) to the other replicas and blocks until its outcome is known.
+  // If and only if the change is committed, calls `make` to apply it locally. If `make` fails, this
+  // replica acts as a follower until it has applied the change. Fails with FailedPrecondition
+  // (kNotLeader) if no replica has the change. Fails with DeadlineExceeded (kTimedOut) if another
+  // replica became the leader, in which case the change may or may not be committed.
   virtual absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) = 0;
-  // Whether another replica is in sync. Waits a while for one if `patient`.
-  virtual bool AreInSync(bool patient) = 0;
-  // The log is opened again after a failure and may lack changes. This replica follows until it has
-  // made them again.
+  // Whether another replica is in sync. With `may_wait`, waits a limited time for one.
+  virtual bool AreInSync(bool may_wait) = 0;
+  // Called when Log::Reopen recovers the log after a failure, which may lose committed changes that
+  // were applied locally. This replica then acts as a follower until it has applied them again.
   virtual void OnReopen() = 0;
-  // On a manual clock: does what is due on all replicas, and returns the time until more is due.
+  // Used with a manual clock. Runs the pending work of all replicas, and returns the time until
+  // more work is due.
   virtual absl::Duration RunDue() = 0;
-  // The log closes. Neither of the others is called any more, and the log is not changed from
-  // there.
+  // Called when the log closes. No other method is called afterwards, and the implementation stops
+  // modifying the log.
   virtual void Stop() = 0;
 };
 

@@ -19,7 +19,8 @@ int64_t RetainedBySize(int64_t retention_bytes, const RetainedPartition& partiti
   return from;
 }
 
-// Goes through the segments once, from the oldest to the first that is kept.
+// Applies time-based retention. Scans the segments once, from the oldest to the first one that has
+// not expired.
 class RetentionByTime {
  public:
   RetentionByTime(int64_t retention_ms, int64_t now_ms, const RetainedPartition& partition,
@@ -35,7 +36,7 @@ class RetentionByTime {
     int64_t from = partition_.log_start;
     for (std::size_t i = 0; i < segments.size(); ++i) {
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t begun_ms, begun_ms_(i));
-      if (IsBelieved(begun_ms)) no_older_ms_ = std::max(no_older_ms_, begun_ms);
+      if (IsPlausible(begun_ms)) no_older_ms_ = std::max(no_older_ms_, begun_ms);
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t end_ms, EndMs(i));
       if (!IsExpired(std::max(end_ms, no_older_ms_))) return from;
       from = i + 1 < segments.size() ? segments[i + 1].base_offset : partition_.high_watermark;
@@ -47,13 +48,13 @@ class RetentionByTime {
  private:
   bool IsExpired(int64_t appended_ms) const { return now_ms_ - appended_ms >= retention_ms_; }
 
-  bool IsBelieved(int64_t begun_ms) const { return begun_ms > 0 && begun_ms <= now_ms_; }
+  bool IsPlausible(int64_t begun_ms) const { return begun_ms > 0 && begun_ms <= now_ms_; }
 
-  // The upper bound for the newest append in segment i.
+  // Returns the latest time at which the last record of segment i can have been appended.
   absl::StatusOr<int64_t> EndMs(std::size_t i) {
     for (later_ = std::max(later_, i + 1); later_ < partition_.segments.size(); ++later_) {
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t begun_ms, begun_ms_(later_));
-      if (IsBelieved(begun_ms)) return begun_ms;
+      if (IsPlausible(begun_ms)) return begun_ms;
     }
     return newest_append_ms_;
   }
@@ -63,8 +64,9 @@ class RetentionByTime {
   const RetainedPartition& partition_;
   const SegmentBegunMs begun_ms_;
   const int64_t newest_append_ms_;
-  int64_t no_older_ms_ = INT64_MIN;  // the latest begin of a segment so far
-  std::size_t later_ = 0;  // no segment between the current one and this one has a usable time
+  int64_t no_older_ms_ = INT64_MIN;  // the latest segment creation time so far
+  // The index of the segment at which EndMs resumes its search for a header with a usable time.
+  std::size_t later_ = 0;
 };
 
 }  // namespace

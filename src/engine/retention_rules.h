@@ -1,21 +1,20 @@
-// Decides which records of a partition have outlived the topic's retention. Whole segments are
-// deleted, the oldest first, by two independent rules:
+// Decides which records of a partition have exceeded the topic's retention. Whole segments are
+// deleted, oldest first, by two independent rules:
 //
-// - By size: the oldest segment is deleted while the ones after it hold retention_bytes. The last
-//   segment is never deleted.
-// - By time: a segment is deleted when its newest record was appended at least retention_ms ago, by
-//   the log's time (base/log_time.h). The timestamps of records do not matter.
+// - By size: the oldest segment is deleted while the later ones hold at least retention_bytes. The
+//   last segment is never deleted.
+// - By time: a segment is deleted when its newest record was appended at least retention_ms ago, in
+//   log time (base/log_time.h). Record timestamps are ignored.
 //
-// When the newest record of a segment was appended is not stored. The upper bound for it is the
-// time at which the next segment began, from that segment's header; for the last segment, it is the
-// partition's newest append. A header is ignored when it has no time, or one in the future because
-// a clock was wrong. Then the next later header with a usable time counts, and after the last one
-// the newest append, which never counts as later than now.
+// The append time of a segment's newest record is not stored, so it is estimated. It cannot be
+// later than the creation time in the next segment's header or, for the last segment, the time of
+// the partition's newest append (capped at the current time). A header without a time, or with a
+// future time from a wrong clock, is skipped in favor of the next one.
 //
-// The lower bound is the latest time at which this segment or an older one began. So when clocks
-// disagree, records stay.
+// The estimate is never earlier than the creation time of this segment or of any older one. So if
+// the times in the headers are out of order, records are kept longer rather than deleted early.
 //
-// When the records of the last segment have all expired too, everything below the high watermark is
+// If the records of the last segment have all expired too, everything below the high watermark is
 // deleted. Nothing at or above the high watermark is ever deleted.
 #pragma once
 
@@ -40,18 +39,19 @@ struct RetainedPartition {
     int64_t base_offset = 0;
     int64_t bytes = 0;
   };
-  absl::Span<const Segment> segments = {};  // oldest first; newer records may be in none yet
+  // Oldest first. The newest records may not be in a segment yet.
+  absl::Span<const Segment> segments = {};
   int64_t log_start = 0;
   int64_t high_watermark = 0;
-  int64_t newest_append_ms = 0;  // no record below the high watermark was appended later
+  int64_t newest_append_ms = 0;  // time of the newest append below the high watermark
 };
 
-// Returns when the first record of segment i was appended, from its header; 0 or less: unknown.
-// Called only when the result depends on it.
+// Returns the creation time in the header of segment i, or 0 or less if it is unknown. RetainedFrom
+// calls it only for the segments whose time it needs.
 using SegmentBegunMs = absl::FunctionRef<absl::StatusOr<int64_t>(std::size_t i)>;
 
-// The new log start according to the limits: the present one or a higher one, up to the high
-// watermark. Returns errors of `begun_ms`.
+// Applies the retention limits and returns the new log start offset, which is between the current
+// one and the high watermark. Propagates errors of `begun_ms`.
 absl::StatusOr<int64_t> RetainedFrom(const RetentionLimits& limits, int64_t now_ms,
                                      const RetainedPartition& partition, SegmentBegunMs begun_ms);
 

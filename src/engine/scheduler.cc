@@ -91,7 +91,8 @@ void Scheduler::RunDue(absl::Duration budget) {
 }
 
 void Scheduler::ThreadMain() {
-  while (!fork_guard_.Forked()) {  // a callback may fork, and return here in the child
+  // A callback may call fork(). The child process then continues here, and must leave the loop.
+  while (!fork_guard_.Forked()) {
     {
       MutexLock lock(&mutex_);
       if (stopped_) return;
@@ -115,7 +116,7 @@ void Scheduler::Stop() {
     changed_.NotifyAll();
   }
   if (thread_.joinable()) thread_.Join();
-  MutexLock running(&run_mutex_);  // another thread may be running a task
+  MutexLock running(&run_mutex_);  // wait for a task on a caller's thread
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,5 +1,5 @@
-// Runs the log's own tasks when they are due: on one background thread, which sleeps until the next
-// task is due, or on a thread of the caller.
+// Runs the log's maintenance tasks when they are due, either on one background thread that sleeps
+// between tasks, or on a caller's thread.
 #pragma once
 
 #include <cstddef>
@@ -22,33 +22,35 @@ class Scheduler {
  public:
   using TaskId = std::size_t;
 
-  // `after_task` runs after each task, on the same thread and without a lock. Callbacks belong
-  // there, because they may block or call this class.
+  // `after_task` runs after each task, on the same thread and with no lock held. Application
+  // callbacks must be run from `after_task` and not from a task, because they may block or call
+  // this class.
   Scheduler(Clock* clock, bool background, std::function<void()> after_task = {});
   ~Scheduler();
 
-  // Starts the background thread if there is to be one: without it nothing becomes due by itself.
-  // ResourceExhausted: there can be no further thread.
+  // Starts the background thread, if one is configured. Without it, tasks run only when a caller
+  // runs them. Fails with ResourceExhausted if the thread cannot be created.
   absl::Status Start();
   // Adds a task, which becomes due only when it is scheduled. Call it before the first Schedule.
   TaskId Add(std::function<void()> run);
-  // Makes the task due in `delay`, unless it is due earlier already.
+  // Makes the task due after `delay`, unless it is already due earlier.
   void Schedule(TaskId task, absl::Duration delay);
-  // Runs the tasks that are due now on this thread. A task that schedules itself without a delay
-  // runs again. Stops after about `budget`.
+  // Runs all due tasks on the calling thread. A task that reschedules itself without a delay runs
+  // again. Stops after about `budget`.
   void RunDue(absl::Duration budget);
   // Runs the task on this thread, whether it is due or not. Waits for a running task first. Does
   // nothing after Stop.
   void RunNow(TaskId task);
-  // The time until the next task is due. Zero: one is due now; infinite: none is scheduled.
+  // Returns the time until the next task is due: zero if one is due now, infinite if none is
+  // scheduled.
   absl::Duration UntilDue() const;
   // Notified when a task is scheduled, for callers that run the tasks while they wait.
   WaitSet* waiters() { return &waiters_; }
   // Runs `work` while no task is running.
   void RunAlone(absl::FunctionRef<void()> work);
-  // Ends the background thread. Waits for a running task, on whatever thread it runs, and for
-  // `after_task` on the background thread. Nothing can be scheduled afterwards. Must not be called
-  // from a task or from `after_task`.
+  // Stops the background thread. Waits until a running task has finished, on any thread, and until
+  // `after_task` has returned on the background thread. Nothing can be scheduled afterwards. Must
+  // not be called from a task or from `after_task`.
   void Stop();
 
  private:
@@ -65,7 +67,7 @@ class Scheduler {
   const bool background_;
   const ForkGuard fork_guard_;
   const std::function<void()> after_task_;
-  Mutex run_mutex_;  // one task at a time; taken before mutex_
+  Mutex run_mutex_;  // one task at a time; acquired before mutex_
   mutable Mutex mutex_;
   CondVar changed_;  // for the background thread
   WaitSet waiters_{&mutex_};

@@ -1,15 +1,16 @@
-// The records that producers have sent to one partition and whose results were not reported yet.
+// Tracks the records that producers have sent to one partition, until their results are reported to
+// the producer (the sink).
 //
 // Invariants:
-// - The queue is in offset order: first older_, then newer_. A record is appended and queued under
-//   one lock, and newer_ moves to older_ as a whole.
-// - Results are reported in this order, each once.
+// - The queue is in offset order: first older_, then newer_. A record is appended to the partition
+//   and added to newer_ under one lock, and newer_ is always moved to older_ as a whole.
+// - Results are reported in offset order, exactly once.
 // - A sink is not used after Disown.
-// - Sending does not wait for a thread that reports results, because such a thread holds mutex_
-//   only briefly.
+// - A sending thread does not wait while another thread reports results, because the reporting
+//   thread holds mutex_ only briefly.
 //
-// Lock order: report_mutex_, mutex_, then the partition's lock. The sink's lock is taken under
-// report_mutex_ only.
+// Lock order: report_mutex_, mutex_, then the partition's lock. The sink's lock is acquired only
+// under report_mutex_.
 #pragma once
 
 #include <cstdint>
@@ -31,31 +32,32 @@
 
 namespace eventlog::inline v1::internal {
 
-// The result of a record, for the producer that sent it.
+// The outcome of sending one record, reported to its producer.
 struct SendResult {
   SendCallback done;  // may be null
   int64_t bytes = 0;
   uint64_t flush_epoch = 0;
-  bool needs_replicas = false;  // the result is good if another replica is in sync
+  bool needs_replicas = false;  // success also requires another in-sync replica
   absl::StatusOr<RecordMetadata> result;
 };
 
-// A sender of records, which is a producer.
+// Receives the results of sent records. Implemented by ProducerState.
 class SendSink {
  public:
   virtual ~SendSink() = default;
-  // Takes the results, which are in order, and leaves the vector empty. Must not run callbacks,
-  // because a lock of the queue is held.
+  // Takes the results, which are in send order, and leaves the vector empty. Must not run
+  // callbacks, because the caller holds a SendQueue lock.
   virtual void OnResolved(std::vector<SendResult>* results) = 0;
-  // Runs the callbacks of the results so far. Called without a lock. A callback that throws
-  // terminates the program.
+  // Runs the callbacks of the results received so far. Called with no lock held. A callback that
+  // throws terminates the process.
   virtual void Deliver() noexcept = 0;
 };
 
 // Thread-safe.
 class SendQueue : public std::enable_shared_from_this<SendQueue> {
  public:
-  // Records wait for `linger`, so that more can join them, or until `batch_bytes` are waiting.
+  // Records wait to be batched with later ones until `linger` has passed or `batch_bytes` have
+  // accumulated. They are then due to be written.
   struct Config {
     absl::Duration linger = absl::ZeroDuration();
     int64_t batch_bytes = 0;
@@ -67,7 +69,7 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
     uint64_t flush_epoch = 0;
     bool needs_replicas = false;
   };
-  // What the sender has to do for a record that was queued.
+  // Tells the sender how to schedule a newly queued record.
   struct Queued {
     bool is_first = false;     // no other record was waiting
     bool is_due = false;       // the records must not wait any longer
@@ -78,36 +80,37 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   SendQueue(std::shared_ptr<Partition> partition, int32_t number)
       : partition_(std::move(partition)), number_(number) {}
 
-  // Appends the record to the partition and queues it, which takes *send. Errors as
-  // Partition::Append; then nothing was queued or taken.
+  // Appends the record to the partition, queues it and consumes *send. Fails like
+  // Partition::Append, in which case nothing is queued or consumed.
   absl::StatusOr<Queued> Push(const ProducerRecord& record, Send* send, const Config& config,
                               const LogTime& time,
                               absl::Span<const AppendCondition> conditions = {});
-  // Queues the result `why` for a record that was not appended, so that its callback keeps its
-  // turn.
-  Queued PushRefused(const absl::Status& why, Send* send, const Config& config);
+  // Queues the error `why` for a record that was not appended, so that its callback runs after
+  // those of earlier records.
+  Queued PushRejected(const absl::Status& why, Send* send, const Config& config);
 
-  // Call it after the queue was added to the sender's list. Whether records became due or were
-  // refused before that.
-  bool LookAgain();
+  // Returns whether any queued record is already due or was rejected. Call it after adding the
+  // queue to the sender's list, because a send task that ran before then did not see this queue.
+  bool IsDueOrRejected();
 
   // --- for the send task, which runs on one thread at a time
-  // Settles. If the remaining records are due, or with `all`, adds the newest of them to `due`, so
-  // that the caller waits for it and thus for all.
+  // Reports the available results (see Settle). If the remaining records are due, or `all` is set,
+  // adds the newest one to `due`. Waiting for that record also waits for the earlier ones.
   void Collect(absl::Duration now, bool all, std::vector<PendingAppend>* due);
-  // Call it after the wait for what was collected at `now`. Settles and returns when the remaining
-  // records are due: kDueNow, a monotonic time, or InfiniteDuration when there are none.
+  // Reports the available results (see Settle), and returns the time at which the remaining records
+  // are due: kDueNow, a monotonic time, or InfiniteDuration if there are none. Call it after
+  // waiting for the records that Collect returned at `now`.
   absl::Duration FinishRound(absl::Duration now);
-  // True: the queue is empty, and the caller must remove it from the sender's list.
+  // Returns true if the queue is empty. The caller must then remove it from the sender's list.
   bool Delist();
 
   // --- for any thread
-  // Reports the records that are acknowledged or refused, up to the first that is neither.
+  // Reports the acknowledged and rejected records, up to the first that is still pending.
   void Settle();
-  // Settles, and reports `why` for the remaining records.
+  // Like Settle, and fails the remaining records with `why`.
   void Fail(const absl::Status& why);
-  // Settles, and reports `why` for the remaining records of this sink. Their later results are
-  // dropped.
+  // Like Settle, and fails this sink's remaining records with `why`. If those records are
+  // acknowledged or rejected later, the result is discarded.
   void Disown(const SendSink* sink, const absl::Status& why);
 
   static constexpr absl::Duration kDueNow = -absl::InfiniteDuration();
@@ -121,36 +124,38 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
     int64_t timestamp_ms;
   };
 
-  // Set due_ first.
+  // Adds a record to newer_. The caller must update due_ first.
   Queued Add(Send* send, Appended appended, int64_t timestamp_ms, const Config& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // `rest` is reported for records that are neither acknowledged nor refused. If it is OK, they
-  // stay.
+  // Reports the available results. If `rest` is an error, also fails all other records with it;
+  // otherwise they remain queued.
   void SettleLocked(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
-  // Reports the records of older_, up to the first that has no result yet. Returns their bytes.
+  // Reports the results of the records in older_, up to the first that has no result yet. Returns
+  // the total size of the reported records.
   int64_t ReportOlder(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
-  // If older_ is empty, moves newer_ there. False: there is nothing more to report.
+  // Moves newer_ to older_ if older_ is empty. Returns false if there is nothing more to report.
   bool TakeNewer(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
   void MoveNewer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_, mutex_);
   void Report(Pending* pending, absl::StatusOr<RecordMetadata> result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
-  void HandResults() ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
+  void FlushResults() ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
 
   const std::shared_ptr<Partition> partition_;
   const int32_t number_;
 
   Mutex report_mutex_;
   std::vector<Pending> older_ ABSL_GUARDED_BY(report_mutex_);
-  int64_t collected_end_ ABSL_GUARDED_BY(report_mutex_) = -1;  // of the current round, else -1
-  // These are handed to results_sink_ next.
+  // The end offset of the records that Collect selected in the current run of the send task, or -1.
+  int64_t collected_end_ ABSL_GUARDED_BY(report_mutex_) = -1;
+  // Results that are waiting to be passed to results_sink_.
   std::vector<SendResult> results_ ABSL_GUARDED_BY(report_mutex_);
   SendSink* results_sink_ ABSL_GUARDED_BY(report_mutex_) = nullptr;
 
   Mutex mutex_ ABSL_ACQUIRED_AFTER(report_mutex_);
   std::vector<Pending> newer_ ABSL_GUARDED_BY(mutex_);
-  bool is_waiting_ ABSL_GUARDED_BY(mutex_) = false;  // there are records in older_ or newer_
+  bool is_waiting_ ABSL_GUARDED_BY(mutex_) = false;  // older_ or newer_ is non-empty
   int64_t waiting_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  Config config_ ABSL_GUARDED_BY(mutex_);       // as of the last record
+  Config config_ ABSL_GUARDED_BY(mutex_);       // passed with the most recent record
   absl::Duration due_ ABSL_GUARDED_BY(mutex_);  // when the waiting records are due
   bool listed_ ABSL_GUARDED_BY(mutex_) = false;
 };
@@ -158,9 +163,10 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
 // The queues of one topic. Each is created when it is first used. Thread-safe.
 class SendQueues {
  public:
-  // Call it from one thread at a time, and before anybody asks for the partition's queue.
+  // Adds a slot for the next partition's queue. Must be called from one thread at a time, and
+  // before Of is called for that partition.
   void AddPartition() { queues_.Grow(); }
-  // The queue lives as long as this object. Takes a lock only to create it.
+  // Returns the partition's queue, which lives as long as this object. Locks only to create it.
   SendQueue* Of(Partition* partition, int32_t number);
 
  private:

@@ -1,7 +1,7 @@
-// What an engine needs to know of the other processes that share its log; shared/ implements it.
-// One of them is the owner, which has the lock and the usual engine. The others are guests: their
-// engine reads the files as that of a log that is only read, and their handles call the owner for
-// whatever would change the log.
+// Interfaces through which an engine communicates with the other processes of a shared log;
+// src/multiprocess implements them. The owner process holds the lock and runs the normal engine.
+// The other processes are guests: their engines read the files like a read-only log, and their
+// handles send every write to the owner.
 #pragma once
 
 #include <cstdint>
@@ -24,25 +24,26 @@ namespace eventlog::inline v1::internal {
 class TopicState;
 class WriteBatchState;
 
-// How long a call of a guest waits for an owner that stands still.
-enum class Patience {
-  kOfCall,
-  kOfDestructor,  // a second
-  kOfPoll,        // a moment, because a Poll has a time limit of its own
+// How long a guest's call waits for an unresponsive owner.
+enum class WaitPolicy {
+  kForCall,
+  kForDestructor,  // one second
+  kForPoll,        // very briefly, because Poll has its own timeout
 };
 
 // The records that a guest appends to one partition.
 struct GuestPart {
   const TopicState* topic = nullptr;
   int32_t partition = 0;
-  absl::Span<const ProducerRecord> records = {};  // checked. One alone, if it expects something
-  // The result: the offsets of the first records, which are stored, and why the others are not. OK
-  // and offsets missing: they were not tried, because another part is invalid.
+  absl::Span<const ProducerRecord> records = {};  // validated; a conditional record is sent alone
+  // The result of the append. `offsets` has one entry for each stored record, counting from the
+  // first, and `status` is the error for the remaining records. If offsets are missing but the
+  // status is OK, those records were skipped because another part of the request is invalid.
   std::vector<int64_t> offsets = {};
   absl::Status status = {};
 };
 
-// A record of a work queue that the owner has handed to a guest.
+// A work queue record that the owner has delivered to a guest.
 struct GuestJob {
   std::string topic;
   int32_t topic_id = 0;
@@ -52,53 +53,57 @@ struct GuestJob {
   int64_t timestamp_ms = 0;
   ShareHolder holder = 0;
   int32_t deliveries = 0;
-  std::string record;  // as format/record.h has it, not checked yet
+  std::string record;  // encoded as in format/record.h; not validated yet
 };
 
-// A consumer of a guest, as the owner knows it. The owner wakes the guest when its partitions have
-// records, and tells its Membership what the group decides. Does nothing after a take-over.
-class ConsumerSeat {
+// The registration of a guest's consumer with the owner process. The owner wakes the guest when the
+// consumer's partitions have new records, and sends assignment changes to the consumer's
+// Membership. The registration has no effect once this process has become the owner.
+class ConsumerRegistration {
  public:
-  virtual ~ConsumerSeat() = default;
-  // Not OK: the next owner has refused it. Another consumer has taken the group, for example.
+  virtual ~ConsumerRegistration() = default;
+  // Fails if a new owner rejected the registration after a failover, for example because another
+  // exclusive consumer has joined the group.
   virtual absl::Status Check() const = 0;
   virtual void SetPartitions(std::vector<TopicPartition> partitions) = 0;
-  // Call it after Membership::Follow.
+  // Tells the owner that the consumer has applied its assignment changes. Call it after
+  // Membership::Follow.
   virtual void NoteFollowed() = 0;
 };
 
-// A share consumer of a guest, as the owner knows it. Thread-safe.
-class WorkerSeat {
+// The registration of a guest's share consumer with the owner. Thread-safe.
+class WorkerRegistration {
  public:
-  virtual ~WorkerSeat() = default;
-  // Asks the owner for jobs, inside the gate. Returns none while there is no owner that answers.
-  // Call Sharing::LetGo for each of their holders. Errors as ShareConsumer::Poll.
+  virtual ~WorkerRegistration() = default;
+  // Requests jobs from the owner. The caller must hold a Call (see call.h). Returns no jobs while
+  // no owner responds. The caller must later call Sharing::ReleaseHolder with each job's `holder`.
+  // Fails like ShareConsumer::Poll.
   virtual absl::StatusOr<std::vector<GuestJob>> Take() = 0;
   // Whether Take may return a job or an error.
-  virtual bool has_news() const = 0;
-  // Is notified when that becomes true. So are the engine's sleepers().
+  virtual bool has_updates() const = 0;
+  // Notified, like the engine's sleepers(), when has_updates becomes true.
   virtual WaitSet* waiters() = 0;
 };
 
-// The owner, as a guest calls it. Call these inside the gate and without a lock: they leave it
-// while they wait. They go on with the next owner, which may be this process, and store nothing
-// twice. Errors as the public functions with these names, and as LogOptions::shared says.
-// Thread-safe.
-class Owner {
+// A guest's client for the owner process. The caller must hold a Call (see call.h) and no lock,
+// because the methods leave the gate while they wait for the owner. After a failover they continue
+// with the new owner, which may be this process, and never store a write twice. They fail like the
+// public functions of the same names, and as documented for LogOptions::shared. Thread-safe.
+class OwnerClient {
  public:
-  virtual ~Owner() = default;
+  virtual ~OwnerClient() = default;
 
-  // One part for each partition. Records without a timestamp get `wall_ms`. An error is that of all
-  // records without an offset.
+  // Appends records to several partitions, with one GuestPart per partition. Records without a
+  // timestamp use `wall_ms`. A returned error applies to all records that received no offset.
   virtual absl::Status Append(absl::Span<GuestPart> parts, int64_t wall_ms) = 0;
-  // For records that are checked, with the partition of each.
+  // Appends validated records. `partitions` holds the partition of each record.
   virtual absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
                                  absl::Span<const ProducerRecord> records, int64_t wall_ms,
                                  std::vector<RecordMetadata>* metadata) = 0;
   virtual absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
-                             Patience patience) = 0;
+                             WaitPolicy wait_policy) = 0;
 
-  // The guest's engine shows these changes when they return.
+  // These changes are visible in the guest's engine when the call returns.
   virtual absl::Status OpenTopic(std::string_view name, const TopicOptions& options,
                                  bool must_be_new) = 0;
   virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options) = 0;
@@ -113,16 +118,19 @@ class Owner {
   virtual absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) = 0;
   virtual absl::Status RunMaintenance(absl::Duration budget) = 0;
   virtual absl::Status Reopen() = 0;
-  // As far as this guest knows. Does not wait.
+  // Returns whether the owner accepts writes, according to its last known state. Does not block.
   virtual absl::Status CheckWritable() const = 0;
 
-  // Errors as Log::NewConsumer and Log::NewShareConsumer. Unavailable: this process has become the
-  // owner meanwhile, so make the consumer again. `member` may be null, and must outlive the seat.
-  virtual absl::StatusOr<std::unique_ptr<ConsumerSeat>> Join(
+  // These register a consumer or a share consumer with the owner. They fail like Log::NewConsumer
+  // and Log::NewShareConsumer. They fail with Unavailable if this process has become the owner; the
+  // caller must then create the consumer again. `member` may be null, and must outlive the
+  // registration.
+  virtual absl::StatusOr<std::unique_ptr<ConsumerRegistration>> Join(
       const ConsumerOptions& options, absl::Span<const std::shared_ptr<TopicState>> named,
       Membership* member) = 0;
-  virtual absl::StatusOr<std::unique_ptr<WorkerSeat>> Join(const ShareConsumerOptions& options) = 0;
-  // As Queues::Release and SetAside. A job is accepted by a Write.
+  virtual absl::StatusOr<std::unique_ptr<WorkerRegistration>> Join(
+      const ShareConsumerOptions& options) = 0;
+  // Like Queues::Release and WriteDeadLetter. To accept a job, use Write.
   virtual absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
                                absl::Duration delay) = 0;
   virtual absl::Status Reject(const HeldRecord& job, std::string_view dead_letter_topic,
@@ -133,24 +141,28 @@ class Owner {
 class Sharing {
  public:
   struct Counts {
-    int64_t guests = 0;      // of this process, if it is the owner
-    bool has_owner = false;  // that takes changes, as far as this process knows
+    int64_t guests = 0;  // number of guests, if this process is the owner
+    // Whether the log currently has a responsive owner, according to this process's latest
+    // information.
+    bool has_owner = false;
   };
 
   virtual ~Sharing() = default;
 
-  virtual Owner* owner() = 0;
-  // A new owner lets nobody join or change a group until the members of its guests have come back.
-  // This waits for that, two seconds at most.
+  virtual OwnerClient* owner_client() = 0;
+  // After a failover, the new owner allows no joining or changing of groups until the guests have
+  // restored their group memberships. This function waits for that. The owner gives the guests two
+  // seconds by default, and this function gives up after twice that time.
   virtual void AwaitGuests() = 0;
-  // The ConsumerRecords with the jobs of this holder has gone.
-  virtual void LetGo(ShareHolder holder) = 0;
+  // Releases the unacknowledged jobs that one poll delivered under the id `holder`. Called when the
+  // poll's ConsumerRecords is cleared or destroyed.
+  virtual void ReleaseHolder(ShareHolder holder) = 0;
   virtual Counts Count() const = 0;
 
-  // The log closes. Completes the records of producers and ends the calls that wait for the
-  // owner: at the latest after `timeout`. Then shuts the gate and serves no guest any more.
+  // Called when the log closes. First sends the producers' queued records and ends the calls that
+  // are waiting for the owner, within `timeout`. Then rejects new calls and stops serving guests.
   virtual void Stop(absl::Duration timeout) = 0;
-  // Call it after Stop, right before the lock is released.
+  // Call it after Stop, right before the lock on the log's directory is released.
   virtual void Leave() = 0;
 };
 

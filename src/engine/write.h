@@ -1,5 +1,5 @@
-// One Log::Write, in steps. So the one thread that serves the guests of a shared log can let the
-// writes of several share a sync.
+// Implements one Log::Write as separate steps, so that the owner of a shared log can combine the
+// writes of several guests into one group commit.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Call Prepare, then Run or RunTogether, then Finish, all inside the gate. Errors as Log::Write.
+// Call Prepare, then Run or RunTogether, then Finish, all while holding a Call. Fails like
+// Log::Write.
 class BatchWrite {
  public:
   // The batch must not be empty, and must outlive this object.
@@ -26,17 +27,17 @@ class BatchWrite {
         records_(batch.records().size()),
         expectations_(engine->journal()) {}
 
-  // Checks the batch and makes its parts.
+  // Validates the batch and splits it into one WritePart per partition.
   absl::Status Prepare();
-  // For the write of a guest, after Prepare: its receipt, and the time by its wall clock.
+  // For a guest's write, sets the guest's receipt and wall-clock time. Call it after Prepare.
   void SetGuest(Receipt* receipt, int64_t wall_ms);
   const std::vector<WritePart>& parts() const { return parts_; }
 
   absl::Status Run() { return engine_->WriteParts(&parts_, expectations_, now_, sync_); }
-  // For a log on disk. Returns the result of each.
+  // Runs the writes in one group commit and returns each result. Not for memory logs.
   static std::vector<absl::Status> RunTogether(absl::Span<BatchWrite* const> writes);
 
-  // Call it when the write has succeeded. `metadata` may be null.
+  // Call it after the write has succeeded. `metadata` may be null.
   absl::Status Finish(std::vector<RecordMetadata>* metadata);
 
  private:
@@ -51,7 +52,7 @@ class BatchWrite {
   OffsetRecords commits_;
   Acknowledgements accepted_;
   Expectations expectations_;
-  std::vector<WritePart> parts_;  // of the records, then of the commits, then of accepted_
+  std::vector<WritePart> parts_;  // in order: the records, the commits, accepted_
   std::size_t commits_at_ = 0;
   LogMoment now_;
   bool sync_ = false;

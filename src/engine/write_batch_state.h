@@ -1,6 +1,6 @@
-// The contents of a WriteBatch: copies of records, with all their bytes in one string, offsets to
-// commit, expected versions, and records of share consumers to accept. All of them are numbered
-// together, in the order in which they were added.
+// The contents of a WriteBatch: records to append, offsets to commit, expected versions, and jobs
+// to accept. The bytes of all records are copied into one string. Each entry's `element` is its
+// index in the whole batch, in insertion order.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ class TopicState;
 
 class WriteBatchState {
  public:
-  // Bytes in the arena, by position, because the arena moves when it grows.
+  // A range of arena_. It stores a position, not a pointer, because arena_ moves when it grows.
   struct ArenaBytes {
     std::size_t begin = 0;
     std::size_t size = 0;
@@ -30,7 +30,7 @@ class WriteBatchState {
   };
   struct RecordEntry {
     std::size_t element = 0;
-    std::shared_ptr<TopicState> topic;  // null: a handle without a topic
+    std::shared_ptr<TopicState> topic;  // null for an empty Topic handle
     ArenaBytes key;
     ArenaBytes value;
     ArenaBytes headers;  // encoded
@@ -42,7 +42,7 @@ class WriteBatchState {
   };
   struct VersionEntry {
     std::size_t element = 0;
-    std::shared_ptr<TopicState> topic;  // null: a handle without a topic
+    std::shared_ptr<TopicState> topic;  // null for an empty Topic handle
     ArenaBytes key;
     int64_t version = kNoValue;
   };
@@ -67,15 +67,15 @@ class WriteBatchState {
   const std::vector<CommitEntry>& commits() const { return commits_; }
   const std::vector<VersionEntry>& versions() const { return versions_; }
   const std::vector<AcceptEntry>& accepts() const { return accepts_; }
-  // The record of an entry of this object. Valid until the next Append or Clear.
+  // Returns the record of one of this batch's entries. Valid until the next Append or Clear.
   ProducerRecord View(const RecordEntry& entry) const;
   BytesView KeyOf(const VersionEntry& entry) const { return At(entry.key); }
   std::size_t size() const {
     return records_.size() + commits_.size() + versions_.size() + accepts_.size();
   }
-  // The most that the encoded elements take.
+  // Upper bound of the encoded size of all elements.
   std::size_t bytes() const { return bytes_; }
-  // InvalidArgument (kRecordTooLarge): that is more than max_write_bytes.
+  // Fails with InvalidArgument (kRecordTooLarge) if bytes() exceeds max_write_bytes.
   absl::Status CheckSize(const LogOptions& limits) const;
 
  private:

@@ -25,7 +25,7 @@ ArenaChunkHeader LoadChunkHeader(const char* from) {
   return header;
 }
 
-// The seed of the hash comes from the generation that the header itself names.
+// The checksum is seeded with the generation that is stored in the header itself.
 absl::StatusOr<ArenaChunkHeader> DecodeChunkHeader(std::string_view slot, const Uuid& log_id) {
   const auto generation = LoadLe<uint64_t>(slot.data() + 8);
   EVENTLOG_RETURN_IF_ERROR(CheckHeader(slot.substr(0, kPublishedAt), kArenaChunkFormat,
@@ -33,7 +33,8 @@ absl::StatusOr<ArenaChunkHeader> DecodeChunkHeader(std::string_view slot, const 
   return LoadChunkHeader(slot.data());
 }
 
-// Checks the hash chain through the records. CheckFrame checks their contents.
+// Recomputes the chained hash of the records, compares it with `published`, and counts the records.
+// CheckFrame validates their contents.
 absl::Status CheckChain(std::string_view records, uint64_t chain, uint64_t published,
                         int32_t* record_count) {
   *record_count = 0;
@@ -43,7 +44,8 @@ absl::Status CheckChain(std::string_view records, uint64_t chain, uint64_t publi
     chain = ChainRecord(chain, before.substr(0, before.size() - left.size()));
   }
   if (PublishedWord(records.size(), chain) == published) return absl::OkStatus();
-  return Corrupt("arena chunk", "records and published hash do not match");
+  return Corrupt("arena chunk",
+                 "the checksum of its records does not match the one stored in its slot");
 }
 
 }  // namespace
@@ -72,13 +74,14 @@ absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
   if (chunk.generation < generation) return std::nullopt;
   *header = chunk;
   if (chunk.generation > generation) {
-    return Corrupt("arena chunk", fmt::format("has generation {}, but the log's newest is {}",
-                                              chunk.generation, generation));
+    return Corrupt("arena chunk",
+                   fmt::format("has generation {}, but the log's newest generation is {}",
+                               chunk.generation, generation));
   }
   const std::size_t bytes = published & kLengthMask;
   const std::string_view units = file.substr(kArenaTableBytes + index * kArenaUnitBytes);
   if (bytes == 0 || bytes > chunk.chunk_bytes || chunk.chunk_bytes > units.size()) {
-    return Corrupt("arena chunk", "impossible lengths");
+    return Corrupt("arena chunk", "the chunk size or the total record size is out of range");
   }
   JournalFrame frame;
   frame.topic_id = chunk.topic_id;

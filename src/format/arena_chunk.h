@@ -1,30 +1,32 @@
-// A file of the arena: a table of slots, then as many units of space. It has exactly 1,052,672
-// bytes.
+// An arena file consists of a table of 64 slots, followed by one 16 KiB unit of record space per
+// slot. Its size is exactly 1,052,672 bytes.
 //
 //      | slot 0 | slot 1 | ... | slot 63 | unit 0 (16 KiB) | unit 1 | ... | unit 63 |
 //
-// A chunk is one unit or four consecutive ones. The slot of its first unit, 64 bytes, describes it:
+// A chunk occupies one unit or four consecutive units. Its header is in the 64-byte slot of its
+// first unit:
 //
 //       0  u32  magic              "ELAC"
 //       4  u16  version            1
 //       6  u16  header_bytes       56
-//       8  u64  generation         of the checkpoint under which it was begun
+//       8  u64  generation         of the checkpoint when the chunk was started
 //      16  i32  topic_id
 //      20  i32  partition
-//      24  i64  base_offset        of the first record; the others have deltas against it
-//      32  i64  base_timestamp_ms  the timestamps are deltas against it
+//      24  i64  base_offset        of the first record; record offsets are relative to it
+//      32  i64  base_timestamp_ms  record timestamps are relative to it
 //      40  i32  leader_epoch
 //      44  u32  chunk_bytes        a multiple of 16,384
-//      48  u64  header_hash        over [0, 48), under the seed of the generation in it
+//      48  u64  header_hash        over [0, 48), seeded with the header's generation
 //
-// Then comes the one word that changes while the chunk is written, `published`, a u64. Its low 24
-// bits say how many bytes of records count, its high 40 bits are the low ones of their chain. Zero:
-// nothing is published, and the header may be half written.
+// The header is followed by the u64 field `published`, the only field of the slot that changes
+// while the chunk is written. Its low 24 bits are the number of valid record bytes in the chunk.
+// Its high 40 bits are the low bits of the chained hash of those records. Zero means that no record
+// is published, and that the header may be incomplete.
 //
-// The chunk holds records in Kafka's encoding, never compressed. Their hash chain begins with the
-// header's hash; each record is hashed with the chain before it as the seed. So a single store to
-// `published` publishes a record, and the record is valid only in this chunk and in this use of it
-// (R18).
+// The chunk holds records in Kafka's encoding, never compressed. The chained hash starts as the
+// header's hash. Each record is then hashed with the previous value as the seed. So a single store
+// to `published` makes a record valid. The record fails verification in any other chunk, and after
+// this chunk is reused (R18).
 #pragma once
 
 #include <cstddef>
@@ -46,7 +48,8 @@ inline constexpr std::size_t kArenaSlots = 64;
 inline constexpr std::size_t kArenaUnitBytes = 16 << 10;
 inline constexpr std::size_t kArenaTableBytes = kArenaSlots * kArenaSlotBytes;
 inline constexpr std::size_t kArenaFileBytes = kArenaTableBytes + kArenaSlots * kArenaUnitBytes;
-// Where a slot has `published`, the only field that changes after the header is written.
+// Byte offset of the `published` field in a slot. It is the only field that changes after the
+// header is written.
 inline constexpr std::size_t kPublishedAt = 56;
 
 struct ArenaChunkHeader {
@@ -59,22 +62,25 @@ struct ArenaChunkHeader {
   uint32_t chunk_bytes = 0;  // a multiple of kArenaUnitBytes
 };
 
-// Writes the header to a slot whose `published` is zero. Returns the start of the hash chain.
+// Writes the chunk header to `slot`, whose `published` field must be zero. Returns the header's
+// hash, which is the seed for hashing the chunk's first record.
 uint64_t StoreArenaChunkHeader(char* slot, const ArenaChunkHeader& header, const Uuid& log_id);
-// The chain's value after `record`.
+// Returns the chunk's chained hash after `record` is appended. `chain` is its previous value.
 inline uint64_t ChainRecord(uint64_t chain, std::string_view record) {
   return Hash64(record, chain);
 }
-// The value of `published` for this many bytes of records, which must be fewer than 16 MiB.
+// Returns the value of a slot's `published` field for `bytes` bytes of records with the chained
+// hash `chain`. `bytes` must be less than 16 MiB.
 inline uint64_t PublishedWord(std::size_t bytes, uint64_t chain) { return chain << 24 | bytes; }
 
-// Returns the records that slot `index` of an arena file published in this generation, as a frame,
-// or nullopt when there are none. `file` has kArenaFileBytes. DataLoss (kCorruptData): the slot or
-// its records are damaged, or its generation is newer than `generation`; Unimplemented
-// (kNewerFormat).
+// Returns the records of the chunk in slot `index` of an arena file, as a journal frame. Returns
+// nullopt if the chunk has no published records, or is from a generation before `generation`.
+// `file` must have kArenaFileBytes. Fails with DataLoss (kCorruptData) if the slot or its records
+// are corrupt, or if its generation is newer than `generation`. Fails with Unimplemented
+// (kNewerFormat) for a newer format version.
 //
-// *header is set to the chunk's header when that is valid and of no earlier generation, even if the
-// records are damaged; otherwise to nullopt.
+// Sets *header to the chunk's header if the header is valid and not from an earlier generation,
+// even if the records are corrupt. Otherwise sets it to nullopt.
 absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
     std::string_view file, std::size_t index, uint64_t generation, const Uuid& log_id,
     std::optional<ArenaChunkHeader>* header);

@@ -16,16 +16,17 @@ namespace {
 
 constexpr HeaderFormat kSmallCatalog = {"catalog", kCatalogFormat.magic, 1, 56};
 constexpr HeaderFormat kHandedOverCatalog = {"catalog", kCatalogFormat.magic, 2, 56};
-constexpr std::size_t kMinTopicBytes = 40;  // with an empty name and no configs
-constexpr std::size_t kMinConfigBytes = 8;  // two lengths
+constexpr std::size_t kMinTopicBytes = 40;  // size of a topic with an empty name and no configs
+constexpr std::size_t kMinConfigBytes = 8;  // size of a config with an empty name and value
 
-// Names the first impossible value in the catalog, or returns null.
+// Returns a description of the first invalid value in the catalog, or null if all are valid.
 const char* Problem(const CatalogFile& catalog) {
   std::unordered_set<std::string_view> names;
   int32_t last_id = -1;
   for (const CatalogTopic& topic : catalog.topics) {
-    if (topic.id <= last_id || topic.id >= catalog.next_topic_id) return "topic id";
-    if (topic.partitions < 1) return "partition count";
+    if (topic.id <= last_id || topic.id >= catalog.next_topic_id)
+      return "topic id is out of order or out of range";
+    if (topic.partitions < 1) return "partition count is less than 1";
     if (topic.name.empty()) return "empty name";
     if (!names.insert(topic.name).second) return "duplicate name";
     last_id = topic.id;
@@ -64,7 +65,8 @@ bool ReadTopic(ByteReader* reader, CatalogTopic* topic) {
   return reader->ok();
 }
 
-// The header, room for a proof if the format has one, and the topics.
+// Encodes the header, space for the proof if this format version has one, and the topics. `at_36`
+// is the value of the header's room_bytes field.
 std::string EncodeTopics(const CatalogFile& catalog, const HeaderFormat& format, uint32_t at_36) {
   EVENTLOG_ASSERT(Problem(catalog) == nullptr);
   const std::size_t body_at =
@@ -85,7 +87,8 @@ std::string EncodeTopics(const CatalogFile& catalog, const HeaderFormat& format,
   return bytes;
 }
 
-// Of a file whose topics end at `begin`, before any change.
+// Returns the CatalogRoom of a file that has no appended changes yet. Its topics end at position
+// `begin`.
 CatalogRoom EmptyRoom(std::string_view file, std::size_t begin) {
   const auto header_hash = LoadLe<uint64_t>(file.data() + kCatalogHeaderBytes - sizeof(uint64_t));
   const auto at = static_cast<int64_t>(begin);
@@ -95,30 +98,32 @@ CatalogRoom EmptyRoom(std::string_view file, std::size_t begin) {
 absl::Status DecodeTopics(std::string_view header, std::string_view body, CatalogFile* catalog) {
   const auto topic_count = LoadLe<uint32_t>(header.data() + 28);
   if (Hash64(body) != LoadLe<uint64_t>(header.data() + 40)) {
-    return Corrupt("catalog", "body hash does not match");
+    return Corrupt("catalog", "body checksum mismatch");
   }
   if (topic_count > body.size() / kMinTopicBytes) {
-    return Corrupt("catalog", "impossible topic count");
+    return Corrupt("catalog", "the topic count in the header is too large for the file");
   }
   std::copy_n(header.data() + 8, catalog->log_id.bytes.size(), catalog->log_id.bytes.begin());
   catalog->next_topic_id = LoadLe<int32_t>(header.data() + 24);
   catalog->topics.resize(topic_count);
   ByteReader reader(body);
   for (CatalogTopic& topic : catalog->topics) {
-    if (!ReadTopic(&reader, &topic)) return Corrupt("catalog", "a topic does not fit");
+    if (!ReadTopic(&reader, &topic)) return Corrupt("catalog", "a topic entry is truncated");
   }
-  if (reader.remaining() != 0) return Corrupt("catalog", "bytes after the last topic");
-  if (catalog->next_topic_id < 0) return Corrupt("catalog", "impossible next topic id");
+  if (reader.remaining() != 0) return Corrupt("catalog", "trailing bytes after the last topic");
+  if (catalog->next_topic_id < 0)
+    return Corrupt("catalog", "next_topic_id in the header is negative");
   return absl::OkStatus();
 }
 
 absl::Status CheckTopics(const CatalogFile& catalog) {
   const char* const problem = Problem(catalog);
   return problem == nullptr ? absl::OkStatus()
-                            : Corrupt("catalog", fmt::format("impossible {}", problem));
+                            : Corrupt("catalog", fmt::format("invalid topic entry: {}", problem));
 }
 
-// The fields of the change at room->next, which moves behind it. nullopt: there is no whole one.
+// Returns the fields of the appended change at room->next, and advances room->next past it. Returns
+// nullopt if that change is incomplete.
 std::optional<std::string_view> TakeChange(std::string_view file, CatalogRoom* room) {
   const std::string_view rest = file.substr(static_cast<std::size_t>(room->next));
   ByteReader reader(rest);
@@ -131,7 +136,8 @@ std::optional<std::string_view> TakeChange(std::string_view file, CatalogRoom* r
   return fields;
 }
 
-// Removed topics go at the end, all at once: one by one would take the square of their number.
+// Applies the appended changes to *catalog. Deleted topics are erased together at the end, because
+// erasing them one by one would take quadratic time.
 absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogRoom* room) {
   std::set<int32_t> removed;
   while (const std::optional<std::string_view> fields = TakeChange(file, room)) {
@@ -145,7 +151,8 @@ absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogR
       is_possible = ReadTopic(&reader, &topic) && !removed.contains(topic.id) &&
                     PutCatalogTopic(std::move(topic), catalog);
     }
-    if (!is_possible) return Corrupt("catalog", "impossible change");
+    if (!is_possible)
+      return Corrupt("catalog", "an appended topic change is truncated or has an invalid topic id");
   }
   std::erase_if(catalog->topics, [&](const CatalogTopic& one) { return removed.contains(one.id); });
   if (file.find_first_not_of('\0', static_cast<std::size_t>(room->next)) != file.npos) {
@@ -156,7 +163,9 @@ absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogR
   proven.next = LoadLe<int64_t>(proof.data());
   if (proof != EncodeCatalogProof(proven)) return absl::OkStatus();
   if (proven.next > room->next || proven.next < room->proven) {
-    return Corrupt("catalog", fmt::format("the change at byte {} is not whole", room->next));
+    return Corrupt("catalog",
+                   fmt::format("the topic change at byte {} is incomplete, although it was fsynced",
+                               room->next));
   }
   room->proven = proven.next;
   return absl::OkStatus();
@@ -217,13 +226,13 @@ absl::StatusOr<CatalogFile> DecodeCatalogAndRoom(std::string_view bytes, Catalog
   const auto at_36 = LoadLe<uint32_t>(bytes.data() + 36);
   const std::size_t body_at = kCatalogHeaderBytes + (has_room ? kCatalogProofBytes : 0);
   if (bytes.size() != uint64_t{body_at} + body_bytes + (has_room ? at_36 : 0)) {
-    return Corrupt("catalog", "impossible length");
+    return Corrupt("catalog", "the file size does not match the sizes in its header");
   }
   CatalogFile catalog;
   if (!has_room) catalog.hand_over = static_cast<HandOver>(at_36);
   if (is_handed_over == (catalog.hand_over == HandOver::kNone) ||
       catalog.hand_over > HandOver::kDone) {
-    return Corrupt("catalog", "impossible hand-over");
+    return Corrupt("catalog", "invalid state of the hand-over to Kafka in the header");
   }
   EVENTLOG_RETURN_IF_ERROR(DecodeTopics(bytes, bytes.substr(body_at, body_bytes), &catalog));
   EVENTLOG_RETURN_IF_ERROR(CheckTopics(catalog));

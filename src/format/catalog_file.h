@@ -1,22 +1,24 @@
-// The catalog lists the topics with their names and configs. Only the catalog holds names; all
-// other files hold ids. A small one is replaced atomically, as a whole. A large one has room behind
-// its topics, where changes are added until it is full.
+// The catalog lists the topics with their names and configs. Only the catalog holds topic names;
+// all other files refer to topics by id. A small catalog is replaced atomically on every change. A
+// large one has reserved space ("room") after its topics, and changes are appended there until it
+// is full.
 //
 //       0  u32   magic          "ELCT"
 //       4  u16   version        3
 //       6  u16   header_bytes   56
 //       8  uuid  log_uuid       the same as the checkpoint's
-//      24  i32   next_topic_id  above every id ever used (R13), but those of the changes
+//      24  i32   next_topic_id  above every id ever used (R13), except those in the changes
 //      28  u32   topic_count
 //      32  u32   body_bytes     of the topics
-//      36  u32   room_bytes     behind them, to the end of the file
+//      36  u32   room_bytes     after the topics, to the end of the file
 //      40  u64   body_hash      over the topics
 //      48  u64   header_hash    over [0, 48)
 //
-// then the proof, which is written over when a change has been synced. One whose hash is wrong was
-// torn, and proves nothing.
+// then the proof, which records how many of the appended changes are durable. It is overwritten
+// after each change has been fsynced. A proof with a wrong checksum is a torn write, and is
+// ignored.
 //
-//       0  u64   proven_bytes   the changes up to this place in the file were synced
+//       0  u64   proven_bytes   the changes up to this file position were fsynced
 //       8  u64   proof_hash     over proven_bytes, with header_hash as the seed
 //
 // then the topics, sorted by id. A string is a u32 length and its bytes.
@@ -29,17 +31,18 @@
 //      config_count  u32
 //      each config   two strings: its name in Kafka's spelling, and its value, if it was set
 //
-// then the changes, one after another, and zeros. The first change that is not whole ends them: it
-// is damage if the proof covers it, and otherwise was never acknowledged.
+// then the changes, followed by zeros. The first incomplete change ends the list. If it starts
+// before proven_bytes, the file is corrupt. Otherwise that change was never acknowledged.
 //
 //      bytes         u32, of the next two fields
 //      removed_id    i32, -1: none
-//      topics        each is new, or takes the place of the one with its id
-//      hash          u64, over all that; the seed is the hash of the change before, or header_hash
+//      topics        each is new, or replaces the topic with the same id
+//      hash          u64, over the above; seeded with the previous change's hash, or header_hash
 //
-// A small catalog has version 1, so that older programs open it: it has no proof and no room. That
-// of a log that is handed over has version 2, so that they do not. It is like version 1, with 1 in
-// the place of room_bytes while another system is taking the place of the log, and 2 afterwards.
+// A small catalog has version 1, without proof and room, so that older releases can open it. The
+// catalog of a log that is handed over to Kafka has version 2, so that older releases reject it.
+// Version 2 is like version 1, except that the room_bytes field is 1 while the hand-over is in
+// progress, and 2 afterwards.
 #pragma once
 
 #include <cstdint>
@@ -59,7 +62,7 @@ inline constexpr HeaderFormat kCatalogFormat = {"catalog", Magic("ELCT"), 3, 56}
 inline constexpr std::size_t kCatalogHeaderBytes = kCatalogFormat.header_bytes;
 inline constexpr std::size_t kCatalogProofBytes = 16;
 
-// Whether the name belongs to the log itself. Users cannot create such a topic.
+// Returns whether the name is reserved for internal topics, which users cannot create.
 inline bool IsReservedTopic(std::string_view name) { return name.starts_with("__"); }
 
 struct CatalogTopic {
@@ -68,11 +71,12 @@ struct CatalogTopic {
   int32_t partitions = 1;
   int64_t created_ms = 0;
   std::string name;
-  std::vector<std::pair<std::string, std::string>> configs;  // those that were set; Kafka's names
+  // The explicitly set configs, as pairs of a Kafka config name and a value.
+  std::vector<std::pair<std::string, std::string>> configs;
   friend bool operator==(const CatalogTopic&, const CatalogTopic&) = default;
 };
 
-// Whether another system takes the place of the log, which is only read then.
+// State of the log's migration to another system. Once it has begun, the log is read-only.
 enum class HandOver : uint32_t { kNone = 0, kBegun = 1, kDone = 2 };
 
 struct CatalogFile {
@@ -83,40 +87,47 @@ struct CatalogFile {
   friend bool operator==(const CatalogFile&, const CatalogFile&) = default;
 };
 
-// What is changed at once.
+// One atomic change of the catalog.
 struct CatalogChange {
-  std::vector<CatalogTopic> topics = {};  // new ones have rising ids, from next_topic_id on
+  // Topics to add or replace. New topics must have ascending ids, starting at or above
+  // next_topic_id.
+  std::vector<CatalogTopic> topics = {};
   std::optional<int32_t> removed_id = {};
 };
 
-// Where a file takes changes. The numbers are places in it, and 0 for a file without room.
+// The space that a catalog file reserves for appended changes. `proven`, `next` and `end` are file
+// positions, and are 0 if the file has no such space.
 struct CatalogRoom {
-  int64_t proven = 0;  // the end of the changes that the proof covers
-  int64_t next = 0;    // the end of all changes
-  int64_t end = 0;     // of the zeros behind them; `next` if there is anything else
+  int64_t proven = 0;  // end of the changes that are known to be fsynced
+  int64_t next = 0;    // end of all changes; the next one is written here
+  int64_t end = 0;     // end of the free space; equals `next` if that space is not all zeros
   uint64_t header_hash = 0;
   uint64_t last_hash = 0;
 };
 
-// Without room.
+// Encodes a catalog without reserved space.
 std::string EncodeCatalog(const CatalogFile& catalog);
-// With `room_bytes` for changes, which `room` gets the place of. The log must not be handed over.
+// Encodes a catalog with `room_bytes` reserved for appended changes, and sets *room to the position
+// of that space. catalog.hand_over must be kNone.
 std::string EncodeCatalogWithRoom(const CatalogFile& catalog, uint32_t room_bytes,
                                   CatalogRoom* room);
-// The bytes to write at room->next, which moves behind them, if need be beyond room->end.
+// Encodes a change, which the caller writes at the old value of room->next. Advances room->next; if
+// it passes room->end, the change does not fit.
 std::string EncodeCatalogChange(const CatalogChange& change, CatalogRoom* room);
-// The bytes to write behind the header when all changes are synced.
+// Encodes the proof, which records that all changes up to room.next are durable. Write it after the
+// header, once those changes are fsynced.
 std::string EncodeCatalogProof(const CatalogRoom& room);
 
-// The catalog with its changes made. DataLoss (kCorruptData) also for ids that are not below
-// next_topic_id, duplicate ids or names, and partitions < 1.
+// Decodes the catalog and applies its appended changes. Returns DataLoss (kCorruptData) if the file
+// is malformed, a topic id is not below next_topic_id, an id or name occurs twice, or a topic has
+// no partitions.
 absl::StatusOr<CatalogFile> DecodeCatalog(std::string_view bytes);
 absl::StatusOr<CatalogFile> DecodeCatalogAndRoom(std::string_view bytes, CatalogRoom* room);
 
-// Null: the catalog has no such topic.
+// Returns null if the catalog has no such topic.
 const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id);
-// Adds the topic, or puts it in the place of the one with its id. False, and nothing has changed:
-// its id is neither there nor new.
+// Adds the topic, or replaces the one with the same id. Returns false, without changing anything,
+// if no topic has the id and it cannot be assigned, for example because it is below next_topic_id.
 bool PutCatalogTopic(CatalogTopic topic, CatalogFile* catalog);
 
 }  // namespace eventlog::inline v1::internal

@@ -27,7 +27,8 @@ std::string Begin(Kind kind) {
 
 absl::StatusOr<Change> DecodeTopic(std::string_view bytes) {
   EVENTLOG_ASSIGN_OR_RETURN(CatalogFile catalog, DecodeCatalog(bytes));
-  if (catalog.topics.size() != 1) return Corrupt(kWhat, "not one topic");
+  if (catalog.topics.size() != 1)
+    return Corrupt(kWhat, "a topic change must contain exactly one topic");
   return std::move(catalog.topics.front());
 }
 
@@ -38,7 +39,8 @@ absl::StatusOr<Change> DecodeLogStarts(ByteReader* reader) {
     start.topic_id = reader->Read<int32_t>();
     start.partition = reader->Read<int32_t>();
     start.offset = reader->Read<int64_t>();
-    if (!reader->ok() || start.offset < 0) return Corrupt(kWhat, "impossible log start");
+    if (!reader->ok() || start.offset < 0)
+      return Corrupt(kWhat, "a log start offset is truncated or negative");
   }
   return log_starts;
 }
@@ -49,7 +51,7 @@ absl::StatusOr<Change> DecodeQueues(ByteReader* reader) {
     ShareSnapshot& queue = queues.emplace_back();
     EVENTLOG_ASSIGN_OR_RETURN(queue.key, DecodeShareStateKey(reader->ReadString()));
     EVENTLOG_ASSIGN_OR_RETURN(queue.unfinished, DecodeShareRanges(reader->ReadString()));
-    if (!reader->ok()) return Corrupt(kWhat, "impossible length");
+    if (!reader->ok()) return Corrupt(kWhat, "the state of a work queue is truncated");
   }
   return queues;
 }
@@ -111,7 +113,8 @@ absl::StatusOr<Change> DecodeChange(std::string_view bytes) {
       return DecodeTopic(rest);
     case Kind::kDeletedTopic: {
       const DeletedTopic topic = {reader.Read<int32_t>()};
-      if (!reader.ok() || reader.remaining() != 0) return Corrupt(kWhat, "impossible length");
+      if (!reader.ok() || reader.remaining() != 0)
+        return Corrupt(kWhat, "a topic deletion must contain exactly one 4-byte topic id");
       return topic;
     }
     case Kind::kLogStarts:
@@ -119,7 +122,7 @@ absl::StatusOr<Change> DecodeChange(std::string_view bytes) {
     case Kind::kQueues:
       return DecodeQueues(&reader);
   }
-  return Corrupt(kWhat, "unknown kind");
+  return Corrupt(kWhat, "unknown kind of replicated change");
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,5 @@
-// A change of a log that its replicas make too. Each begins with version u16 and kind u8. Then:
+// A change that is replicated to all replicas of a log. It begins with a u16 version and a u8 kind.
+// The rest depends on the kind:
 //
 //      records        journal frames, as in a group
 //      topic          the topic as a catalog with this one entry
@@ -33,25 +34,26 @@ struct ChangedLogStart {
   friend bool operator==(const ChangedLogStart&, const ChangedLogStart&) = default;
 };
 
-using Change = std::variant<std::vector<JournalFrame>,  // views into the decoded bytes
-                            CatalogTopic, DeletedTopic, std::vector<ChangedLogStart>,
-                            std::vector<ShareSnapshot>>;
+// The decoded frames point into the bytes that were passed to DecodeChange.
+using Change = std::variant<std::vector<JournalFrame>, CatalogTopic, DeletedTopic,
+                            std::vector<ChangedLogStart>, std::vector<ShareSnapshot>>;
 
-// `frames`: as GroupBuilder::frames() returns them.
+// Encodes a change that appends records. `frames` is the result of GroupBuilder::frames().
 std::string EncodeRecordsChange(std::string_view frames);
 std::string EncodeChange(const CatalogTopic& topic);
 std::string EncodeChange(const DeletedTopic& topic);
 std::string EncodeChange(absl::Span<const ChangedLogStart> log_starts);
 std::string EncodeChange(absl::Span<const ShareSnapshot> queues);
-// Recovery may make a change a second time, and then those that followed it. Until it has made them
-// too, the log can be wrong in this way.
+// The effect of applying a change a second time. After a crash, a replica may reapply an old
+// change, and then all later ones. Until it has reapplied the later ones, the log may be in an
+// outdated state.
 enum class Repetition {
-  kHarmless,    // nothing
-  kOldConfigs,  // a topic has its old configs
-  kOldQueues,   // work queues have lost what groups have done, and that does not come back
+  kHarmless,    // no effect
+  kOldConfigs,  // a topic temporarily reverts to its old configs
+  kOldQueues,   // work queues permanently lose their progress since the change
 };
 Repetition RepetitionOf(std::string_view change);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+// Fails with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<Change> DecodeChange(std::string_view bytes);
 
 }  // namespace eventlog::inline v1::internal

@@ -13,7 +13,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::array<int64_t, 2> kNothingApplied = {};  // of __share_group_state
+constexpr std::array<int64_t, 2> kNothingApplied = {};  // shares_upto of a log without share groups
 
 constexpr HeaderFormat kOldFormats[] = {{"checkpoint", kCheckpointFormat.magic, 1, 88},
                                         {"checkpoint", kCheckpointFormat.magic, 2, 104},
@@ -23,11 +23,14 @@ constexpr HeaderFormat kOldFormats[] = {{"checkpoint", kCheckpointFormat.magic, 
 constexpr const HeaderFormat& kWithoutShares = kOldFormats[3];
 constexpr const HeaderFormat& kWithoutTransactions = kOldFormats[4];
 constexpr std::size_t kVersion1EntryBytes = 40;
-constexpr std::size_t kMinOffsetBytes = 48;  // with an empty group, topic and metadata
-constexpr std::size_t kMinShareBytes = 24;   // with an empty group and no range
+// Smallest encoded size of a committed offset: with an empty group, topic and metadata.
+constexpr std::size_t kMinOffsetBytes = 48;
+// Smallest encoded size of a ShareSnapshot: with an empty group name and no ranges.
+constexpr std::size_t kMinShareBytes = 24;
 constexpr std::size_t kMinTransactionsBytes = 20;
 
-// The format of the version that the bytes state. CheckHeader judges whether they are right.
+// Returns the HeaderFormat for the version number in the header. That number is not verified yet;
+// CheckHeader does so afterwards.
 const HeaderFormat& FormatOf(std::string_view bytes) {
   const int version = bytes.size() < kPreambleBytes ? 0 : LoadLe<uint16_t>(bytes.data() + 4);
   for (const HeaderFormat& old : kOldFormats) {
@@ -36,7 +39,7 @@ const HeaderFormat& FormatOf(std::string_view bytes) {
   return kCheckpointFormat;
 }
 
-bool CanBe(const PartitionCheckpoint& entry) {
+bool IsValid(const PartitionCheckpoint& entry) {
   return entry.topic_id >= 0 && entry.partition >= 0 && entry.log_start_offset >= 0 &&
          entry.log_start_offset <= entry.end_offset && entry.end_offset <= kMaxOffset &&
          entry.segment_base_offset >= -1 && entry.segment_base_offset <= entry.end_offset &&
@@ -45,7 +48,7 @@ bool CanBe(const PartitionCheckpoint& entry) {
 }
 
 bool CanFollow(const std::vector<PartitionCheckpoint>& entries, std::size_t i) {
-  if (!CanBe(entries[i])) return false;
+  if (!IsValid(entries[i])) return false;
   return i == 0 || std::tie(entries[i - 1].topic_id, entries[i - 1].partition) <
                        std::tie(entries[i].topic_id, entries[i].partition);
 }
@@ -97,7 +100,7 @@ void AppendShares(std::string* to, const Checkpoint& checkpoint) {
 
 absl::Status ReadOffsets(ByteReader* reader, uint64_t count, int version, Checkpoint* checkpoint) {
   if (count > reader->remaining() / kMinOffsetBytes) {
-    return Corrupt("checkpoint", "impossible offset count");
+    return Corrupt("checkpoint", "the number of committed offsets is too large for the file");
   }
   checkpoint->offsets.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -105,12 +108,13 @@ absl::Status ReadOffsets(ByteReader* reader, uint64_t count, int version, Checkp
     const std::string_view key = reader->ReadString();
     const std::string_view value = reader->ReadString();
     if (version >= 4) offset.idle_since_ms = reader->Read<int64_t>();
-    if (!reader->ok()) return Corrupt("checkpoint", "a committed offset does not fit");
+    if (!reader->ok()) return Corrupt("checkpoint", "a committed offset is truncated");
     EVENTLOG_ASSIGN_OR_RETURN(offset.key, DecodeOffsetCommitKey(key));
     EVENTLOG_ASSIGN_OR_RETURN(offset.value, DecodeOffsetCommitValue(value));
     if (!CanFollow(checkpoint->offsets, i)) {
       return Corrupt("checkpoint",
-                     fmt::format("impossible committed offset of group {}", offset.key.group));
+                     fmt::format("a committed offset of group {} is duplicated or out of order",
+                                 offset.key.group));
     }
   }
   return absl::OkStatus();
@@ -120,26 +124,27 @@ absl::Status ReadShares(ByteReader* reader, int version, Checkpoint* checkpoint)
   for (int64_t& upto : checkpoint->shares_upto) {
     upto = reader->Read<int64_t>();
     if (upto < 0 || upto > kMaxOffset) {
-      return Corrupt("checkpoint", "impossible end of the share groups' records");
+      return Corrupt("checkpoint", "the saved offset of __share_group_state is out of range");
     }
   }
   const auto count = reader->Read<uint64_t>();
   if (!reader->ok() || count > reader->remaining() / kMinShareBytes) {
-    return Corrupt("checkpoint", "impossible number of share groups");
+    return Corrupt("checkpoint", "the number of share groups is missing or too large for the file");
   }
   if (version == 5 && count == 0 && checkpoint->shares_upto == kNothingApplied) {
-    return Corrupt("checkpoint", "a log without share groups has version 4");
+    return Corrupt("checkpoint",
+                   "format version is 5, but must be 4 for a log without share groups");
   }
   checkpoint->shares.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
     ShareSnapshot& share = checkpoint->shares[i];
     const std::string_view key = reader->ReadString();
     const std::string_view value = reader->ReadString();
-    if (!reader->ok()) return Corrupt("checkpoint", "a share group does not fit");
+    if (!reader->ok()) return Corrupt("checkpoint", "a share group entry is truncated");
     EVENTLOG_ASSIGN_OR_RETURN(share.key, DecodeShareStateKey(key));
     EVENTLOG_ASSIGN_OR_RETURN(share.unfinished, DecodeShareRanges(value));
     if (!CanFollow(checkpoint->shares, i)) {
-      return Corrupt("checkpoint", fmt::format("impossible state of group {}", share.key.group));
+      return Corrupt("checkpoint", fmt::format("invalid state of share group {}", share.key.group));
     }
   }
   return absl::OkStatus();
@@ -162,7 +167,7 @@ void AppendTransactions(std::string* to, const Checkpoint& checkpoint) {
 absl::Status ReadTransactions(ByteReader* reader, Checkpoint* checkpoint) {
   const auto count = reader->Read<uint32_t>();
   if (count == 0 || count > reader->remaining() / kMinTransactionsBytes) {
-    return Corrupt("checkpoint", "impossible number of partitions with transactions");
+    return Corrupt("checkpoint", "invalid number of partitions with transactions");
   }
   auto next = checkpoint->partitions.begin();
   for (uint32_t i = 0; i < count; ++i) {
@@ -173,7 +178,8 @@ absl::Status ReadTransactions(ByteReader* reader, Checkpoint* checkpoint) {
       return entry.topic_id == topic_id && entry.partition == partition;
     });
     if (!reader->ok() || next == checkpoint->partitions.end()) {
-      return Corrupt("checkpoint", "transactions of no partition");
+      return Corrupt("checkpoint",
+                     "a transaction entry is truncated or names an unknown partition");
     }
     EVENTLOG_ASSIGN_OR_RETURN(next->transactions, DecodePartitionTransactions(bytes));
     ++next;
@@ -185,14 +191,14 @@ absl::Status ReadPartitions(ByteReader* reader, uint64_t count, int version,
                             Checkpoint* checkpoint) {
   const std::size_t entry_bytes = version >= 2 ? kCheckpointEntryBytes : kVersion1EntryBytes;
   if (count > reader->remaining() / entry_bytes) {
-    return Corrupt("checkpoint", "impossible partition count");
+    return Corrupt("checkpoint", "the number of partitions is too large for the file");
   }
   checkpoint->partitions.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
     PartitionCheckpoint& entry = checkpoint->partitions[i];
     entry = ReadEntry(reader, version);
     if (!CanFollow(checkpoint->partitions, i)) {
-      return Corrupt("checkpoint", fmt::format("impossible entry for partition {} of topic id {}",
+      return Corrupt("checkpoint", fmt::format("invalid entry for partition {} of topic id {}",
                                                entry.partition, entry.topic_id));
     }
   }
@@ -263,7 +269,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   const char* from = bytes.data();
   const std::string_view body = bytes.substr(format.header_bytes);
   if (Hash64(body) != LoadLe<uint64_t>(from + format.header_bytes - 16)) {
-    return Corrupt("checkpoint", "body hash does not match");
+    return Corrupt("checkpoint", "body checksum mismatch");
   }
 
   Checkpoint checkpoint;
@@ -274,7 +280,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   checkpoint.journal_position = LoadLe<uint64_t>(from + 48);
   checkpoint.synced_upto = LoadLe<uint64_t>(from + 56);
   checkpoint.leader_epoch = LoadLe<int32_t>(from + 64);
-  if (checkpoint.leader_epoch < 0) return Corrupt("checkpoint", "impossible leader epoch");
+  if (checkpoint.leader_epoch < 0) return Corrupt("checkpoint", "the leader epoch is negative");
   if (format.version >= 3) {
     checkpoint.made = {LoadLe<int64_t>(from + 88), LoadLe<int64_t>(from + 96)};
   }
@@ -284,7 +290,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   if (format.version >= 2) {
     checkpoint.offsets_upto = LoadLe<int64_t>(from + 72);
     if (checkpoint.offsets_upto < 0 || checkpoint.offsets_upto > kMaxOffset) {
-      return Corrupt("checkpoint", "impossible end of the committed offsets");
+      return Corrupt("checkpoint", "the saved offset of __consumer_offsets is out of range");
     }
     EVENTLOG_RETURN_IF_ERROR(
         ReadOffsets(&reader, LoadLe<uint64_t>(from + 80), format.version, &checkpoint));
@@ -293,7 +299,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
     EVENTLOG_RETURN_IF_ERROR(ReadShares(&reader, format.version, &checkpoint));
   }
   if (format.version >= 6) EVENTLOG_RETURN_IF_ERROR(ReadTransactions(&reader, &checkpoint));
-  if (reader.remaining() != 0) return Corrupt("checkpoint", "bytes after the last entry");
+  if (reader.remaining() != 0) return Corrupt("checkpoint", "trailing bytes after the last entry");
   return checkpoint;
 }
 

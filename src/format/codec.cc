@@ -28,11 +28,10 @@ absl::Status Decompress(Codec codec, std::string_view bytes, std::size_t uncompr
   const auto number = static_cast<std::size_t>(codec);
   const Decompressor decompressor = decompressors[number].load(std::memory_order_acquire);
   if (decompressor != nullptr) return decompressor(bytes, uncompressed_bytes, to);
-  return MakeError(
-      absl::StatusCode::kUnimplemented,
-      fmt::format("record batch: a Kafka client has compressed it by {}; programs read "
-                  "that after eventlog::AddKafkaCodecs()",
-                  kNames[number]));
+  return MakeError(absl::StatusCode::kUnimplemented,
+                   fmt::format("cannot read a record batch that a Kafka client compressed with {}; "
+                               "call eventlog::AddKafkaCodecs() first",
+                               kNames[number]));
 }
 
 }  // namespace eventlog::inline v1::internal

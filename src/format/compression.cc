@@ -12,8 +12,10 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr uint32_t kFrameMagic = 0x184D2204;  // not one of LZ4's skippable frames
-// A byte of an LZ4 block adds at most 255 bytes to a length, so nothing expands by more than that.
+// The magic number of an LZ4 data frame. LZ4's skippable frames have other numbers, and are
+// rejected.
+constexpr uint32_t kFrameMagic = 0x184D2204;
+// Upper bound on LZ4's compression ratio: each input byte adds at most 255 bytes to the output.
 constexpr std::size_t kMaxRatio = 256;
 
 struct FreeContext {
@@ -25,7 +27,8 @@ struct FreeContext {
 std::string CompressLz4(std::string_view bytes) {
   LZ4F_preferences_t preferences = {};
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
-  preferences.frameInfo.blockMode = LZ4F_blockIndependent;  // the only one that Kafka's Java reads
+  // Kafka's Java client can read only independent blocks.
+  preferences.frameInfo.blockMode = LZ4F_blockIndependent;
   preferences.frameInfo.contentSize = bytes.size();
   std::string frame(LZ4F_compressFrameBound(bytes.size(), &preferences), '\0');
   const std::size_t size =
@@ -41,7 +44,7 @@ absl::Status DecompressLz4(std::string_view frame, std::size_t uncompressed_byte
     return Corrupt("LZ4 frame", "wrong magic");
   }
   if (uncompressed_bytes / kMaxRatio > frame.size()) {
-    return Corrupt("LZ4 frame", "too short for its contents");
+    return Corrupt("LZ4 frame", "too short for the expected uncompressed size");
   }
   LZ4F_dctx* raw = nullptr;
   EVENTLOG_ASSERT(LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION)) == 0);
@@ -59,11 +62,13 @@ absl::Status DecompressLz4(std::string_view frame, std::size_t uncompressed_byte
     written += more_written;
     read += more_read;
     if (wanted == 0) break;  // the frame's end
-    // The frame needs more input than there is, or produces more output than expected.
-    if (more_written == 0 && more_read == 0) return Corrupt("LZ4 frame", "cut short or too long");
+    // No progress: the input is truncated, or the output is larger than expected.
+    if (more_written == 0 && more_read == 0)
+      return Corrupt("LZ4 frame", "truncated, or larger than the expected uncompressed size");
   }
-  if (read != frame.size()) return Corrupt("LZ4 frame", "bytes after its end");
-  if (written != uncompressed_bytes) return Corrupt("LZ4 frame", "shorter than it should be");
+  if (read != frame.size()) return Corrupt("LZ4 frame", "trailing bytes after the frame");
+  if (written != uncompressed_bytes)
+    return Corrupt("LZ4 frame", "decompresses to fewer bytes than the expected uncompressed size");
   return absl::OkStatus();
 }
 

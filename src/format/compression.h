@@ -1,4 +1,4 @@
-// LZ4 frames, as Kafka's codec 3 stores them.
+// LZ4 compression, in the frame format that Kafka uses for its codec 3.
 #pragma once
 
 #include <cstddef>
@@ -12,9 +12,9 @@ namespace eventlog::inline v1::internal {
 // Returns one LZ4 frame with the content size in its header.
 std::string CompressLz4(std::string_view bytes);
 
-// Replaces *to with the contents of `frame`, which must be exactly one frame. The contents must
-// have exactly `uncompressed_bytes`. Never allocates more than that, whatever the frame claims.
-// DataLoss (kCorruptData).
+// Decompresses `frame`, which must be exactly one LZ4 frame, into *to. Fails with DataLoss
+// (kCorruptData) if it is invalid or the result does not have exactly `uncompressed_bytes`. Never
+// allocates more than that size, whatever size the frame's header states.
 absl::Status DecompressLz4(std::string_view frame, std::size_t uncompressed_bytes, std::string* to);
 
 }  // namespace eventlog::inline v1::internal

@@ -36,8 +36,8 @@ std::string PartitionName(int32_t topic_id, int32_t partition) {
   return fmt::format("{}-{}", topic_id, partition);
 }
 
-// Parses all of `digits` as one number. The callers print the number again and compare, which
-// refuses other spellings of it.
+// Parses all of `digits` as one number. Callers format the number again and compare, which rejects
+// non-canonical spellings.
 template <typename T>
 std::optional<T> ParseNumber(std::string_view digits) {
   T number = 0;
@@ -66,12 +66,12 @@ ListedSegments FindSegments(absl::Span<const std::string> file_names) {
   for (const std::string& name : file_names) {
     if (const auto segment = ParseSegmentName(name); segment.has_value()) found.push_back(*segment);
   }
-  // Of those that begin at the same offset, the one that replaces the others comes first.
+  // Among segments with the same base offset, the one that replaces the others sorts first.
   std::sort(found.begin(), found.end(), [](const SegmentName& a, const SegmentName& b) {
     return a.base_offset != b.base_offset ? a.base_offset < b.base_offset : b < a;
   });
   ListedSegments listed;
-  SegmentName newest;  // the last replacement so far that nothing has replaced
+  SegmentName newest;  // the latest compacted segment seen that is not itself replaced
   for (const SegmentName& segment : found) {
     if (newest.Replaces(segment)) {
       listed.replaced.push_back(segment);

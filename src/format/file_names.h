@@ -1,12 +1,13 @@
-// Makes every path inside a log's directory:
+// Builds every path inside a log's directory:
 //
 //      lock  catalog  checkpoint  owner.sock
 //      journal/files  journal/00000000.journal ... reserve
 //      arena/00000000.arena ...
 //      segments/<topic id>-<partition>/<segment>.log .index .timeindex .keyindex .keysummary
 //
-// `<segment>` is the base offset with 20 digits. When compaction has written the segment, `-<end
-// offset, 20 digits>-<pass>` follows.
+// `<segment>` is the base offset with 20 digits. For a segment that compaction wrote, it is
+// followed by `-<end offset, 20 digits>-<pass>`. `<pass>` is a number that increases each time
+// these offsets are compacted again.
 #pragma once
 
 #include <compare>
@@ -21,46 +22,47 @@
 
 namespace eventlog::inline v1::internal {
 
-// Of a replacement file that is being written.
+// Suffix of a temporary file that will replace another file once it is completely written.
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
 inline constexpr std::string_view kKeySummarySuffix = ".keysummary";
 
-// No catalog, checkpoint, index or list of journal files is larger.
+// Size limit of a catalog, checkpoint, index or list of journal files.
 inline constexpr int64_t kMaxListBytes = int64_t{4} << 30;
 
 using PartitionKey = std::pair<int32_t, int32_t>;  // topic id, partition
 
-// What the names of a segment's files say.
+// The values encoded in the names of a segment's files.
 struct SegmentName {
-  // A segment that appends have written. Not explicit, because its base offset is all of its name.
+  // Names an ordinary segment, one that compaction did not write. Implicit, because the base offset
+  // is its whole name.
   SegmentName(int64_t base = 0) : base_offset(base) {}
-  // A segment that compaction has written in the place of those with the offsets [base, end).
-  // `pass` is higher than theirs.
+  // Names a segment that compaction wrote to replace the segments in the offset range [base, end).
+  // `pass_number` must be higher than the `pass` of each replaced segment.
   SegmentName(int64_t base, int64_t end, int32_t pass_number)
       : base_offset(base), end_offset(end), pass(pass_number) {}
 
   bool is_replacement() const { return pass > 0; }
-  // Whether this one was written in the place of `other`, among others.
+  // Returns whether `other` is one of the segments that this one replaces.
   bool Replaces(const SegmentName& other) const;
   friend auto operator<=>(const SegmentName&, const SegmentName&) = default;
 
   int64_t base_offset;
-  int64_t end_offset = -1;  // -1: the name does not say it
+  int64_t end_offset = -1;  // -1 unless compaction wrote the segment
   int32_t pass = 0;
 };
 
 // The segments in a partition's directory.
 struct ListedSegments {
-  std::vector<SegmentName> names;  // in the order of their offsets
-  // Segments whose replacement is there. They count for nothing, and a crash may have interrupted
-  // their removal.
+  std::vector<SegmentName> names;  // sorted by offset
+  // Old segments that a compacted segment has replaced, but whose files still exist, for example
+  // because a crash interrupted their removal. They are ignored.
   std::vector<SegmentName> replaced;
 };
-// Picks the segments from the names of all files in the directory.
+// Selects the segments from the names of all files in the directory.
 ListedSegments FindSegments(absl::Span<const std::string> file_names);
 
 std::string LockPath(const std::string& log_directory);
-// Where the owner of a shared log listens.
+// The socket on which the owner of a shared log listens.
 std::string SocketPath(const std::string& log_directory);
 std::string CatalogPath(const std::string& log_directory);
 std::string CheckpointPath(const std::string& log_directory);
@@ -71,7 +73,7 @@ std::string JournalPath(const std::string& log_directory, uint64_t number);
 std::string ArenaDirectory(const std::string& log_directory);
 std::string ArenaPath(const std::string& log_directory, uint64_t number);
 std::string SegmentsDirectory(const std::string& log_directory);
-// Where a replica keeps what it needs besides the log: a log of its own. Other logs have none.
+// The directory of a replica's replication state, which is itself a log. Only replicas have it.
 std::string ReplicaDirectory(const std::string& log_directory);
 std::string PartitionDirectory(const std::string& log_directory, int32_t topic_id,
                                int32_t partition);
@@ -79,18 +81,18 @@ std::string SegmentPath(const std::string& partition_directory, const SegmentNam
 std::string OffsetIndexPath(const std::string& partition_directory, const SegmentName& segment);
 std::string TimeIndexPath(const std::string& partition_directory, const SegmentName& segment);
 std::string KeyIndexPath(const std::string& partition_directory, const SegmentName& segment);
-// `segment`: the newest one that the summary covers.
+// `segment` is the newest segment that the key summary covers.
 std::string KeySummaryPath(const std::string& partition_directory, const SegmentName& segment);
 
 struct PartitionDirectoryName {
   int32_t topic_id = 0;
   int32_t partition = 0;
 };
-// These return nullopt for names that the functions above never make, such as those with signs,
-// extra zeros or numbers that overflow.
+// Parse file and directory names. They return nullopt for a name that the functions above cannot
+// produce, such as one with a sign, extra zeros or a number that overflows.
 std::optional<uint64_t> ParseJournalName(std::string_view name);
 std::optional<uint64_t> ParseArenaName(std::string_view name);
 std::optional<PartitionDirectoryName> ParsePartitionDirectoryName(std::string_view name);
-std::optional<SegmentName> ParseSegmentName(std::string_view name);  // of a .log
+std::optional<SegmentName> ParseSegmentName(std::string_view name);  // parses a .log file name
 
 }  // namespace eventlog::inline v1::internal

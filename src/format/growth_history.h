@@ -12,19 +12,21 @@
 
 namespace eventlog::inline v1::internal {
 
-// Older versions reject unknown configs, but accept and preserve those with the prefix "kafka.".
+// The topic config under which the history is stored. It has the prefix "kafka." because older
+// eventlog releases accept and preserve such configs, but reject other unknown ones.
 inline constexpr std::string_view kGrowthHistoryKey = "kafka.eventlog.growth.history";
 
 struct Growth {
   int32_t leader_epoch = 0;
   int32_t new_count = 0;
-  std::vector<int64_t> end_offsets = {};  // of the partitions that existed before
+  std::vector<int64_t> end_offsets = {};  // end offset of each old partition at that time
   friend bool operator==(const Growth&, const Growth&) = default;
 };
 
-// Oldest first. Skips malformed entries.
+// Returns the topic's growth history, oldest entry first. Skips malformed entries.
 std::vector<Growth> GrowthHistoryOf(const CatalogTopic& topic);
-// Replaces the topic's history. Keeps the newest entry, and older ones up to 64 KiB of text.
+// Replaces the topic's growth history. Always keeps the newest entry, and drops the oldest ones if
+// the text would exceed 64 KiB.
 void SetGrowthHistory(const std::vector<Growth>& history, CatalogTopic* topic);
 
 }  // namespace eventlog::inline v1::internal

@@ -9,7 +9,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-bool CanBe(const IndexFile& index, const HeaderFormat& format) {
+bool IsValid(const IndexFile& index, const HeaderFormat& format) {
   if (index.base_offset < 0 || index.base_offset > kMaxOffset || index.segment_bytes < 0) {
     return false;
   }
@@ -28,7 +28,7 @@ bool CanBe(const IndexFile& index, const HeaderFormat& format) {
 }  // namespace
 
 std::string EncodeIndexFile(const IndexFile& index, const HeaderFormat& format, uint64_t seed) {
-  EVENTLOG_ASSERT(CanBe(index, format));
+  EVENTLOG_ASSERT(IsValid(index, format));
   std::string bytes(kIndexHeaderBytes, '\0');
   bytes.reserve(kIndexHeaderBytes + index.entries.size() * kIndexEntryBytes);
   for (const IndexEntry& entry : index.entries) {
@@ -50,10 +50,12 @@ absl::StatusOr<IndexFile> DecodeIndexFile(std::string_view bytes, const HeaderFo
   const char* from = bytes.data();
   const std::string_view body = bytes.substr(kIndexHeaderBytes);
   const uint64_t count = LoadLe<uint32_t>(from + 24);
-  if (body.size() != count * kIndexEntryBytes) return Corrupt(format.name, "impossible length");
-  if (LoadLe<uint32_t>(from + 28) != 0) return Corrupt(format.name, "impossible reserved field");
+  if (body.size() != count * kIndexEntryBytes)
+    return Corrupt(format.name, "the file size does not match its entry count");
+  if (LoadLe<uint32_t>(from + 28) != 0)
+    return Corrupt(format.name, "a reserved header field is not zero");
   if (Hash64(body, seed) != LoadLe<uint64_t>(from + 32)) {
-    return Corrupt(format.name, "body hash does not match");
+    return Corrupt(format.name, "body checksum mismatch");
   }
   IndexFile index;
   index.base_offset = LoadLe<int64_t>(from + 8);
@@ -64,7 +66,8 @@ absl::StatusOr<IndexFile> DecodeIndexFile(std::string_view bytes, const HeaderFo
     entry.key = reader.Read<int64_t>();
     entry.value = reader.Read<int64_t>();
   }
-  if (!CanBe(index, format)) return Corrupt(format.name, "impossible entries");
+  if (!IsValid(index, format))
+    return Corrupt(format.name, "its entries are out of order or outside the segment");
   return index;
 }
 

@@ -1,5 +1,6 @@
-// The two index files beside a sealed segment, one by offset and one by time. They are sparse and
-// can be rebuilt. Readers never trust them: they verify each hit against the batch that it names.
+// The offset index and the time index of a rolled segment. Both are sparse and can be rebuilt from
+// the segment. Readers never trust them: they verify each entry that they use against the batch
+// that it points to.
 //
 //       0  u32  magic          "ELOI" or "ELTI"
 //       4  u16  version        1
@@ -11,10 +12,11 @@
 //      32  u64  body_hash      over the entries
 //      40  u64  header_hash    over [0, 40)
 //
-// then the entries, to the end of the file. Both columns rise strictly.
+// then the entries, to the end of the file. Both columns are strictly increasing.
 //
-//       0  i64  key    a batch's base offset, or the largest timestamp (ms) up to and with a batch
-//       8  i64  value  that batch's position, or its offset
+//       0  i64  key    offset index: a batch's base offset
+//                      time index: the largest timestamp (ms) up to and including a batch
+//       8  i64  value  offset index: that batch's position; time index: its offset
 #pragma once
 
 #include <cstdint>
@@ -33,8 +35,8 @@ inline constexpr std::size_t kIndexHeaderBytes = kOffsetIndexFormat.header_bytes
 inline constexpr std::size_t kIndexEntryBytes = 16;
 
 struct IndexEntry {
-  int64_t key = 0;    // offset, or timestamp in milliseconds
-  int64_t value = 0;  // position, or offset
+  int64_t key = 0;    // offset index: an offset; time index: a timestamp in ms
+  int64_t value = 0;  // offset index: a file position; time index: an offset
   friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
 
@@ -46,8 +48,8 @@ struct IndexFile {
 };
 
 std::string EncodeIndexFile(const IndexFile& index, const HeaderFormat& format, uint64_t seed);
-// DataLoss (kCorruptData): the hash or the count is wrong, or the entries do not rise;
-// Unimplemented (kNewerFormat).
+// Fails with DataLoss (kCorruptData) if the checksum or the entry count is wrong, or the entries
+// are not ascending. Fails with Unimplemented (kNewerFormat) for a newer format version.
 absl::StatusOr<IndexFile> DecodeIndexFile(std::string_view bytes, const HeaderFormat& format,
                                           uint64_t seed);
 

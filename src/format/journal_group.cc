@@ -13,8 +13,7 @@ namespace {
 
 constexpr int64_t kMaxGroupBodyBytes = kMaxGroupBytes - static_cast<int64_t>(kGroupHeaderBytes);
 
-// Names the first impossible value in the frame's fields, or returns null. Does not look at the
-// records.
+// Returns the name of the frame's first invalid field, or null. Does not check the records.
 const char* Problem(const JournalFrame& frame) {
   if (frame.topic_id < 0 || frame.partition < 0) return "partition";
   if (frame.batch_base_offset < 0 || frame.first_offset < frame.batch_base_offset ||
@@ -34,8 +33,8 @@ const char* Problem(const JournalFrame& frame) {
   return nullptr;
 }
 
-// Recovery applies a group whole or not at all, so it must find any damage before it applies the
-// first record.
+// Validates all records of a frame. Recovery applies a group atomically, so it must detect any
+// corruption before it applies the first record.
 absl::Status CheckRecords(const JournalFrame& frame) {
   std::string_view rest = frame.records;
   auto expected = static_cast<int32_t>(frame.first_offset - frame.batch_base_offset);
@@ -43,11 +42,11 @@ absl::Status CheckRecords(const JournalFrame& frame) {
     EncodedRecord record;
     EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&rest, &record));
     if (record.offset_delta - i != expected) {
-      return Corrupt("journal group", "offsets are not consecutive");
+      return Corrupt("journal group", "the record offsets in a frame are not consecutive");
     }
   }
   return rest.empty() ? absl::OkStatus()
-                      : Corrupt("journal group", "bytes after a frame's records");
+                      : Corrupt("journal group", "trailing bytes after a frame's records");
 }
 
 absl::StatusOr<JournalFrame> ReadFrame(ByteReader* reader) {
@@ -66,8 +65,8 @@ absl::StatusOr<JournalFrame> ReadFrame(ByteReader* reader) {
   const auto records_bytes = reader->Read<uint32_t>();
   const auto reserved = reader->Read<uint32_t>();
   frame.records = reader->ReadBytes(records_bytes);
-  if (!reader->ok()) return Corrupt("journal group", "a frame does not fit");
-  if (reserved != 0) return Corrupt("journal group", "impossible reserved field");
+  if (!reader->ok()) return Corrupt("journal group", "a frame is truncated");
+  if (reserved != 0) return Corrupt("journal group", "a reserved field of a frame is not zero");
   EVENTLOG_RETURN_IF_ERROR(CheckFrame(frame));
   return frame;
 }
@@ -76,7 +75,7 @@ absl::StatusOr<JournalFrame> ReadFrame(ByteReader* reader) {
 
 absl::Status CheckFrame(const JournalFrame& frame) {
   if (const char* problem = Problem(frame); problem != nullptr) {
-    return Corrupt("journal group", fmt::format("impossible {} in a frame", problem));
+    return Corrupt("journal group", fmt::format("invalid {} in a frame", problem));
   }
   return CheckRecords(frame);
 }
@@ -157,10 +156,10 @@ absl::StatusOr<std::size_t> GroupBytes(std::string_view bytes, uint64_t generati
   const auto body_bytes = LoadLe<uint32_t>(from + 32);
   const auto frame_count = LoadLe<uint32_t>(from + 36);
   if (LoadLe<uint64_t>(from + 8) != generation || synced_upto >= sequence) {
-    return Corrupt("journal group", "impossible generation or sequences");
+    return Corrupt("journal group", "invalid generation or sequence number in its header");
   }
   if (body_bytes > kMaxGroupBodyBytes || frame_count > body_bytes / kFrameHeaderBytes) {
-    return Corrupt("journal group", "impossible lengths");
+    return Corrupt("journal group", "the body size or frame count in its header is too large");
   }
   return kGroupHeaderBytes + body_bytes;
 }
@@ -168,10 +167,11 @@ absl::StatusOr<std::size_t> GroupBytes(std::string_view bytes, uint64_t generati
 absl::StatusOr<JournalGroup> DecodeGroup(std::string_view bytes, uint64_t generation,
                                          const Uuid& log_id) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t group_bytes, GroupBytes(bytes, generation, log_id));
-  if (bytes.size() < group_bytes) return Corrupt("journal group", "cut short");
+  if (bytes.size() < group_bytes)
+    return Corrupt("journal group", "the data is truncated before the end of the group");
   const std::string_view body = bytes.substr(kGroupHeaderBytes, group_bytes - kGroupHeaderBytes);
   if (Hash64(body, GenerationSeed(generation, log_id)) != LoadLe<uint64_t>(bytes.data() + 40)) {
-    return Corrupt("journal group", "body hash does not match");
+    return Corrupt("journal group", "body checksum mismatch");
   }
   JournalGroup group;
   group.generation = generation;
@@ -179,7 +179,7 @@ absl::StatusOr<JournalGroup> DecodeGroup(std::string_view bytes, uint64_t genera
   group.synced_upto = LoadLe<uint64_t>(bytes.data() + 24);
   EVENTLOG_ASSIGN_OR_RETURN(group.frames, DecodeFrames(body));
   if (group.frames.size() != LoadLe<uint32_t>(bytes.data() + 36)) {
-    return Corrupt("journal group", "wrong number of frames");
+    return Corrupt("journal group", "the number of frames differs from the count in its header");
   }
   return group;
 }

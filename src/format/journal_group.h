@@ -1,4 +1,4 @@
-// A group is the data of one journal write. Recovery applies it whole or not at all (rule R1).
+// A journal group is the data of one journal write. Recovery applies it atomically (rule R1).
 //
 //      | group header | frame header | records | frame header | records | ... | padding
 //
@@ -17,8 +17,8 @@
 //
 //       0  i32  topic_id
 //       4  i32  partition
-//       8  i64  batch_base_offset  the offsets of records are deltas against it
-//      16  i64  base_timestamp_ms  their timestamps against this
+//       8  i64  batch_base_offset  record offsets are relative to it
+//      16  i64  base_timestamp_ms  record timestamps are relative to it
 //      24  i64  first_offset       of this frame, at or after batch_base_offset
 //      32  i64  producer_id        -1: none
 //      40  i32  record_count       at least 1; their offsets are consecutive
@@ -50,17 +50,19 @@ inline constexpr std::size_t kGroupHeaderBytes = kJournalGroupFormat.header_byte
 inline constexpr std::size_t kFrameHeaderBytes = 64;
 // The largest size of a group, including its header.
 inline constexpr int64_t kMaxGroupBytes = 256 << 20;
-// Every group begins at a multiple of this in its file.
+// Every group begins at a file position that is a multiple of this.
 inline constexpr int64_t kGroupAlignment = 8;
-// After a sync the next group begins at a multiple of this, so that no later write touches it.
+// After an fsync, the next group begins at a file position that is a multiple of this. A later
+// write therefore never touches a disk block that holds durable groups.
 inline constexpr int64_t kJournalBlockBytes = 4096;
-// No journal file is larger. Such a file has room for the largest group and its padding.
+// Size limit of a journal file, which is enough for the largest group and its padding.
 inline constexpr int64_t kMaxJournalFileBytes = kMaxGroupBytes + (1 << 20);
-// A group of this size takes no more records. They wait for the next one. It is so far below the
-// limit that one more batch always fits.
+// Once a group has reached this size, further records wait for the next group. It is far enough
+// below kMaxGroupBytes that the last batch added always fits.
 inline constexpr std::size_t kFullGroupBytes = 64 << 20;
 
-// A part of one partition's open batch, to be written to a group or read from one.
+// Consecutive records from one partition's open (not yet sealed) batch, as they are written to or
+// read from a journal group.
 struct JournalFrame {
   int32_t topic_id = 0;
   int32_t partition = 0;
@@ -77,17 +79,18 @@ struct JournalFrame {
   int64_t end_offset() const { return first_offset + record_count; }
 };
 
-// Checks that the frame's fields and all its records are possible. DataLoss (kCorruptData).
+// Validates the frame's fields and all its records. Fails with DataLoss (kCorruptData).
 absl::Status CheckFrame(const JournalFrame& frame);
 
 struct JournalGroup {
   uint64_t generation = 0;
   uint64_t sequence = 0;
   uint64_t synced_upto = 0;
-  std::vector<JournalFrame> frames;  // views into the decoded bytes
+  std::vector<JournalFrame> frames;  // point into the bytes passed to DecodeGroup
 };
 
-// Builds a group in one buffer that has room for the header. Reusable.
+// Builds a journal group in a single buffer, which starts with space for the group header. Can be
+// reused after Clear.
 class GroupBuilder {
  public:
   GroupBuilder() { Clear(); }
@@ -95,15 +98,17 @@ class GroupBuilder {
   // Whether there is nothing to write.
   bool empty() const { return frame_count_ == 0 && !marks_; }
   std::size_t bytes() const { return buffer_.size(); }
-  // Copies the frame and its records into the group. DecodeGroup must accept the frame: it has
-  // records, their offsets are consecutive from first_offset on, and its attributes name no codec.
+  // Copies the frame and its records into the group. The frame must be valid: it must have at least
+  // one record, consecutive offsets starting at first_offset, and no compression codec in its
+  // attributes.
   void Add(const JournalFrame& frame);
-  // Makes it a group that the leader of this log has sent. All its frames are.
+  // Marks all frames of the group as received from the leader replica, and not written by a local
+  // client.
   void MarkFromLeader() { is_from_leader_ = true; }
   bool is_from_leader() const { return is_from_leader_; }
-  // The frames so far, encoded.
+  // Returns the encoded frames added so far.
   std::string_view frames() const { return std::string_view(buffer_).substr(kGroupHeaderBytes); }
-  // Makes it a group that is written though it may have no frames: it marks a place.
+  // Forces the group to be written even without frames, to mark a position in the journal.
   void Mark() { marks_ = true; }
   // Completes the header and returns the whole group, which is valid until Clear or Add.
   // synced_upto must be below sequence.
@@ -117,28 +122,30 @@ class GroupBuilder {
   bool is_from_leader_ = false;
 };
 
-// Decodes GroupBuilder::frames() and checks every frame. DataLoss (kCorruptData).
+// Decodes the bytes that GroupBuilder::frames() returned, and validates every frame. Fails with
+// DataLoss (kCorruptData).
 absl::StatusOr<std::vector<JournalFrame>> DecodeFrames(std::string_view bytes);
 
-// What the first bytes of a group claim. GroupBytes checks them.
+// Header fields of a journal group, read without verifying the checksum. GroupBytes verifies them.
 struct GroupClaim {
   bool has_magic = false;
   uint64_t generation = 0;
   uint64_t sequence = 0;
 };
-// `bytes` has at least kGroupHeaderBytes.
+// Reads those fields from the start of `bytes`, which must have at least kGroupHeaderBytes.
 GroupClaim ReadGroupClaim(std::string_view bytes);
-// The first place, at `from` or after it, where a group may begin by its magic; the end: none.
-// Decoding at every position would be slow, because nearly all of a journal is zeros or records.
+// Returns the first position at or after `from` that has a group's magic number, or bytes.size().
+// This is much faster than trying to decode a group at every position, because nearly all of a
+// journal consists of zeros or records.
 std::size_t FindGroupMagic(std::string_view bytes, std::size_t from);
 
-// The size of the group that starts at `bytes`, without padding. Its header must belong to this log
-// and generation. kGroupHeaderBytes are enough to decode the current version; to distinguish a
-// newer version from damage, pass up to kMaxHeaderBytes. DataLoss (kCorruptData) or Unimplemented
-// (kNewerFormat).
+// Verifies the header of the group at the start of `bytes`, and returns the group's size without
+// padding. The header must belong to this log and generation. kGroupHeaderBytes are enough to
+// decode the current format version. To distinguish a newer version from corruption, pass up to
+// kMaxHeaderBytes. Fails with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<std::size_t> GroupBytes(std::string_view bytes, uint64_t generation,
                                        const Uuid& log_id);
-// Decodes the group at the start of `bytes`. Checks the header, the hash of the body and every
+// Decodes the group at the start of `bytes`. Checks the header, the body checksum and every
 // frame.
 absl::StatusOr<JournalGroup> DecodeGroup(std::string_view bytes, uint64_t generation,
                                          const Uuid& log_id);

@@ -10,9 +10,9 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr uint64_t kSeed = 0;  // the list itself names its log
+constexpr uint64_t kSeed = 0;  // no seed is needed: the header contains the log id
 
-bool CanBe(const JournalList& list) {
+bool IsValid(const JournalList& list) {
   const JournalListEntry* last = nullptr;
   for (const JournalListEntry& file : list.files) {
     if (file.bytes < 0 || (last != nullptr && file.number <= last->number)) return false;
@@ -24,7 +24,7 @@ bool CanBe(const JournalList& list) {
 }  // namespace
 
 std::string EncodeJournalList(const JournalList& list) {
-  EVENTLOG_ASSERT(CanBe(list));
+  EVENTLOG_ASSERT(IsValid(list));
   std::string bytes(kJournalListHeaderBytes, '\0');
   for (const JournalListEntry& file : list.files) {
     AppendLe(&bytes, file.number);
@@ -44,11 +44,12 @@ absl::StatusOr<JournalList> DecodeJournalList(std::string_view bytes) {
   const std::string_view body = bytes.substr(kJournalListHeaderBytes);
   const uint64_t count = LoadLe<uint32_t>(from + 24);
   if (body.size() != count * kJournalListEntryBytes) {
-    return Corrupt("journal list", "impossible length");
+    return Corrupt("journal list", "its size does not match its number of entries");
   }
-  if (LoadLe<uint32_t>(from + 28) != 0) return Corrupt("journal list", "impossible reserved field");
+  if (LoadLe<uint32_t>(from + 28) != 0)
+    return Corrupt("journal list", "a reserved header field is not zero");
   if (Hash64(body, kSeed) != LoadLe<uint64_t>(from + 32)) {
-    return Corrupt("journal list", "body hash does not match");
+    return Corrupt("journal list", "body checksum mismatch");
   }
   JournalList list;
   std::copy_n(from + 8, list.log_id.bytes.size(), list.log_id.bytes.begin());
@@ -58,7 +59,8 @@ absl::StatusOr<JournalList> DecodeJournalList(std::string_view bytes) {
     file.number = reader.Read<uint64_t>();
     file.bytes = reader.Read<int64_t>();
   }
-  if (!CanBe(list)) return Corrupt("journal list", "impossible entries");
+  if (!IsValid(list))
+    return Corrupt("journal list", "its entries are out of order or have a negative file size");
   return list;
 }
 

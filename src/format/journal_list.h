@@ -1,5 +1,5 @@
-// Lists the journal's files and their sizes. With it recovery notices a missing or shortened file
-// even when nothing in the rest of the journal shows what the file held.
+// Lists the journal's files and their sizes. With this list, recovery can detect a missing or
+// truncated journal file even if no other file refers to its contents.
 //
 //       0  u32   magic         "ELJF"
 //       4  u16   version       1
@@ -44,8 +44,8 @@ struct JournalList {
 };
 
 std::string EncodeJournalList(const JournalList& list);
-// DataLoss (kCorruptData): the hash or the count is wrong, or the numbers do not rise;
-// Unimplemented (kNewerFormat).
+// Fails with DataLoss (kCorruptData) if the checksum or the file count is wrong, or the file
+// numbers are not ascending. Fails with Unimplemented (kNewerFormat) for a newer format version.
 absl::StatusOr<JournalList> DecodeJournalList(std::string_view bytes);
 
 }  // namespace eventlog::inline v1::internal

@@ -11,7 +11,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr uint64_t kEntriesPerHomePage = 47;  // a load of 75%, at which few pages overflow
+constexpr uint64_t kEntriesPerHomePage = 47;  // fills pages to 75%, so that few overflow
 constexpr uint64_t kMaxSummaryPages = uint64_t{1} << 40;  // keeps file positions from overflowing
 
 uint64_t HashSummaryPage(const KeySummaryHeader& header, uint64_t number,
@@ -19,7 +19,7 @@ uint64_t HashSummaryPage(const KeySummaryHeader& header, uint64_t number,
   return Hash64(BytesOf(absl::MakeConstSpan(page.slots)), header.table_hash + number);
 }
 
-// The bits of its filter page that an entry sets.
+// Returns the four bits that an entry sets in its Bloom filter page.
 std::array<std::size_t, 4> FilterBitsOf(uint64_t entry) {
   constexpr uint64_t kPageBits = 8 * sizeof(KeySummaryPage::slots);
   uint64_t mixed = (entry >> 16) * 0x9E3779B97F4A7C15;

@@ -12,9 +12,10 @@
 //      24  u64  table_hash     over the segment table
 //      32  u64  header_hash    over [0, 32)
 //
-// The segment table has one u64 per segment, newest first: the directory_hash of its key index,
-// which identifies all entries of that index. A segment's position in the table is its age. The
-// summary is valid for a segment only if the hashes of that segment and of all newer ones match.
+// The segment table has one u64 per segment, newest first: the directory_hash of the segment's key
+// index, which identifies all entries of that index. A segment's position in the table is called
+// its age. The summary is valid for a segment only if the table matches the current key index of
+// that segment and of every newer segment in the table.
 //
 // There is one entry, a u64, for each distinct key of each segment. Its upper 48 bits are those of
 // the `hash` field in the key index, and its lower 16 bits are the segment's age. Entries ascend
@@ -50,16 +51,18 @@ inline constexpr HeaderFormat kKeySummaryFormat = {"key summary", Magic("ELKS"),
 inline constexpr std::size_t kMaxSummarySegments = 0xFFFF;
 inline constexpr uint64_t kUnusedSummarySlot = UINT64_MAX;
 
-// The entry of a key in the newest segment. Adding an age gives the entry for an older segment.
+// Returns the summary entry for `key` in the newest segment, which has age 0. For an older segment,
+// add its age (its position in the segment table) to the result.
 inline uint64_t SummaryEntryOf(const KeyHash& key) { return key.hash >> 16 << 16; }
 inline std::size_t AgeOfSummaryEntry(uint64_t entry) { return entry & 0xFFFF; }
 
-// Identical in memory and in the file.
+// One page of a key summary. It has the same layout in memory and in the file.
 struct KeySummaryPage {
   std::array<uint64_t, 63> slots = {};
   uint64_t page_hash = 0;
 
-  // For the filter page of the entry.
+  // Bloom filter operations. Call them on the page that KeySummaryHeader::FilterPage(entry)
+  // selects.
   void AddToFilter(uint64_t entry);
   bool FilterMayHave(uint64_t entry) const;
 };
@@ -71,13 +74,14 @@ struct KeySummaryHeader {
   uint64_t page_count = 0;
   uint64_t table_hash = 0;
 
-  // Page numbers. The filter pages come first.
+  // FilterPage and HomePage return page numbers in the file, where the filter pages precede the
+  // entry pages.
   uint64_t filter_pages() const { return home_pages / 16 + 1; }
   uint64_t FilterPage(uint64_t entry) const { return ((entry >> 32) * filter_pages()) >> 32; }
   uint64_t HomePage(uint64_t entry) const {
     return filter_pages() + (((entry >> 32) * home_pages) >> 32);
   }
-  // Positions in the file.
+  // Byte positions in the key summary file.
   static int64_t PagePosition(uint64_t page) {
     return static_cast<int64_t>((page + 1) * sizeof(KeySummaryPage));
   }
@@ -90,26 +94,29 @@ struct KeySummaryHeader {
 // Encodes a summary incrementally, because it may be larger than memory.
 class KeySummaryEncoder {
  public:
-  // `table`: the segment table. `max_entries` determines the number of home pages.
+  // `table` is the segment table: the directory_hash of each segment's key index, newest first.
+  // `max_entries` is an upper bound on the number of entries, and determines the number of home
+  // pages.
   KeySummaryEncoder(std::vector<uint64_t> table, uint64_t max_entries, uint64_t identity_seed);
 
   // Entries must be added in ascending order.
   void Add(uint64_t entry);
   // Encodes the remaining pages, the segment table and the header.
   void Finish();
-  // A part of the file.
+  // Encoded bytes, and the file position at which to write them.
   struct Piece {
     int64_t position = 0;
     std::string bytes = {};
   };
-  // Returns what was encoded since the last call: of the header, the filter, and the rest.
+  // Returns the bytes that were encoded since the last call, as one piece for each region of the
+  // file: the header, the filter pages, and the entry pages with the segment table.
   std::array<Piece, 3> TakePieces();
   uint64_t table_hash() const { return header_.table_hash; }
 
  private:
-  // Consecutive pages.
+  // A run of consecutive pages that is being encoded: the filter pages or the entry pages.
   struct Stream {
-    uint64_t number = 0;  // of `page`
+    uint64_t number = 0;  // page number of `page`, which is being filled
     KeySummaryPage page = {};
     Piece encoded = {};
   };
@@ -122,11 +129,12 @@ class KeySummaryEncoder {
   Piece encoded_header_;
   Stream filter_;
   Stream entries_;
-  std::size_t used_slots_ = 0;  // of entries_.page
+  std::size_t used_slots_ = 0;  // number of used slots in entries_.page
 };
 
-// These validate bytes read from a file. DataLoss (kCorruptData); for the header also Unimplemented
-// (kNewerFormat). Compare the file's size with header.file_bytes() before reading the rest.
+// These functions validate parts of a key summary file, and fail with DataLoss (kCorruptData).
+// DecodeKeySummaryHeader may also fail with Unimplemented (kNewerFormat). Compare the file's size
+// with header.file_bytes() before reading anything after the header.
 absl::StatusOr<KeySummaryHeader> DecodeKeySummaryHeader(std::string_view bytes,
                                                         uint64_t identity_seed);
 absl::Status CheckKeySummaryTable(const KeySummaryHeader& header, absl::Span<const uint64_t> table,

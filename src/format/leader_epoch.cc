@@ -17,7 +17,8 @@ int32_t NextLeaderEpoch(int32_t epoch, Random* random) {
   if (!IsBackupEpoch(epoch)) return epoch + (IsBackupEpoch(epoch + 1) ? 2 : 1);
   char bytes[sizeof(uint32_t)];
   random->Fill(absl::MakeSpan(bytes));
-  // The upper half of the block is left for later opens.
+  // Pick an epoch in the lower half of the block, so that later opens can count up without leaving
+  // it.
   return epoch + 1 + static_cast<int32_t>(LoadLe<uint32_t>(bytes) % (kEpochsPerBlock / 2));
 }
 

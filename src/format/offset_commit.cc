@@ -32,9 +32,9 @@ absl::StatusOr<OffsetCommitKey> DecodeOffsetCommitKey(std::string_view bytes) {
   key.topic = reader.ReadString();
   key.partition = reader.Read<int32_t>();
   if (!reader.ok() || reader.remaining() != 0) {
-    return Corrupt("offset commit", "key and its lengths disagree");
+    return Corrupt("offset commit", "key size does not match its length fields");
   }
-  if (key.partition < 0) return Corrupt("offset commit", "impossible partition");
+  if (key.partition < 0) return Corrupt("offset commit", "the partition number is negative");
   return key;
 }
 
@@ -47,10 +47,10 @@ absl::StatusOr<OffsetCommitValue> DecodeOffsetCommitValue(std::string_view bytes
   value.commit_ms = reader.Read<int64_t>();
   value.metadata = reader.ReadString();
   if (!reader.ok() || reader.remaining() != 0) {
-    return Corrupt("offset commit", "value and its lengths disagree");
+    return Corrupt("offset commit", "value size does not match its length fields");
   }
   if (value.offset < 0 || value.leader_epoch < -1) {
-    return Corrupt("offset commit", "impossible offset or epoch");
+    return Corrupt("offset commit", "invalid offset or leader epoch");
   }
   return value;
 }

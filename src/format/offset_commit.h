@@ -1,10 +1,11 @@
 // A committed offset, stored as a record of __consumer_offsets. A string is a u32 length and its
-// bytes. There is no hash, because the batch has one.
+// bytes. It needs no checksum, because the batch that contains the record has one.
 //
 //      key:    version u16 (1) | group string | topic string | partition i32
 //      value:  version u16 (1) | offset i64 | leader_epoch i32 | commit_ms i64 | metadata string
 //
-// `offset` is the next one to read. The leader_epoch -1 is unknown. A null value deletes the entry.
+// `offset` is the next offset to read. A leader_epoch of -1 means unknown. A null value deletes the
+// entry.
 #pragma once
 
 #include <cstdint>

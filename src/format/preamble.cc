@@ -34,31 +34,32 @@ void FinishHeader(char* header, const HeaderFormat& format, uint64_t seed) {
 }
 
 absl::Status CheckHeader(std::string_view bytes, const HeaderFormat& format, uint64_t seed) {
-  if (bytes.size() < kPreambleBytes) return CorruptHeader(format, "cut short");
+  if (bytes.size() < kPreambleBytes) return CorruptHeader(format, "truncated");
   if (LoadLe<uint32_t>(bytes.data()) != format.magic) return CorruptHeader(format, "wrong magic");
   const auto version = LoadLe<uint16_t>(bytes.data() + 4);
   const std::size_t header_bytes = LoadLe<uint16_t>(bytes.data() + 6);
   if (header_bytes < kPreambleBytes + kHashBytes || header_bytes > kMaxHeaderBytes ||
       header_bytes % 8 != 0) {
-    return CorruptHeader(format, fmt::format("impossible length {}", header_bytes));
+    return CorruptHeader(format, fmt::format("invalid length {}", header_bytes));
   }
-  if (bytes.size() < header_bytes) return CorruptHeader(format, "cut short");
+  if (bytes.size() < header_bytes) return CorruptHeader(format, "truncated");
   const std::size_t hashed = header_bytes - kHashBytes;
   if (Hash64(bytes.substr(0, hashed), seed) != LoadLe<uint64_t>(bytes.data() + hashed)) {
-    return CorruptHeader(format, "hash does not match");
+    return CorruptHeader(format, "checksum mismatch");
   }
   if (version > format.version) return NewerFormat(format.name, version, format.version);
-  // Each older version that can still be read has its own HeaderFormat.
+  // An older version is an error here: to read one, the caller passes the HeaderFormat of that
+  // version.
   if (version != format.version || header_bytes != format.header_bytes) {
-    return CorruptHeader(format,
-                         fmt::format("version {} never had {} bytes", version, header_bytes));
+    return CorruptHeader(format, fmt::format("format version {} cannot have a header of {} bytes",
+                                             version, header_bytes));
   }
   return absl::OkStatus();
 }
 
 absl::Status ReadVersion(ByteReader* reader, std::string_view what, uint16_t newest) {
   const auto version = reader->Read<uint16_t>();
-  if (!reader->ok() || version == 0) return Corrupt(what, "no version");
+  if (!reader->ok() || version == 0) return Corrupt(what, "its format version is missing");
   return version > newest ? NewerFormat(what, version, newest) : absl::OkStatus();
 }
 

@@ -3,9 +3,9 @@
 //   0        4         6              8                       n-8        n
 //   | magic  | version | header_bytes | fields ...            | hash     |
 //
-// The hash is XXH3-64 over [0, n-8), with a seed that names what the header belongs to. It is
-// checked before the version is used. A correct hash with an unknown version means a newer format
-// (Unimplemented); every other mismatch is damage (DataLoss).
+// The hash is XXH3-64 over [0, n-8), seeded with the identity of the data that the header belongs
+// to. Readers verify the hash before they use the version. A correct hash with an unknown version
+// means a newer format (Unimplemented); every other mismatch is corruption (DataLoss).
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ namespace eventlog::inline v1::internal {
 
 struct HeaderFormat {
   const char* name;       // for messages: "record batch"
-  uint32_t magic;         // four letters, first one lowest
+  uint32_t magic;         // four ASCII letters, the first in the lowest byte
   uint16_t version;       // the version that is written, and the newest that is read
   uint16_t header_bytes;  // the header's length in that version
 };
 
 inline constexpr std::size_t kPreambleBytes = 8;
-// The largest header that any version may have. A reader fetches this much to check a header whose
-// version it does not know yet.
+// The maximum header size in any format version, including future ones. A reader reads this many
+// bytes to verify a header whose version it does not know yet.
 inline constexpr std::size_t kMaxHeaderBytes = 512;
 
 constexpr uint32_t Magic(const char (&letters)[5]) {
@@ -39,13 +39,14 @@ constexpr uint32_t Magic(const char (&letters)[5]) {
 // format.header_bytes bytes, and its fields must be set already.
 void FinishHeader(char* header, const HeaderFormat& format, uint64_t seed);
 
-// Checks the header at the start of `bytes`. OK: it is whole and has a version that can be read.
-// DataLoss (kCorruptData): the magic, length or hash is wrong. Unimplemented (kNewerFormat).
+// Checks the header at the start of `bytes`. Returns OK if it is intact and its version is
+// supported. Fails with DataLoss (kCorruptData) if the magic, length or checksum is wrong, and with
+// Unimplemented (kNewerFormat) if the version is too new.
 absl::Status CheckHeader(std::string_view bytes, const HeaderFormat& format, uint64_t seed);
 
-// Keys and values that the log keeps in topics of its own have no header. They begin with a
-// version, which this reads and checks. `newest`: that can be read. DataLoss (kCorruptData): there
-// is none. Unimplemented (kNewerFormat).
+// Reads and checks the u16 format version at the start of data that has no header, such as a key or
+// value of an internal topic. `newest` is the newest supported version. Fails with DataLoss
+// (kCorruptData) if the version is missing, and with Unimplemented (kNewerFormat) if it is too new.
 absl::Status ReadVersion(ByteReader* reader, std::string_view what, uint16_t newest);
 
 }  // namespace eventlog::inline v1::internal

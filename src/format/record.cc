@@ -10,9 +10,10 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int32_t kMinBodyBytes = static_cast<int32_t>(kMinRecordBytes) - 1;
-constexpr std::size_t kMinHeaderBytes = 2;  // two lengths
+constexpr std::size_t kMinHeaderBytes = 2;  // a header with an empty key and value
 
-// Visits the headers of either kind of view. HeadersView's own iterators do the same for users.
+// Calls `visit` for each header. A HeadersView refers either to an array of Header or to encoded
+// bytes. Its public iterators handle both forms in the same way.
 template <typename Visit>
 void ForEachHeader(const HeadersView& headers, Visit visit) {
   const char* at = RecordsAccess::Encoded(headers);
@@ -33,7 +34,7 @@ std::size_t BytesBytes(BytesView bytes) {
   return VarintBytes(static_cast<int64_t>(size)) + size;
 }
 
-// What follows the length field.
+// Returns the size of the record without its length field.
 inline std::size_t BodyBytes(const ProducerRecord& record, int64_t timestamp_delta_ms,
                              int32_t offset_delta) {
   return 1 + VarintBytes(timestamp_delta_ms) + VarintBytes(offset_delta) + BytesBytes(record.key) +
@@ -49,7 +50,8 @@ inline char* StoreBytes(char* to, BytesView bytes) {
   return to + view.size();
 }
 
-// Encodes what follows the length field. Returns the end.
+// Encodes the record without its leading length field. Returns a pointer past the last byte
+// written.
 ABSL_ATTRIBUTE_ALWAYS_INLINE inline char* EncodeBody(char* to, const ProducerRecord& record,
                                                      int64_t timestamp_delta_ms,
                                                      int32_t offset_delta) {
@@ -66,13 +68,14 @@ ABSL_ATTRIBUTE_ALWAYS_INLINE inline char* EncodeBody(char* to, const ProducerRec
   return to;
 }
 
-// Whether the length field takes two bytes for all possible deltas, as it does for most records.
+// Returns true if the record's length field is certain to take two bytes, whatever its timestamp
+// delta and offset delta are. This holds for most records.
 inline bool HasTwoByteLength(const ProducerRecord& record) {
   return record.key.view().size() + record.value.view().size() >= 64 &&
          MaxEncodedRecordBytes(record) < std::size_t{1} << 13;
 }
 
-// Reads a length (-1: null) and that many bytes. False when the length is impossible.
+// Reads a length (-1: null) and that many bytes. Returns false if the length is invalid.
 bool ReadBytes(ByteReader* reader, const char** data, uint32_t* size) {
   const int32_t length = reader->ReadVarint32();
   *data = nullptr;
@@ -95,14 +98,15 @@ bool ReadHeaders(ByteReader* reader, EncodedRecord* record) {
   for (int32_t i = 0; i < count; ++i) {
     const char* data = nullptr;
     uint32_t size = 0;
-    if (!ReadBytes(reader, &data, &size) || data == nullptr) return false;  // keys are never null
+    // A header's key must not be null.
+    if (!ReadBytes(reader, &data, &size) || data == nullptr) return false;
     if (!ReadBytes(reader, &data, &size)) return false;
   }
   record->headers_end = reader->position();
   return true;
 }
 
-// Reads a varint that was checked before.
+// Reads a varint without bounds checks. DecodeRecord must have validated it.
 int64_t LoadVarint(const char** at) {
   uint64_t value = 0;
   for (int shift = 0;; shift += 7) {
@@ -145,21 +149,24 @@ char* EncodeRecord(char* to, const ProducerRecord& record, int64_t timestamp_del
 absl::Status DecodeAnyRecord(std::string_view* bytes, EncodedRecord* record) {
   ByteReader outer(*bytes);
   const int32_t body_bytes = outer.ReadVarint32();
-  if (!outer.ok() || body_bytes < kMinBodyBytes) return Corrupt("record", "impossible length");
+  if (!outer.ok() || body_bytes < kMinBodyBytes)
+    return Corrupt("record", "its length field is malformed or too small");
   const std::string_view body = outer.ReadBytes(static_cast<std::size_t>(body_bytes));
-  if (!outer.ok()) return Corrupt("record", "longer than the bytes around it");
+  if (!outer.ok()) return Corrupt("record", "its length field exceeds the remaining bytes");
 
   ByteReader reader(body);
   reader.Read<uint8_t>();  // attributes, unused
   record->timestamp_delta_ms = reader.ReadVarint();
   record->offset_delta = reader.ReadVarint32();
-  if (!reader.ok() || record->offset_delta < 0) return Corrupt("record", "impossible deltas");
+  if (!reader.ok() || record->offset_delta < 0)
+    return Corrupt("record", "invalid timestamp or offset delta");
   if (!ReadBytes(&reader, &record->key, &record->key_size) ||
       !ReadBytes(&reader, &record->value, &record->value_size)) {
-    return Corrupt("record", "key or value does not fit");
+    return Corrupt("record", "invalid key or value length");
   }
-  if (!ReadHeaders(&reader, record)) return Corrupt("record", "headers do not fit");
-  if (reader.remaining() != 0) return Corrupt("record", "length and contents disagree");
+  if (!ReadHeaders(&reader, record)) return Corrupt("record", "malformed headers");
+  if (reader.remaining() != 0)
+    return Corrupt("record", "its length field does not match the size of its contents");
   *bytes = bytes->substr(bytes->size() - outer.remaining());
   return absl::OkStatus();
 }
@@ -167,9 +174,10 @@ absl::Status DecodeAnyRecord(std::string_view* bytes, EncodedRecord* record) {
 absl::Status SkipAnyRecord(std::string_view* bytes) {
   ByteReader reader(*bytes);
   const int32_t body_bytes = reader.ReadVarint32();
-  if (!reader.ok() || body_bytes < kMinBodyBytes) return Corrupt("record", "impossible length");
+  if (!reader.ok() || body_bytes < kMinBodyBytes)
+    return Corrupt("record", "its length field is malformed or too small");
   reader.ReadBytes(static_cast<std::size_t>(body_bytes));
-  if (!reader.ok()) return Corrupt("record", "longer than the bytes around it");
+  if (!reader.ok()) return Corrupt("record", "its length field exceeds the remaining bytes");
   *bytes = bytes->substr(bytes->size() - reader.remaining());
   return absl::OkStatus();
 }

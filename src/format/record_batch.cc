@@ -13,8 +13,8 @@ namespace {
 
 constexpr int64_t kMaxBodyBytes = kMaxBatchBytes - static_cast<int64_t>(kBatchHeaderBytes);
 
-// Names the first impossible value in the header, or returns null. A correct hash does not rule
-// such values out.
+// Returns the name of the header's first invalid field, or null. This check is needed even if the
+// checksum is correct.
 const char* Problem(const BatchHeader& header) {
   if (header.base_offset < 0 || header.base_offset > kMaxOffset) return "base offset";
   if (header.last_offset_delta < 0) return "last offset delta";
@@ -26,8 +26,10 @@ const char* Problem(const BatchHeader& header) {
   const bool compressed = CodecOf(header.attributes) != Codec::kNone;
   if (!compressed && header.uncompressed_bytes != header.body_bytes) return "uncompressed length";
   const uint64_t least_bytes = static_cast<uint64_t>(header.record_count) * kMinRecordBytes;
-  if (header.uncompressed_bytes < least_bytes) return "more records than bytes";
-  if (header.record_count == 0 && header.uncompressed_bytes != 0) return "bytes without records";
+  if (header.uncompressed_bytes < least_bytes)
+    return "record count: too many records for the size of the body";
+  if (header.record_count == 0 && header.uncompressed_bytes != 0)
+    return "record count: it is 0, but the body is not empty";
   if (header.writer.producer_id < -1 || header.writer.producer_epoch < -1) return "producer";
   if (header.writer.producer_id >= 0 && header.writer.producer_epoch < 0) return "producer epoch";
   if (header.base_sequence < -1) return "base sequence";
@@ -114,16 +116,16 @@ absl::StatusOr<BatchHeader> DecodeBatchHeader(std::string_view bytes, uint64_t i
   EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes, kRecordBatchFormat, identity_seed));
   const BatchHeader header = LoadBatchHeader(bytes.data());
   if (const char* problem = Problem(header); problem != nullptr) {
-    return Corrupt("record batch", fmt::format("impossible {}", problem));
+    return Corrupt("record batch", fmt::format("invalid {}", problem));
   }
   return header;
 }
 
 absl::Status VerifyBatchBody(const BatchHeader& header, std::string_view body,
                              uint64_t identity_seed) {
-  if (body.size() != header.body_bytes) return Corrupt("record batch", "body cut short");
+  if (body.size() != header.body_bytes) return Corrupt("record batch", "body is truncated");
   if (Hash64(body, identity_seed) != header.body_hash) {
-    return Corrupt("record batch", "body hash does not match");
+    return Corrupt("record batch", "body checksum mismatch");
   }
   return absl::OkStatus();
 }
@@ -133,7 +135,7 @@ absl::StatusOr<std::string_view> RecordsSection(const BatchHeader& header, std::
   const Codec codec = CodecOf(header.attributes);
   if (codec == Codec::kNone) return body;
   if (header.uncompressed_bytes > kMaxBodyBytes) {
-    return Corrupt("record batch", "impossible uncompressed length");
+    return Corrupt("record batch", "invalid uncompressed length");
   }
   EVENTLOG_RETURN_IF_ERROR(Decompress(codec, body, header.uncompressed_bytes, buffer));
   return std::string_view(*buffer);

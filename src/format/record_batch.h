@@ -3,8 +3,8 @@
 //       0  u32  magic               "ELRB"
 //       4  u16  version             1
 //       6  u16  header_bytes        96
-//       8  i64  base_offset         the records have deltas against it
-//      16  i64  base_timestamp_ms   Unix time; the records have deltas against it, modulo 2^64
+//       8  i64  base_offset         record offsets are relative to it
+//      16  i64  base_timestamp_ms   Unix time; record timestamps are relative to it, modulo 2^64
 //      24  i64  max_timestamp_ms    the largest of the batch
 //      32  i64  delete_horizon_ms   when compaction may drop the tombstones; -1: not set
 //      40  i64  producer_id         -1: none
@@ -16,7 +16,7 @@
 //      60  i32  record_count        at most last_offset_delta + 1; less after compaction, even 0
 //      64  i32  last_offset_delta   the next batch starts at or after base_offset + this + 1
 //      68  u32  body_bytes          of the body as stored
-//      72  u32  uncompressed_bytes  of the records section; without a codec the same
+//      72  u32  uncompressed_bytes  of the records section; equals body_bytes without a codec
 //      76  u32  kafka_crc           CRC-32C of a Kafka client, carried but never computed; 0: none
 //      80  u64  body_hash           over the body as stored
 //      88  u64  header_hash         over [0, 88)
@@ -26,7 +26,8 @@
 // uncompressed_bytes and end where the body ends. A section that compression does not make smaller
 // is stored plain.
 //
-// No batch is larger than 128 MiB, header included, nor is its records section.
+// A batch is at most 128 MiB, including its header. The same limit applies to its uncompressed
+// records section.
 #pragma once
 
 #include <array>
@@ -47,14 +48,15 @@ inline constexpr std::size_t kBatchHeaderBytes = kRecordBatchFormat.header_bytes
 // The largest size of a batch, including its header. A stored length is checked against it before
 // anything is allocated.
 inline constexpr int64_t kMaxBatchBytes = 128 << 20;
-// The largest offset that is stored. Adding any 32-bit delta and one to it cannot overflow.
+// The largest valid offset. It is low enough that offset + delta + 1 cannot overflow for any 32-bit
+// delta.
 inline constexpr int64_t kMaxOffset = INT64_MAX - (int64_t{1} << 31);
 // Kafka's attribute bits: compression codec 0-2, timestamp type 3, transactional 4, control 5.
-inline constexpr uint16_t kAppendTime = 1 << 3;  // all records have the largest timestamp
+inline constexpr uint16_t kAppendTime = 1 << 3;  // LogAppendTime: all records use max_timestamp_ms
 inline constexpr uint16_t kTransactional = 1 << 4;
-inline constexpr uint16_t kControlBatch = 1 << 5;  // a marker, no records of users
+inline constexpr uint16_t kControlBatch = 1 << 5;  // a transaction marker, not user records
 
-// The producer that wrote a batch. A batch has one writer.
+// The Kafka producer ID and epoch of a batch. All records of a batch have the same producer.
 struct WriterIdentity {
   int64_t producer_id = -1;
   int16_t producer_epoch = -1;
@@ -87,37 +89,39 @@ struct BatchHeader {
 struct SealedBatch {
   BatchHeader header;
   std::array<char, kBatchHeaderBytes> header_bytes = {};
-  std::string_view records = {};  // belongs to the caller of SealBatch
+  std::string_view records = {};  // owned by the caller of SealBatch
   std::string compressed = {};    // set when the batch is stored compressed
 
   std::string_view head() const { return {header_bytes.data(), header_bytes.size()}; }
   std::string_view body() const { return compressed.empty() ? records : compressed; }
 };
 
-// Seals `records`, an uncompressed records section, under `header`. Does not copy the records.
-// Fills in body_bytes, uncompressed_bytes, body_hash and the codec. When compression does not
-// shrink the records, they are stored uncompressed. The caller must have refused everything that
-// DecodeBatchHeader would refuse.
+// Builds a sealed batch from `header` and `records`, an uncompressed records section. Does not copy
+// the records. Fills in body_bytes, uncompressed_bytes, body_hash and the codec. If compression
+// does not shrink the records, they are stored uncompressed. The other fields of `header` must be
+// valid by the rules of DecodeBatchHeader.
 SealedBatch SealBatch(const BatchHeader& header, std::string_view records,
                       CompressionType compression, uint64_t identity_seed);
-// Seals `body`, which is compressed already if header.attributes says so. Sets body_bytes and
-// body_hash only.
+// Like SealBatch, but stores `body` unchanged. It must already be compressed if header.attributes
+// names a codec. Fills in only body_bytes and body_hash.
 SealedBatch SealStoredBody(const BatchHeader& header, std::string_view body,
                            uint64_t identity_seed);
 
-// Decodes the header at the start of `bytes`. kBatchHeaderBytes are enough for the current version;
-// to distinguish a newer version from damage, pass up to kMaxHeaderBytes, as many as the file has.
-// DataLoss (kCorruptData): the hash is wrong, or lengths, counts or offsets are impossible;
-// Unimplemented (kNewerFormat).
+// Decodes the batch header at the start of `bytes`. kBatchHeaderBytes are enough for the current
+// format version. To distinguish a newer version from corruption, pass as many bytes as the file
+// has, up to kMaxHeaderBytes. Fails with DataLoss (kCorruptData) if the checksum is wrong or a
+// length, count or offset is invalid, and with Unimplemented (kNewerFormat) for a newer version.
 absl::StatusOr<BatchHeader> DecodeBatchHeader(std::string_view bytes, uint64_t identity_seed);
 
-// Checks `body` (header.body_bytes long) against the header's hash. DataLoss (kCorruptData).
+// Verifies that `body` has the size and checksum that `header` states. Fails with DataLoss
+// (kCorruptData).
 absl::Status VerifyBatchBody(const BatchHeader& header, std::string_view body,
                              uint64_t identity_seed);
 
-// Returns the records section of a verified body: `body` itself, or its decompressed contents,
-// which *buffer then holds. DataLoss (kCorruptData) when the contents do not have exactly
-// uncompressed_bytes; Unimplemented for a codec that this program does not have.
+// Returns the uncompressed records of a batch body that VerifyBatchBody has accepted. For an
+// uncompressed batch, that is `body` itself. Otherwise decompresses the body into *buffer. Fails
+// with DataLoss (kCorruptData) if the result does not have exactly uncompressed_bytes, and with
+// Unimplemented if the codec is not registered.
 absl::StatusOr<std::string_view> RecordsSection(const BatchHeader& header, std::string_view body,
                                                 std::string* buffer);
 

@@ -16,8 +16,8 @@ absl::Status ViewRecords(const ViewedBatch& batch, const OffsetRange& range, std
     EncodedRecord record;
     if (!DecodePlainRecord(&at, end, &record)) {
       if (at == end) break;
-      // Decode into copies, so that the loop over plain records can keep its own variables in
-      // registers.
+      // Pass copies of `at` and `record` to the slow path. Taking their addresses would prevent the
+      // compiler from keeping them in registers in the fast path.
       std::string_view rest(at, static_cast<std::size_t>(end - at));
       EncodedRecord any;
       status = DecodeAnyRecord(&rest, &any);

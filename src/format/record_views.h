@@ -10,7 +10,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// What all views of one batch share.
+// The data that is common to all RecordViews of one batch.
 struct ViewedBatch {
   const BatchSource* source = nullptr;
   int64_t base_offset = 0;
@@ -22,14 +22,15 @@ struct OffsetRange {
   int64_t end = 0;
 };
 
-// Fills [to, *to_end) with views of the records in *left that lie in the range. Moves *left past
-// the records that it has read, and sets *to_end to the end of the views. When it reaches the
-// range's end, *left is empty afterwards. DataLoss (kCorruptData): a record that DecodeRecord
-// refuses.
+// Decodes records from *left, and stores a view of each record whose offset is in `range` in the
+// array [to, *to_end). Sets *to_end to the end of the stored views. Advances *left past the records
+// that were read, or empties it if the end of `range` was reached. Fails with DataLoss
+// (kCorruptData) if a record is malformed.
 absl::Status ViewRecords(const ViewedBatch& batch, const OffsetRange& range, std::string_view* left,
                          RecordView* to, RecordView** to_end);
 
-// Views of all records of a section that was checked, to append them one by one.
+// Returns views of all records in a batch's records section, so that they can be appended
+// individually. The section must already be validated.
 std::vector<ProducerRecord> ToProducerRecords(std::string_view records, int64_t base_timestamp_ms);
 
 }  // namespace eventlog::inline v1::internal

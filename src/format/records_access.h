@@ -1,5 +1,6 @@
-// Gives src/ access to the private parts of eventlog/record.h. Only code that has checked the
-// encoded bytes (DecodeRecord) and keeps them alive may make views of them.
+// Gives the library access to the private members of the classes in eventlog/record.h. Code that
+// creates a view of encoded bytes must have validated them with DecodeRecord, and must keep them
+// alive.
 #pragma once
 
 #include <cstddef>
@@ -11,14 +12,15 @@
 namespace eventlog::inline v1::internal {
 
 struct RecordsAccess {
-  // --- HeadersView: either a list or `count` encoded headers (Kafka's, without their count).
+  // --- HeadersView, which refers either to an array of Header or to `count` headers in Kafka's
+  // encoding. The encoded form excludes the leading header count.
   static HeadersView EncodedHeaders(const char* encoded, std::size_t count) {
     HeadersView view;
     view.encoded_ = encoded;
     view.count_ = count;
     return view;
   }
-  static const Header* List(const HeadersView& view) { return view.list_; }  // null: not a list
+  static const Header* List(const HeadersView& view) { return view.list_; }  // null if encoded
   static const char* Encoded(const HeadersView& view) { return view.encoded_; }
 
   // --- RecordView

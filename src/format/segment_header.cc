@@ -33,7 +33,7 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes) {
   header.created_ms = LoadLe<int64_t>(from + 40);
   if (header.identity.partition < 0 || reserved != 0 || header.base_offset < 0 ||
       header.base_offset > kMaxOffset) {
-    return Corrupt("segment header", "impossible values");
+    return Corrupt("segment header", "invalid partition, base offset or reserved field");
   }
   return header;
 }

@@ -4,15 +4,15 @@
 //       0  u32   magic         "ELSG"
 //       4  u16   version       1
 //       6  u16   header_bytes  56
-//       8  uuid  topic_uuid    drawn when the topic was created
+//       8  uuid  topic_uuid    generated when the topic was created
 //      24  i32   partition
 //      28  u32   reserved      0
 //      32  i64   base_offset   the file's name begins with it
-//      40  i64   created_ms    Unix time of its first append, by the log's clock; 0: not known
+//      40  i64   created_ms    Unix time of its first append, by the log's clock; 0: unknown
 //      48  u64   header_hash   over [0, 48), seed 0
 //
-// Retention uses created_ms. A compacted segment has that of the first segment that it has
-// replaced, a mended copy has 0.
+// Retention uses created_ms. A compacted segment inherits the value from the first segment that it
+// replaces. In a segment that a repair has rewritten, it is 0.
 #pragma once
 
 #include <cstdint>
@@ -36,8 +36,9 @@ struct SegmentHeader {
 };
 
 std::string EncodeSegmentHeader(const SegmentHeader& header);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat). The seed of the hash is 0, because a
-// reader learns from this header which partition the file belongs to.
+// Fails with DataLoss (kCorruptData) or Unimplemented (kNewerFormat). Unlike other checksums in a
+// segment, the header's is not seeded with the partition's identity, because a reader learns that
+// identity from this header.
 absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes);
 
 }  // namespace eventlog::inline v1::internal

@@ -14,7 +14,7 @@ namespace {
 constexpr char kShareState[] = "share group state";
 constexpr std::size_t kShareRangeBytes = 28;
 
-bool CanBe(const ShareRange& range) {
+bool IsValid(const ShareRange& range) {
   return range.begin >= 0 && range.begin < range.end && range.end <= kMaxOffset &&
          range.deliveries >= ShareRange::kFinished &&
          (range.deliveries <= 0 || range.end == range.begin + 1);
@@ -52,9 +52,10 @@ absl::StatusOr<ShareStateKey> DecodeShareStateKey(std::string_view bytes) {
   key.topic_id = reader.Read<int32_t>();
   key.partition = reader.Read<int32_t>();
   if (!reader.ok() || reader.remaining() != 0) {
-    return Corrupt(kShareState, "key and its lengths disagree");
+    return Corrupt(kShareState, "key size does not match its length fields");
   }
-  if (key.topic_id < 0 || key.partition < 0) return Corrupt(kShareState, "impossible partition");
+  if (key.topic_id < 0 || key.partition < 0)
+    return Corrupt(kShareState, "invalid topic id or partition");
   return key;
 }
 
@@ -62,7 +63,7 @@ absl::StatusOr<std::vector<ShareRange>> DecodeShareRanges(std::string_view bytes
   ByteReader reader(bytes);
   EVENTLOG_RETURN_IF_ERROR(ReadVersion(&reader, kShareState, kShareStateVersion));
   if (reader.remaining() % kShareRangeBytes != 0) {
-    return Corrupt(kShareState, "the last range is cut short");
+    return Corrupt(kShareState, "the last range is truncated");
   }
   std::vector<ShareRange> ranges(reader.remaining() / kShareRangeBytes);
   for (ShareRange& range : ranges) {
@@ -70,8 +71,11 @@ absl::StatusOr<std::vector<ShareRange>> DecodeShareRanges(std::string_view bytes
     range.end = reader.Read<int64_t>();
     range.deliveries = reader.Read<int32_t>();
     range.not_before_ms = reader.Read<int64_t>();
-    if (!CanBe(range)) {
-      return Corrupt(kShareState, fmt::format("impossible range from offset {}", range.begin));
+    if (!IsValid(range)) {
+      return Corrupt(
+          kShareState,
+          fmt::format("invalid bounds or delivery count in the range that starts at offset {}",
+                      range.begin));
     }
   }
   return ranges;

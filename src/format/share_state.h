@@ -1,17 +1,19 @@
-// What a share group has done of one partition: records of __share_group_state, and entries of the
-// checkpoint. A string is a u32 length and its bytes. There is no hash, because the batch has one.
+// A share group's progress in one partition, as stored in records of __share_group_state and in the
+// checkpoint. A string is a u32 length and its bytes. It needs no checksum, because the batch or
+// checkpoint that contains it has one.
 //
 //      key:    version u16 (1) | group string | topic_id i32 | partition i32
 //      value:  version u16 (1) | ranges of offsets to the end, each:
 //              begin i64 | end i64 | deliveries i32 | not_before_ms i64
 //
-// `end` is not in the range. `deliveries` says how often the record was handed out; such a range
-// has one offset. 0: never. -1: it is finished, and nobody gets it again. `not_before_ms`: when it
-// may be handed out again, in the log's time.
+// `end` is exclusive. `deliveries` is the delivery count; a range with a positive count has a
+// single offset. 0: never delivered. -1: finished, and never delivered again. `not_before_ms` is
+// the log time from which the record may be redelivered.
 //
-// A record says what has changed. The checkpoint has everything that is not finished. Records may
-// be applied in any order: what is finished stays finished, and otherwise the highest number of
-// deliveries counts, then the latest time.
+// A record of __share_group_state holds only the ranges that changed, and the checkpoint holds all
+// unfinished ranges. Records may be applied in any order, because conflicts are resolved by fixed
+// rules: a finished offset remains finished; otherwise the state with the higher delivery count is
+// kept; and for equal counts, the one with the later not_before_ms.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +27,7 @@ namespace eventlog::inline v1::internal {
 
 inline constexpr uint16_t kShareStateVersion = 1;
 
-// Topics are named by id, so that a new topic does not inherit from a deleted one of its name.
+// Topics are identified by id, so that a recreated topic does not inherit the old topic's state.
 struct ShareStateKey {
   std::string group;
   int32_t topic_id = 0;
@@ -33,20 +35,21 @@ struct ShareStateKey {
   friend auto operator<=>(const ShareStateKey&, const ShareStateKey&) = default;
 };
 
-// Offsets that are in the same state. One that was handed out is a range of its own.
+// A range of consecutive offsets with the same delivery state. An offset with a positive delivery
+// count is always a range of its own.
 struct ShareRange {
   static constexpr int32_t kFinished = -1;
 
   int64_t begin = 0;
   int64_t end = 0;
-  int32_t deliveries = 0;     // how often it was handed out, or kFinished: nobody gets it again
-  int64_t not_before_ms = 0;  // in the log's time: when it may be handed out again
+  int32_t deliveries = 0;     // delivery count, or kFinished: never delivered again
+  int64_t not_before_ms = 0;  // log time from which the record may be redelivered
   friend bool operator==(const ShareRange&, const ShareRange&) = default;
 };
 
 std::string EncodeShareStateKey(const ShareStateKey& key);
 std::string EncodeShareRanges(const std::vector<ShareRange>& ranges);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+// Both fail with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<ShareStateKey> DecodeShareStateKey(std::string_view bytes);
 absl::StatusOr<std::vector<ShareRange>> DecodeShareRanges(std::string_view bytes);
 

@@ -11,12 +11,14 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr char kTransactions[] = "transactions of a partition";
+constexpr char kTransactions[] = "transaction state in the checkpoint";
 constexpr std::size_t kOpenBytes = 16;
 constexpr std::size_t kAbortedBytes = 32;
 constexpr char kTransactionalId[] = "transactional id";
-constexpr std::size_t kBeforeEnds = 53;  // where a value has the number of partitions
-// The key of a marker, big-endian: version i16 0, then its type i16.
+// Byte position of the partition count in a record value of __transaction_state.
+constexpr std::size_t kBeforeEnds = 53;
+// Record keys of the transaction markers: two big-endian i16 values, the version (0) and the type
+// (0: abort, 1: commit).
 constexpr std::string_view kAbortKey("\0\0\0\0", 4);
 constexpr std::string_view kCommitKey("\0\0\0\1", 4);
 
@@ -46,7 +48,7 @@ void PartitionTransactions::Note(const BatchHeader& header, std::string_view bod
     if (known == open.end()) open.push_back({producer_id, header.base_offset});
     return;
   }
-  if (known == open.end()) return;  // the transaction has no records here
+  if (known == open.end()) return;  // the transaction has no records in this partition
   const int64_t first_offset = known->first_offset;
   open.erase(known);
   if (IsCommit(body)) return;
@@ -104,7 +106,8 @@ absl::StatusOr<PartitionTransactions> DecodePartitionTransactions(std::string_vi
   const uint64_t aborted_count = reader.Read<uint32_t>();
   if (!reader.ok() ||
       reader.remaining() != open_count * kOpenBytes + aborted_count * kAbortedBytes) {
-    return Corrupt(kTransactions, "counts and length disagree");
+    return Corrupt(kTransactions,
+                   "its size does not match its numbers of open and aborted transactions");
   }
   PartitionTransactions transactions;
   transactions.any = true;
@@ -113,7 +116,7 @@ absl::StatusOr<PartitionTransactions> DecodePartitionTransactions(std::string_vi
     transactions.open[i].producer_id = reader.Read<int64_t>();
     transactions.open[i].first_offset = reader.Read<int64_t>();
     if (!CanFollow(transactions.open, i)) {
-      return Corrupt(kTransactions, "impossible open transaction");
+      return Corrupt(kTransactions, "an open transaction is out of order or has an invalid field");
     }
   }
   transactions.aborted.resize(aborted_count);
@@ -124,7 +127,8 @@ absl::StatusOr<PartitionTransactions> DecodePartitionTransactions(std::string_vi
     each.last_offset = reader.Read<int64_t>();
     each.stable_offset = reader.Read<int64_t>();
     if (!CanFollow(transactions.aborted, i)) {
-      return Corrupt(kTransactions, "impossible aborted transaction");
+      return Corrupt(kTransactions,
+                     "an aborted transaction is out of order or has an invalid field");
     }
   }
   return transactions;
@@ -150,7 +154,7 @@ absl::StatusOr<std::vector<TransactionEnd>> DecodeTransactionEnds(std::string_vi
   const auto number = reader.Read<uint16_t>();
   reader.ReadBytes(kBeforeEnds - sizeof number);
   std::vector<TransactionEnd> ends = ReadTransactionEnds(&reader, number);
-  if (!reader.ok()) return Corrupt(kTransactionalId, "ends before its partitions");
+  if (!reader.ok()) return Corrupt(kTransactionalId, "the partition list is truncated");
   return ends;
 }
 

@@ -31,7 +31,8 @@ absl::StatusOr<std::vector<NotedWatermark>> DecodeWatermarkNote(const JournalFra
         NotedWatermark{reader.Read<int32_t>(), reader.Read<int32_t>(), reader.Read<int64_t>()});
     if (!reader.ok()) return Corrupt("watermark note", "the last entry is truncated");
     if (entry.topic_id < 1 || entry.partition < 0 || entry.high_watermark < 0) {
-      return Corrupt("watermark note", "an entry has a negative number or topic id 0");
+      return Corrupt("watermark note",
+                     "an entry has an invalid topic id, partition or high watermark");
     }
   }
   return watermarks;

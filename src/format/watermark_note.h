@@ -1,6 +1,7 @@
 // A watermark note is a journal frame that lists the high watermarks of partitions whose records
-// have bypassed the journal. It orders those records against the journal for backups (rule R22).
-// Recovery skips it, like a frame of a deleted topic, so it needs no new journal version.
+// have bypassed the journal. It lets a backup determine which of those records precede a journal
+// group (rule R22). Recovery skips the note, as it skips a frame of a deleted topic, so the note
+// needs no new version of the journal format.
 //
 // The frame has topic id 0, which no topic has, and one record without a key. The record's value is
 // a list of entries:
@@ -29,7 +30,7 @@ struct NotedWatermark {
 inline bool IsWatermarkNote(const JournalFrame& frame) { return frame.topic_id == 0; }
 
 void AddWatermarkNote(absl::Span<const NotedWatermark> watermarks, GroupBuilder* group);
-// DataLoss (kCorruptData).
+// Fails with DataLoss (kCorruptData).
 absl::StatusOr<std::vector<NotedWatermark>> DecodeWatermarkNote(const JournalFrame& frame);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,5 +1,5 @@
-// Puts the records of a folded topic in order: one whose result is kept in memory. Their writers
-// hand them in shortly after they are written, in any order.
+// Reorder buffer for the records of a CheckpointedTopic. Each writing thread adds its records here
+// after it has written them to the log, so they may be added out of offset order.
 #pragma once
 
 #include <algorithm>
@@ -9,22 +9,22 @@
 
 namespace eventlog::inline v1::internal {
 
-// `Take` is called with each record that has none missing before it, in the order of their offsets.
-// Not thread-safe.
+// Passes each record to the `take` callback in offset order, once all records with lower offsets
+// have been added. Not thread-safe.
 template <typename Record>
 class InOrder {
  public:
-  // Goes on with the record at `upto`. Those that are ahead are forgotten.
+  // Restarts at the offset `upto`, and discards the buffered records.
   void Start(int64_t upto) {
     upto_ = upto;
     ahead_.clear();
   }
-  // All records below this were taken.
+  // All records below this offset were passed to `Take`.
   int64_t upto() const { return upto_; }
-  // The records that wait for others, by offset.
+  // The buffered records that are waiting for earlier ones, by offset.
   const std::map<int64_t, Record>& ahead() const { return ahead_; }
 
-  // Does nothing when the record was added before.
+  // Adds the record at `offset`. Does nothing if it was added before.
   template <typename Take>
   void Add(int64_t offset, Record record, const Take& take) {
     if (offset == upto_) {
@@ -35,7 +35,7 @@ class InOrder {
       ahead_.emplace(offset, std::move(record));
     }
   }
-  // Call it when no more records below `upto` will arrive.
+  // Stops waiting for missing records below `upto`. Call it when no more of them will be added.
   template <typename Take>
   void SkipTo(int64_t upto, const Take& take) {
     while (!ahead_.empty() && ahead_.begin()->first < upto) {

@@ -7,7 +7,7 @@
 
 namespace eventlog::inline v1::internal {
 
-void OffsetStore::Said::AddTo(Entries* entries) const {
+void OffsetStore::OffsetUpdate::AddTo(Entries* entries) const {
   if (value.has_value()) {
     entries->insert_or_assign(key, *value);
   } else {
@@ -33,8 +33,8 @@ void OffsetStore::Apply(const OffsetCommitKey& key, const std::optional<OffsetCo
   MutexLock lock(&mutex_);
   if (record_offset < records_.upto()) return;
   NoteUse(key.group);
-  records_.Add(record_offset, Said{key, value},
-               [entries = &entries_](const Said& said) { said.AddTo(entries); });
+  records_.Add(record_offset, OffsetUpdate{key, value},
+               [entries = &entries_](const OffsetUpdate& update) { update.AddTo(entries); });
 }
 
 absl::Status OffsetStore::ApplyRecord(std::string_view key, std::optional<std::string_view> value,
@@ -50,7 +50,8 @@ absl::Status OffsetStore::ApplyRecord(std::string_view key, std::optional<std::s
 
 void OffsetStore::SkipTo(int64_t upto) {
   MutexLock lock(&mutex_);
-  records_.SkipTo(upto, [entries = &entries_](const Said& said) { said.AddTo(entries); });
+  records_.SkipTo(upto,
+                  [entries = &entries_](const OffsetUpdate& update) { update.AddTo(entries); });
 }
 
 int64_t OffsetStore::upto() const {
@@ -58,7 +59,7 @@ int64_t OffsetStore::upto() const {
   return records_.upto();
 }
 
-// The first call that finds the group idle notes `now_ms`. nullopt: it is in use.
+// Returns nullopt if the group is in use. The first call that finds it idle records `now_ms`.
 std::optional<int64_t> OffsetStore::IdleSince(const std::string& group, int64_t now_ms) {
   if (live_.contains(group)) return std::nullopt;
   return idle_since_ms_.try_emplace(group, now_ms).first->second;
@@ -86,8 +87,8 @@ OffsetStore::Entries OffsetStore::NewestOf(std::string_view group) const {
        at != entries_.end() && at->first.group == group; ++at) {
     newest.insert(newest.end(), *at);
   }
-  for (const auto& [record_offset, said] : records_.ahead()) {
-    if (said.key.group == group) said.AddTo(&newest);
+  for (const auto& [record_offset, update] : records_.ahead()) {
+    if (update.key.group == group) update.AddTo(&newest);
   }
   return newest;
 }
@@ -104,8 +105,8 @@ std::vector<TopicPartitionOffset> OffsetStore::Committed(std::string_view group)
 std::optional<OffsetCommitValue> OffsetStore::Committed(const OffsetCommitKey& key) const {
   MutexLock lock(&mutex_);
   const auto& ahead = records_.ahead();
-  for (auto said = ahead.rbegin(); said != ahead.rend(); ++said) {
-    if (said->second.key == key) return said->second.value;
+  for (auto update = ahead.rbegin(); update != ahead.rend(); ++update) {
+    if (update->second.key == key) return update->second.value;
   }
   const auto at = entries_.find(key);
   if (at == entries_.end()) return std::nullopt;
@@ -116,9 +117,9 @@ std::vector<std::string> OffsetStore::Groups() const {
   std::set<std::string> groups;
   MutexLock lock(&mutex_);
   for (const auto& [key, value] : entries_) groups.insert(groups.end(), key.group);
-  for (const auto& [record_offset, said] : records_.ahead()) {
-    groups.erase(said.key.group);
-    if (!NewestOf(said.key.group).empty()) groups.insert(said.key.group);
+  for (const auto& [record_offset, update] : records_.ahead()) {
+    groups.erase(update.key.group);
+    if (!NewestOf(update.key.group).empty()) groups.insert(update.key.group);
   }
   return {groups.begin(), groups.end()};
 }

@@ -1,10 +1,10 @@
-// The committed offsets of every group, from the records of __consumer_offsets, and the groups that
-// have a live member.
+// The committed offsets of every group, built from the records of __consumer_offsets, and the set
+// of groups that have a live member.
 //
-// One map holds the exact result of all records below upto(). Newer records wait beside it until
-// all records before them have arrived, but readers see them immediately. So the map is a snapshot
-// of everything below upto() at any time, and a record below upto() that arrives a second time can
-// be ignored.
+// entries_ holds the result of applying exactly the records below upto(). A record with a higher
+// offset is buffered until all records before it have been applied, but lookups include it
+// immediately. So entries_ is always a consistent snapshot, and a record below upto() that is
+// applied a second time can be ignored.
 #pragma once
 
 #include <cstdint>
@@ -26,26 +26,26 @@ namespace eventlog::inline v1::internal {
 
 inline constexpr std::string_view kConsumerOffsetsTopic = "__consumer_offsets";
 
-// InvalidArgument (kInvalidOption): a group cannot have this name.
+// Fails with InvalidArgument (kInvalidOption) if the name is not a valid group name.
 absl::Status CheckGroupName(std::string_view group);
 
 // Thread-safe.
 class OffsetStore {
  public:
-  // Replaces everything with the result of all records below `upto`. Live members stay.
+  // Replaces the offsets with a snapshot of all records below `upto`. Live members are kept.
   void Start(std::vector<CommittedOffset> offsets, int64_t upto);
-  // Applies the record at `record_offset`, unless it was applied before. Without a value it deletes
-  // the entry.
+  // Applies the commit record at `record_offset` of __consumer_offsets, unless it was applied
+  // before. If `value` is nullopt, the committed offset is deleted.
   void Apply(const OffsetCommitKey& key, const std::optional<OffsetCommitValue>& value,
              int64_t record_offset);
-  // Applies the record from its encoded key and value. DataLoss (kCorruptData).
+  // Decodes and applies a record. Fails with DataLoss (kCorruptData) if it is malformed.
   absl::Status ApplyRecord(std::string_view key, std::optional<std::string_view> value,
                            int64_t record_offset);
-  // Call it when no more records below `upto` will arrive.
+  // Stops waiting for missing records below `upto`. Call it when no more of them will be applied.
   void SkipTo(int64_t upto);
   int64_t upto() const;
-  // Sets *offsets to the result of all records below upto(), sorted by key. Returns upto().
-  // `now_ms` is the log's time.
+  // Sets *offsets to the committed offsets that result from all records below upto(), sorted by
+  // key. Returns upto(). `now_ms` is the current log time (see log_time.h).
   int64_t Snapshot(int64_t now_ms, std::vector<CommittedOffset>* offsets);
 
   // The group's committed offsets, sorted by topic and partition. Empty for a group that never
@@ -54,27 +54,30 @@ class OffsetStore {
   std::optional<OffsetCommitValue> Committed(const OffsetCommitKey& key) const;
   std::vector<std::string> Groups() const;
 
-  // A group can have one live member. FailedPrecondition (kGroupActive); Unavailable: somebody has
-  // joined it briefly.
+  // Marks the group as having a live member. Only one caller can do so at a time. Fails with
+  // FailedPrecondition (kGroupActive) if it is already marked, or with Unavailable if it was marked
+  // by JoinBriefly.
   absl::Status Join(std::string_view group);
-  // Joins for the duration of one call, and waits for other such calls.
+  // Like Join, for a short administrative call such as altering offsets. Waits for other such
+  // calls.
   absl::Status JoinBriefly(std::string_view group);
-  // Waits for calls that have joined briefly. The caller has no lock that they may need.
+  // Waits until no JoinBriefly is in effect for the group. The caller must hold no lock that the
+  // joined call may need.
   void AwaitBriefMembers(std::string_view group);
   void Leave(std::string_view group);
-  // Whether it has a live member, and not only briefly.
+  // Whether the group has a live member other than one from JoinBriefly.
   bool IsActive(std::string_view group) const;
-  // Joins briefly all groups that nobody has used since `since_ms`, and returns them. A group is in
-  // use while it has a live member, and when it commits.
+  // Returns all groups that have been idle since `since_ms`, and joins each of them as with
+  // JoinBriefly. A group is idle while it has no live member and does not commit.
   std::vector<std::string> JoinIdle(int64_t since_ms, int64_t now_ms);
-  // Call it before a commit of somebody who is no member. Waits while the group is joined briefly:
-  // its offsets may be about to be deleted because nobody has used them.
+  // Resets the group's idle time. Call it before committing on behalf of a group without joining
+  // it. Waits while a JoinBriefly is in effect, because the group's offsets may be about to expire.
   void NoteUseBy(std::string_view group);
   void NoteUseOfAll();
 
  private:
   using Entries = std::map<OffsetCommitKey, OffsetCommitValue>;
-  struct Said {
+  struct OffsetUpdate {
     OffsetCommitKey key;
     std::optional<OffsetCommitValue> value;
     void AddTo(Entries* entries) const;
@@ -89,14 +92,15 @@ class OffsetStore {
 
   mutable Mutex mutex_;
   Entries entries_ ABSL_GUARDED_BY(mutex_);
-  InOrder<Said> records_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::string, bool, std::less<>> live_ ABSL_GUARDED_BY(mutex_);  // whether briefly
-  CondVar left_;  // a group that was joined briefly
-  // Since when groups are idle. Those that were in use since the last look are not there.
+  InOrder<OffsetUpdate> records_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, bool, std::less<>> live_ ABSL_GUARDED_BY(mutex_);  // true if joined briefly
+  CondVar left_;  // notified when a brief member leaves
+  // The time since which each group has been idle. A group has no entry if it was used after
+  // IdleSince last examined it.
   std::map<std::string, int64_t, std::less<>> idle_since_ms_ ABSL_GUARDED_BY(mutex_);
 };
 
-// Joins a group for the duration of one call, so that no consumer can join meanwhile.
+// Joins a group for the duration of one call, so that no consumer can join concurrently.
 class ShortMembership {
  public:
   ShortMembership(OffsetStore* offsets, std::string_view group)

@@ -169,7 +169,7 @@ int64_t ShareGroups::upto(ShareLog log) const {
 absl::Status ShareGroups::ApplyRecord(ShareLog log, std::string_view key,
                                       std::optional<std::string_view> value, int64_t offset) {
   EVENTLOG_ASSIGN_OR_RETURN(const ShareStateKey decoded_key, DecodeShareStateKey(key));
-  if (!value.has_value()) return Corrupt("share group state", "a record without a value");
+  if (!value.has_value()) return Corrupt("share group state", "a record has no value");
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<ShareRange> changes, DecodeShareRanges(*value));
   const std::shared_ptr<ShareQueue> queue = Open(decoded_key);
   {
@@ -182,7 +182,8 @@ absl::Status ShareGroups::ApplyRecord(ShareLog log, std::string_view key,
 
 ShareGroups::Ends ShareGroups::Snapshot(std::vector<ShareSnapshot>* snapshots) const {
   snapshots->clear();
-  // First, so that the states have the effect of every record below.
+  // Read upto() before copying the queues, so that the copies include every state record below
+  // those offsets.
   const Ends ends = {upto(ShareLog::kAcknowledgements), upto(ShareLog::kDeliveries)};
   MutexLock lock(&mutex_);
   for (const auto& [key, queue] : queues_) {

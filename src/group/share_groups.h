@@ -1,8 +1,9 @@
-// The share groups of a log: the state of each of their partitions, which the records of
-// __share_group_state keep, and their members, which nothing keeps.
+// The share groups of a log: the state of each of their partitions, which is persisted in
+// __share_group_state, and their members, which are not persisted.
 //
-// The records may be applied in any order and more than once (SharePartition::Apply). So the states
-// at any time, and the records from upto() on, give the current states again.
+// The records of __share_group_state may be applied in any order and more than once (see
+// SharePartition::Apply). So a snapshot can be taken at any time: replaying the records from upto()
+// on over it reproduces the current state.
 #pragma once
 
 #include <array>
@@ -30,26 +31,27 @@ namespace eventlog::inline v1::internal {
 
 inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 
-// The partitions of __share_group_state. An acknowledgement that is synced holds up whatever is
-// written to its partition meanwhile, and a hand-out must not wait for a sync.
+// The partitions of __share_group_state. There are two, because a record that waits for an fsync
+// delays all later writes to its partition, and delivering a job must not wait for an fsync.
 enum class ShareLog : int32_t {
-  kAcknowledgements = 0,  // synced, or together with other records
-  kDeliveries = 1,        // and everything else
+  kAcknowledgements = 0,  // fsynced, or written atomically with other records
+  kDeliveries = 1,        // deliveries and everything else
 };
 
-// One partition of a topic, as the consumers of a share group work on it.
+// A share group's state for one partition of a topic.
 struct ShareQueue {
   explicit ShareQueue(const ShareStateKey& its_key)
       : key(its_key), encoded_key(EncodeShareStateKey(its_key)) {}
 
   const ShareStateKey key;
   const std::string encoded_key;
-  // Held while looking for records to hand out, so that two consumers find different ones.
+  // Held while searching for records to deliver, so that two consumers never find the same ones.
   Mutex reading;
   Mutex mutex;
   SharePartition records ABSL_GUARDED_BY(mutex);
-  SharePartition before ABSL_GUARDED_BY(mutex);  // from ShareGroups::Start to Finish
-  WaitSet waiters{&mutex};                       // notified when a record may be handed out again
+  // The state before ShareGroups::Start, kept until Finish so that held records remain held.
+  SharePartition before ABSL_GUARDED_BY(mutex);
+  WaitSet waiters{&mutex};  // notified when a record may be deliverable again
 };
 
 // Thread-safe.
@@ -58,14 +60,15 @@ class ShareGroups {
   explicit ShareGroups(OffsetStore* offsets) : offsets_(offsets) {}
 
   // --- members
-  // A group has any number of members. FailedPrecondition (kInconsistentGroupProtocol: it commits
-  // offsets; kGroupActive: it has an open consumer).
+  // Joins a share group, which can have any number of members. Fails with FailedPrecondition if the
+  // group has committed offsets (kInconsistentGroupProtocol) or an open consumer (kGroupActive).
   absl::Status Join(std::string_view group);
   void Leave(std::string_view group);
-  // FailedPrecondition (kInconsistentGroupProtocol): this is a share group, which has no offsets.
+  // Checks that the group can have committed offsets. Fails with FailedPrecondition
+  // (kInconsistentGroupProtocol) if it is a share group.
   absl::Status CheckHasOffsets(std::string_view group) const;
   ShareHolder NewHolder() { return last_holder_.fetch_add(1) + 1; }
-  // For a shared log, as Memberships::Hold and Resume: nothing is handed out in between.
+  // Suspends job deliveries until Resume. Used in a shared log, like Memberships::Hold.
   void Hold(ShareHolder last_holder) {
     last_holder_.store(last_holder);
     is_held_.store(true);
@@ -75,35 +78,37 @@ class ShareGroups {
 
   // --- queues
   std::shared_ptr<ShareQueue> Open(const ShareStateKey& key);
-  // Those of the group, sorted. Empty if there is no such share group.
+  // Returns the group's queues, sorted. Empty if there is no such share group.
   std::vector<std::shared_ptr<ShareQueue>> QueuesOf(std::string_view group) const;
   std::vector<std::string> Groups() const;
-  // The first offset that the group has not finished. nullopt: it has not begun.
+  // Returns the first offset that the group has not finished, or nullopt if it has not started.
   std::optional<int64_t> StartOf(const ShareStateKey& key) const;
-  // How many offsets from `begin` to before `end` the group has not finished.
+  // Returns the number of offsets in [`begin`, `end`) that the group has not finished.
   int64_t CountUnfinished(const ShareStateKey& key, int64_t begin, int64_t end) const;
   void ForgetTopic(int32_t topic_id);
-  // Forgets the partitions of which the group has done nothing and that nobody uses.
+  // Removes the group's queues that have no progress and are not referenced elsewhere.
   void ForgetUntouched(std::string_view group);
 
   // --- the stored state
   using Ends = std::array<int64_t, 2>;  // by ShareLog
-  // Replaces all states by those of a checkpoint. Call Finish when the later records are applied.
+  // Replaces all states with those of a checkpoint. Call Finish after applying the later records.
   void Start(const std::vector<ShareSnapshot>& snapshots, const Ends& upto);
-  // `end`: returns the high watermark of a partition; nullopt: it is gone, and so is its queue. Who
-  // held records before Start holds them still. Returns whether a state was ahead of its partition,
-  // because that was cut.
+  // Completes the reload that Start began. `end` returns the high watermark of a queue's partition,
+  // or nullopt if the partition was deleted, in which case the queue is removed. Records that
+  // workers held before Start remain held. Returns whether any queue had progress beyond the high
+  // watermark, which happens after a truncation.
   bool Finish(absl::FunctionRef<std::optional<int64_t>(const ShareStateKey&)> end);
-  // Call it when the states include the `count` records from `offset` on.
+  // Records that `count` state records, starting at `offset`, have been applied to the queues in
+  // memory.
   void NoteApplied(ShareLog log, int64_t offset, std::size_t count);
   void SkipTo(ShareLog log, int64_t upto);
-  // All records below it were applied.
+  // Returns the offset below which all records have been applied.
   int64_t upto(ShareLog log) const;
-  // DataLoss (kCorruptData).
+  // Fails with DataLoss (kCorruptData) if the record is malformed.
   absl::Status ApplyRecord(ShareLog log, std::string_view key,
                            std::optional<std::string_view> value, int64_t offset);
-  // Sets *snapshots to the states, sorted by key. Returns the offsets of the first records whose
-  // effect they lack.
+  // Sets *snapshots to the states of all queues, sorted by key. Returns, for each partition of
+  // __share_group_state, the offset from which records must be replayed over these snapshots.
   Ends Snapshot(std::vector<ShareSnapshot>* snapshots) const;
 
  private:
@@ -116,9 +121,9 @@ class ShareGroups {
   OffsetStore* const offsets_;
   std::atomic<ShareHolder> last_holder_{0};
   std::atomic<bool> is_held_{false};
-  mutable Mutex mutex_;  // taken before those of the queues
+  mutable Mutex mutex_;  // acquired before the locks of the queues
   Queues queues_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::string, int, std::less<>> members_ ABSL_GUARDED_BY(mutex_);  // their number
+  std::map<std::string, int, std::less<>> members_ ABSL_GUARDED_BY(mutex_);  // member counts
   mutable Mutex applied_mutex_;
   std::array<InOrder<Nothing>, 2> applied_ ABSL_GUARDED_BY(applied_mutex_);  // by ShareLog
 };

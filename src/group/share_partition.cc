@@ -10,13 +10,13 @@ namespace eventlog::inline v1::internal {
 
 SharePartition::SharePartition() : untouched_{{kMaxOffset, 0}} {}
 
-// --- handing out
+// --- delivery
 
 std::optional<SharePartition::Offer> SharePartition::Next(const LogMoment& now, int64_t end) {
   for (const int64_t offset : std::exchange(dropped_, {})) {
-    const auto found = under_way_.find(offset);
-    if (found == under_way_.end() || found->second.phase != Phase::kDropped) continue;
-    // Those that need not wait come in their order.
+    const auto found = in_flight_.find(offset);
+    if (found == in_flight_.end() || found->second.phase != Phase::kDropped) continue;
+    // Records without a backoff use due time 0, so that they are delivered in offset order.
     const int64_t wait_ms = found->second.due_ms;
     Wait(offset, found->second.deliveries, wait_ms == 0 ? 0 : now.log_ms + wait_ms);
   }
@@ -24,7 +24,7 @@ std::optional<SharePartition::Offer> SharePartition::Next(const LogMoment& now, 
        {std::pair(&retries_, now.log_ms), std::pair(&delayed_, now.wall_ms)}) {
     if (queue->empty() || queue->begin()->first > now_ms) continue;
     const int64_t offset = queue->begin()->second;
-    return Offer{offset, offset + 1, under_way_.at(offset).deliveries, false, retries_.size()};
+    return Offer{offset, offset + 1, in_flight_.at(offset).deliveries, false, retries_.size()};
   }
   if (!HasUntouched(end)) return std::nullopt;
   const auto& [range_end, begin] = *untouched_.begin();
@@ -61,13 +61,13 @@ void SharePartition::Delay(int64_t offset, int64_t timestamp_ms) { Wait(offset, 
 void SharePartition::Skip(int64_t begin, int64_t end) {
   if (begin >= end) return;
   Touch(begin, end);
-  for (auto record = under_way_.lower_bound(begin);
-       record != under_way_.end() && record->first < end;) {
+  for (auto record = in_flight_.lower_bound(begin);
+       record != in_flight_.end() && record->first < end;) {
     record = IsTaken(record->second) ? std::next(record) : Erase(record);
   }
 }
 
-void SharePartition::TakeBack(int64_t offset) {
+void SharePartition::UndoHold(int64_t offset) {
   if (const Record* const record = Find(offset)) Wait(offset, record->deliveries - 1, 0);
 }
 
@@ -78,20 +78,20 @@ void SharePartition::Postpone(int64_t offset, const LogMoment& now, const ShareR
   Wait(offset, record->deliveries, now_ms + retries.backoff_ms);
 }
 
-// --- acknowledging
+// --- acknowledgements
 
 std::optional<int32_t> SharePartition::Held(int64_t offset, ShareHolder holder) const {
-  const auto found = under_way_.find(offset);
-  if (found == under_way_.end()) return std::nullopt;
+  const auto found = in_flight_.find(offset);
+  if (found == in_flight_.end()) return std::nullopt;
   const Record& record = found->second;
   if (record.phase != Phase::kHeld || record.holder != holder) return std::nullopt;
   return record.deliveries;
 }
 
-void SharePartition::Settle(int64_t offset) { under_way_.at(offset).phase = Phase::kSettling; }
+void SharePartition::Settle(int64_t offset) { in_flight_.at(offset).phase = Phase::kSettling; }
 
 void SharePartition::Finish(int64_t offset) {
-  if (const auto record = under_way_.find(offset); record != under_way_.end()) Erase(record);
+  if (const auto record = in_flight_.find(offset); record != in_flight_.end()) Erase(record);
 }
 
 void SharePartition::Release(int64_t offset, int64_t not_before_ms) {
@@ -106,11 +106,12 @@ void SharePartition::Unsettle(int64_t offset) {
 }
 
 bool SharePartition::Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries) {
-  const auto found = under_way_.find(offset);
-  if (found == under_way_.end() || found->second.holder != holder) return false;
+  const auto found = in_flight_.find(offset);
+  if (found == in_flight_.end() || found->second.holder != holder) return false;
   Record& record = found->second;
   record.holder = 0;
-  if (record.phase != Phase::kHeld) return false;  // Unsettle releases it, if need be
+  // The acknowledgement is being written. If that write fails, Unsettle releases the record.
+  if (record.phase != Phase::kHeld) return false;
   record.phase = Phase::kDropped;
   record.due_ms = retries.WaitMs(record.deliveries);
   dropped_.push_back(offset);
@@ -124,8 +125,8 @@ void SharePartition::Apply(const std::vector<ShareRange>& changes) {
     if (change.deliveries > 0) ApplyDelivery(change);
     if (change.deliveries != ShareRange::kFinished) continue;
     Touch(change.begin, change.end);
-    for (auto record = under_way_.lower_bound(change.begin);
-         record != under_way_.end() && record->first < change.end;) {
+    for (auto record = in_flight_.lower_bound(change.begin);
+         record != in_flight_.end() && record->first < change.end;) {
       record = Erase(record);
     }
   }
@@ -134,8 +135,8 @@ void SharePartition::Apply(const std::vector<ShareRange>& changes) {
 void SharePartition::ApplyDelivery(const ShareRange& delivery) {
   const int64_t offset = delivery.begin;
   if (!Touch(offset, offset + 1)) {
-    const auto found = under_way_.find(offset);
-    if (found == under_way_.end() || found->second.phase != Phase::kWaits) return;
+    const auto found = in_flight_.find(offset);
+    if (found == in_flight_.end() || found->second.phase != Phase::kWaits) return;
     const Record& known = found->second;
     if (std::pair(known.deliveries, known.due_ms) >
         std::pair(delivery.deliveries, delivery.not_before_ms)) {
@@ -147,7 +148,7 @@ void SharePartition::ApplyDelivery(const ShareRange& delivery) {
 
 int64_t SharePartition::CountUnfinished(int64_t begin, int64_t end) const {
   if (begin >= end) return 0;
-  int64_t count = std::distance(under_way_.lower_bound(begin), under_way_.lower_bound(end));
+  int64_t count = std::distance(in_flight_.lower_bound(begin), in_flight_.lower_bound(end));
   for (const auto& [range_end, range_begin] : untouched_) {
     count += std::max<int64_t>(std::min(range_end, end) - std::max(range_begin, begin), 0);
   }
@@ -166,12 +167,13 @@ std::vector<ShareRange> SharePartition::Unfinished() const {
     }
   };
   auto range = untouched_.begin();
-  for (const auto& [offset, record] : under_way_) {
+  for (const auto& [offset, record] : in_flight_) {
     for (; range != untouched_.end() && range->second < offset; ++range) {
       add(range->second, range->first);
     }
     if (record.deliveries == 0) {
-      add(offset, offset + 1);  // its timestamp is in the record
+      // Store a delayed record as untouched. When it is read again, its timestamp delays it again.
+      add(offset, offset + 1);
       continue;
     }
     const int64_t not_before_ms = record.phase == Phase::kWaits ? record.due_ms : 0;
@@ -194,10 +196,10 @@ void SharePartition::Restore(const std::vector<ShareRange>& unfinished) {
 }
 
 bool SharePartition::CutTo(int64_t end) {
-  const auto known = under_way_.lower_bound(end);
+  const auto known = in_flight_.lower_bound(end);
   const auto last = untouched_.find(kMaxOffset);
-  if (known == under_way_.end() && last != untouched_.end() && last->second <= end) return false;
-  for (auto record = known; record != under_way_.end();) record = Erase(record);
+  if (known == in_flight_.end() && last != untouched_.end() && last->second <= end) return false;
+  for (auto record = known; record != in_flight_.end();) record = Erase(record);
   Touch(end, kMaxOffset);
   int64_t begin = end;
   if (const auto before = untouched_.find(end); before != untouched_.end()) {
@@ -209,35 +211,35 @@ bool SharePartition::CutTo(int64_t end) {
 }
 
 void SharePartition::KeepHolders(const SharePartition& before) {
-  for (const auto& [offset, record] : before.under_way_) {
+  for (const auto& [offset, record] : before.in_flight_) {
     if (!IsTaken(record)) continue;
     const auto range = untouched_.upper_bound(offset);
     const bool untouched = range != untouched_.end() && range->second <= offset;
-    if (untouched || under_way_.contains(offset)) Hold(offset, record.holder, record.deliveries);
+    if (untouched || in_flight_.contains(offset)) Hold(offset, record.holder, record.deliveries);
   }
 }
 
 int64_t SharePartition::start() const {
   int64_t start = untouched_.empty() ? kMaxOffset : untouched_.begin()->second;
-  if (!under_way_.empty()) start = std::min(start, under_way_.begin()->first);
+  if (!in_flight_.empty()) start = std::min(start, in_flight_.begin()->first);
   return start;
 }
 
 bool SharePartition::has_holders() const {
-  return std::any_of(under_way_.begin(), under_way_.end(),
+  return std::any_of(in_flight_.begin(), in_flight_.end(),
                      [](const auto& record) { return IsTaken(record.second); });
 }
 
 // --- the containers
 
 SharePartition::Record* SharePartition::Find(int64_t offset) {
-  const auto found = under_way_.find(offset);
-  return found == under_way_.end() ? nullptr : &found->second;
+  const auto found = in_flight_.find(offset);
+  return found == in_flight_.end() ? nullptr : &found->second;
 }
 
 bool SharePartition::Touch(int64_t begin, int64_t end) {
   bool any = false;
-  auto range = untouched_.upper_bound(begin);  // the first that ends behind `begin`
+  auto range = untouched_.upper_bound(begin);  // the first range that ends after `begin`
   while (range != untouched_.end() && range->second < end) {
     any = true;
     if (range->second < begin) untouched_.emplace_hint(range, begin, range->second);
@@ -252,7 +254,7 @@ bool SharePartition::Touch(int64_t begin, int64_t end) {
 
 SharePartition::Record* SharePartition::Take(int64_t offset) {
   Touch(offset, offset + 1);
-  const auto [record, is_new] = under_way_.try_emplace(offset);
+  const auto [record, is_new] = in_flight_.try_emplace(offset);
   if (!is_new) Leave(record);
   return &record->second;
 }
@@ -270,20 +272,20 @@ void SharePartition::Wait(int64_t offset, int32_t deliveries, int64_t due_ms) {
 
 SharePartition::Records::iterator SharePartition::Erase(Records::iterator record) {
   Leave(record);
-  return under_way_.erase(record);
+  return in_flight_.erase(record);
 }
 
 int64_t ShareRetries::WaitMs(int32_t deliveries, absl::Duration at_least) const {
   constexpr int64_t kLongestBackoffMs = 3'600'000;
-  constexpr absl::Duration kLongest = absl::Hours(24 * 365 * 100);  // fits into any time
-  if (deliveries >= delivery_count_limit) return 0;                 // it goes to the dead letters
+  constexpr absl::Duration kLongest = absl::Hours(24 * 365 * 100);  // prevents overflow
+  if (deliveries >= delivery_count_limit) return 0;                 // it will be dead-lettered
   int64_t wait_ms = backoff_ms;
   for (int32_t i = 1; i < deliveries && wait_ms < kLongestBackoffMs; ++i) wait_ms *= 2;
   return std::max(std::min(wait_ms, kLongestBackoffMs),
                   absl::ToInt64Milliseconds(std::min(at_least, kLongest)));
 }
 
-std::size_t ShareRetries::MostTogether(int32_t deliveries, std::size_t among) const {
+std::size_t ShareRetries::MaxBatchSize(int32_t deliveries, std::size_t among) const {
   const int32_t first = std::max(2, delivery_count_limit / 2 + delivery_count_limit % 2);
   if (deliveries < first) return std::numeric_limits<std::size_t>::max();
   if (deliveries >= delivery_count_limit - 1) return 1;

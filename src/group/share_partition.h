@@ -1,14 +1,15 @@
-// What a share group has done of one partition: which records are finished, which somebody has, and
-// which wait. As Kafka's SharePartition, except that a record which never gets done does not stop
-// the others.
+// A share group's progress in one partition. Each record is finished (accepted, rejected or
+// deleted), held by a worker, pending (waiting for a retry or a delay), or untouched (not read
+// yet). This is like Kafka's SharePartition, except that a record that is never finished does not
+// block the others.
 //
-// There is an entry for each record that was looked at and is not finished, and one for each range
-// that nobody has looked at. Everything else is finished. So memory and time follow what is under
-// way, not what was done.
+// There is one entry for each in-flight record (held or pending), and one for each range of
+// untouched records. All other records are finished. Memory and time are therefore proportional to
+// the number of in-flight records, not of finished ones.
 //
-//   | finished | untouched | finished | held | finished | waits | finished | untouched ...
+//   | finished | untouched | finished | held | finished | pending | finished | untouched ...
 //
-// The caller brings the time and the records. No locks, no input or output.
+// The caller supplies the time and the records. Uses no locks or I/O.
 #pragma once
 
 #include <cstddef>
@@ -25,94 +26,102 @@
 
 namespace eventlog::inline v1::internal {
 
-// The holder of the records of one poll. A number above 0 that is never used again while the log is
-// open.
+// Identifies the worker that holds a set of records. Each poll uses new ids. Positive, and never
+// reused while the log is open.
 using ShareHolder = uint64_t;
 
-// When a record that has failed is handed out again, and how often.
+// The retry policy for failed records: backoff and maximum number of deliveries.
 struct ShareRetries {
   int64_t backoff_ms = 1000;
   int32_t delivery_count_limit = 20;
 
-  // How long a record waits after so many deliveries: `backoff_ms`, and twice as long after each
-  // further one, up to an hour; at least `at_least`, if it will be handed out again.
+  // Returns the delay before the next delivery: `backoff_ms`, doubled after each further delivery
+  // up to one hour, and at least `at_least`. Returns 0 if the record will not be delivered again.
   int64_t WaitMs(int32_t deliveries, absl::Duration at_least = absl::ZeroDuration()) const;
-  // The most records that a worker gets at once if one of them was handed out so often before. From
-  // half of the limit on it is half of `among`, and half as many after each further delivery; the
-  // last time the record comes alone. As in Kafka.
-  std::size_t MostTogether(int32_t deliveries, std::size_t among) const;
+  // Returns the maximum size of a batch that contains a record with this delivery count. There is
+  // no limit until the count reaches half of delivery_count_limit. The limit then starts at half of
+  // `among`, the size that the batch would otherwise have, and halves with each further delivery.
+  // The final attempt is delivered alone, as in Kafka.
+  std::size_t MaxBatchSize(int32_t deliveries, std::size_t among) const;
 };
 
 // Not thread-safe.
 class SharePartition {
  public:
-  // The most records that are held or wait, also for their timestamp. When there are more, only
-  // these are handed out. Each takes about 150 bytes.
-  static constexpr std::size_t kMaxUnderWay = 1'000'000;
+  // Maximum number of held, pending and delayed records. While this limit is reached, only retried
+  // and delayed records are delivered, and no new ones. Each record uses about 150 bytes.
+  static constexpr std::size_t kMaxInFlight = 1'000'000;
 
-  SharePartition();  // nobody has looked at any record
+  SharePartition();  // all records are untouched
 
-  // --- handing out
-  // Offsets of records that can be handed out: one that has waited long enough, or untouched ones.
+  // --- delivery
+  // A range of offsets that can be delivered now: either one retried or delayed record that is due,
+  // or a range of records that were not read yet (`is_untouched`).
   struct Offer {
     int64_t begin = 0;
     int64_t end = 0;
-    int32_t deliveries = 0;  // how often it was handed out before
+    int32_t deliveries = 0;  // number of previous deliveries
     bool is_untouched = false;
-    std::size_t waiting = 0;  // records that were handed out before, with this one
+    std::size_t waiting = 0;  // number of records awaiting a retry, including this one
   };
-  // `end`: where the partition ends. nullopt: there are none. The caller looks at the records from
-  // the first one on, and tells the result by the next three functions.
+  // Returns the next deliverable records, or nullopt. `end` is the partition's end offset. The
+  // caller reads them in order and reports the outcome with Hold, Delay and Skip.
   std::optional<Offer> Next(const LogMoment& now, int64_t end);
   // Whether Next would return something.
   bool HasNext(const LogMoment& now, int64_t end) const;
-  // The time until a record that waits can be handed out.
+  // Returns the time until a pending record becomes deliverable.
   absl::Duration UntilDue(const LogMoment& now) const;
-  // `deliveries`: with this one.
+  // Marks the record as held. `deliveries` includes this delivery.
   void Hold(int64_t offset, ShareHolder holder, int32_t deliveries);
-  // Gives a record back to its holder in another process, after a recovery. Does nothing if it is
-  // finished, or was handed out again.
+  // After an owner failover, marks the record as held again by the worker that held it before. Does
+  // nothing if the record is finished or was delivered again.
   void Claim(int64_t offset, ShareHolder holder, int32_t deliveries);
-  // It waits until its timestamp has come, by the wall clock.
+  // Delays the record until the wall clock reaches its timestamp.
   void Delay(int64_t offset, int64_t timestamp_ms);
-  // Records of this range are not there any more. Who holds one can still acknowledge it.
+  // Marks a range of offsets as finished because their records no longer exist. Records in it that
+  // a worker holds stay held, and can still be acknowledged.
   void Skip(int64_t begin, int64_t end);
-  // Undoes a Hold, because the record could not be handed out.
-  void TakeBack(int64_t offset);
-  // A record that has waited, or is held, can be handed out neither now nor soon.
+  // Undoes a Hold after the record could not be delivered.
+  void UndoHold(int64_t offset);
+  // Defers a pending or held record by one backoff interval.
   void Postpone(int64_t offset, const LogMoment& now, const ShareRetries& retries);
 
-  // --- acknowledging
-  // How often the record was handed out. nullopt: the holder does not have it, or is settling it.
+  // --- acknowledgements
+  // Returns the record's delivery count. Returns nullopt if `holder` does not hold the record, or
+  // if its acknowledgement is already being written (see Settle).
   std::optional<int32_t> Held(int64_t offset, ShareHolder holder) const;
-  // Begins to settle a record that is held: its holder writes down what becomes of it, and nobody
-  // else can do that. Ends with one of the next three functions.
+  // Marks a held record while its acknowledgement is being written, so that no other caller can
+  // acknowledge it. Must be followed by Finish or Release if the write succeeds, or else by
+  // Unsettle.
   void Settle(int64_t offset);
   void Finish(int64_t offset);
-  void Release(int64_t offset, int64_t not_before_ms);  // in the log's time
-  void Unsettle(int64_t offset);                        // it could not be written
-  // The holder has gone. The record begins to wait at the next call of Next, because this one knows
-  // no time. Returns whether the holder had it.
+  void Release(int64_t offset, int64_t not_before_ms);  // not_before_ms is in log time
+  void Unsettle(int64_t offset);                        // the write failed
+  // Releases a record that its holder has abandoned without acknowledging it. The retry backoff
+  // starts at the next call of Next, because this function does not know the current time. Returns
+  // whether `holder` held the record.
   bool Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries);
 
   // --- the stored state
-  // Applies a record of __share_group_state. They may come in any order and more than once: what is
-  // finished stays finished, and otherwise the highest number of deliveries counts.
+  // Applies the changes from one record of __share_group_state. They may be applied in any order
+  // and more than once: a finished job remains finished, and otherwise the highest delivery count
+  // wins.
   void Apply(const std::vector<ShareRange>& changes);
-  // Everything that is not finished, in order.
+  // Returns all unfinished ranges, in offset order.
   std::vector<ShareRange> Unfinished() const;
-  // How many offsets from `begin` to before `end` are not finished.
+  // Returns the number of unfinished offsets in [`begin`, `end`).
   int64_t CountUnfinished(int64_t begin, int64_t end) const;
-  // Replaces everything by the result of Unfinished().
+  // Replaces the state with a result of Unfinished().
   void Restore(const std::vector<ShareRange>& unfinished);
-  // Forgets what it knows of records from `end` on, because the log was cut there. Returns whether
-  // it knew anything.
+  // Discards the state of records from `end` on, because the log was truncated at that offset.
+  // Returns whether there was any.
   bool CutTo(int64_t end);
-  // The holders of records according to `before` keep them, unless they are finished by now.
+  // Marks the records that were held in the state `before` as held again, except those that are now
+  // finished.
   void KeepHolders(const SharePartition& before);
   // The first offset that is not finished.
   int64_t start() const;
-  bool untouched() const { return under_way_.empty() && untouched_.size() == 1 && start() == 0; }
+  bool untouched() const { return in_flight_.empty() && untouched_.size() == 1 && start() == 0; }
   bool has_holders() const;
 
  private:
@@ -120,8 +129,9 @@ class SharePartition {
   struct Record {
     int32_t deliveries = 0;
     Phase phase = Phase::kWaits;
-    ShareHolder holder = 0;  // 0 while it is settled: the holder has gone
-    int64_t due_ms = 0;      // while it waits; how long it will wait when it was dropped
+    // The worker that holds the record. Reset to 0 if it abandons the record during kSettling.
+    ShareHolder holder = 0;
+    int64_t due_ms = 0;  // kWaits: due time; kDropped: length of the backoff
   };
   using Records = std::map<int64_t, Record>;
   using Queue = std::set<std::pair<int64_t, int64_t>>;  // due_ms and offset
@@ -129,26 +139,29 @@ class SharePartition {
   static bool IsTaken(const Record& record) {
     return record.phase == Phase::kHeld || record.phase == Phase::kSettling;
   }
-  // Retries wait in the log's time, which no setting of the wall clock changes. Records that were
-  // never handed out wait for a time of the wall clock.
+  // Returns the queue in which the record waits. Retries are scheduled in log time (see
+  // log_time.h), which wall clock changes do not affect. Records that are delayed until their
+  // timestamp are scheduled by the wall clock.
   Queue* QueueOf(const Record& record) { return record.deliveries > 0 ? &retries_ : &delayed_; }
   bool HasUntouched(int64_t end) const {
-    return under_way_.size() < kMaxUnderWay && !untouched_.empty() &&
+    return in_flight_.size() < kMaxInFlight && !untouched_.empty() &&
            untouched_.begin()->second < end;
   }
-  // Takes the range out of the untouched ones. Returns whether any of it was there.
+  // Removes the range from untouched_. Returns whether any part of it was untouched.
   bool Touch(int64_t begin, int64_t end);
-  // Null: it is untouched, or finished, as a change from another replica may have told meanwhile.
+  // Returns the entry of an in-flight record, or null. Even a record that the caller holds may have
+  // no entry, because a replicated change may have finished it.
   Record* Find(int64_t offset);
-  // The record, which is neither untouched nor in a queue afterwards.
+  // Returns the record's entry in in_flight_, creating it if necessary. Removes the record from
+  // untouched_, retries_ and delayed_.
   Record* Take(int64_t offset);
   void Leave(Records::iterator record);
   void Wait(int64_t offset, int32_t deliveries, int64_t due_ms);
   Records::iterator Erase(Records::iterator record);
   void ApplyDelivery(const ShareRange& delivery);
 
-  std::map<int64_t, int64_t> untouched_;  // the begin of each range, by its end
-  Records under_way_;
+  std::map<int64_t, int64_t> untouched_;  // maps the end of each range to its begin
+  Records in_flight_;
   Queue retries_;
   Queue delayed_;
   std::vector<int64_t> dropped_;

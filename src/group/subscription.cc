@@ -14,12 +14,11 @@ namespace {
 
 bool IsPattern(std::string_view topic) { return topic.find('*') != std::string_view::npos; }
 
-// Whether the name is the pattern with any characters in place of each `*`. The topics of the log
-// itself match none.
+// Glob matching, where `*` matches any sequence of characters. Internal topics never match.
 bool IsMatch(std::string_view pattern, std::string_view name) {
   if (IsReservedTopic(name)) return false;
-  std::size_t star = std::string_view::npos;  // the last one that was met
-  std::size_t after = 0;                      // where the name goes on behind what the star takes
+  std::size_t star = std::string_view::npos;  // index of the last `*` seen
+  std::size_t after = 0;                      // index in `name` after that star's match
   std::size_t at = 0;
   for (std::size_t i = 0; i < name.size();) {
     if (at < pattern.size() && pattern[at] == '*') {
@@ -38,7 +37,7 @@ bool IsMatch(std::string_view pattern, std::string_view name) {
   return pattern.find_first_not_of('*', at) == std::string_view::npos;
 }
 
-// Whether there can be a topic that the pattern matches.
+// Whether the pattern can match any valid topic name.
 bool CanMatch(std::string_view pattern) {
   std::string without(pattern);
   std::erase(without, '*');
@@ -56,19 +55,21 @@ Subscription::Subscription(absl::Span<const std::string> topics) {
 
 Subscription Subscription::ToNames(std::vector<std::string> names) {
   Subscription subscription;
-  subscription.patterns_ = std::move(names);  // each matches itself
+  subscription.patterns_ = std::move(names);  // a name is a pattern that matches only itself
   return subscription;
 }
 
 absl::Status Subscription::Check() const {
   for (const std::string& pattern : patterns_) {
     if (CanMatch(pattern)) continue;
-    return MakeError(ErrorReason::kInvalidOption, fmt::format("{} matches no topic", pattern));
+    return MakeError(ErrorReason::kInvalidOption,
+                     fmt::format("the pattern {} cannot match any valid topic name", pattern));
   }
   for (std::size_t i = 0; i < names_.size(); ++i) {
     const bool again = (i > 0 && names_[i - 1] == names_[i]) || MatchesPattern(names_[i]);
     if (!again) continue;
-    return MakeError(ErrorReason::kInvalidOption, fmt::format("{} is given twice", names_[i]));
+    return MakeError(ErrorReason::kInvalidOption,
+                     fmt::format("topic {} is listed twice, or also matches a pattern", names_[i]));
   }
   return absl::OkStatus();
 }

@@ -1,5 +1,5 @@
-// The topics that a consumer asks for: by name, or by a pattern, in which each `*` stands for any
-// characters.
+// The topics that a consumer subscribes to, by name or by pattern. In a pattern, `*` matches any
+// sequence of characters.
 #pragma once
 
 #include <string>
@@ -15,19 +15,20 @@ class Subscription {
  public:
   Subscription() = default;
   explicit Subscription(absl::Span<const std::string> topics);
-  // Topics of these names, whether they exist yet or not. One that is deleted and made again is
-  // included again, unlike one that the constructor above was given by its name.
+  // Subscribes to these names, even if the topics do not exist yet. Unlike with the constructor, a
+  // topic that is deleted and recreated is included again.
   static Subscription ToNames(std::vector<std::string> names);
-  // InvalidArgument (kInvalidOption): a pattern can match no topic, or one is there twice, be it by
-  // its name and a pattern.
+  // Fails with InvalidArgument (kInvalidOption) if a pattern cannot match any valid topic name, or
+  // a name is listed twice or also matches a pattern.
   absl::Status Check() const;
 
   const std::vector<std::string>& names() const { return names_; }  // sorted
   bool has_patterns() const { return !patterns_.empty(); }
-  // The topics of the log itself match none.
+  // Internal topics never match a pattern.
   bool MatchesPattern(std::string_view topic) const;
   bool Includes(std::string_view topic) const;
-  // The topic was deleted. A new one of this name is another topic, which only a pattern includes.
+  // Unsubscribes from a deleted topic that was subscribed by name. A new topic with the same name
+  // is then included only if it matches a pattern.
   void Forget(std::string_view topic);
 
  private:

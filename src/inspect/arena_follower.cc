@@ -15,7 +15,7 @@ namespace {
 
 using internal::kArenaSlotBytes;
 
-// The frame with records of its own.
+// Returns a deep copy of the frame, including its record bytes.
 TailFrame Own(const internal::JournalFrame& frame) {
   const auto records = std::make_shared<const std::string>(frame.records);
   TailFrame owned = {.frame = frame, .pin = records};
@@ -52,7 +52,7 @@ absl::Status ArenaFollower::ReadFile(File* file, std::vector<Chunk>* chunks) {
   scratch_.resize(internal::kArenaFileBytes);
   const absl::Span<char> table(scratch_.data(), internal::kArenaTableBytes);
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t table_bytes, file->ReadAt(0, table));
-  if (table_bytes < table.size()) return absl::OkStatus();  // it is being made
+  if (table_bytes < table.size()) return absl::OkStatus();  // the file is still being created
   for (std::size_t i = 0; i < internal::kArenaSlots; ++i) {
     Chunk* const chunk = &(*chunks)[i];
     const std::string_view slot(&scratch_[i * kArenaSlotBytes], kArenaSlotBytes);
@@ -63,12 +63,14 @@ absl::Status ArenaFollower::ReadFile(File* file, std::vector<Chunk>* chunks) {
   return absl::OkStatus();
 }
 
-// The slot is in scratch_, and is read again when it has changed meanwhile.
+// Reads one chunk. The caller must have read the chunk's entry in the slot table into scratch_.
+// Retries if the writer changes that entry during the read.
 absl::StatusOr<std::optional<TailFrame>> ArenaFollower::ReadChunk(File* file, std::size_t index) {
   const absl::Span<char> slot(&scratch_[index * kArenaSlotBytes], kArenaSlotBytes);
   const std::size_t at = internal::kArenaTableBytes + index * internal::kArenaUnitBytes;
-  for (int i = 0; i < kMostReadings; ++i) {
-    // The records may have been read before. Their hash tells.
+  for (int i = 0; i < kMaxReadAttempts; ++i) {
+    // Try to decode without reading, because scratch_ may still hold this chunk's records from an
+    // earlier read. If they are stale, the checksum fails.
     std::optional<internal::ArenaChunkHeader> header;
     auto frame = internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header);
     if (!frame.ok() && header.has_value() && header->generation == generation_) {

@@ -1,6 +1,6 @@
-// Reads the records that a log's arena has, while another process appends to it. Readers have to
-// poll, because no event tells them of a store into mapped memory. So a Refresh is cheap: it reads
-// only chunks that have changed.
+// Reads the records in a log's arena while another process appends to it. Readers must poll,
+// because writes to mapped memory trigger no file change notification. To keep polling cheap,
+// Refresh reads only the chunks that have changed.
 #pragma once
 
 #include <cstdint>
@@ -21,17 +21,17 @@ class ArenaFollower {
  public:
   ArenaFollower(FileSystem* file_system, std::string log_directory);
 
-  // Reads what has changed since the last call. A chunk whose records do not verify counts for
-  // nothing (R18): it has another use by now, and its records are in a segment. DataLoss
-  // (kCorruptData): a chunk is of a later generation, so the log has another checkpoint by now.
-  // Unimplemented (kNewerFormat).
+  // Reads the chunks that have changed since the last call. A chunk whose records fail verification
+  // is ignored (R18), because the writer has reused it and its records are in a segment. DataLoss
+  // (kCorruptData): a chunk has a later generation than `checkpoint`, which means that `checkpoint`
+  // is outdated. Unimplemented (kNewerFormat).
   absl::Status Refresh(const internal::Checkpoint& checkpoint);
-  // One for each chunk that has records, in no order. Valid until the next Refresh.
+  // Returns one frame for each chunk that has records, unordered. Valid until the next Refresh.
   std::vector<const TailFrame*> Frames() const;
 
  private:
   struct Chunk {
-    std::string slot = {};  // as it was when the chunk was read
+    std::string slot = {};  // the chunk's entry in the file's slot table, as of the last read
     std::optional<TailFrame> records = {};
   };
   absl::Status ReadFile(File* file, std::vector<Chunk>* chunks);
@@ -41,7 +41,7 @@ class ArenaFollower {
   const std::string log_directory_;
   uint64_t generation_ = 0;
   internal::Uuid log_id_;
-  std::string scratch_;  // of a whole file, what was read last
+  std::string scratch_;  // the most recently read bytes, sized for a whole arena file
   std::map<uint64_t, std::vector<Chunk>> files_;
 };
 

@@ -1,5 +1,6 @@
-// A catalog or checkpoint that another process may replace. It is decoded again only then, so a
-// look costs three system calls, however large the file is.
+// Caches the decoded contents of a catalog or checkpoint file that another process may replace. The
+// file is decoded again only if it was replaced, so checking for changes costs three system calls
+// regardless of the file size.
 #pragma once
 
 #include <cstdint>
@@ -24,26 +25,30 @@ class CurrentFile {
   CurrentFile(FileSystem* file_system, std::string path, Read read)
       : file_system_(file_system), path_(std::move(path)), read_(read) {}
 
-  // Reads the file if it was replaced since the last call. Errors as `read`.
+  // Reads the file if it was replaced since the last call. Returns the errors of `read`.
   absl::Status Refresh() {
     EVENTLOG_ASSIGN_OR_RETURN(const std::string header, ReadHeader());
     if (header == header_) return absl::OkStatus();
-    // The writer uses a replaced file again, so this header may be of one that is yet to come.
-    // One that is found twice has been in its place.
+    // The writer reuses the old file for its next replacement, so the header just read may belong
+    // to contents that have not been renamed into place yet. If a second read returns the same
+    // header, it really was published under this path.
     EVENTLOG_ASSIGN_OR_RETURN(const std::string again, ReadHeader());
     EVENTLOG_ASSIGN_OR_RETURN(contents_, read_(file_system_, path_));
-    // It may be older than the contents. Then the next call reads them again.
+    // If the two reads differ, the header may not match contents_. Do not cache it, so that the
+    // next call reads the file again.
     header_ = again == header ? std::optional(header) : std::nullopt;
     ++version_;
     return absl::OkStatus();
   }
-  // What the last Refresh has found.
+  // Returns the contents as of the last Refresh.
   const Contents& contents() const { return contents_; }
-  // Rises whenever Refresh finds another file. 0: nothing was read yet.
+  // Increases whenever Refresh finds that the file was replaced. 0 before the first read.
   int64_t version() const { return version_; }
 
  private:
-  // It has a hash of all the rest, and behind that of a catalog is the proof of its last change.
+  // Reads the first bytes of the file. They identify its contents, because the header includes a
+  // checksum of the rest of the file. A catalog can also grow in place; its header is followed by a
+  // field that is updated after each such change.
   absl::StatusOr<std::string> ReadHeader() const {
     EVENTLOG_ASSIGN_OR_RETURN(const auto file,
                               file_system_->OpenFile(path_, FileSystem::Open::kReadOnly));

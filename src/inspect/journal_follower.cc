@@ -11,8 +11,8 @@
 namespace eventlog::inline v1::inspect {
 namespace {
 
-// More is not read before a header says so.
-constexpr std::size_t kMostGuessedBytes = 64 << 10;
+// Maximum size of the first read of a journal group, when the group's size is not known yet.
+constexpr std::size_t kMaxSpeculativeReadBytes = 64 << 10;
 
 }  // namespace
 
@@ -31,14 +31,14 @@ void JournalFollower::Start(const internal::Checkpoint& checkpoint) {
   used_.clear();
 }
 
-// The group with the next sequence, if it is there and whole. Most groups are about as large as the
-// one before, so one reading is enough.
+// Returns the group at `position` if it is complete and has the next sequence number. Most groups
+// are about as large as the previous one, so a single read usually suffices.
 absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file, int64_t position) {
-  scratch_.resize(std::clamp(scratch_.size(), internal::kMaxHeaderBytes, kMostGuessedBytes));
+  scratch_.resize(std::clamp(scratch_.size(), internal::kMaxHeaderBytes, kMaxSpeculativeReadBytes));
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read_bytes,
                             file->ReadAt(position, absl::MakeSpan(scratch_)));
   const std::string_view read(scratch_.data(), read_bytes);
-  // Nearly always there is none yet.
+  // Common case: the next group has not been written yet.
   if (read.size() < internal::kGroupHeaderBytes || !internal::ReadGroupClaim(read).has_magic) {
     return Group();
   }
@@ -55,7 +55,7 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file, int6
   auto group = internal::DecodeGroup(stored->bytes, generation_, log_id_);
   if (!group.ok() || group->sequence != sequence_) return Group();
   stored->group = *std::move(group);
-  scratch_.resize(std::min(*group_bytes, kMostGuessedBytes));
+  scratch_.resize(std::min(*group_bytes, kMaxSpeculativeReadBytes));
   return stored;
 }
 
@@ -71,15 +71,16 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::NextInFile() {
     EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file_.get(), position));
     if (group == nullptr) continue;
     position_ = position + std::ssize(group->bytes);
-    // A writer that syncs each group, or none, goes on like this.
+    // The alignment depends on whether the writer synced the previous group, which rarely changes.
+    // Try the successful alignment first next time.
     if (unit != units_.front()) std::swap(units_.front(), units_.back());
     return group;
   }
   return Group();
 }
 
-// The writer may have gone on at the start of another file. It uses none again before there is
-// another checkpoint.
+// Looks for the next group at the start of the other journal files. Files in which groups were
+// already found are skipped, because the writer does not reuse them before the next checkpoint.
 absl::StatusOr<JournalFollower::Group> JournalFollower::NextInOtherFile() {
   EVENTLOG_ASSIGN_OR_RETURN(const auto names,
                             file_system_->List(internal::JournalDirectory(log_directory_)));
@@ -114,7 +115,7 @@ absl::StatusOr<std::vector<std::shared_ptr<const StoredGroup>>> JournalFollower:
   }
 }
 
-// The writer has synced the files that it has left (R3).
+// Syncs only the current journal file. The writer has already synced all earlier files (R3).
 absl::Status JournalFollower::Sync() {
   return file_ == nullptr ? absl::OkStatus() : file_->SyncData();
 }

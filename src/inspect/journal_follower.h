@@ -1,5 +1,5 @@
-// Reads the groups of a log's journal as another process writes them. Unlike recovery it reads each
-// group once, and takes a group that is not whole for one that is still being written.
+// Reads a log's journal groups while another process writes them. Unlike recovery, it reads each
+// group once, and assumes that an incomplete group is still being written.
 #pragma once
 
 #include <array>
@@ -26,13 +26,14 @@ class JournalFollower {
  public:
   JournalFollower(FileSystem* file_system, std::string log_directory);
 
-  // Goes on where recovery would start from this checkpoint.
+  // Positions the reader at the journal group from which recovery would replay after this
+  // checkpoint.
   void Start(const internal::Checkpoint& checkpoint);
-  // The groups that were written since the last call. The journal's files may be used anew while
-  // they are read. Then groups are missing, and the log has another checkpoint afterwards: start
-  // from that. Unimplemented (kNewerFormat).
+  // Returns the journal groups written since the last call. If the writer makes a checkpoint and
+  // reuses journal files during the read, groups are missing from the result. The caller must then
+  // call Start with the new checkpoint. Unimplemented (kNewerFormat).
   absl::StatusOr<std::vector<std::shared_ptr<const StoredGroup>>> ReadNew();
-  // Makes all groups that were read durable. The process that writes them does not notice.
+  // Fsyncs all journal groups that were read. This does not affect the writing process.
   absl::Status Sync();
 
  private:
@@ -45,14 +46,15 @@ class JournalFollower {
   const std::string log_directory_;
   uint64_t generation_ = 0;
   internal::Uuid log_id_;
-  uint64_t sequence_ = 1;  // of the next group
-  uint64_t number_ = 0;    // of the file where it is expected
+  uint64_t sequence_ = 1;  // sequence number of the next group
+  uint64_t number_ = 0;    // number of the file in which that group is expected
   int64_t position_ = 0;
-  std::unique_ptr<File> file_;  // that file; null: not opened yet
-  std::set<uint64_t> used_;     // the files that had groups since Start
-  // Where the next group begins: at a multiple of the first, or else of the second.
+  std::unique_ptr<File> file_;  // the file `number_`, or null if it is not open yet
+  std::set<uint64_t> used_;     // files in which groups were found since Start
+  // The two alignments at which the next journal group can start, in the order in which they are
+  // tried.
   std::array<int64_t, 2> units_;
-  std::string scratch_;  // as large as the last group
+  std::string scratch_;  // read buffer, sized like the last group
 };
 
 }  // namespace eventlog::inline v1::inspect

@@ -1,4 +1,4 @@
-// Finds the groups of a journal file. Unlike recovery it continues after damage and changes
+// Finds the groups in a journal file. Unlike recovery, it continues past corruption and modifies
 // nothing.
 #pragma once
 
@@ -15,19 +15,20 @@ namespace eventlog::inline v1::inspect {
 struct FoundGroup {
   int64_t position = 0;
   int64_t bytes = 0;
-  internal::JournalGroup group = {};  // views into what was scanned
+  internal::JournalGroup group = {};  // views into the scanned bytes
 };
 
-// The whole, verified groups of this log and generation, in file order.
+// Returns the complete, verified groups of this log and generation, in file order.
 std::vector<FoundGroup> FindGroups(std::string_view bytes, uint64_t generation,
                                    const internal::Uuid& log_id);
 
-// The highest generation of the groups of this log, whole or not; 0: there are none.
+// Returns the highest generation among this log's groups, complete or not, or 0 if there are none.
 uint64_t FindNewestGeneration(std::string_view bytes, const internal::Uuid& log_id);
 
-// The lowest sequence, from the checkpoint's on, that was synced and is not among `groups`, which
-// are those of all journal files; 0: none. The checkpoint and each group say what was synced before
-// them.
+// Returns the sequence number of the first journal group that was synced but is missing from
+// `groups`, or 0 if none is missing. Groups before the checkpoint are not considered. `groups` must
+// come from all journal files. The `synced_upto` fields of the checkpoint and the groups determine
+// which groups were synced.
 uint64_t FindMissingGroup(const internal::Checkpoint& checkpoint,
                           const std::vector<FoundGroup>& groups);
 

@@ -18,9 +18,9 @@
 namespace eventlog::inline v1::inspect {
 namespace {
 
-using FileSizes = std::map<uint64_t, int64_t>;  // by the files' numbers
+using FileSizes = std::map<uint64_t, int64_t>;  // keyed by file number
 
-// Compares the files with the journal's list of files.
+// Compares the files on disk with the journal's file list.
 absl::Status CheckFiles(FileSystem* file_system, const std::string& log_directory,
                         const std::optional<internal::Checkpoint>& checkpoint,
                         const FileSizes& sizes, VerifyReport* report) {
@@ -32,7 +32,8 @@ absl::Status CheckFiles(FileSystem* file_system, const std::string& log_director
   if (!list.has_value()) return absl::OkStatus();
   if (checkpoint.has_value() && list->log_id != checkpoint->log_id) {
     report->damage.push_back(
-        {.file = path, .what = "the list and the checkpoint belong to different logs"});
+        {.file = path,
+         .what = "the list of journal files and the checkpoint belong to different logs"});
   }
   for (const internal::JournalListEntry& listed : list->files) {
     const auto size = sizes.find(listed.number);
@@ -42,7 +43,7 @@ absl::Status CheckFiles(FileSystem* file_system, const std::string& log_director
     } else if (size->second != listed.bytes) {
       report->damage.push_back(
           {.file = file,
-           .what = fmt::format("{} bytes long instead of {}", size->second, listed.bytes)});
+           .what = fmt::format("the file has {} bytes, expected {}", size->second, listed.bytes)});
     }
   }
   return absl::OkStatus();
@@ -67,22 +68,24 @@ absl::Status VerifyJournal(FileSystem* file_system, const std::string& log_direc
                                                       internal::kMaxJournalFileBytes));
     sizes[*number] = std::ssize(bytes);
     if (!checkpoint.has_value()) continue;
-    // The checkpoint of a generation is durable before its first group is written (R16).
+    // The writer makes a generation's checkpoint durable before it writes any journal group of that
+    // generation (R16). A group of a newer generation therefore means that the checkpoint is
+    // outdated.
     const uint64_t newest = FindNewestGeneration(bytes, checkpoint->log_id);
     if (newest > checkpoint->generation) {
       report->damage.push_back(
           {.file = internal::CheckpointPath(log_directory),
-           .what = fmt::format("it is older than its log: it has generation {}, and {} a group of "
-                               "generation {}",
+           .what = fmt::format("the checkpoint is older than its log: it has generation {}, but {} "
+                               "contains a group of generation {}",
                                checkpoint->generation, name, newest)});
     }
     for (FoundGroup& found : FindGroups(bytes, checkpoint->generation, checkpoint->log_id)) {
       if (found.group.sequence < checkpoint->sequence) continue;
       std::vector<internal::JournalFrame>& frames = found.group.frames;
       if (!std::all_of(frames.begin(), frames.end(), internal::IsWatermarkNote)) {
-        ++report->journal_groups;  // it has records to replay
+        ++report->journal_groups;  // count only groups with records to replay
       }
-      frames.clear();  // views into `bytes`
+      frames.clear();  // the frames point into `bytes`, which is about to be freed
       groups.push_back(std::move(found));
     }
   }

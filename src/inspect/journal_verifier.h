@@ -1,4 +1,4 @@
-// `verify` of the journal's files.
+// The part of `verify` that checks the journal files.
 #pragma once
 
 #include <optional>
@@ -11,8 +11,8 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Checks that the journal of a log that nobody has open has all its files, and all groups that are
-// proven to have been synced. Without a checkpoint only the files are checked. Adds to *report.
+// Checks that the journal of a closed log has all its files, and all groups that are known to have
+// been synced. If `checkpoint` is nullopt, only the files are checked. Adds findings to *report.
 absl::Status VerifyJournal(FileSystem* file_system, const std::string& log_directory,
                            const std::optional<internal::Checkpoint>& checkpoint,
                            VerifyReport* report);

@@ -27,7 +27,7 @@ absl::StatusOr<std::optional<int64_t>> LogEnds::Lag(const TopicPartitionOffset& 
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
                             Find({committed.topic, committed.partition}));
   if (!end.has_value()) return end;
-  // A commit may be sealed before the records that it covers.
+  // Clamp the lag to 0. An offset commit may reach a segment earlier than the consumed records do.
   return std::optional(std::max<int64_t>(0, *end - committed.offset));
 }
 

@@ -1,4 +1,4 @@
-// The end offsets of a log's partitions, and the lag of a group.
+// Looks up the end offsets of a log's partitions, and computes the lag of consumer groups.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,16 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Looks each partition up once. One caller at a time.
+// Caches the end offset of each partition. Not thread-safe.
 class LogEnds {
  public:
   // `log` must outlive this object.
   explicit LogEnds(const StoredLog* log) : log_(log) {}
-  // nullopt: the log has no such partition. A relay commits offsets of other sources.
+  // Returns the partition's end offset, or nullopt if the log has no such partition. Committed
+  // offsets can refer to such partitions, because an application may commit its position in an
+  // external source.
   absl::StatusOr<std::optional<int64_t>> Find(const TopicPartition& partition);
-  // The number of offsets from the committed one to the end. nullopt as above.
+  // Returns the end offset minus the committed offset, or nullopt if the log has no such partition.
   absl::StatusOr<std::optional<int64_t>> Lag(const TopicPartitionOffset& committed);
 
  private:

@@ -16,7 +16,7 @@
 namespace eventlog::inline v1::inspect {
 namespace {
 
-// The directory that is this many levels above the file's directory.
+// Returns the directory `levels` levels above the file's directory.
 std::string DirectoryAbove(const std::string& path, int levels) {
   std::string directory = internal::ParentDirectory(path);
   for (; levels > 0; --levels) {
@@ -38,7 +38,7 @@ absl::StatusOr<LogFile> ReadJournalFile(FileSystem* file_system, const std::stri
   if (!checkpoint.ok()) {
     return internal::Annotate(
         checkpoint.status(),
-        path + ": a journal file is read with its log's checkpoint, " + checkpoint_path);
+        path + ": reading a journal file requires its log's checkpoint, " + checkpoint_path);
   }
   EVENTLOG_ASSIGN_OR_RETURN(
       std::string bytes,
@@ -65,11 +65,11 @@ absl::StatusOr<KeySummaryFile> ReadKeySummary(FileSystem* file_system, const std
   return file;
 }
 
-// The seed of its hashes is the partition, which the header of the segment has.
+// The index's checksums are seeded with the partition identity, which is in the segment header.
 absl::StatusOr<LogFile> ReadIndexFile(FileSystem* file_system, const std::string& path,
                                       const internal::HeaderFormat& format) {
   const std::string segment = path.substr(0, path.rfind('.')) + ".log";
-  const std::string context = path + ": an index is read with its segment, " + segment;
+  const std::string context = path + ": reading an index requires its segment, " + segment;
   const auto file = file_system->OpenFile(segment, FileSystem::Open::kReadOnly);
   if (!file.ok()) return internal::Annotate(file.status(), context);
   const auto header = internal::ReadSegmentHeader(file->get());
@@ -100,8 +100,8 @@ absl::StatusOr<LogFile> ReadLogFile(FileSystem* file_system, const std::string& 
   EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system->OpenFile(path, FileSystem::Open::kReadOnly));
   EVENTLOG_ASSIGN_OR_RETURN(const uint32_t magic, ReadMagic(file.get()));
   const std::string name = path.substr(path.rfind('/') + 1);
-  // Recognizes journal files and segments by their names, because a journal file may begin with
-  // zeros and a damaged segment with anything.
+  // Journal files and segments are also recognized by name, because a journal file may begin with
+  // zeros and a corrupt segment with any bytes.
   if (magic == internal::kSegmentFormat.magic || internal::ParseSegmentName(name).has_value()) {
     EVENTLOG_ASSIGN_OR_RETURN(
         SegmentWalk walk, SegmentWalk::Open(std::move(file), FindHolder(DirectoryAbove(path, 2))));
@@ -122,7 +122,7 @@ absl::StatusOr<LogFile> ReadLogFile(FileSystem* file_system, const std::string& 
         internal::kKeySummaryFormat}) {
     if (magic == format.magic) return ReadIndexFile(file_system, path, format);
   }
-  return absl::DataLossError(path + ": it does not begin like a file of a log");
+  return absl::DataLossError(path + ": not an eventlog file (unknown magic number)");
 }
 
 }  // namespace eventlog::inline v1::inspect

@@ -1,4 +1,4 @@
-// Decodes any file of a log, for `dump`.
+// Decodes any file of a log, for `eventlog dump`.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@
 namespace eventlog::inline v1::inspect {
 
 struct JournalFile {
-  uint64_t generation = 0;      // of the groups
-  uint64_t first_sequence = 0;  // the checkpoint covers the groups before it
+  uint64_t generation = 0;      // generation of the groups
+  uint64_t first_sequence = 0;  // groups with lower sequence numbers precede the checkpoint
   std::vector<FoundGroup> groups = {};
-  std::shared_ptr<const std::string> bytes = {};  // of the file; the groups are views of them
+  std::shared_ptr<const std::string> bytes = {};  // file contents, which `groups` point into
 };
 
 struct IndexFile {
@@ -40,9 +40,10 @@ struct KeySummaryFile {
 using LogFile = std::variant<internal::CatalogFile, internal::Checkpoint, JournalFile, IndexFile,
                              internal::KeyIndexFile, KeySummaryFile, SegmentWalk>;
 
-// Reads a file. A journal file also needs the checkpoint, and an index its segment, so the file
-// must be in the directory of its log. NotFound; DataLoss: the file is damaged or does not belong
-// to a log; Unimplemented: it has a newer format. Damage inside a segment is not an error.
+// Reads and decodes a file. The file must be in its log's directory, because decoding a journal
+// file requires the checkpoint, and decoding an index requires its segment. NotFound; DataLoss: the
+// file is corrupt or is not a log file; Unimplemented: it has a newer format. Corruption inside a
+// segment is not an error.
 absl::StatusOr<LogFile> ReadLogFile(FileSystem* file_system, const std::string& path);
 
 }  // namespace eventlog::inline v1::inspect

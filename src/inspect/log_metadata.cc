@@ -20,9 +20,9 @@ LogMetadata::LogMetadata(FileSystem* file_system, const std::string& directory)
 absl::StatusOr<std::shared_ptr<LogMetadata>> LogMetadata::Open(FileSystem* file_system,
                                                                const std::string& directory) {
   std::shared_ptr<LogMetadata> opened(new LogMetadata(file_system, directory));
-  // A log may be deleted and made again between the two readings.
+  // Retry, because the log may be deleted and recreated between the reads of the two files.
   absl::Status damage;
-  for (int i = 0; i < kLooksAtLoss; ++i) {
+  for (int i = 0; i < kDataLossAttempts; ++i) {
     damage = opened->ReadBoth();
     if (damage.ok() && opened->catalog().log_id != opened->checkpoint().log_id) {
       damage = internal::MakeError(
@@ -34,31 +34,32 @@ absl::StatusOr<std::shared_ptr<LogMetadata>> LogMetadata::Open(FileSystem* file_
   }
   EVENTLOG_RETURN_IF_ERROR(damage);
   opened->log_id_ = opened->catalog().log_id;
-  opened->NotePlace();
+  opened->RecordPosition();
   return opened;
 }
 
 absl::Status LogMetadata::Refresh() {
   EVENTLOG_RETURN_IF_ERROR(ReadBoth());
   if (catalog().log_id != *log_id_ || checkpoint().log_id != *log_id_) return GoneError();
-  has_copy_ = has_copy_ || HasCopy();
-  if (has_copy_) {
+  is_replaced_ = is_replaced_ || IsReplacedByCopy();
+  if (is_replaced_) {
     return internal::MakeError(ErrorReason::kDirectoryNotFound,
-                               directory_ + ": a copy has taken the place of the log");
+                               directory_ + ": the log was replaced by a copy");
   }
-  NotePlace();
+  RecordPosition();
   return absl::OkStatus();
 }
 
-// A log never goes back, and never reaches the epochs of its backups.
-bool LogMetadata::HasCopy() const {
-  return std::pair(checkpoint().generation, checkpoint().sequence) < place_ ||
+// Whether the log directory was replaced by a copy of the same log. The original's checkpoint never
+// moves backward, and its leader epoch never enters the range of epochs that its backups use.
+bool LogMetadata::IsReplacedByCopy() const {
+  return std::pair(checkpoint().generation, checkpoint().sequence) < last_position_ ||
          internal::EpochBlockStart(checkpoint().leader_epoch) !=
              internal::EpochBlockStart(leader_epoch_);
 }
 
-void LogMetadata::NotePlace() {
-  place_ = {checkpoint().generation, checkpoint().sequence};
+void LogMetadata::RecordPosition() {
+  last_position_ = {checkpoint().generation, checkpoint().sequence};
   leader_epoch_ = checkpoint().leader_epoch;
 }
 
@@ -71,13 +72,14 @@ absl::Status LogMetadata::ReadBoth() {
 }
 
 absl::Status LogMetadata::GoneError() const {
-  std::string what = "there is no log in it";
+  std::string what = "the directory contains no log";
   if (absl::IsNotFound(file_system_->List(directory_).status())) what = "no such directory";
   if (log_id_.has_value()) what = "the log was deleted";
   return internal::MakeError(ErrorReason::kDirectoryNotFound, directory_ + ": " + what);
 }
 
-// The checkpoint is what a new log gets last, and what is deleted first.
+// Returns the error for a log that has a catalog but no checkpoint. This is not always data loss:
+// the checkpoint is written last when a log is created, and removed first when a log is deleted.
 absl::Status LogMetadata::NoCheckpointError() const {
   const bool never_had_topics = catalog().next_topic_id == 1;
   if (log_id_.has_value() || never_had_topics || !FindHolder(directory_).empty())

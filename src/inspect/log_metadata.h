@@ -1,5 +1,5 @@
-// A log's catalog and checkpoint as they are now, while another process may replace them, or delete
-// the log.
+// The current catalog and checkpoint of a log. Another process may concurrently replace them or
+// delete the log.
 #pragma once
 
 #include <cstdint>
@@ -18,36 +18,38 @@
 
 namespace eventlog::inline v1::inspect {
 
-// One caller at a time, with all that share it.
+// Not thread-safe: all objects that share an instance must be used by one thread at a time.
 class LogMetadata {
  public:
-  // Reads both. NotFound (kDirectoryNotFound): no directory, or no log in it; DataLoss
-  // (kCorruptData, kDurableDataMissing); Unimplemented (kNewerFormat).
+  // Reads both files. NotFound (kDirectoryNotFound): the directory is missing or contains no log;
+  // DataLoss (kCorruptData, kDurableDataMissing); Unimplemented (kNewerFormat).
   static absl::StatusOr<std::shared_ptr<LogMetadata>> Open(FileSystem* file_system,
                                                            const std::string& directory);
 
-  // Reads what was replaced since. Errors as Open: the log may be gone, and another one or a copy
-  // of it in its place, such as a backup. Only Open reads those.
+  // Rereads the catalog and the checkpoint if they were replaced. Returns the same errors as Open.
+  // Also fails if the log was deleted, or was replaced by another log or by a copy such as a
+  // backup. Call Open again to read the replacement.
   absl::Status Refresh();
 
   FileSystem* file_system() const { return file_system_; }
   const std::string& directory() const { return directory_; }
-  // As the last Refresh has found them. The versions rise when they were replaced.
+  // The contents as of the last Refresh. The two version counters increase each time the
+  // corresponding file is replaced.
   const internal::CatalogFile& catalog() const { return catalog_.contents(); }
   const internal::Checkpoint& checkpoint() const { return checkpoint_.contents(); }
   int64_t catalog_version() const { return catalog_.version(); }
   int64_t checkpoint_version() const { return checkpoint_.version(); }
 
-  // Null: the log has no such topic any more. Valid until the next Refresh.
+  // Returns the topic with this ID, or null if it no longer exists. Valid until the next Refresh.
   const internal::CatalogTopic* FindTopic(int32_t topic_id) const;
-  // What the checkpoint says of the partition.
+  // Returns the partition's checkpoint entry.
   internal::PartitionCheckpoint EntryOf(const PartitionKey& partition) const;
 
  private:
   LogMetadata(FileSystem* file_system, const std::string& directory);
   absl::Status ReadBoth();
-  bool HasCopy() const;
-  void NotePlace();
+  bool IsReplacedByCopy() const;
+  void RecordPosition();
   absl::Status GoneError() const;
   absl::Status NoCheckpointError() const;
 
@@ -55,11 +57,12 @@ class LogMetadata {
   const std::string directory_;
   CurrentFile<internal::CatalogFile> catalog_;
   CurrentFile<internal::Checkpoint> checkpoint_;
-  std::optional<internal::Uuid> log_id_;  // nullopt: it was not read yet
-  // Of the last checkpoint that was this log's.
-  std::pair<uint64_t, uint64_t> place_ = {};  // generation, sequence
+  std::optional<internal::Uuid> log_id_;  // nullopt until the first read
+  // Journal position and leader epoch of the last checkpoint read. They are used to detect that the
+  // log was replaced by a copy.
+  std::pair<uint64_t, uint64_t> last_position_ = {};  // generation, sequence
   int32_t leader_epoch_ = 0;
-  bool has_copy_ = false;  // in its place
+  bool is_replaced_ = false;  // the log was replaced by a copy
 };
 
 }  // namespace eventlog::inline v1::inspect

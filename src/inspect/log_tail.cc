@@ -27,11 +27,13 @@ LogTail::LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWr
       arena_(metadata_->file_system(), metadata_->directory()),
       journal_(metadata_->file_system(), metadata_->directory()) {}
 
-// What lies before the checkpoint's mark is in segments, or again in the group at the mark.
+// Restarts reading the journal at the current checkpoint. Earlier journal groups are not needed:
+// their records are in segments, or are repeated in the group that the checkpoint references.
 void LogTail::StartAgain() {
   const internal::Checkpoint& checkpoint = metadata_->checkpoint();
   checkpoint_version_ = metadata_->checkpoint_version();
-  // What this has synced stays so, but a new generation counts its groups anew.
+  // Keep synced_upto_ across checkpoints, but reset it in a new generation, where sequence numbers
+  // restart.
   if (generation_ != checkpoint.generation) synced_upto_ = 0;
   generation_ = checkpoint.generation;
   synced_upto_ = std::max(synced_upto_, checkpoint.synced_upto);
@@ -50,16 +52,16 @@ void LogTail::Forget() {
 absl::Status LogTail::Refresh() {
   EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
   int losses = 0;
-  for (int i = 0; i < kMostReadings; ++i) {
+  for (int i = 0; i < kMaxReadAttempts; ++i) {
     if (checkpoint_version_ != metadata_->checkpoint_version()) StartAgain();
     absl::Status read = ReadOnce();
     if (read.ok()) read = CheckJournal();
     EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
-    // The journal's files may have been used anew meanwhile.
+    // If the checkpoint was replaced, the writer may have reused journal files during the read.
     if (checkpoint_version_ != metadata_->checkpoint_version()) continue;
-    if (!read.ok() && ++losses < kLooksAtLoss) continue;
+    if (!read.ok() && ++losses < kDataLossAttempts) continue;
     EVENTLOG_RETURN_IF_ERROR(read);
-    if (clock_ != nullptr) ShowProven();
+    if (clock_ != nullptr) PublishProven();
     is_read_ = true;
     return absl::OkStatus();
   }
@@ -68,24 +70,26 @@ absl::Status LogTail::Refresh() {
 
 absl::Status LogTail::ReadOnce() {
   const absl::Status arena = arena_.Refresh(metadata_->checkpoint());
-  ShowChunks();
+  PublishChunks();
   EVENTLOG_RETURN_IF_ERROR(arena);
   EVENTLOG_ASSIGN_OR_RETURN(const auto groups, journal_.ReadNew());
   for (const Group& group : groups) {
     synced_upto_ = std::max(synced_upto_, group->group.synced_upto);
     if (clock_ != nullptr && HasFrame(*group, /*is_durable=*/true)) {
-      // What is there at the first look may have been there for ever.
+      // A group found by the first Refresh may have been written long ago, so do not wait for the
+      // writer to fsync it.
       unproven_.push_back({group, is_read_ ? clock_->Monotonic() : -absl::InfiniteDuration()});
     } else {
-      Show(group);
+      Publish(group);
     }
   }
   return absl::OkStatus();
 }
 
-// A journal that ends at a damaged group looks like one that is whole. Nobody writes to a closed
-// log, so there its groups can be compared with what they say of each other. Once is enough: a
-// later writer checks the journal itself.
+// Verifies the journal of a closed log. JournalFollower stops at a corrupt group as if it were the
+// end of the journal. Without a concurrent writer, such a group can be detected from the
+// `synced_upto` of the other groups. One check is enough, because a writer that opens the log later
+// verifies the journal itself.
 absl::Status LogTail::CheckJournal() {
   if (is_checked_) return absl::OkStatus();
   VerifyReport report;
@@ -99,7 +103,7 @@ absl::Status LogTail::CheckJournal() {
   return internal::MakeError(ErrorReason::kCorruptData, first.file + ": " + first.what);
 }
 
-void LogTail::ShowChunks() {
+void LogTail::PublishChunks() {
   chunks_.clear();
   for (const TailFrame* const chunk : arena_.Frames()) {
     chunks_.emplace(PartitionKey(chunk->frame.topic_id, chunk->frame.partition), chunk);
@@ -115,15 +119,16 @@ bool LogTail::HasFrame(const StoredGroup& group, bool is_durable) const {
   });
 }
 
-// The owner acknowledges the `process` records of a group before it syncs the others. A guest has
-// to show those, and shows whole groups only.
+// The owner acknowledges `process` records before it fsyncs their journal group, so a guest must
+// expose them now. But a guest exposes only whole groups, and the group's other records must be
+// durable first. So wait for the last group that has `process` records.
 bool LogTail::AwaitOwnersSync() {
   constexpr absl::Duration kPause = absl::Microseconds(50);
   uint64_t needed = 0;
   for (const auto& [group, since] : unproven_) {
     if (HasFrame(*group, /*is_durable=*/false)) needed = group->group.sequence;
   }
-  for (int64_t pauses = ReaderSync::kPatience / kPause; pauses > 0; --pauses) {
+  for (int64_t pauses = ReaderSync::kWriterSyncTimeout / kPause; pauses > 0; --pauses) {
     const std::optional<uint64_t> told = synced_by_writer_(generation_);
     if (!told.has_value()) break;
     synced_upto_ = std::max(synced_upto_, *told);
@@ -133,14 +138,14 @@ bool LogTail::AwaitOwnersSync() {
   return false;
 }
 
-void LogTail::ShowProven() {
+void LogTail::PublishProven() {
   const auto show = [this] {
     while (!unproven_.empty() && unproven_.front().group->group.sequence <= synced_upto_) {
-      Show(unproven_.front().group);
+      Publish(unproven_.front().group);
       unproven_.pop_front();
     }
   };
-  const bool can_wait = is_patient() || AwaitOwnersSync();
+  const bool can_wait = waits_for_writer() || AwaitOwnersSync();
   show();
   if (unproven_.empty()) return;
   const absl::Duration waited =
@@ -150,9 +155,10 @@ void LogTail::ShowProven() {
   show();
 }
 
-// Records may be journaled again, with others (R11). Of two frames that are kept, none has all
-// records of the other, so FindBehind needs to look at one only.
-void LogTail::Show(const Group& group) {
+// Makes the frames of a journal group visible. The writer may journal records a second time, in a
+// larger frame (R11). A frame that is contained in another is discarded, so that FindAfter needs to
+// check only one frame.
+void LogTail::Publish(const Group& group) {
   for (const internal::JournalFrame& frame : group->group.frames) {
     if (internal::IsWatermarkNote(frame)) continue;
     auto& frames = journaled_[{frame.topic_id, frame.partition}];
@@ -178,11 +184,11 @@ const TailFrame* LogTail::Find(const PartitionKey& partition, int64_t offset) co
   const auto in_arena =
       std::find_if(chunk, chunks_end, [&](const auto& entry) { return holds(entry.second); });
   if (in_arena != chunks_end) return in_arena->second;
-  const TailFrame* const journaled = FindBehind(partition, offset);
+  const TailFrame* const journaled = FindAfter(partition, offset);
   return journaled != nullptr && holds(journaled) ? journaled : nullptr;
 }
 
-const TailFrame* LogTail::FindBehind(const PartitionKey& partition, int64_t offset) const {
+const TailFrame* LogTail::FindAfter(const PartitionKey& partition, int64_t offset) const {
   const auto journaled = journaled_.find(partition);
   if (journaled == journaled_.end()) return nullptr;
   const auto frame = journaled->second.upper_bound(offset);

@@ -1,13 +1,14 @@
-// What a log has beside its segments, read from its files while another process may have it open:
-// the records of the arena and of the journal. Takes no lock and writes nothing.
+// Reads the records that are in the arena or the journal but not in segments yet. Another process
+// may have the log open. Takes no lock and writes nothing.
 //
-// Whenever the process that has the log open is killed, its files have every acknowledged record.
-// So they have it at every moment. Only the reader needs time, and records move meanwhile:
+// The log's files contain every acknowledged record at all times, because the writer may be killed
+// at any time. But a reader cannot read all files atomically, and the writer moves records between
+// them concurrently:
 //
 //   arena -> segment      journal -> segment      journal -> a later group of the journal
 //
-// They are in their new place before they leave the old one. So whoever looks first into the arena,
-// then into the journal and then into the segments, misses none.
+// A record reaches its new location before it leaves the old one. A reader that checks the arena
+// first, then the journal and then the segments therefore misses no record.
 #pragma once
 
 #include <cstdint>
@@ -29,58 +30,64 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Returns the last group of this generation that the writer has synced; nullopt: it does not say.
+// Returns the sequence number of the last journal group of `generation` that the writer has synced,
+// or nullopt if that is unknown.
 using SyncedByWriter = std::function<std::optional<uint64_t>(uint64_t generation)>;
 
-// One caller at a time.
+// Not thread-safe.
 class LogTail {
  public:
-  // With a clock it has nothing that a power cut could take: a group with records of a topic that
-  // is not `process` counts when it is synced, by its writer or by this (reader_sync.h). Without
-  // one it has all that is written. The clock must outlive this object.
+  // If `clock` is set, records that must survive power loss are exposed only once they are durable.
+  // A journal group with such records becomes visible after the writer or this reader has fsynced
+  // it (reader_sync.h). If `clock` is null, all written records are exposed. The clock must outlive
+  // this object.
   //
-  // With `synced` it has every record that was acknowledged before a Refresh: what the writer does
-  // not prove there, it syncs at once.
+  // If `synced` is set, Refresh exposes every record that was acknowledged before the call. To do
+  // so, it immediately fsyncs the journal groups that `synced` does not report as synced.
   LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWriter synced = nullptr);
 
-  // Looks for what is new, the metadata included. Errors as LogMetadata; Unavailable when the
-  // checkpoint changes faster than the journal can be read.
+  // Reads new records and refreshes the metadata. Returns the errors of LogMetadata, or Unavailable
+  // if the checkpoint changes faster than the journal can be read.
   absl::Status Refresh();
-  // Frees the journal's records. The next Refresh reads them again.
+  // Frees the records read from the journal. The next Refresh reads them again.
   void Forget();
 
   const std::shared_ptr<LogMetadata>& metadata() const { return metadata_; }
-  // Null: it has all that is written.
+  // Returns the clock, or null if this reader also exposes unsynced records.
   Clock* clock() const { return clock_; }
-  // Whether a reader leaves the writer time to sync, before it does that itself.
-  bool is_patient() const { return synced_by_writer_ == nullptr; }
-  // Of the log when this was read.
+  // Whether this reader waits briefly for the writer's fsync before it fsyncs the journal itself.
+  bool waits_for_writer() const { return synced_by_writer_ == nullptr; }
+  // The log's generation at the last read.
   uint64_t generation() const { return generation_; }
-  // Whether there is a group that may not be synced yet.
+  // Whether any journal group is still hidden because it is not known to be synced.
   bool HasUnproven() const { return !unproven_.empty(); }
 
-  // The frame that holds the offset; null: there is none. Valid until the next Refresh.
+  // Returns the frame that contains the offset, or null. Valid until the next Refresh.
   const TailFrame* Find(const PartitionKey& partition, int64_t offset) const;
-  // The first frame of the journal that ends behind the offset. Null and valid as above.
-  const TailFrame* FindBehind(const PartitionKey& partition, int64_t offset) const;
-  // Where the frames end that continue at this offset.
+  // Returns the first journal frame whose end offset is greater than `offset`, or null. Valid until
+  // the next Refresh.
+  const TailFrame* FindAfter(const PartitionKey& partition, int64_t offset) const;
+  // Returns the offset up to which the arena and the journal have records without a gap, starting
+  // at `offset`.
   int64_t EndFrom(const PartitionKey& partition, int64_t offset) const;
 
  private:
   using Group = std::shared_ptr<const StoredGroup>;
   struct Unproven {
     Group group;
-    absl::Duration since;  // when it was seen first
+    absl::Duration since;  // when the group was first seen
   };
   absl::Status ReadOnce();
   absl::Status CheckJournal();
-  void ShowChunks();
-  // Whether it has records of a topic that is durable, or of one that is not.
+  void PublishChunks();
+  // Whether the journal group has records of a topic that survives power loss (if `is_durable`), or
+  // of a `process` topic (otherwise).
   bool HasFrame(const StoredGroup& group, bool is_durable) const;
-  // For a guest. False: it has to sync the journal itself.
+  // Waits briefly for the owner of a shared log to fsync the journal. Called only in a guest.
+  // Returns false if the guest must fsync the journal itself.
   bool AwaitOwnersSync();
-  void ShowProven();
-  void Show(const Group& group);
+  void PublishProven();
+  void Publish(const Group& group);
   void StartAgain();
 
   const std::shared_ptr<LogMetadata> metadata_;
@@ -88,19 +95,20 @@ class LogTail {
   const SyncedByWriter synced_by_writer_;
   ArenaFollower arena_;
   JournalFollower journal_;
-  int64_t checkpoint_version_ = 0;  // from which the journal was read
+  // LogMetadata::checkpoint_version() when reading of the journal last restarted.
+  int64_t checkpoint_version_ = 0;
   uint64_t generation_ = 0;
-  std::multimap<PartitionKey, const TailFrame*> chunks_;  // of arena_
-  // Frames by their ends, since the checkpoint.
+  std::multimap<PartitionKey, const TailFrame*> chunks_;  // point into arena_
+  // Journal frames since the checkpoint, keyed by end offset.
   std::map<PartitionKey, std::map<int64_t, TailFrame>> journaled_;
-  std::deque<Unproven> unproven_;  // groups that may be lost with the power
+  std::deque<Unproven> unproven_;  // journal groups that are not known to be synced
   uint64_t synced_upto_ = 0;
   ReaderSync sync_;
-  bool is_read_ = false;     // by a Refresh before this one
-  bool is_checked_ = false;  // the journal, by CheckJournal
+  bool is_read_ = false;     // an earlier Refresh has succeeded
+  bool is_checked_ = false;  // CheckJournal has succeeded
 };
 
-// Whether records of the topic survive a power cut once they are acknowledged.
+// Whether acknowledged records of the topic survive power loss.
 bool IsDurable(const internal::CatalogTopic& topic);
 
 }  // namespace eventlog::inline v1::inspect

@@ -20,11 +20,11 @@ bool ReaderSync::MaySync() {
 
 bool ReaderSync::Try(absl::Duration waited, absl::FunctionRef<absl::Status()> sync) {
   if (!MaySync()) return true;
-  // After a failure a second sync would prove nothing. The writer's has failed too, so the log
-  // stops, and goes on in another generation.
-  if (waited < kPatience || has_failed_) return false;
+  // Never retry a failed fsync, because a later success would not prove that the data is durable.
+  // The writer's fsync fails too, so the writer must reopen the log, which starts a new generation.
+  if (waited < kWriterSyncTimeout || has_failed_) return false;
   const absl::Status synced = sync();
-  // A file system that cannot be written to may have no syncs.
+  // A read-only file system may not support fsync.
   has_failed_ = !synced.ok() && !absl::IsInvalidArgument(synced);
   return !has_failed_;
 }

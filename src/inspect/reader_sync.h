@@ -1,5 +1,5 @@
-// When a reader syncs what the process that has written it may not have synced yet. Whoever acts on
-// a record must not see it before: a power cut could still take it.
+// Decides when a reader fsyncs data that the writer may not have synced yet. A consumer must not
+// act on a record before it is synced, because a power loss could still remove the record.
 #pragma once
 
 #include "absl/functional/function_ref.h"
@@ -8,18 +8,20 @@
 
 namespace eventlog::inline v1::inspect {
 
-// For one file, or for files that are written together.
+// Use one instance per file, or per set of files that are written together.
 class ReaderSync {
  public:
-  // How long the reader waits for the writer. While the writer continues, its next group proves the
-  // last one in this time, and no reader syncs.
-  static constexpr absl::Duration kPatience = absl::Milliseconds(10);
+  // How long the reader waits for proof that the writer has synced the data. A busy writer writes
+  // its next journal group within this time, which proves that the previous group is durable.
+  // Readers then need not fsync.
+  static constexpr absl::Duration kWriterSyncTimeout = absl::Milliseconds(10);
 
-  // Before Linux 4.13 the system told of a failed sync only once. This process could take the error
-  // from the one that writes, which would then acknowledge what is lost.
+  // Whether it is safe for a reader to fsync the writer's files. Before Linux 4.13, the kernel
+  // reported a write-back error to only one fsync call. If the reader received that error, the
+  // writer would miss it and acknowledge lost records.
   static bool MaySync();
-  // Calls `sync` if what is there has `waited` for one so long. Returns whether it is on the device
-  // now.
+  // Calls `sync` if `waited`, the time spent waiting for the writer's fsync, has reached
+  // kWriterSyncTimeout. Returns whether the data is now durable.
   bool Try(absl::Duration waited, absl::FunctionRef<absl::Status()> sync);
 
  private:

@@ -19,17 +19,17 @@ using internal::PartitionCheckpoint;
 using internal::StoredBatch;
 
 constexpr int64_t kReadBytes = int64_t{1} << 20;
-// How often files may be deleted, or the checkpoint replaced, while they are read.
+// Maximum number of attempts when files are deleted, or the checkpoint is replaced, during a read.
 constexpr int kFileAttempts = 1000;
 
 // Whether the file has the header of a segment of this partition.
-absl::StatusOr<bool> IsBegun(File* file, const internal::PartitionIdentity& identity) {
+absl::StatusOr<bool> HasValidHeader(File* file, const internal::PartitionIdentity& identity) {
   const auto header = internal::ReadSegmentHeader(file);
   if (!header.ok() && !internal::IsDamage(header.status())) return header.status();
   return header.ok() && header->identity == identity;
 }
 
-// Whether a file is missing, and not a topic.
+// Whether the status reports a missing file, as opposed to a missing topic.
 bool IsMissingFile(const absl::Status& status) {
   return absl::IsNotFound(status) && ReasonOf(status) == ErrorReason::kNone;
 }
@@ -44,15 +44,15 @@ SealedPartition::SealedPartition(std::shared_ptr<LogMetadata> metadata,
       topic_id_(topic.id),
       identity_{topic.uuid, partition} {}
 
-// Finds segments, log start and end. All of them may change meanwhile, so it repeats that until
-// they fit together.
+// Determines the segments, the log start offset and the end offset. The writer may change them
+// concurrently, so this retries until they are consistent.
 absl::Status SealedPartition::Load() {
   for (int i = 0; i < kFileAttempts; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(const bool consistent, LoadOnce());
     if (consistent) return absl::OkStatus();
   }
   return absl::UnavailableError(
-      fmt::format("{}: its files change faster than they can be listed", directory_));
+      fmt::format("{}: the partition's files change faster than they can be listed", directory_));
 }
 
 absl::StatusOr<bool> SealedPartition::LoadOnce() {
@@ -65,7 +65,8 @@ absl::StatusOr<bool> SealedPartition::LoadOnce() {
   EVENTLOG_RETURN_IF_ERROR(CheckTopicExists());
   TakeCheckpoint();
   generation_ = metadata_->checkpoint().generation;
-  // While a process has the log open, all segments but the last are whole.
+  // If a process has the log open, it has already run recovery, so only the last segment can be
+  // incomplete.
   const bool is_open = internal::IsPosixLogOpen(metadata_->directory());
   absl::Status found = ListFiles(is_open);
   if (found.ok()) found = is_open ? FindEnd() : FindFirstHole();
@@ -74,7 +75,7 @@ absl::StatusOr<bool> SealedPartition::LoadOnce() {
     found = NoteTransactions(std::max(log_start_offset_, proven_.end_offset));
   }
   if (found.ok() && !segments_.empty()) return true;
-  // What is missing or damaged may be so because of another process.
+  // Missing or corrupt data may be the effect of a concurrent change by another process.
   EVENTLOG_ASSIGN_OR_RETURN(const bool changed, HasChanged());
   if (changed || IsMissingFile(found)) return false;
   EVENTLOG_RETURN_IF_ERROR(found);
@@ -107,7 +108,8 @@ absl::Status SealedPartition::ListFiles(bool is_open) {
     const std::size_t next = std::min(i + 1, found.size() - 1);
     segments_.push_back({found[i], found[next].base_offset});
   }
-  // A power cut may have left later files without the first one, if none of them was synced.
+  // A missing first segment is not always data loss. If no segment of a closed log was synced, a
+  // power loss may have removed the first file and kept later ones.
   const bool front_missing = !segments_.empty() &&
                              segments_[0].name.base_offset > log_start_offset_ &&
                              (is_open || proven_.segment_base_offset >= 0);
@@ -119,12 +121,12 @@ absl::Status SealedPartition::ListFiles(bool is_open) {
   if (!front_missing && !proven_missing) return absl::OkStatus();
   return MakeError(
       ErrorReason::kDurableDataMissing,
-      fmt::format("{}: a segment is missing (`eventlog verify` says which)", directory_));
+      fmt::format("{}: a segment is missing; run `eventlog verify` to identify it", directory_));
 }
 
-// Of a closed log. A power cut may have taken any bytes that the checkpoint does not prove. So this
-// goes from segment to segment up to the first hole, as recovery does, and leaves out what lies
-// behind it (R15).
+// Finds the end of the partition in a closed log. A power loss may have removed any data written
+// after the checkpoint. So, like recovery, scan the segments up to the first missing or invalid
+// batch, and ignore all later data (R15).
 absl::Status SealedPartition::FindFirstHole() {
   std::vector<SegmentFile> unproven;
   while (!segments_.empty() && segments_.back().name.base_offset > proven_.segment_base_offset) {
@@ -140,7 +142,7 @@ absl::Status SealedPartition::FindFirstHole() {
   return absl::OkStatus();
 }
 
-// Finds where the whole batches of the last segment end.
+// Finds the end of the last complete batch in the last segment.
 absl::Status SealedPartition::FindEnd() {
   if (segments_.empty()) return absl::OkStatus();
   SegmentFile& last = segments_.back();
@@ -152,9 +154,10 @@ absl::Status SealedPartition::FindEnd() {
     last.end_offset = proven_.end_offset;
   }
   EVENTLOG_RETURN_IF_ERROR(OpenSegment(segments_.size() - 1));
-  bool begun = named;  // the log reads such a file whatever its header says, and so does this
+  // Like the engine, read the segment that the checkpoint references even if its header is invalid.
+  bool begun = named;
   if (!named) {
-    EVENTLOG_ASSIGN_OR_RETURN(begun, IsBegun(file_.get(), identity_));
+    EVENTLOG_ASSIGN_OR_RETURN(begun, HasValidHeader(file_.get(), identity_));
   }
   if (begun) return ScanLastSegment();
   end_offset_ = last.end_offset;
@@ -162,7 +165,7 @@ absl::Status SealedPartition::FindEnd() {
   return absl::OkStatus();
 }
 
-// Goes on from where the last segment is known to end.
+// Continues scanning from the known end of the last segment.
 absl::Status SealedPartition::ScanLastSegment() {
   SegmentFile& last = segments_.back();
   EVENTLOG_RETURN_IF_ERROR(OpenSegment(segments_.size() - 1));
@@ -172,9 +175,10 @@ absl::Status SealedPartition::ScanLastSegment() {
                             last.end_offset, metadata_->checkpoint().leader_epoch,
                             /*allow_gaps=*/false));
   if (scan.newer_format) return scan.stopped;
-  // The checkpoint with an epoch is durable before the first batch of that epoch is written.
+  // The writer makes a checkpoint with a new leader epoch before it writes batches with that epoch.
+  // A batch with a higher epoch therefore means that the checkpoint is outdated.
   if (scan.newer_epoch) {
-    return internal::Annotate(scan.stopped, "the checkpoint is older than its log");
+    return internal::Annotate(scan.stopped, "the checkpoint is older than its log's segments");
   }
   last.end_position = scan.end_position;
   last.end_offset = scan.next_offset;
@@ -183,7 +187,8 @@ absl::Status SealedPartition::ScanLastSegment() {
   return absl::OkStatus();
 }
 
-// Whether the last segment has got more batches. Looks at the place of the next one only.
+// Scans the batches appended to the last segment, and returns whether there were any. If there are
+// none, this costs only one header read.
 absl::StatusOr<bool> SealedPartition::GrowLastSegment() {
   if (segments_.empty()) return false;
   const int64_t known_end = end_offset_;
@@ -197,7 +202,8 @@ absl::StatusOr<bool> SealedPartition::GrowLastSegment() {
   return end_offset_ > known_end;
 }
 
-// A new segment begins where the last one ends.
+// Adds the segment whose base offset is the current end offset. Returns false if it does not exist
+// or has no valid header yet.
 absl::StatusOr<bool> SealedPartition::AddNextSegment() {
   const internal::SegmentName next = end_offset_;
   if (!segments_.empty() && segments_.back().name.base_offset == next.base_offset) return false;
@@ -205,7 +211,7 @@ absl::StatusOr<bool> SealedPartition::AddNextSegment() {
                                                        FileSystem::Open::kReadOnly);
   if (absl::IsNotFound(file.status())) return false;
   EVENTLOG_RETURN_IF_ERROR(file);
-  EVENTLOG_ASSIGN_OR_RETURN(const bool begun, IsBegun(file->get(), identity_));
+  EVENTLOG_ASSIGN_OR_RETURN(const bool begun, HasValidHeader(file->get(), identity_));
   if (!begun) return false;
   segments_.push_back({.name = next,
                        .end_offset = next.base_offset,
@@ -225,14 +231,16 @@ absl::Status SealedPartition::Extend(bool files_changed) {
   const int64_t known_end = end_offset_;
   for (bool more = true; more;) {
     const auto grown = GrowLastSegment();
-    // It was finished and replaced, or another process has opened the log.
+    // Reload if the segment was rolled and then compacted, or if another process has reopened the
+    // log.
     if (IsMissingFile(grown.status()) || internal::IsDamage(grown.status())) return Load();
     EVENTLOG_RETURN_IF_ERROR(grown);
     EVENTLOG_ASSIGN_OR_RETURN(more, AddNextSegment());
   }
-  // What follows was replaced, or deleted, before this has seen it.
+  // The checkpoint has a higher end offset than the segments found, so newer segments were
+  // compacted or deleted before this reader saw them.
   if (end_offset_ < proven_end_offset()) return Load();
-  file_.reset();  // as in ScanLastSegment
+  file_.reset();  // limit the number of open files
   if (end_offset_ == known_end) return absl::OkStatus();
   const absl::Status taken = NoteTransactions(known_end);
   return IsMissingFile(taken) ? Load() : taken;
@@ -245,7 +253,8 @@ absl::Status SealedPartition::Sync() {
     if (is_proven || segment.synced_upto == segment.end_offset) continue;
     const auto file = metadata_->file_system()->OpenFile(
         internal::SegmentPath(directory_, segment.name), FileSystem::Open::kReadOnly);
-    if (absl::IsNotFound(file.status())) continue;  // a checkpoint has covered it
+    // A segment is deleted only after a checkpoint has made its records durable.
+    if (absl::IsNotFound(file.status())) continue;
     EVENTLOG_RETURN_IF_ERROR(file);
     EVENTLOG_RETURN_IF_ERROR((*file)->SyncData());
     segment.synced_upto = segment.end_offset;
@@ -253,7 +262,8 @@ absl::Status SealedPartition::Sync() {
   return metadata_->file_system()->SyncDirectory(directory_);
 }
 
-// Repeats `once` while another process changes the files that it reads.
+// Calls `once`. If it fails because another process has changed the files, reloads the partition
+// and retries.
 template <typename Once>
 auto SealedPartition::WithFreshFiles(Once once) -> decltype(once()) {
   for (int i = 0; i < kFileAttempts; ++i) {
@@ -266,10 +276,10 @@ auto SealedPartition::WithFreshFiles(Once once) -> decltype(once()) {
     EVENTLOG_RETURN_IF_ERROR(Load());
   }
   return absl::UnavailableError(
-      fmt::format("{}: its files change faster than they can be read", directory_));
+      fmt::format("{}: the partition's files change faster than they can be read", directory_));
 }
 
-// Opens the segment, unless it is open; returns the step before its first batch.
+// Opens the segment unless it is already open. Returns a cursor before its first batch.
 absl::StatusOr<SealedPartition::BatchStep> SealedPartition::OpenSegment(std::size_t index) {
   const SegmentFile& segment = segments_[index];
   const BatchStep start = {.next_position = internal::kSegmentHeaderBytes,
@@ -291,7 +301,7 @@ absl::StatusOr<SealedPartition::BatchStep> SealedPartition::OpenSegment(std::siz
   return start;
 }
 
-// Moves *step to the next batch of the open segment. False: it has no more.
+// Advances *step to the next batch of the open segment. Returns false at the end.
 absl::StatusOr<bool> SealedPartition::NextBatch(BatchStep* step) {
   if (step->next_offset >= segments_[open_index_].end_offset) return false;
   std::string bytes(internal::kMaxHeaderBytes, '\0');
@@ -305,7 +315,7 @@ absl::StatusOr<bool> SealedPartition::NextBatch(BatchStep* step) {
   }
   if (header->base_offset != step->next_offset) {
     return MakeError(ErrorReason::kCorruptData,
-                     fmt::format("{}: batch at position {}: base offset {} where {} belongs", path_,
+                     fmt::format("{}: batch at position {}: base offset is {}, expected {}", path_,
                                  step->next_position, header->base_offset, step->next_offset));
   }
   *step = {.header = *header,
@@ -315,7 +325,7 @@ absl::StatusOr<bool> SealedPartition::NextBatch(BatchStep* step) {
   return true;
 }
 
-// Makes index_ that of the open segment.
+// Loads the index of the open segment into index_.
 void SealedPartition::LoadIndex() {
   const internal::SegmentName& segment = segments_[open_index_].name;
   if (indexed_segment_ == segment) return;
@@ -326,13 +336,14 @@ void SealedPartition::LoadIndex() {
   index_ = loaded.ok() ? *std::move(loaded) : internal::SegmentIndex(segment);
 }
 
-// The step before a batch that is shortly before the one with the offset, or is that one.
+// Returns a cursor before the batch that contains the offset, or before a slightly earlier batch.
 SealedPartition::BatchStep SealedPartition::StepNear(int64_t offset) const {
   const int64_t position = index_.FindOffset(offset, internal::kSegmentHeaderBytes);
   return {.next_position = position, .next_offset = index_.OffsetAt(position)};
 }
 
-// As NextBatch, after LoadIndex. A later StepNear then need not begin before this batch.
+// Like NextBatch, but also adds the batch to the index, so that a later StepNear can start from it.
+// Requires LoadIndex.
 absl::StatusOr<bool> SealedPartition::NextIndexed(BatchStep* step) {
   EVENTLOG_ASSIGN_OR_RETURN(const bool more, NextBatch(step));
   if (more && step->position > indexed_upto_) {
@@ -342,7 +353,7 @@ absl::StatusOr<bool> SealedPartition::NextIndexed(BatchStep* step) {
   return more;
 }
 
-// The segment that holds the offset, which must be in the partition.
+// Returns the index of the segment that contains the offset, which must be in the partition.
 std::size_t SealedPartition::FindSegment(int64_t offset) const {
   const auto after = std::upper_bound(
       segments_.begin(), segments_.end(), offset,
@@ -350,7 +361,7 @@ std::size_t SealedPartition::FindSegment(int64_t offset) const {
   return static_cast<std::size_t>(after - segments_.begin() - 1);
 }
 
-// About a MiB of batches, the first of which holds `offset`; none at the end.
+// Reads about 1 MiB of batches, the first of which contains `offset`. Returns none at the end.
 absl::StatusOr<std::vector<StoredBatch>> SealedPartition::ReadBatches(int64_t offset) {
   std::vector<StoredBatch> batches;
   if (offset >= end_offset_) return batches;
@@ -365,7 +376,7 @@ absl::StatusOr<std::vector<StoredBatch>> SealedPartition::ReadBatches(int64_t of
   if (offset != cursor_offset_) {
     LoadIndex();
     BatchStep step = StepNear(offset);
-    // This finds the batch, because `offset` is below the segment's end.
+    // The loop terminates, because `offset` is below the segment's end offset.
     while (step.next_offset <= offset) EVENTLOG_RETURN_IF_ERROR(NextIndexed(&step));
     cursor_position_ = step.position;
   }
@@ -390,8 +401,8 @@ absl::StatusOr<std::vector<StoredRecord>> SealedPartition::RecordsOf(
                         .base_timestamp_ms = batch.header.base_timestamp_ms});
 }
 
-// Notes what the batches from `from` on say of transactions. Reads no more than the headers of
-// those that are in none.
+// Updates the transaction state from the batches at and after `from`. For non-transactional
+// batches, only the header is read.
 absl::Status SealedPartition::NoteTransactions(int64_t from) {
   if (from >= end_offset_ || segments_.empty()) return absl::OkStatus();
   for (std::size_t i = FindSegment(from); i < segments_.size(); ++i) {
@@ -410,7 +421,7 @@ absl::Status SealedPartition::NoteTransactions(int64_t from) {
       for (const StoredBatch& batch : batches) transactions_.Note(batch.header, batch.records);
     }
   }
-  file_.reset();  // as in ScanLastSegment
+  file_.reset();  // limit the number of open files
   return absl::OkStatus();
 }
 
@@ -418,7 +429,8 @@ absl::StatusOr<StoredRecords> SealedPartition::Read(int64_t offset) {
   if (next_batch_ == batches_.size() || batches_[next_batch_].header.base_offset != offset) {
     EVENTLOG_ASSIGN_OR_RETURN(batches_, WithFreshFiles([&] { return ReadBatches(offset); }));
     next_batch_ = 0;
-    // A reader of thousands of partitions keeps a file open only where there is more to read.
+    // Close the file at the end of the partition, because the caller may be reading thousands of
+    // partitions.
     if (cursor_offset_ >= end_offset_) file_.reset();
     if (batches_.empty()) return StoredRecords{.next_offset = offset};
   }
@@ -500,7 +512,7 @@ absl::StatusOr<int64_t> SealedPartition::Bytes() {
 
 absl::StatusOr<std::vector<SealedPartition::Extent>> SealedPartition::Extents() {
   auto extents = WithFreshFiles([&] { return ExtentsOnce(); });
-  file_.reset();  // as in ScanLastSegment
+  file_.reset();  // limit the number of open files
   return extents;
 }
 
@@ -510,7 +522,8 @@ absl::StatusOr<std::vector<SealedPartition::Extent>> SealedPartition::ExtentsOnc
     SegmentFile& segment = segments_[i];
     if (segment.end_position < 0) {
       EVENTLOG_RETURN_IF_ERROR(OpenSegment(i));
-      // A checkpoint needs the segments before the one that it names without reserved space.
+      // The checkpointed segment and later ones may still end in preallocated zeros. Scan for the
+      // last batch, because an extent must exclude that space.
       if (segment.name.base_offset >= proven_.segment_base_offset) {
         EVENTLOG_ASSIGN_OR_RETURN(
             const internal::ScanResult scan,

@@ -1,16 +1,17 @@
-// One partition's records, read from its segment files while another process may have the log open.
+// Reads one partition's records from its segment files while another process may have the log open.
 // Takes no lock and writes nothing.
 //
-// What it relies on:
-// - Catalog and checkpoint are replaced as a whole.
-// - A segment is written from front to back, and written bytes never change. So the first batch
-//   that is not whole is the end for now, unless the checkpoint proves more: then it is damage.
-// - The checkpoint has a new log start before files below it are deleted (R12), and names a segment
-//   behind those that compaction replaces (R21). So when a file is gone, another checkpoint is
-//   there.
+// It relies on these invariants:
+// - The catalog and the checkpoint are replaced atomically.
+// - A segment is written sequentially, and written bytes never change. The first incomplete batch
+//   therefore marks the current end of the partition. If the checkpoint records a higher end
+//   offset, that batch is corrupt.
+// - The writer makes a new checkpoint before it deletes a segment, both in retention (R12) and in
+//   compaction (R21). So if a file is missing, the reader must reread the checkpoint.
 //
-// It has what is sealed. stored_partition.h adds the newest records of a log in use. The end of a
-// bulk write may not be acknowledged yet.
+// This class reads only batches in segments. stored_partition.h adds the newer records from the
+// journal and the arena. The last batches of a bulk write may be visible here before they are
+// acknowledged.
 #pragma once
 
 #include <algorithm>
@@ -34,50 +35,54 @@
 
 namespace eventlog::inline v1::inspect {
 
-// The partition as it was when it was loaded or extended. One caller at a time.
+// A snapshot of the partition as of the last Load or Extend. Not thread-safe.
 //
-// Errors of every method, besides its own: as LogMetadata; NotFound (kUnknownTopic: the topic was
-// deleted since); DataLoss (kCorruptData, kDurableDataMissing); Unavailable when its files change
+// Every method can also fail with: the errors of LogMetadata; NotFound (kUnknownTopic: the topic
+// has been deleted); DataLoss (kCorruptData, kDurableDataMissing); Unavailable if the files change
 // faster than they can be read.
 class SealedPartition {
  public:
-  // Has nothing before Load.
+  // The partition is empty until Load is called.
   SealedPartition(std::shared_ptr<LogMetadata> metadata, const internal::CatalogTopic& topic,
                   int32_t partition);
 
   const std::string& topic() const { return topic_; }
   int32_t topic_id() const { return topic_id_; }
   int32_t number() const { return identity_.partition; }
-  // Of the checkpoint from which it was loaded.
+  // Returns the log's generation at the last Load. Each recovery starts a new generation.
   uint64_t generation() const { return generation_; }
   int64_t log_start_offset() const { return log_start_offset_; }
   int64_t end_offset() const { return end_offset_; }
-  // The checkpoint says that the records below are on the device.
+  // Returns the offset below which the checkpoint guarantees that records are durable.
   int64_t proven_end_offset() const {
     return std::max(proven_.log_start_offset, proven_.end_offset);
   }
 
-  // Lists and reads everything anew.
+  // Lists and reads the files from scratch.
   absl::Status Load();
-  // Finds what was written since, after a Refresh of the metadata. `files_changed` can be false
-  // when the partition's directory is as it was at the last call.
+  // Extends the snapshot with newly written batches. The caller must refresh the LogMetadata first.
+  // Pass `files_changed` = false if the partition's directory is known to be unchanged since the
+  // last call.
   absl::Status Extend(bool files_changed);
-  // Makes all that was found durable, as the writer does (R10). That does not notice.
+  // Fsyncs all batches found so far, as the writer does (R10). This does not affect the writer.
   absl::Status Sync();
 
-  // Of the batches up to the end.
+  // The transaction state of the batches up to end_offset().
   const internal::PartitionTransactions& transactions() const { return transactions_; }
-  // The records of the batch that holds `offset`; at the end none, and next_offset is `offset`.
-  // OutOfRange (kBelowLogStart, ActualOffset): they have been deleted, perhaps just now.
+  // Returns the records of the batch that contains `offset`. If `offset` is the end offset, the
+  // result has no records and its next_offset is `offset`. OutOfRange (kBelowLogStart,
+  // ActualOffset): the records were deleted, possibly during this call.
   absl::StatusOr<StoredRecords> Read(int64_t offset);
-  // The number of records. Takes them for as many as there are offsets in segments that were never
+  // Returns the number of records. Assumes one record per offset in segments that were never
   // compacted.
   absl::StatusOr<int64_t> RecordCount();
-  // The largest timestamp in the last segment that has records; nullopt: there are none.
+  // Returns the largest timestamp in the last non-empty segment, or nullopt if there are no
+  // records.
   absl::StatusOr<std::optional<int64_t>> NewestTimestampMs();
-  // The size of its segments, without the space reserved behind the last batch.
+  // Returns the total size of the segments, excluding space preallocated after the last batch.
   absl::StatusOr<int64_t> Bytes();
-  // Its segments, oldest first, each up to the end of its last whole batch.
+  // The part of a segment up to the end of its last complete batch. Extents() returns one per
+  // segment, oldest first.
   struct Extent {
     internal::SegmentName name = {};
     int64_t end_offset = 0;
@@ -89,10 +94,10 @@ class SealedPartition {
   struct SegmentFile {
     internal::SegmentName name = {};
     int64_t end_offset = 0;
-    int64_t end_position = -1;  // -1: the file's size
-    int64_t synced_upto = -1;   // the end offset at the last Sync of this
+    int64_t end_position = -1;  // -1 means the file size
+    int64_t synced_upto = -1;   // the segment's end offset at the last Sync
   };
-  // A step through a segment's batch headers.
+  // A cursor over the batch headers of a segment.
   struct BatchStep {
     internal::BatchHeader header = {};
     int64_t position = 0;
@@ -128,30 +133,31 @@ class SealedPartition {
   absl::StatusOr<std::vector<StoredRecord>> RecordsOf(const internal::StoredBatch& batch) const;
 
   std::shared_ptr<LogMetadata> metadata_;
-  std::string directory_;  // the partition's
+  std::string directory_;  // the partition's directory
   std::string topic_;
   int32_t topic_id_ = 0;
   internal::PartitionIdentity identity_;
-  int64_t checkpoint_version_ = 0;  // of proven_
+  int64_t checkpoint_version_ = 0;  // LogMetadata::checkpoint_version() when proven_ was read
   uint64_t generation_ = 0;
   int64_t log_start_offset_ = 0;
   int64_t end_offset_ = 0;
   internal::PartitionCheckpoint proven_ = {};
   internal::PartitionTransactions transactions_ = {};
   std::vector<SegmentFile> segments_;
-  // The open segment.
+  // The segment file that is currently open for reading.
   std::unique_ptr<File> file_;
   std::size_t open_index_ = 0;
   std::string path_;
   int64_t limit_ = 0;
-  // Where its batches are: all of them if it has an index beside it, else those that were passed.
+  // Sparse index of the batches in indexed_segment_. It is loaded from the index file if there is
+  // one. Otherwise it covers only the batches scanned so far.
   internal::SegmentName indexed_segment_ = -1;
   internal::SegmentIndex index_{-1};
-  int64_t indexed_upto_ = 0;  // a position
-  // The batches that Read has read, and the first that it has not returned yet.
+  int64_t indexed_upto_ = 0;  // file position up to which index_ covers the segment
+  // The batches that Read has buffered, and the index of the next one to return.
   std::vector<internal::StoredBatch> batches_;
   std::size_t next_batch_ = 0;
-  // Where the next batches are, for a caller that continues to read the same segment.
+  // Where the last read ended, so that a sequential read of the same segment needs no index lookup.
   internal::SegmentName cursor_segment_ = -1;
   int64_t cursor_offset_ = -1;
   int64_t cursor_position_ = 0;

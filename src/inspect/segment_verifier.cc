@@ -53,7 +53,8 @@ absl::StatusOr<std::optional<PartitionIdentity>> SegmentVerifier::CheckHeader(
   return proven ? identity : std::nullopt;
 }
 
-// Epochs never fall within one history of a log.
+// Reports a batch whose leader epoch is lower than that of the previous batch. That can happen only
+// if segments from diverged copies of a log were mixed.
 void SegmentVerifier::CheckEpoch(const StoredBatch& batch) {
   const int32_t epoch = batch.header.leader_epoch;
   if (batch.header.record_count == 0 || std::exchange(last_epoch_, epoch) <= epoch) return;
@@ -64,7 +65,7 @@ void SegmentVerifier::CheckEpoch(const StoredBatch& batch) {
        .first_offset = batch.header.base_offset,
        .end_offset = batch.header.next_offset(),
        .what = "the leader epoch decreases; this segment or the previous one was copied from a "
-               "backup that has another history of the log"});
+               "backup whose history has diverged from this log"});
 }
 
 void SegmentVerifier::CountBatch(const StoredBatch& batch) {
@@ -78,12 +79,13 @@ void SegmentVerifier::CountBatch(const StoredBatch& batch) {
                              .end_position = batch.position + batch.header.batch_bytes(),
                              .first_offset = batch.header.base_offset,
                              .end_offset = batch.header.next_offset(),
-                             .what = "the checksums match, the records do not decode: " +
+                             .what = "the checksums match, but the records cannot be decoded: " +
                                      MessageWithout(path_, records.status())});
 }
 
-// Reports the hole where the scan has stopped, and moves the scan to the next good batch. False:
-// there is none, or nothing proves that there was one.
+// Reports the corrupt or missing data at which the scan stopped, and advances the scan to the next
+// valid batch. Returns false if there is no such batch, or if the scan has already passed the data
+// that is known to be durable.
 absl::StatusOr<bool> SegmentVerifier::StepOver(uint64_t seed, const absl::Status& stopped,
                                                int64_t size, ScanResult* scan) {
   if (scan->newer_format) return stopped;
@@ -92,7 +94,7 @@ absl::StatusOr<bool> SegmentVerifier::StepOver(uint64_t seed, const absl::Status
                      .end_position = size,
                      .first_offset = scan->next_offset,
                      .what = stopped.ok() ? "data is missing" : MessageWithout(path_, stopped)};
-  if (scan->newer_epoch) {  // the log does not open
+  if (scan->newer_epoch) {  // this prevents the log from opening
     finding.what += "; the checkpoint is older than this file";
     report_->damage.push_back(std::move(finding));
     return false;
@@ -110,7 +112,8 @@ absl::StatusOr<bool> SegmentVerifier::StepOver(uint64_t seed, const absl::Status
     if (from < 0) break;
     EVENTLOG_RETURN_IF_ERROR(
         internal::ReadBatches(file_.get(), path_, seed, {from, size, 1}, &next));
-    // The batch that the scan did not take is not the next one.
+    // If the search returned the batch that the scan has just rejected, search again from the next
+    // byte.
     if (from > scan->end_position || next.front().header.base_offset > scan->next_offset) break;
     next.clear();
     ++from;
@@ -125,7 +128,7 @@ absl::StatusOr<bool> SegmentVerifier::StepOver(uint64_t seed, const absl::Status
   return !next.empty();
 }
 
-// Checks that the last batch of a sealed file is followed by zeros only.
+// Checks that only zeros follow the last batch of a rolled segment.
 absl::Status SegmentVerifier::CheckRest(int64_t position, int64_t size) {
   std::string chunk(1 << 16, '\0');
   for (int64_t at = position; at < size;) {
@@ -138,7 +141,7 @@ absl::Status SegmentVerifier::CheckRest(int64_t position, int64_t size) {
                                  .end_position = size,
                                  .first_offset = task_.proven_end_offset,
                                  .end_offset = task_.proven_end_offset,
-                                 .what = "bytes behind the last batch"});
+                                 .what = "unexpected bytes after the last batch"});
       return absl::OkStatus();
     }
     if (read_bytes == 0) break;

@@ -1,4 +1,4 @@
-// `verify` of one segment: every byte of its file, and its indexes.
+// The part of `verify` that checks one segment: every byte of its file, and its indexes.
 #pragma once
 
 #include <cstdint>
@@ -18,26 +18,29 @@
 
 namespace eventlog::inline v1::inspect {
 
-// One segment file and what must be in it.
+// A segment file and its expected contents.
 struct SegmentTask {
   std::string partition_directory = {};
   internal::SegmentName segment = {};
-  int64_t proven_bytes = 0;       // up to here at least the file is whole
-  int64_t proven_end_offset = 0;  // its batches reach at least this offset
-  bool sealed = false;            // they end at exactly this offset, and only zeros follow
-  int32_t max_epoch = 0;          // the highest leader epoch that a batch can have
-  int32_t min_epoch = 0;          // of the last record before this segment
+  int64_t proven_bytes = 0;       // the file must be intact at least up to this position
+  int64_t proven_end_offset = 0;  // the batches must reach at least this offset
+  // If true, the segment is rolled: its batches must end exactly at proven_end_offset, followed
+  // only by zeros.
+  bool sealed = false;
+  int32_t max_epoch = 0;  // the highest leader epoch that a batch can have
+  int32_t min_epoch = 0;  // leader epoch of the last record before this segment
 };
 
-// Runs once.
+// Each instance can be run only once.
 class SegmentVerifier {
  public:
-  // Adds to *report. That and `on_bytes` outlive this.
+  // Adds findings to *report. `report` and `on_bytes` must outlive this object.
   SegmentVerifier(FileSystem* file_system, SegmentTask task, const OnBytes& on_bytes,
                   VerifyReport* report);
 
-  // Returns the offset where the segment's batches end. Without `identity` it takes the one in the
-  // file's header. NotFound: there is no such file, and nothing was counted.
+  // Verifies the segment, and returns the end offset of its batches. If `identity` is nullopt, the
+  // partition identity in the file header is used. NotFound: the file does not exist, and the
+  // report is unchanged.
   absl::StatusOr<int64_t> Run(std::optional<internal::PartitionIdentity> identity);
   // The leader epoch of the last record that Run has read, or the task's min_epoch.
   int32_t last_epoch() const { return last_epoch_; }
@@ -49,11 +52,11 @@ class SegmentVerifier {
   absl::StatusOr<bool> StepOver(uint64_t seed, const absl::Status& stopped, int64_t size,
                                 internal::ScanResult* scan);
   absl::Status CheckRest(int64_t position, int64_t size);
-  // The data file to which an index belongs, as the index says.
+  // What an index file records about the segment that it was built from.
   struct IndexedData {
     int64_t base_offset = 0;
     int64_t segment_bytes = 0;
-    bool changed = false;  // it has other contents now
+    bool changed = false;  // the segment has changed since the index was built
   };
   using DecodeIndex = absl::FunctionRef<absl::StatusOr<IndexedData>(std::string_view bytes)>;
   absl::Status CheckIndexes(uint64_t seed, int64_t segment_bytes);

@@ -33,7 +33,8 @@ absl::StatusOr<SegmentPart> SegmentWalk::Next() {
     if (next < 0) {
       part = {.kind = SegmentPart::Kind::kUnfinished, .position = position_, .end_position = size_};
     } else {
-      // Batches are written in order. So this one is complete by now, unless it is damaged.
+      // A later batch exists, so the writer is no longer writing this one. Read it again: it is now
+      // either complete or really corrupt.
       EVENTLOG_ASSIGN_OR_RETURN(part, ReadPart());
     }
   }
@@ -54,7 +55,7 @@ absl::StatusOr<SegmentPart> SegmentWalk::ReadPart() {
   return part;
 }
 
-// Reads the bytes up to the next batch.
+// Returns the bytes from position_ to the next valid batch as a corrupt or unwritten part.
 absl::StatusOr<SegmentPart> SegmentWalk::ReadHole(std::string_view bytes,
                                                   const absl::Status& damage) {
   EVENTLOG_ASSIGN_OR_RETURN(

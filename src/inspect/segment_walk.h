@@ -1,4 +1,4 @@
-// Goes through one segment file from front to back, whole or damaged: what `dump` prints.
+// Iterates over a segment file from start to end, including any corrupt parts, for `eventlog dump`.
 #pragma once
 
 #include <cstdint>
@@ -17,33 +17,33 @@ namespace eventlog::inline v1::inspect {
 
 struct SegmentPart {
   enum class Kind {
-    kBatch,       // its header is whole
-    kDamage,      // damaged bytes without a valid batch header
+    kBatch,       // a batch with a valid header
+    kDamage,      // corrupt bytes without a valid batch header
     kUnwritten,   // zeros up to the end of the file
-    kUnfinished,  // no whole batch up to the end of the file, which another process is writing
+    kUnfinished,  // an incomplete batch at the end, still being written by another process
   };
   Kind kind = Kind::kBatch;
   int64_t position = 0;
   int64_t end_position = 0;
-  absl::Status damage = {};           // why it is no batch, or what is wrong with the batch's body
-  internal::BatchHeader header = {};  // of a batch
-  // Of a batch whose body is whole. Views, valid until the next call of Next. A checksum that
-  // matches does not prove that records decode.
+  absl::Status damage = {};           // why the part is not a batch, or why its body is invalid
+  internal::BatchHeader header = {};  // set for kBatch
+  // Set for a batch with an intact body. The views are valid until the next call to Next. Decoding
+  // can fail even if the checksum matches.
   absl::StatusOr<std::vector<StoredRecord>> records = std::vector<StoredRecord>();
 };
 
 class SegmentWalk {
  public:
-  // `holder` has the log open, see FindHolder. Errors are those of reading.
+  // `holder` is the process that has the log open (see FindHolder). Fails only on read errors.
   static absl::StatusOr<SegmentWalk> Open(std::unique_ptr<File> file, std::string holder);
 
   const std::string& holder() const { return holder_; }
   int64_t size() const { return size_; }
-  // DataLoss, Unimplemented: it is damaged or of a newer format, and there are no parts, because
-  // nothing can be checked without it.
+  // DataLoss if the segment header is corrupt, Unimplemented if it has a newer format. The walk
+  // then has no parts, because batches cannot be verified without the header.
   const absl::StatusOr<internal::SegmentHeader>& header() const { return header_; }
   bool at_end() const { return !header_.ok() || position_ >= size_; }
-  // The next part, when it is not at the end.
+  // Returns the next part. Requires !at_end().
   absl::StatusOr<SegmentPart> Next();
 
  private:
@@ -58,7 +58,7 @@ class SegmentWalk {
   absl::StatusOr<internal::SegmentHeader> header_;
   uint64_t seed_ = 0;
   int64_t position_ = internal::kSegmentHeaderBytes;
-  // The records of the last part are views of these.
+  // The records of the most recent part point into these buffers.
   std::string body_;
   std::string uncompressed_;
 };

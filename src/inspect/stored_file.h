@@ -1,4 +1,4 @@
-// Reading the files of a log that another process may be working on.
+// Helpers for reading the files of a log that another process may be modifying.
 #pragma once
 
 #include <cstdint>
@@ -17,25 +17,27 @@
 namespace eventlog::inline v1::inspect {
 
 using internal::kMaxListBytes;
-using internal::kMostReadings;
+using internal::kMaxReadAttempts;
 using internal::ListSegments;
 using internal::PartitionKey;
 
-// How many times a reader looks again before it reports a loss: another process may have opened the
-// log just now, made it anew, or changed the durability of a topic.
-inline constexpr int kLooksAtLoss = 3;
+// Number of attempts before a reader reports data loss. Data can appear to be missing for a moment
+// when another process has just opened or recreated the log, or changed the durability of a topic.
+inline constexpr int kDataLossAttempts = 3;
 
-// The whole catalog or checkpoint. A process that has the log open replaces these files, and reuses
-// the replaced one for the next replacement: a file that is being read may change. So this reads
-// until two readings agree, at most kMostReadings times. NotFound.
+// Returns the bytes of the catalog or the checkpoint. The writer reuses the old file for its next
+// replacement, so the contents may change during a read. This function therefore rereads the file
+// until two reads match, up to a fixed number of attempts. Returns NotFound if the file is missing.
 absl::StatusOr<std::string> ReadReplacedFile(FileSystem* file_system, const std::string& path);
 
-// The same, decoded. NotFound; DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+// Like ReadReplacedFile, but decodes the file. NotFound; DataLoss (kCorruptData); Unimplemented
+// (kNewerFormat).
 absl::StatusOr<internal::CatalogFile> ReadCatalog(FileSystem* file_system, const std::string& path);
 absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
                                                     const std::string& path);
 
-// Which process has the log open, for messages: "process 4711". Empty: none, or it cannot be known.
+// Describes the process that has the log open, for messages: "process 4711". Empty if there is none
+// or it cannot be determined.
 std::string FindHolder(const std::string& log_directory);
 
 }  // namespace eventlog::inline v1::inspect

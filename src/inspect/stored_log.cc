@@ -16,10 +16,11 @@ namespace {
 
 using internal::MakeError;
 
-// How often the checkpoint may be replaced while the state of groups is read.
+// Maximum number of attempts to read the committed offsets or the work queue state. An attempt
+// fails if the checkpoint is replaced during the read.
 constexpr int kAttempts = 1000;
 
-// Applies the records of a folded topic from `offset` on.
+// Calls `apply` for each keyed record of an internal topic's partition, starting at `offset`.
 absl::Status ApplyFrom(
     int64_t offset, StoredPartition* partition,
     absl::FunctionRef<absl::Status(std::string_view, std::optional<std::string_view>, int64_t)>
@@ -37,7 +38,7 @@ absl::Status ApplyFrom(
   return absl::OkStatus();
 }
 
-// Adds the records of `range` that the partition has.
+// Adds the records of `range` that exist in the partition to the counts in *state.
 void Count(const internal::ShareRange& range, const StoredPartition& partition,
            StoredLog::QueueState* state) {
   const int64_t records = std::min(range.end, partition.end_offset()) -
@@ -97,8 +98,8 @@ absl::StatusOr<StoredPartition> StoredLog::OpenPartition(const internal::Catalog
                                                          int32_t partition) const {
   if (partition < 0 || partition >= topic.partitions) {
     return MakeError(ErrorReason::kUnknownPartition,
-                     fmt::format("topic {} has no partition {}, it has 0 to {}", topic.name,
-                                 partition, topic.partitions - 1));
+                     fmt::format("topic {} has no partition {}; its partitions are 0 to {}",
+                                 topic.name, partition, topic.partitions - 1));
   }
   return StoredPartition::Open(tail_, topic, partition);
 }
@@ -110,12 +111,13 @@ absl::StatusOr<StoredLog::Groups> StoredLog::ReadGroups() const {
     const internal::Checkpoint& checkpoint = tail_->metadata()->checkpoint();
     const int64_t upto = checkpoint.offsets_upto;
     offsets.Start(checkpoint.offsets, upto);
-    // This topic is created with the first commit.
+    // The offsets topic does not exist until the first offset commit.
     if (const auto topic = FindTopic(internal::kConsumerOffsetsTopic); topic.ok()) {
       EVENTLOG_ASSIGN_OR_RETURN(StoredPartition partition, OpenPartition(**topic, 0));
       const absl::Status applied = ApplyFrom(
           upto, &partition, [&offsets](auto... record) { return offsets.ApplyRecord(record...); });
-      // A newer checkpoint has these offsets, and their records are deleted.
+      // The writer has made a newer checkpoint and deleted the commit records that it includes.
+      // Retry with that checkpoint.
       if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;
       EVENTLOG_RETURN_IF_ERROR(applied);
     }
@@ -134,7 +136,7 @@ absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
     const std::array<int64_t, 2> upto = tail_->metadata()->checkpoint().shares_upto;
     groups.Start(tail_->metadata()->checkpoint().shares, upto);
     absl::Status applied;
-    // This topic is created with the first queue.
+    // The share state topic does not exist until the first work queue is created.
     const auto topic = FindTopic(internal::kShareStateTopic);
     for (int32_t number = 0; topic.ok() && applied.ok() && number < (*topic)->partitions;
          ++number) {
@@ -144,7 +146,8 @@ absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
           ApplyFrom(upto.at(static_cast<std::size_t>(number)), &partition,
                     [&groups, log](auto... record) { return groups.ApplyRecord(log, record...); });
     }
-    if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;  // as in ReadGroups
+    // retry with the newer checkpoint
+    if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;
     EVENTLOG_RETURN_IF_ERROR(applied);
     return DescribeQueues(&groups);
   }
@@ -159,10 +162,12 @@ absl::StatusOr<StoredLog::Queues> StoredLog::DescribeQueues(internal::ShareGroup
       const bool is_read = std::any_of(touched.begin(), touched.end(), [topic](const auto& queue) {
         return queue->key.topic_id == topic->id;
       });
-      // Also the partitions of which the group has done nothing yet.
+      // Report all partitions of a topic that the share group reads, including those from which it
+      // has not received records yet.
       for (int32_t number = 0; is_read && number < topic->partitions; ++number) {
         const auto partition = OpenPartition(*topic, number);
-        if (ReasonOf(partition.status()) == ErrorReason::kUnknownTopic) break;  // deleted meanwhile
+        // the topic was deleted
+        if (ReasonOf(partition.status()) == ErrorReason::kUnknownTopic) break;
         EVENTLOG_RETURN_IF_ERROR(partition);
         const auto queue = groups->Open({group, topic->id, number});
         QueueState state = {topic->name, number};

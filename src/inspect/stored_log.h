@@ -1,6 +1,6 @@
-// A log's topics, records and groups, read from its files while another process may have it open.
-// Takes no lock and writes nothing. It has every record that was acknowledged before the call:
-// log_tail.h and sealed_partition.h say why.
+// Reads a log's topics, records and groups from its files while another process may have it open.
+// Takes no lock and writes nothing. It sees every record that was acknowledged before the call;
+// log_tail.h and sealed_partition.h explain why.
 #pragma once
 
 #include <cstdint>
@@ -20,36 +20,38 @@
 
 namespace eventlog::inline v1::inspect {
 
-// One caller at a time, its partitions included.
+// Not thread-safe: only one thread at a time may use the log and its partitions.
 class StoredLog {
  public:
-  // Errors as LogMetadata.
+  // Opens the log for reading. Returns the errors of LogMetadata::Open.
   static absl::StatusOr<StoredLog> Read(FileSystem* file_system, const std::string& directory);
 
-  // Looks for what is new: topics, and records that StoredPartition::Refresh can find. Errors as
-  // LogTail.
+  // Reads new topics and new journal and arena records. Call it before StoredPartition::Refresh.
+  // Returns the errors of LogTail::Refresh.
   absl::Status Refresh();
 
-  // Sorted by name, without the log's own. The pointers are valid until the next Refresh.
+  // Returns the topics sorted by name, without internal topics. The pointers are valid until the
+  // next Refresh.
   std::vector<const internal::CatalogTopic*> Topics() const;
-  // NotFound (kUnknownTopic). Valid as above.
+  // Returns the topic, or NotFound (kUnknownTopic). The pointer is valid until the next Refresh.
   absl::StatusOr<const internal::CatalogTopic*> FindTopic(std::string_view name) const;
-  // The partition as it is now. NotFound (kUnknownPartition); errors as StoredPartition.
+  // Returns a snapshot of the partition. NotFound (kUnknownPartition), or the errors of
+  // StoredPartition.
   absl::StatusOr<StoredPartition> OpenPartition(const internal::CatalogTopic& topic,
                                                 int32_t partition) const;
-  // What each group has committed, sorted by topic and partition.
+  // The committed offsets of each group, sorted by topic and partition.
   using Groups = std::map<std::string, std::vector<TopicPartitionOffset>>;
   absl::StatusOr<Groups> ReadGroups() const;
-  // What a share group has to do in one partition, in numbers of records.
+  // The outstanding records of a share group in one partition.
   struct QueueState {
     std::string topic;
     int32_t partition = 0;
-    int64_t start = 0;    // the first offset that is not finished
-    int64_t waiting = 0;  // nobody has had them
-    int64_t held = 0;     // handed out and not answered
-    int64_t failed = 0;   // they are tried again
+    int64_t start = 0;    // the first unfinished offset
+    int64_t waiting = 0;  // records that were never delivered
+    int64_t held = 0;     // records that are delivered but not acknowledged
+    int64_t failed = 0;   // records that will be retried
   };
-  // That of each share group, sorted by topic and partition.
+  // The states of each share group, sorted by topic and partition.
   using Queues = std::map<std::string, std::vector<QueueState>>;
   absl::StatusOr<Queues> ReadQueues() const;
 
@@ -59,7 +61,7 @@ class StoredLog {
   absl::StatusOr<Queues> DescribeQueues(internal::ShareGroups* groups) const;
 
   std::shared_ptr<LogTail> tail_;
-  internal::CatalogFile catalog_;  // of the last Refresh
+  internal::CatalogFile catalog_;  // as of the last Refresh
   int64_t catalog_version_ = 0;
 };
 

@@ -31,39 +31,41 @@ absl::StatusOr<StoredPartition> StoredPartition::Open(std::shared_ptr<LogTail> t
   return opened;
 }
 
-// Reads the tail and then the segments: log_tail.h says why.
+// Reads the journal and the arena before the segments; log_tail.h explains why.
 absl::Status StoredPartition::Load(bool tail_is_new) {
   int losses = 0;
-  for (int i = 0; i < kMostReadings; ++i) {
+  for (int i = 0; i < kMaxReadAttempts; ++i) {
     if (!std::exchange(tail_is_new, false)) EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
     EVENTLOG_RETURN_IF_ERROR(sealed_.Load());
-    // Another process has opened the log in between.
+    // Retry if another process reopened the log between the reads of the journal and the segments.
     if (sealed_.generation() != tail_->generation()) continue;
     sync_ = ReaderSync();
-    unproven_since_ = -absl::InfiniteDuration();  // it may have been there for ever
+    // The data may have been written long ago, so do not wait for the writer to fsync it.
+    unproven_since_ = -absl::InfiniteDuration();
     FindEnd(0);
     if (!HasGap()) return absl::OkStatus();
-    if (++losses < kLooksAtLoss) continue;
+    if (++losses < kDataLossAttempts) continue;
     return internal::MakeError(
         ErrorReason::kDurableDataMissing,
-        fmt::format("{}-{}: acknowledged records are missing (`eventlog verify` says which)",
-                    topic(), number()));
+        fmt::format(
+            "{}-{}: acknowledged records are missing; run `eventlog verify` to identify them",
+            topic(), number()));
   }
-  return absl::UnavailableError("the log is opened more often than it can be read");
+  return absl::UnavailableError("cannot read the log: another process keeps reopening it");
 }
 
 absl::Status StoredPartition::Refresh(bool files_changed) {
   EVENTLOG_RETURN_IF_ERROR(sealed_.Extend(files_changed));
   if (sealed_.generation() != generation_ || sealed_.generation() != tail_->generation()) {
-    return LookAgain();
+    return Reload();
   }
   FindEnd(end_offset_);
   return absl::OkStatus();
 }
 
-absl::Status StoredPartition::LookAgain() {
+absl::Status StoredPartition::Reload() {
   EVENTLOG_RETURN_IF_ERROR(Load());
-  return CheckNotCut();
+  return CheckNotTruncated();
 }
 
 bool StoredPartition::MayBeInArena() const {
@@ -71,27 +73,29 @@ bool StoredPartition::MayBeInArena() const {
   return topic != nullptr && !IsDurable(*topic);
 }
 
-// The records below `known_end` may be shown: that has been found out before.
+// Updates end_offset_. Records below `known_end` were already found safe to expose, and are not
+// checked again.
 void StoredPartition::FindEnd(int64_t known_end) {
-  const bool shows_all = tail_->clock() == nullptr || MayBeInArena();
-  end_offset_ = shows_all ? tail_->EndFrom(key(), std::max(known_end, sealed_.end_offset()))
-                          : FindDurableEnd(known_end);
+  const bool exposes_all = tail_->clock() == nullptr || MayBeInArena();
+  end_offset_ = exposes_all ? tail_->EndFrom(key(), std::max(known_end, sealed_.end_offset()))
+                            : FindDurableEnd(known_end);
 }
 
-// Up to where a power cut can take nothing.
+// Returns the offset up to which the records survive a power loss.
 int64_t StoredPartition::FindDurableEnd(int64_t known_end) {
   const int64_t sealed_end = sealed_.end_offset();
   int64_t end = tail_->EndFrom(key(), std::max(known_end, sealed_.proven_end_offset()));
-  // What the journal never had is durable when a later frame begins behind it (R6).
+  // Records that bypassed the journal are known to be durable if a journal frame starts at a higher
+  // offset, because the writer syncs them before it writes that frame (R6).
   while (end < sealed_end) {
-    const TailFrame* const later = tail_->FindBehind(key(), end);
+    const TailFrame* const later = tail_->FindAfter(key(), end);
     if (later == nullptr || later->frame.first_offset > sealed_end) break;
     end = tail_->EndFrom(key(), later->frame.first_offset);
   }
   if (end < sealed_end) {
     const absl::Duration now = tail_->clock()->Monotonic();
     unproven_since_ =
-        std::min(unproven_since_, tail_->is_patient() ? now : -absl::InfiniteDuration());
+        std::min(unproven_since_, tail_->waits_for_writer() ? now : -absl::InfiniteDuration());
     if (!sync_.Try(now - unproven_since_, [this] { return sealed_.Sync(); })) return end;
     end = tail_->EndFrom(key(), sealed_end);
   }
@@ -99,42 +103,46 @@ int64_t StoredPartition::FindDurableEnd(int64_t known_end) {
   return end;
 }
 
-// Whether the journal has records behind the end, and those between are nowhere. A frame of a
-// `disk` topic begins where all before it is durable (R6).
+// Whether offsets are missing between the last contiguous record and a later journal frame. In a
+// `disk` topic that means data loss, because a frame is written only once all earlier records are
+// durable (R6).
 bool StoredPartition::HasGap() const {
   const int64_t written_end = tail_->EndFrom(key(), sealed_.end_offset());
-  return !MayBeInArena() && tail_->FindBehind(key(), written_end) != nullptr;
+  return !MayBeInArena() && tail_->FindAfter(key(), written_end) != nullptr;
 }
 
-absl::Status StoredPartition::CutAt(int64_t offset) const {
+absl::Status StoredPartition::TruncatedError(int64_t offset) const {
   return internal::WithActualOffset(
-      internal::MakeError(ErrorReason::kLogTruncated,
-                          fmt::format("{}-{}: the log was cut at offset {} while it was read",
-                                      topic(), number(), offset)),
+      internal::MakeError(
+          ErrorReason::kLogTruncated,
+          fmt::format("{}-{}: the log was truncated at offset {} while it was being read", topic(),
+                      number(), offset)),
       offset);
 }
 
-// Another process may have opened the log, and that may have cut off records. Others may be in
-// their place by now, but those are of a later epoch.
-absl::Status StoredPartition::CheckNotCut() {
+// Fails if records that Read has returned were truncated, which the recovery of a process that
+// reopened the log may do. New records may have reused the truncated offsets, but they have a
+// higher leader epoch.
+absl::Status StoredPartition::CheckNotTruncated() {
   if (sealed_.generation() == generation_) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t cut, FindCut());
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t cut, FindTruncation());
   generation_ = sealed_.generation();
   if (cut >= read_upto_) return absl::OkStatus();
   read_upto_ = cut;
-  return CutAt(cut);
+  return TruncatedError(cut);
 }
 
-// The first offset below read_upto_ that is beyond the end or has a later epoch than what was read.
-// Epochs rise with the offsets.
-absl::StatusOr<int64_t> StoredPartition::FindCut() {
+// Returns the offset at which the records already read were truncated, or read_upto_ if they were
+// not. That is the first offset that no longer exists, or whose leader epoch is higher than
+// read_epoch_. Epochs never decrease with the offset, which allows a binary search.
+absl::StatusOr<int64_t> StoredPartition::FindTruncation() {
   int64_t first = log_start_offset();
   if (read_upto_ <= first) return read_upto_;
   int64_t last = std::min(read_upto_, sealed_.end_offset());
-  // Most often nothing was cut, so this looks at the end first.
+  // Usually nothing was truncated, so probe the last offset first.
   for (int64_t at = last - 1; first < last; at = first + (last - first) / 2) {
     const auto read = sealed_.Read(at);
-    if (ReasonOf(read.status()) == ErrorReason::kBelowLogStart) {  // deleted since
+    if (ReasonOf(read.status()) == ErrorReason::kBelowLogStart) {  // deleted concurrently
       first = *ActualOffset(read.status());
       continue;
     }
@@ -153,12 +161,13 @@ absl::StatusOr<StoredRecords> StoredPartition::Read(int64_t offset) {
   absl::StatusOr<StoredRecords> read = ReadBelowEnd(offset);
   if (sealed_.generation() != generation_) {
     EVENTLOG_RETURN_IF_ERROR(Load());
-    EVENTLOG_RETURN_IF_ERROR(CheckNotCut());
-    if (offset >= end_offset_) return CutAt(end_offset_);
+    EVENTLOG_RETURN_IF_ERROR(CheckNotTruncated());
+    if (offset >= end_offset_) return TruncatedError(end_offset_);
     read = ReadBelowEnd(offset);
   }
   EVENTLOG_RETURN_IF_ERROR(read);
-  // A batch that was sealed since may go on behind the end.
+  // A batch that was sealed after the snapshot was taken may extend past the snapshot's end offset.
+  // Omit the extra records.
   if (read->next_offset > end_offset_) {
     read->next_offset = end_offset_;
     std::erase_if(read->records, [&](const auto& record) { return record.offset >= end_offset_; });
@@ -178,10 +187,10 @@ absl::StatusOr<StoredRecords> StoredPartition::ReadBelowEnd(int64_t offset) {
       std::erase_if(read.records, [&](const auto& record) { return record.offset < offset; });
       return read;
     }
-    EVENTLOG_RETURN_IF_ERROR(sealed_.Load());  // it has moved to a segment since
+    EVENTLOG_RETURN_IF_ERROR(sealed_.Load());  // the record has since moved to a segment
   }
   EVENTLOG_ASSIGN_OR_RETURN(StoredRecords read, sealed_.Read(offset));
-  if (read.next_offset == offset) return CutAt(sealed_.end_offset());
+  if (read.next_offset == offset) return TruncatedError(sealed_.end_offset());
   return read;
 }
 
@@ -193,9 +202,10 @@ std::vector<const TailFrame*> StoredPartition::FramesFrom(int64_t offset) const 
       offset = frame->frame.end_offset();
       continue;
     }
-    // Only a segment has the next records, up to its end or to the next frame of the journal.
+    // The next records are only in a segment. Skip to the end of the segments or to the next
+    // journal frame, whichever is lower.
     const int64_t sealed_end = sealed_.end_offset();
-    const TailFrame* const behind = tail_->FindBehind(key(), offset);
+    const TailFrame* const behind = tail_->FindAfter(key(), offset);
     offset = offset < sealed_end ? sealed_end : end_offset_;
     if (behind != nullptr) offset = std::min(offset, behind->frame.first_offset);
   }
@@ -210,7 +220,7 @@ absl::StatusOr<int64_t> StoredPartition::RecordCount() {
 absl::StatusOr<std::optional<int64_t>> StoredPartition::OldestTimestampMs() {
   for (int64_t offset = log_start_offset(); offset < end_offset_;) {
     const auto read = Read(offset);
-    if (ReasonOf(read.status()) == ErrorReason::kBelowLogStart) {  // deleted since
+    if (ReasonOf(read.status()) == ErrorReason::kBelowLogStart) {  // deleted concurrently
       offset = log_start_offset();
       continue;
     }

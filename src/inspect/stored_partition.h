@@ -1,5 +1,5 @@
-// One partition's records, read from the log's files while another process may have it open: those
-// of the segments, and behind them those that only the arena or the journal has.
+// Reads one partition's records from the log's files while another process may have the log open:
+// the records in segments, followed by those that are only in the arena or the journal.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +16,12 @@
 
 namespace eventlog::inline v1::inspect {
 
-// The partition as it was when it was opened or refreshed. One caller at a time. Errors of every
-// method as those of SealedPartition.
+// A snapshot of the partition as of Open or the last Refresh. Not thread-safe. Every method can
+// fail with the errors of SealedPartition.
 class StoredPartition {
  public:
-  // `tail_is_new`: it was refreshed since the caller was asked for the records.
+  // Opens the partition. Set `tail_is_new` to skip refreshing `tail`, if the caller has already
+  // refreshed it for the current read request.
   static absl::StatusOr<StoredPartition> Open(std::shared_ptr<LogTail> tail,
                                               const internal::CatalogTopic& topic, int32_t number,
                                               bool tail_is_new = false);
@@ -31,36 +32,41 @@ class StoredPartition {
   int64_t log_start_offset() const { return sealed_.log_start_offset(); }
   int64_t end_offset() const { return end_offset_; }
 
-  // Whether it may get records without a change of any file: those of the arena.
+  // Whether the writer may append this partition's records to the arena. Such appends trigger no
+  // file change notification.
   bool MayBeInArena() const;
-  // Whether there are records behind the end that may not be synced yet.
+  // Whether the segments have records beyond end_offset() that are hidden because they may not be
+  // synced yet.
   bool HasUnproven() const { return end_offset_ < sealed_.end_offset(); }
 
-  // Finds the records that were added since. Refresh the tail before. `files_changed` as for
-  // SealedPartition::Extend. OutOfRange (kLogTruncated, ActualOffset): records that Read has
-  // returned are no longer in the log, which was cut there. This is told once.
+  // Extends the snapshot with new records. The caller must refresh the LogTail first. For
+  // `files_changed`, see SealedPartition::Extend. OutOfRange (kLogTruncated, ActualOffset): the log
+  // was truncated at that offset, which removed records that Read has already returned. This error
+  // is reported once.
   absl::Status Refresh(bool files_changed = true);
-  // The same when a file was gone that it has named.
-  absl::Status LookAgain();
+  // Like Refresh, but reloads the partition from scratch. Call it when one of its segment files has
+  // disappeared.
+  absl::Status Reload();
 
-  // For callers that keep the records themselves and never call Read. What is below the offset
-  // counts as returned, from a log of this epoch.
+  // Records that the caller has read up to the offset `upto`, and the leader epoch of the last
+  // record. Callers that fetch records without Read need this to detect a later truncation.
   void MarkRead(int64_t upto, int32_t leader_epoch) {
     read_upto_ = upto;
     read_epoch_ = leader_epoch;
   }
   SealedPartition& sealed() { return sealed_; }
-  // What the journal and the arena have from `offset` on, up to the end. Valid until the next
-  // Refresh of the tail.
+  // Returns the journal and arena frames from `offset` to the end offset. Valid until the next
+  // LogTail::Refresh.
   std::vector<const TailFrame*> FramesFrom(int64_t offset) const;
 
-  // As SealedPartition. OutOfRange also as Refresh.
+  // These methods behave like those of SealedPartition. Read can also return the kLogTruncated
+  // error described at Refresh.
   absl::StatusOr<StoredRecords> Read(int64_t offset);
   absl::StatusOr<int64_t> RecordCount();
   absl::StatusOr<std::optional<int64_t>> NewestTimestampMs();
-  // The timestamp of the first record; nullopt: there are no records.
+  // Returns the timestamp of the first record, or nullopt if there are no records.
   absl::StatusOr<std::optional<int64_t>> OldestTimestampMs();
-  // The size of its segments and of the records behind them, without reserved space.
+  // Returns the size of the segments and of the records after them, excluding preallocated space.
   absl::StatusOr<int64_t> Bytes();
 
  private:
@@ -71,19 +77,20 @@ class StoredPartition {
   int64_t FindDurableEnd(int64_t known_end);
   bool HasGap() const;
   absl::StatusOr<StoredRecords> ReadBelowEnd(int64_t offset);
-  absl::Status CheckNotCut();
-  absl::StatusOr<int64_t> FindCut();
-  absl::Status CutAt(int64_t offset) const;
+  absl::Status CheckNotTruncated();
+  absl::StatusOr<int64_t> FindTruncation();
+  absl::Status TruncatedError(int64_t offset) const;
 
   std::shared_ptr<LogTail> tail_;
   SealedPartition sealed_;
-  ReaderSync sync_;  // of the segments
+  ReaderSync sync_;  // decides when to fsync the segments
   absl::Duration unproven_since_ = {};
   int64_t end_offset_ = 0;
-  // Where Read has been, to notice when the log is cut below that.
+  // The end offset and leader epoch of the records that Read has returned. They are used to detect
+  // that those records were truncated.
   int64_t read_upto_ = 0;
   int32_t read_epoch_ = 0;
-  uint64_t generation_ = 0;  // of the log when this was last checked
+  uint64_t generation_ = 0;  // the log's generation at the last truncation check
 };
 
 }  // namespace eventlog::inline v1::inspect

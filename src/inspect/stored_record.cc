@@ -9,7 +9,8 @@ absl::StatusOr<std::vector<StoredRecord>> DecodeRecords(const EncodedRecords& en
   std::string_view left = encoded.bytes;
   const std::size_t most = left.size() / internal::kMinRecordBytes;
   if (encoded.count < 0 || static_cast<std::size_t>(encoded.count) > most) {
-    return absl::DataLossError(fmt::format("{} records do not fit", encoded.count));
+    return absl::DataLossError(fmt::format(
+        "invalid record count: {} records cannot fit in {} bytes", encoded.count, left.size()));
   }
   std::vector<StoredRecord> records(static_cast<std::size_t>(encoded.count));
   for (StoredRecord& record : records) {
@@ -22,7 +23,7 @@ absl::StatusOr<std::vector<StoredRecord>> DecodeRecords(const EncodedRecords& en
     if (stored.key != nullptr) record.key = std::string_view(stored.key, stored.key_size);
     if (stored.value != nullptr) record.value = std::string_view(stored.value, stored.value_size);
   }
-  if (!left.empty()) return absl::DataLossError("bytes after the last record");
+  if (!left.empty()) return absl::DataLossError("unexpected bytes after the last record");
   return records;
 }
 

@@ -1,4 +1,4 @@
-// The records of a batch or of a journal frame, decoded.
+// Decoded records of a batch or a journal frame.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Views of the encoded bytes.
+// The key, value and headers are views into the encoded bytes.
 struct StoredRecord {
   int64_t offset = 0;
   int64_t timestamp_ms = 0;
@@ -20,15 +20,15 @@ struct StoredRecord {
   HeadersView headers = {};
 };
 
-// The rest of a batch or frame, from the wanted offset on.
+// The records of a batch or frame, starting at the requested offset.
 struct StoredRecords {
   std::vector<StoredRecord> records = {};
-  int64_t next_offset = 0;  // where to go on reading
+  int64_t next_offset = 0;  // the offset at which to continue reading
   int32_t leader_epoch = 0;
   std::shared_ptr<const void> pin = {};  // owns the records' bytes
 };
 
-// Encoded records, and what their offsets and timestamps are counted from.
+// Encoded records, and the base values for their offset and timestamp deltas.
 struct EncodedRecords {
   std::string_view bytes = {};
   int32_t count = 0;
@@ -36,7 +36,8 @@ struct EncodedRecords {
   int64_t base_timestamp_ms = 0;
 };
 
-// DataLoss when `bytes` are not exactly `count` records.
+// Decodes the records. Returns DataLoss if `encoded.bytes` does not contain exactly `encoded.count`
+// records.
 absl::StatusOr<std::vector<StoredRecord>> DecodeRecords(const EncodedRecords& encoded);
 
 }  // namespace eventlog::inline v1::inspect

@@ -1,4 +1,4 @@
-// Records that the arena or the journal has, and a segment perhaps not yet.
+// Records from the arena or the journal, which may not be in a segment yet.
 #pragma once
 
 #include <memory>

@@ -1,10 +1,10 @@
-// A process that has the log open creates and deletes segments meanwhile. Two rules keep that from
-// looking like damage:
-// - The directory is listed first, and the checkpoint read after that. Then every file from the
-//   checkpoint's log start on is in the list, or was created after it.
-// - When a listed file is gone, the directory is listed again, because compaction may have replaced
-//   the file. Otherwise the checkpoint is read again: a file that was deleted as it should be lies
-//   below the log start there (R12).
+// Another process that has the log open may create and delete segments during verification. Two
+// rules prevent false reports of corruption:
+// - Each partition directory is listed before the checkpoint is read. So every segment that the
+//   checkpoint requires is either in the listing, or was created after it.
+// - If a listed file has disappeared, the directory is listed again to see whether compaction has
+//   replaced the file. If not, the checkpoint is read again to see whether the file is now below
+//   the log start offset, in which case it was deleted legitimately (R12).
 #include "inspect/verifier.h"
 
 #include <algorithm>
@@ -30,7 +30,8 @@ namespace {
 using internal::PartitionCheckpoint;
 using internal::PartitionIdentity;
 
-// How often another process may open and close the log while it is verified as a closed one.
+// Maximum number of verification runs. A run is repeated if it assumed that the log was closed, but
+// another process opened the log during the run.
 constexpr int kVerifyAttempts = 10;
 
 using Segments = std::vector<internal::SegmentName>;
@@ -43,7 +44,8 @@ class Verifier {
   }
 
   absl::StatusOr<VerifyReport> Run();
-  // Whether the checkpoint has been replaced since it was read: the log was open meanwhile.
+  // Whether the checkpoint was replaced since it was read, which means that another process has
+  // opened the log.
   bool CheckpointHasChanged() const;
 
  private:
@@ -55,8 +57,8 @@ class Verifier {
   absl::Status CheckPartition(const std::string& name, internal::PartitionDirectoryName parsed);
   absl::Status CheckPartitionFiles(const std::string& directory, Segments segments,
                                    PartitionKey key);
-  absl::Status CheckNamedSegments();
-  absl::StatusOr<bool> NamedSegmentIsMissing(PartitionKey key);
+  absl::Status CheckReferencedSegments();
+  absl::StatusOr<bool> ReferencedSegmentIsMissing(PartitionKey key);
   SegmentTask TaskFor(const std::string& directory, const Segments& segments, std::size_t i,
                       const PartitionCheckpoint& proven) const;
   absl::StatusOr<bool> WasReplaced(const std::string& directory, Segments* segments,
@@ -93,7 +95,7 @@ absl::Status Verifier::FindLog() {
     return absl::OkStatus();
   }
   return internal::MakeError(ErrorReason::kDirectoryNotFound,
-                             directory_ + ": there is no log in it");
+                             directory_ + ": the directory contains no log");
 }
 
 absl::Status Verifier::ReadCatalog() {
@@ -157,7 +159,8 @@ SegmentTask Verifier::TaskFor(const std::string& directory, const Segments& segm
   task.segment = segments[i];
   task.max_epoch =
       checkpoint_.has_value() && !in_use_ ? checkpoint_->leader_epoch : internal::kAnyEpoch;
-  // Without a checkpoint, a file is known to be complete when another one follows.
+  // Segments before the checkpointed one must be complete. If the checkpoint is unreadable, assume
+  // that all segments except the last are complete.
   const int64_t active =
       checkpoint_.has_value() ? proven.segment_base_offset : segments.back().base_offset;
   const bool last = i + 1 == segments.size();
@@ -173,8 +176,8 @@ SegmentTask Verifier::TaskFor(const std::string& directory, const Segments& segm
   return task;
 }
 
-// Whether compaction has replaced segment *i since the directory was listed. Then lists it again,
-// and *i is the replacement.
+// Whether compaction has replaced segment *i since the directory was listed. If so, updates
+// *segments and sets *i to the replacement.
 absl::StatusOr<bool> Verifier::WasReplaced(const std::string& directory, Segments* segments,
                                            std::size_t* i) const {
   if (!in_use_) return false;
@@ -188,7 +191,8 @@ absl::StatusOr<bool> Verifier::WasReplaced(const std::string& directory, Segment
   return true;
 }
 
-// Whether a listed file that is not there any more was deleted as it should be.
+// Whether a listed segment that no longer exists was deleted on purpose: it is below the log start
+// offset, or its topic was deleted.
 absl::StatusOr<bool> Verifier::WasDeleted(PartitionKey key, const Segments& segments,
                                           std::size_t i) {
   if (!in_use_) return false;
@@ -265,18 +269,19 @@ absl::Status Verifier::CheckPartition(const std::string& name,
     const bool has_topic = IdentityOf({parsed.topic_id, 0}).has_value();
     const bool is_deleted = !has_topic && parsed.topic_id < catalog_->next_topic_id;
     if (is_deleted) return absl::OkStatus();
-    Damaged({.file = directory, .what = "the catalog never had this partition"});
+    Damaged({.file = directory, .what = "the catalog has never contained this partition"});
   }
   if (!segments.empty()) ++report_.partitions;
   return CheckPartitionFiles(directory, std::move(segments), key);
 }
 
-// Whether the file that the checkpoint names is missing. Such a file is never deleted.
-absl::StatusOr<bool> Verifier::NamedSegmentIsMissing(PartitionKey key) {
+// Whether the segment that the checkpoint references is missing. The log never deletes that
+// segment, so its absence is corruption.
+absl::StatusOr<bool> Verifier::ReferencedSegmentIsMissing(PartitionKey key) {
   for (;;) {
     const PartitionCheckpoint proven = ProvenOf(key);
     if (proven.segment_base_offset < 0) return false;
-    if (catalog_.has_value() && !IdentityOf(key).has_value()) return false;  // deleted
+    if (catalog_.has_value() && !IdentityOf(key).has_value()) return false;  // topic deleted
     const std::string directory = internal::PartitionDirectory(directory_, key.first, key.second);
     const auto opened = file_system_->OpenFile(
         internal::SegmentPath(directory, proven.segment_base_offset), FileSystem::Open::kReadOnly);
@@ -289,11 +294,11 @@ absl::StatusOr<bool> Verifier::NamedSegmentIsMissing(PartitionKey key) {
   }
 }
 
-absl::Status Verifier::CheckNamedSegments() {
+absl::Status Verifier::CheckReferencedSegments() {
   std::vector<PartitionKey> keys;
   for (const auto& [key, proven] : proven_) keys.push_back(key);
   for (const PartitionKey& key : keys) {
-    EVENTLOG_ASSIGN_OR_RETURN(const bool missing, NamedSegmentIsMissing(key));
+    EVENTLOG_ASSIGN_OR_RETURN(const bool missing, ReferencedSegmentIsMissing(key));
     if (!missing) continue;
     const PartitionCheckpoint proven = ProvenOf(key);
     const std::string directory = internal::PartitionDirectory(directory_, key.first, key.second);
@@ -302,7 +307,7 @@ absl::Status Verifier::CheckNamedSegments() {
              .end_position = proven.position,
              .first_offset = proven.segment_base_offset,
              .end_offset = proven.end_offset,
-             .what = "the segment that the checkpoint names is missing"});
+             .what = "the segment that the checkpoint references is missing"});
   }
   return absl::OkStatus();
 }
@@ -319,7 +324,7 @@ absl::Status Verifier::CheckPartitions() {
     const auto parsed = internal::ParsePartitionDirectoryName(name);
     if (parsed.has_value()) EVENTLOG_RETURN_IF_ERROR(CheckPartition(name, *parsed));
   }
-  return CheckNamedSegments();
+  return CheckReferencedSegments();
 }
 
 absl::StatusOr<VerifyReport> Verifier::Run() {
@@ -341,7 +346,8 @@ absl::StatusOr<VerifyReport> Verify(const std::string& directory, const OnBytes&
     Verifier verifier(directory, FindHolder(directory), on_bytes);
     absl::StatusOr<VerifyReport> report = verifier.Run();
     if (!report.ok() || report->damage.empty() || !report->holder.empty()) return report;
-    // What looks like damage may be the work of a process that has opened the log meanwhile.
+    // The corruption may be spurious if another process opened the log during the run. Verify again
+    // in that case.
     const bool undisturbed = FindHolder(directory).empty() && !verifier.CheckpointHasChanged();
     if (undisturbed || attempt == kVerifyAttempts) return report;
   }

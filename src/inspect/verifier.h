@@ -8,10 +8,10 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Verifies the log in a directory of the operating system's file system, in time proportional to
-// its size. While another process has the log open, that process's changes do not show up as
-// damage. Damage is no error. NotFound (kDirectoryNotFound) when there is no log in the directory;
-// Internal and PermissionDenied when it cannot be read.
+// Verifies the log in a directory of the real file system, in time proportional to its size.
+// Concurrent changes by a process that has the log open are not reported as corruption. Corruption
+// is listed in the report and is not an error. NotFound (kDirectoryNotFound) if the directory
+// contains no log; Internal or PermissionDenied if it cannot be read.
 absl::StatusOr<VerifyReport> Verify(const std::string& directory,
                                     const OnBytes& on_bytes = nullptr);
 

@@ -1,4 +1,4 @@
-// What `verify` finds out about a log.
+// The result of `eventlog verify`.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace eventlog::inline v1::inspect {
 
-// Bytes or offsets that are wrong. Ends are exclusive; -1: unknown, or the finding is not about
-// bytes or offsets.
+// A problem in a file, with the affected ranges of byte positions and record offsets. The range
+// ends are exclusive. -1 means unknown or not applicable.
 struct Finding {
   std::string file = {};
   int64_t position = -1;
@@ -25,33 +25,33 @@ struct Finding {
 };
 
 struct VerifyReport {
-  // Which process has the log open, "process 4711"; empty: none. When there is one, the journal and
-  // everything behind the checkpoint are not judged: they change while they are read.
+  // The process that has the log open ("process 4711"), or empty. If there is one, the journal and
+  // the data after the checkpoint are not checked, because they change during the read.
   std::string holder = {};
   int64_t partitions = 0;
   int64_t segments = 0;
   int64_t batches = 0;
-  int64_t records = 0;         // twice when compaction has rewritten them meanwhile
-  int64_t bytes = 0;           // of segment files
-  int64_t indexes = 0;         // index files that fit their segment
-  int64_t journal_groups = 0;  // that the next open replays
+  int64_t records = 0;         // may count records twice if compaction runs concurrently
+  int64_t bytes = 0;           // total size of the segment files
+  int64_t indexes = 0;         // index files that match their segment
+  int64_t journal_groups = 0;  // groups that the next open will replay
   std::vector<Finding> damage = {};
-  // Segment bytes that are no batch, behind what the checkpoint proves: a crash leaves them, and
-  // the next open cuts them. Acknowledged records among them are in the journal.
+  // Invalid segment bytes after the checkpointed position. A crash leaves such bytes, and the next
+  // open truncates them. Any acknowledged records among them are also in the journal.
   std::vector<Finding> unproven_tails = {};
-  // Index files that are damaged or older than their segment. The log checks an index before it
-  // uses it, and rebuilds one that is wrong.
+  // Index files that are corrupt or older than their segment. The log verifies an index before
+  // using it, and rebuilds an invalid one.
   std::vector<Finding> useless_indexes = {};
 };
 
-// Is called with the bytes of segment files that were read since the last call. May be null.
+// Progress callback. Receives the number of segment bytes read since the last call. May be null.
 using OnBytes = std::function<void(int64_t)>;
 
-// The message of `status`, without the file's path in front, which the finding has.
+// Returns the message of `status` without the leading path, which the finding already contains.
 std::string MessageWithout(std::string_view path, const absl::Status& status);
 
-// Decodes a file that every log has, called `name` in messages. nullopt: it is missing or damaged,
-// and *report says so. The errors are those of reading, and Unimplemented (kNewerFormat).
+// Decodes a mandatory file, called `name` in messages. If it is missing or corrupt, adds a finding
+// to *report and returns nullopt. Fails on read errors, and with Unimplemented (kNewerFormat).
 template <typename Contents>
 absl::StatusOr<std::optional<Contents>> DecodeOrReport(
     const std::string& path, std::string_view name, const absl::StatusOr<std::string>& bytes,

@@ -1,15 +1,15 @@
-// Paths that stay right when the working directory changes.
+// Path resolution that is independent of later changes of the working directory.
 #pragma once
 
 #include <string>
 
 namespace eventlog::inline v1::internal {
 
-// `path` against the working directory of now, without slashes at its end; `path` itself when that
-// cannot be told.
+// Resolves `path` against the current working directory and removes trailing slashes. Returns
+// `path` unchanged on failure.
 std::string AbsolutePath(const std::string& path);
 
-// `path` without symbolic links; `path` itself when it leads nowhere.
+// Resolves the symbolic links in `path`. Returns `path` unchanged if it cannot be resolved.
 std::string RealPath(const std::string& path);
 
 // Whether `path` is a symbolic link whose target does not exist.

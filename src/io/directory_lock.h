@@ -1,4 +1,4 @@
-// One opener per directory: the lock behind FileSystem::LockDirectory of the POSIX file system.
+// Exclusive directory locks: the POSIX implementation of FileSystem::LockDirectory.
 #pragma once
 
 #include <memory>
@@ -10,22 +10,24 @@
 
 namespace eventlog::inline v1::internal {
 
-// As FileSystem::LockDirectory says, for the directory that openat(2) finds at `relative`. `path`
-// is for messages.
+// Implements FileSystem::LockDirectory for the directory `relative`, resolved as by openat(2).
+// `path` is for error messages.
 absl::StatusOr<std::unique_ptr<File>> LockPosixDirectory(int parent_fd, const std::string& relative,
                                                          const std::string& path);
 
-// The owner of the directory's lock, for a message: "process 4711" or "another process"; nullopt:
-// nobody. Takes nothing and changes nothing, and the answer may be old when it is there. NotFound:
-// there is no such directory; PermissionDenied.
+// Describes the process that holds the directory's lock, for use in a message: "process 4711" or
+// "another process". Returns nullopt if the directory is not locked. Acquires no lock and changes
+// nothing, so the result may already be stale. Fails with NotFound if the directory does not exist,
+// or with PermissionDenied.
 absl::StatusOr<std::optional<std::string>> FindPosixLockHolder(const std::string& path);
 
-// Whether a process has the log in this directory open and has recovered it: then the checkpoint is
-// newer than the lock. As far as can be seen, so the answer may be false.
+// Returns whether a process has the log in this directory open and has finished its recovery.
+// Recovery counts as finished if the checkpoint is newer than the lock file. This is a best-effort
+// check.
 bool IsPosixLogOpen(const std::string& path);
 
-// PermissionDenied if this process runs as root and another user owns the directory. That user
-// could not lock a log that root creates in it.
+// Returns PermissionDenied if this process runs as root and another user owns the directory. If
+// root created a log there, that user would be unable to open its lock file.
 absl::Status CheckRootOwnsDirectory(const std::string& path);
 
 }  // namespace eventlog::inline v1::internal

@@ -10,7 +10,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kCopyBytes = 1 << 20;  // at once
+constexpr int64_t kCopyBytes = 1 << 20;  // per read and write
 
 absl::Status WriteNewFile(FileSystem* file_system, const std::string& path,
                           absl::FunctionRef<absl::Status(File*)> write) {
@@ -19,7 +19,8 @@ absl::Status WriteNewFile(FileSystem* file_system, const std::string& path,
   return file->SyncData();
 }
 
-// Makes what was renamed to `path` durable. Until then nobody knows which file the device has.
+// Makes a rename to `path` durable by fsyncing its directory. Until then, a power loss may leave
+// either the old or the new file at `path`.
 absl::Status SyncName(FileSystem* file_system, const std::string& path) {
   return AsFailure(file_system->SyncDirectory(ParentDirectory(path)));
 }
@@ -38,11 +39,12 @@ absl::Status ReplaceFile(FileSystem* file_system, const std::string& path, std::
 absl::Status ReplaceFile(FileSystem* file_system, const std::string& path,
                          absl::FunctionRef<absl::Status(File*)> write) {
   const std::string temporary = path + ".tmp";
-  EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, temporary));  // a killed process left it
+  // Remove a temporary file that a killed process may have left behind.
+  EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, temporary));
   absl::Status status = WriteNewFile(file_system, temporary, write);
   if (status.ok()) status = file_system->Rename(temporary, path);
   if (!status.ok()) {
-    // What failed matters, not whether its litter could be removed as well.
+    // Report the original error, even if the temporary file cannot be removed.
     static_cast<void>(file_system->Remove(temporary));
     return status;
   }
@@ -81,12 +83,13 @@ absl::Status ReplacedFile::WriteSpare(std::string_view bytes) {
   if (IsDiskFull(written)) return written;
   if (written.ok()) written = file->Truncate(static_cast<int64_t>(bytes.size()));
   if (written.ok()) written = file->SyncData();
-  has_spare_ = written.ok();  // nothing is known of a file whose sync failed
+  has_spare_ = written.ok();  // after a failed fsync, the file's state is unknown
   return written;
 }
 
-// The replaced file: on the device, too, it has no name any more under which it would be read.
-// Where a file has one name only, and the first time, a new one, if there is space.
+// Makes the previous version of the file the new spare. Overwriting it is safe, because the rename
+// that replaced it is already durable. `linked` is false if there was no previous version, or if it
+// could not be kept with a hard link. In that case a new spare is created, if there is space.
 void ReplacedFile::KeepSpare(bool linked, int64_t bytes) {
   has_spare_ = linked && file_system_->Rename(replaced_, spare_).ok();
   const auto file = OpenSpare();
@@ -114,8 +117,9 @@ absl::Status CopyFile(FileSystem* file_system, const std::string& from, const st
       buffer.resize(static_cast<std::size_t>(std::min(kCopyBytes, bytes - at)));
       EVENTLOG_ASSIGN_OR_RETURN(const std::size_t got, source->ReadAt(at, absl::MakeSpan(buffer)));
       if (got < buffer.size()) {
-        return MakeError(ErrorReason::kDurableDataMissing,
-                         fmt::format("{}: ends before byte {}", from, bytes));
+        return MakeError(
+            ErrorReason::kDurableDataMissing,
+            fmt::format("{}: the file is shorter than the expected {} bytes", from, bytes));
       }
       const std::string_view piece = buffer;
       EVENTLOG_RETURN_IF_ERROR(copy->WriteAt(at, {&piece, 1}));
@@ -132,7 +136,7 @@ absl::StatusOr<std::string> ReadWholeFile(FileSystem* file_system, const std::st
   if (file_bytes > max_bytes) {
     return MakeError(
         ErrorReason::kCorruptData,
-        fmt::format("{} has {} bytes, more than the {} it can have", path, file_bytes, max_bytes));
+        fmt::format("{} has {} bytes, which exceeds the limit of {}", path, file_bytes, max_bytes));
   }
   std::string bytes(static_cast<std::size_t>(file_bytes), '\0');
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t got,
@@ -144,7 +148,7 @@ absl::StatusOr<std::string> ReadWholeFile(FileSystem* file_system, const std::st
 absl::StatusOr<std::string> ReadReplacedFile(FileSystem* file_system, const std::string& path,
                                              int64_t max_bytes) {
   auto bytes = ReadWholeFile(file_system, path, max_bytes);
-  for (int i = 1; i < kMostReadings; ++i) {
+  for (int i = 1; i < kMaxReadAttempts; ++i) {
     auto again = ReadWholeFile(file_system, path, max_bytes);
     if (again == bytes) break;
     bytes = std::move(again);
@@ -160,8 +164,9 @@ absl::Status CreateDirectories(FileSystem* file_system, const std::string& path)
     status = file_system->CreateDirectory(path);
   }
   if (absl::IsAlreadyExists(status)) {
-    // The process that made it may have been killed before this sync. Where the parent is not ours
-    // to open, it is not ours to have made anything in.
+    // Fsync the parent anyway: the process that created the directory may have been killed before
+    // its fsync. Ignore PermissionDenied, because if we cannot open the parent, then eventlog did
+    // not create this directory.
     status = file_system->SyncDirectory(parent);
     return absl::IsPermissionDenied(status) ? absl::OkStatus() : status;
   }

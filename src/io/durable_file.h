@@ -1,6 +1,6 @@
-// Small whole files that are replaced atomically: the one way to rename in this library. Invariant
-// of ReplacedFile: a file is overwritten only when no crash can bring it back under a name that
-// readers use.
+// Atomic replacement of small files. The library renames files only through these functions.
+// Invariant of ReplacedFile: an old version is overwritten only after the rename that replaced it
+// is durable, so a crash cannot bring a partly overwritten file back under its real name.
 #pragma once
 
 #include <cstdint>
@@ -15,23 +15,24 @@
 
 namespace eventlog::inline v1::internal {
 
-// Writes `bytes` to `path` + ".tmp", syncs it, renames it over `path` and syncs the directory. On
-// an error the old file is still there, whole; after an error of the last step either may be. One
-// caller at a time for one path.
+// Writes `bytes` to `path` + ".tmp", fsyncs that file, renames it over `path` and fsyncs the
+// directory. If the directory fsync fails, `path` may have either the old or the new contents.
+// After any other error, the old file is intact. Calls for the same path must not run concurrently.
 absl::Status ReplaceFile(FileSystem* file_system, const std::string& path, std::string_view bytes);
-// Lets `write` fill the new file piece by piece. It may leave an error; the old file stays.
+// Like the above, but `write` fills the new file. If it returns an error, the old file remains.
 absl::Status ReplaceFile(FileSystem* file_system, const std::string& path,
                          absl::FunctionRef<absl::Status(File*)> write);
 
-// A file that is replaced again and again, and must be on a disk that is full to the last page:
-// after each replacement there is a spare, `path` + ".tmp", with the space for one of the same
-// size. It is the file that was replaced last: its space is never given back to be taken by others.
+// A file that can be replaced atomically and repeatedly, even on a completely full disk. Each
+// replacement keeps the previous version as a spare file, `path` + ".tmp", with enough space
+// allocated for contents of the current size. The next replacement writes into the spare. Its disk
+// space is never freed, so other files cannot take it.
 class ReplacedFile {
  public:
   ReplacedFile(FileSystem* file_system, std::string path);
 
-  // As ReplaceFile does it, first into the spare. ResourceExhausted (kDiskFull): the old file is
-  // there and the spare too. One caller at a time.
+  // Like ReplaceFile, but writes the new contents into the spare file. If it fails with
+  // ResourceExhausted (kDiskFull), the old file and the spare both remain. Not thread-safe.
   absl::Status Replace(std::string_view bytes);
 
  private:
@@ -41,50 +42,56 @@ class ReplacedFile {
 
   FileSystem* const file_system_;
   const std::string path_;
-  const std::string spare_;     // its name
-  const std::string replaced_;  // the last one's, between its old name and the spare's
-  bool has_spare_ = false;      // made here: what another process left may be anything
+  const std::string spare_;     // path of the spare
+  const std::string replaced_;  // temporary name of the previous version
+  bool has_spare_ = false;      // this object made the spare; older ones are not reused
 };
 
-// Removes what a ReplacedFile of that path has beside it, be it half-way.
+// Removes the spare and temporary files of a ReplacedFile, including those of an interrupted
+// replacement.
 absl::Status RemoveSpares(FileSystem* file_system, const std::string& path);
 
-// Renames `from`, synced before, over `to` in the same directory and syncs that. After an error
-// either file may be there, never neither; it is never kDiskFull when it may be the new one.
+// Renames `from`, which must be fsynced, over `to` in the same directory, and fsyncs the directory.
+// After an error, `to` is either the old or the new file. After a kDiskFull error, it is always the
+// old file.
 absl::Status DurableRename(FileSystem* file_system, const std::string& from, const std::string& to);
 
-// Replaces `to`, as ReplaceFile does it, by a copy of the first `bytes` of `from`, which may be the
-// same file. `on_copied` gets the size of each piece, and may end the copy with an error. NotFound;
-// DataLoss (kDurableDataMissing): `from` is shorter.
+// Replaces `to`, like ReplaceFile, with a copy of the first `bytes` of `from`, which may be the
+// same file. `on_copied` receives the size of each chunk, and can abort the copy by returning an
+// error. Fails with NotFound if `from` does not exist, and with DataLoss (kDurableDataMissing) if
+// it is too short.
 absl::Status CopyFile(
     FileSystem* file_system, const std::string& from, const std::string& to, int64_t bytes,
     absl::FunctionRef<absl::Status(int64_t)> on_copied = [](int64_t) { return absl::OkStatus(); });
 
-// The whole file. NotFound; DataLoss (kCorruptData) when it is larger than max_bytes.
+// Reads the whole file. Fails with NotFound if it does not exist, and with DataLoss (kCorruptData)
+// if it is larger than `max_bytes`.
 absl::StatusOr<std::string> ReadWholeFile(FileSystem* file_system, const std::string& path,
                                           int64_t max_bytes);
 
-// How often something is read that another process may change meanwhile.
-inline constexpr int kMostReadings = 100;
-// Reads a file that another process may replace. That process uses the replaced one for the next
-// replacement: a file that is being read may change. So this reads until two readings agree, at
-// most kMostReadings times.
+// Maximum number of attempts to read data that another process may be changing concurrently.
+inline constexpr int kMaxReadAttempts = 100;
+// Reads a file that another process may replace through ReplacedFile. That process overwrites the
+// old version when it reuses it as the spare, so the contents can change during a read. This
+// function therefore repeats the read until two consecutive results are equal, at most
+// kMaxReadAttempts times.
 absl::StatusOr<std::string> ReadReplacedFile(FileSystem* file_system, const std::string& path,
                                              int64_t max_bytes);
 
-// Creates `path` and what is missing above it, and syncs the parent of each directory it made (and
-// of one it found, if it may: a process killed half-way through this function may have made it).
-// OK when something is there already, of whatever kind.
+// Creates the directory `path` and its missing ancestors, and fsyncs the parent of each new
+// directory. If a directory already exists, its parent is still fsynced where permissions allow,
+// because an earlier process may have been killed between the mkdir and the fsync. Returns OK if
+// `path` already exists, even if it is not a directory.
 absl::Status CreateDirectories(FileSystem* file_system, const std::string& path);
 
-// Removes a file that may be missing.
+// Removes a file. Returns OK if it does not exist.
 absl::Status RemoveIfExists(FileSystem* file_system, const std::string& path);
 
-// Removes a directory with its files and, down to `depth`, its subdirectories. OK when it is
-// missing.
+// Removes a directory, its files, and its subdirectories up to `depth` levels deep. Returns OK if
+// the directory does not exist.
 absl::Status RemoveTree(FileSystem* file_system, const std::string& directory, int depth);
 
-// "a/b" of "a/b/c" and of "a/b/c/"; "." of "c"; "/" of "/c" and of "/".
+// Returns "a/b" for "a/b/c" and "a/b/c/", "." for "c", and "/" for "/c" and "/".
 std::string ParentDirectory(const std::string& path);
 
 }  // namespace eventlog::inline v1::internal

@@ -15,14 +15,15 @@ FileCache::FileCache(FileSystem* file_system, std::size_t max_open_files,
 absl::StatusOr<std::shared_ptr<File>> FileCache::Open(const std::string& path) {
   MutexLock lock(&mutex_);
   if (auto file = Find(path)) return file;
-  MakeRoom();
-  if (auto file = Find(path)) return file;  // another thread's, while the mutex was free
+  EvictForOpen();
+  // Another thread may have opened the file while EvictForOpen released the mutex.
+  if (auto file = Find(path)) return file;
   return OpenNew(path, FileSystem::Open::kExisting);
 }
 
 absl::StatusOr<std::shared_ptr<File>> FileCache::Create(const std::string& path) {
   MutexLock lock(&mutex_);
-  MakeRoom();
+  EvictForOpen();
   return OpenNew(path, FileSystem::Open::kCreateNew);
 }
 
@@ -35,7 +36,8 @@ absl::StatusOr<std::shared_ptr<File>> FileCache::OpenNew(const std::string& path
     if (no_descriptor && CloseVictim()) continue;
     EVENTLOG_RETURN_IF_ERROR(opened);
     if (how == FileSystem::Open::kExisting) {
-      if (auto file = Find(path)) return file;  // another thread's, while the mutex was free
+      // Another thread may have opened the file while CloseVictim released the mutex.
+      if (auto file = Find(path)) return file;
     }
     std::shared_ptr<File> file = *std::move(opened);
     Insert(path, file);
@@ -47,7 +49,7 @@ void FileCache::MarkDirty(const std::string& path) {
   MutexLock lock(&mutex_);
   Named& named = *entries_.try_emplace(path).first;
   if (std::exchange(named.second.dirty, true)) return;
-  if (named.second.file != nullptr) Use(&named);
+  if (named.second.file != nullptr) Touch(&named);
 }
 
 absl::Status FileCache::Sync(const std::string& path) {
@@ -67,7 +69,7 @@ void FileCache::Forget(const std::string& path) {
   MutexLock lock(&mutex_);
   const auto found = entries_.find(path);
   if (found == entries_.end()) return;
-  Leave(&found->second);
+  Unlink(&found->second);
   entries_.erase(found);
   sync_ended_.NotifyAll();
 }
@@ -88,13 +90,13 @@ std::size_t FileCache::open_files() const {
 std::shared_ptr<File> FileCache::Find(const std::string& path) {
   const auto found = entries_.find(path);
   if (found == entries_.end() || found->second.file == nullptr) return nullptr;
-  Use(&*found);
+  Touch(&*found);
   return found->second.file;
 }
 
-void FileCache::Use(Named* named) {
+void FileCache::Touch(Named* named) {
   Entry& entry = named->second;
-  Recent* const belongs = IsClean(entry) ? &clean_ : &dirty_;
+  LruList* const belongs = IsClean(entry) ? &clean_ : &dirty_;
   if (entry.recent == nullptr) {
     entry.used = belongs->insert(belongs->begin(), named);
   } else {
@@ -103,18 +105,20 @@ void FileCache::Use(Named* named) {
   entry.recent = belongs;
 }
 
-void FileCache::Leave(Entry* entry) {
+void FileCache::Unlink(Entry* entry) {
   if (entry->recent != nullptr) entry->recent->erase(entry->used);
   entry->recent = nullptr;
 }
 
 void FileCache::Insert(const std::string& path, std::shared_ptr<File> file) {
   Named& named = *entries_.try_emplace(path).first;
-  named.second.file = std::move(file);  // another one's after a removal behind our back
-  Use(&named);
+  // Replaces the cached descriptor, if any. There is one if the file was deleted externally and has
+  // now been created again.
+  named.second.file = std::move(file);
+  Touch(&named);
 }
 
-void FileCache::MakeRoom() {
+void FileCache::EvictForOpen() {
   while (open_count() >= max_open_files_) {
     const Named* const victim = Victim();
     if (victim == nullptr) break;
@@ -127,13 +131,13 @@ bool FileCache::CloseVictim() {
   const Named* const victim = Victim();
   if (victim == nullptr) return false;
   const std::string path = victim->first;
-  static_cast<void>(SyncEntry(path));  // a failure is for whoever syncs that file
+  static_cast<void>(SyncEntry(path));  // a failure is stored, and returned by a later Sync
   CloseUnlessUsed(path);
   return true;
 }
 
 const FileCache::Named* FileCache::Victim() const {
-  for (const Recent* recent : {&clean_, &dirty_}) {
+  for (const LruList* recent : {&clean_, &dirty_}) {
     for (auto named = recent->rbegin(); named != recent->rend(); ++named) {
       if ((*named)->second.file.use_count() == 1) return *named;
     }
@@ -149,13 +153,16 @@ absl::Status FileCache::SyncEntry(const std::string& path) {
   }
   if (found == entries_.end()) return absl::OkStatus();
   if (!found->second.failure.ok() || !found->second.dirty) return found->second.failure;
-  if (found->second.file == nullptr) {  // marked by one who holds a file that was forgotten here
+  // Reopen the file. It is closed if a caller that was still using it called MarkDirty after
+  // Forget.
+  if (found->second.file == nullptr) {
     EVENTLOG_ASSIGN_OR_RETURN(std::shared_ptr<File> file,
                               file_system_->OpenFile(path, FileSystem::Open::kExisting));
     Insert(path, std::move(file));
   }
   Entry& entry = found->second;
-  entry.dirty = entry.file.use_count() > 1;  // a holder's write may come after this sync
+  // Keep the file dirty if a caller is using it, because that caller may write after this fsync.
+  entry.dirty = entry.file.use_count() > 1;
   entry.syncing = true;
   const std::shared_ptr<File> file = entry.file;
   mutex_.Unlock();
@@ -165,7 +172,7 @@ absl::Status FileCache::SyncEntry(const std::string& path) {
   if (found != entries_.end() && found->second.file == file) {
     found->second.syncing = false;
     found->second.failure = status;
-    Use(&*found);
+    Touch(&*found);
     sync_ended_.NotifyAll();
   }
   return status;
@@ -176,7 +183,7 @@ void FileCache::CloseUnlessUsed(const std::string& path) {
   if (found == entries_.end() || found->second.file == nullptr) return;
   Entry& entry = found->second;
   if (entry.file.use_count() > 1 || (entry.dirty && entry.failure.ok())) return;
-  Leave(&entry);
+  Unlink(&entry);
   entry.file = nullptr;
   if (entry.failure.ok()) entries_.erase(found);
 }

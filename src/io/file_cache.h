@@ -1,12 +1,12 @@
-// The open descriptors of one log, bounded: files are opened when first used and closed when others
-// need their place. To close a dirty one takes a sync, so there may be more of these, up to a bound
-// of their own. Invariants:
-// - A descriptor with unsynced bytes is synced before it is closed.
-// - A sync that failed is never forgotten: later Syncs of that path fail with it too.
-// - A file that somebody holds is neither closed nor called clean: its holder may be between
-//   MarkDirty and the write.
-// - No fdatasync runs under the mutex; at most one runs per path, and a Sync of that path waits for
-//   it instead of answering early.
+// A bounded LRU cache of one log's open files. Files are opened on first use, and evicted to make
+// room for others. Evicting a dirty file requires an fsync, so dirty files have a separate, higher
+// limit. Invariants:
+// - A descriptor with unsynced bytes is fsynced before it is closed.
+// - A failed fsync is sticky: later Sync calls for that path return the same error.
+// - While a caller holds the shared_ptr of a file, the file is neither closed nor marked clean,
+//   because the caller may have called MarkDirty but not written yet.
+// - The mutex is never held during an fdatasync. At most one fdatasync runs per path, and a
+//   concurrent Sync of that path waits for it instead of returning early.
 #pragma once
 
 #include <cstddef>
@@ -22,31 +22,36 @@
 
 namespace eventlog::inline v1::internal {
 
-// Thread-safe. What every call costs does not rise with the number of open files.
+// Thread-safe. The cost of a call does not depend on the number of open files.
 class FileCache {
  public:
-  // Files with unsynced bytes may exceed `max_open_files`, up to `max_dirty_files`, because closing
-  // one takes a sync.
+  // The cache normally keeps at most `max_open_files` open. To avoid the fsync that evicting a
+  // dirty file requires, it may grow up to `max_dirty_files`.
   FileCache(FileSystem* file_system, std::size_t max_open_files, std::size_t max_dirty_files);
 
-  // The file, opened for reading and writing if it is not open yet. Hold it for one operation, not
-  // for long: a held file cannot be closed and counts beyond the bound. When a dirty descriptor has
-  // to make room and its sync fails, that is answered by the Syncs of its own path.
+  // Returns the file, opening it for reading and writing if necessary. Keep the pointer for one
+  // operation only: a file that is in use cannot be evicted, so the cache may exceed its limit.
+  // Opening a file may evict a dirty one. If that file's fsync fails, the error is returned by
+  // later Sync calls for that file, and not by Open.
   absl::StatusOr<std::shared_ptr<File>> Open(const std::string& path);
-  // Creates it (AlreadyExists) and holds it open.
+  // Creates the file and keeps it open. Returns AlreadyExists if it exists.
   absl::StatusOr<std::shared_ptr<File>> Create(const std::string& path);
 
-  // Says that `path` has bytes that no sync covers yet. Call before the write, holding the file.
+  // Marks `path` as having unsynced bytes. Call it before the write, while holding the pointer that
+  // Open returned.
   void MarkDirty(const std::string& path);
-  // Syncs `path` if it is dirty; OK at once when it is clean. Covers every write that ended before
-  // the call. When somebody holds the file meanwhile it stays dirty, for the next Sync.
+  // Fsyncs `path` if it is dirty, and otherwise returns OK immediately. Every write that completed
+  // before the call is then durable. If another caller is using the file, it remains marked dirty
+  // until the next Sync.
   absl::Status Sync(const std::string& path);
-  // True as well while it is being synced, and after a sync that failed.
+  // Returns whether `path` may have unsynced bytes. Also true during an fsync, and after a failed
+  // one.
   bool IsDirty(const std::string& path) const;
-  // Closes it without a sync (once nobody holds it): it is to be removed, or its fate is decided
-  // elsewhere (recovery). Forgets its failures too.
+  // Removes the file and any stored fsync error from the cache. The file is closed without an fsync
+  // once no caller is using it. Use this for a file that is about to be deleted, or whose contents
+  // recovery will check.
   void Forget(const std::string& path);
-  // Forget for all of them.
+  // Calls Forget for all files.
   void ForgetAll();
 
   FileSystem* file_system() const { return file_system_; }
@@ -55,38 +60,39 @@ class FileCache {
  private:
   struct Entry;
   using Named = std::pair<const std::string, Entry>;
-  using Recent = std::list<Named*>;  // last used first
+  using LruList = std::list<Named*>;  // most recently used first
   struct Entry {
-    std::shared_ptr<File> file;  // null: closed; the entry is here for its failure or its dirt
+    // Null if the file is closed. The entry then exists only to record `failure` or `dirty`.
+    std::shared_ptr<File> file;
     bool dirty = false;
     bool syncing = false;                     // a thread is in SyncData, without the mutex
-    absl::Status failure = absl::OkStatus();  // of an earlier sync; sticky
-    Recent* recent = nullptr;                 // the list that it is in; null: it is closed
-    Recent::iterator used = {};
+    absl::Status failure = absl::OkStatus();  // sticky error of an earlier fsync
+    LruList* recent = nullptr;                // clean_ or dirty_; null if the file is closed
+    LruList::iterator used = {};
   };
   std::shared_ptr<File> Find(const std::string& path) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Insert(const std::string& path, std::shared_ptr<File> file)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Closes files until there is a place for one more, or all are held. Gives the mutex up while it
-  // syncs.
-  void MakeRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Syncs the victim and closes it. False: there is none.
+  // Evicts files until there is room to open one more, or until all remaining files are in use.
+  // Releases the mutex during fsyncs.
+  void EvictForOpen() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Fsyncs and closes the file that Victim() selects. Returns false if all files are in use.
   bool CloseVictim() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // When the process has no descriptor left, the cache gives its own up for the new file.
+  // Opens a file. If the process is out of descriptors, evicts cached files and retries.
   absl::StatusOr<std::shared_ptr<File>> OpenNew(const std::string& path, FileSystem::Open how)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   static bool IsClean(const Entry& entry) { return !entry.dirty || !entry.failure.ok(); }
-  // Puts an open file first in the list where it belongs.
-  void Use(Named* named) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Takes it out of its list.
-  void Leave(Entry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Moves an open file to the front of the clean or the dirty list.
+  void Touch(Named* named) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Removes the entry from its LRU list.
+  void Unlink(Entry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::size_t open_count() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return clean_.size() + dirty_.size();
   }
-  // What to close next: the file that was not used for longest, a clean one if there is one. Null:
-  // all are held.
+  // Returns the file to evict: the least recently used clean file, or else the least recently used
+  // dirty one. Skips files that callers are using, and returns null if all are in use.
   const Named* Victim() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Gives the mutex up while it syncs.
+  // Implements Sync. Releases the mutex during the fsync.
   absl::Status SyncEntry(const std::string& path) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void CloseUnlessUsed(const std::string& path) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -96,8 +102,8 @@ class FileCache {
   mutable Mutex mutex_;
   CondVar sync_ended_;
   std::unordered_map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
-  Recent clean_ ABSL_GUARDED_BY(mutex_);  // the open ones, each in one of the two
-  Recent dirty_ ABSL_GUARDED_BY(mutex_);
+  LruList clean_ ABSL_GUARDED_BY(mutex_);  // each open file is in exactly one of these lists
+  LruList dirty_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -9,7 +9,8 @@
 namespace eventlog::inline v1::internal {
 
 std::optional<FileIdentity> IdentityOf(const std::string& path) {
-  // O_PATH: closing any other descriptor of a file would give up the process's locks of it.
+  // Use O_PATH, because closing any other kind of descriptor would release this process's POSIX
+  // locks on the file.
   const OwnedDescriptor file(OpenDescriptor(AT_FDCWD, path, O_PATH));
   struct stat status = {};
   if (file.get() < 0 || fstat(file.get(), &status) != 0) return std::nullopt;

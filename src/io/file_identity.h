@@ -1,4 +1,4 @@
-// Tells whether a path still leads to the file that it has led to.
+// Detects whether a path still refers to the same file.
 #pragma once
 
 #include <sys/types.h>
@@ -8,7 +8,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// No other file has the same one as long as somebody has this one open.
+// Identifies a file. It is unique only while the file is open, because inode numbers are reused.
 struct FileIdentity {
   dev_t device = 0;
   ino_t inode = 0;
@@ -16,7 +16,8 @@ struct FileIdentity {
   bool operator==(const FileIdentity&) const = default;
 };
 
-// Follows symbolic links. nullopt: nothing is there, or it cannot be told.
+// Returns the identity of the file at `path`, following symbolic links. Returns nullopt if the file
+// does not exist or cannot be examined.
 std::optional<FileIdentity> IdentityOf(const std::string& path);
 
 }  // namespace eventlog::inline v1::internal

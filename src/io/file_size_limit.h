@@ -1,5 +1,6 @@
-// The size that RLIMIT_FSIZE allows a file. A call that goes beyond it raises SIGXFSZ, which kills
-// a process that does not expect it: the limit is asked before, and the call not made.
+// The process's file size limit, RLIMIT_FSIZE. A write beyond it raises SIGXFSZ, which by default
+// kills the process. Callers therefore check the limit first, and do not make a system call that
+// would exceed it.
 #pragma once
 
 #include <sys/resource.h>
@@ -9,7 +10,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// Bytes; the largest int64_t when there is no limit.
+// Returns the limit in bytes, or the largest int64_t if there is none.
 inline int64_t FileSizeLimit() {
   constexpr int64_t kNone = std::numeric_limits<int64_t>::max();
   rlimit limit;

@@ -1,5 +1,5 @@
-// A watch ends with its first event, and is renewed when that event is told. So a process that
-// writes all the time makes one event for each look of the reader, and not one for each write.
+// Each inotify watch is one-shot, and is added again after Wait has read its event. A process that
+// writes continuously therefore causes one event per call of Wait, not one per write.
 #include "io/file_watch.h"
 
 #include <errno.h>
@@ -29,7 +29,8 @@ int FileWatch::Add(const std::string& directory) {
   return kMissing;
 }
 
-// False: there is no such directory.
+// Adds a one-shot inotify watch for directories_[directory]. Returns false if the directory does
+// not exist.
 bool FileWatch::Watch(std::size_t directory) {
   constexpr uint32_t kChanges = IN_MODIFY | IN_CREATE | IN_DELETE | IN_MOVED_TO;
   Directory& watched = directories_[directory];
@@ -47,7 +48,7 @@ void FileWatch::Wait(absl::Duration timeout) {
   Clock* const clock = Clock::System();
   for (Directory& directory : directories_) directory.has_changed = false;
   const absl::Duration end = clock->Monotonic() + timeout;
-  absl::SleepFor(returned_ + kRest - clock->Monotonic());
+  absl::SleepFor(returned_ + kMinInterval - clock->Monotonic());
   bool changed = false;
   while (!changed) {
     const absl::Duration left =
@@ -62,7 +63,9 @@ void FileWatch::Wait(absl::Duration timeout) {
   returned_ = clock->Monotonic();
 }
 
-// Whether there are any. The end of a watch is an event too.
+// Reads the pending inotify events, marks their directories as changed, and watches them again.
+// Returns whether any directory changed. An event that reports the removal of a watch also counts
+// as a change.
 bool FileWatch::ReadChanges() {
   std::vector<std::size_t> changed;
   char events[64 << 10];
@@ -71,7 +74,7 @@ bool FileWatch::ReadChanges() {
       inotify_event event;
       std::memcpy(&event, events + at, sizeof event);
       at += static_cast<ssize_t>(sizeof event + event.len);
-      if ((event.mask & IN_Q_OVERFLOW) != 0) {  // some events are lost
+      if ((event.mask & IN_Q_OVERFLOW) != 0) {  // events were lost
         for (std::size_t i = 0; i < directories_.size(); ++i) changed.push_back(i);
       }
       const auto watched = watched_.extract(event.wd);

@@ -1,4 +1,4 @@
-// Tells when the files of a log change, so that a reader need not ask all the time.
+// Notifies a reader when the files of a log change (inotify), so that it need not poll.
 #pragma once
 
 #include <cstddef>
@@ -12,28 +12,29 @@
 
 namespace eventlog::inline v1::internal {
 
-// One caller at a time, except for Stop.
+// Not thread-safe, except that Stop may be called from any thread.
 class FileWatch {
  public:
-  // What Add returns when there is no such directory.
+  // Returned by Add if the directory does not exist.
   static constexpr int kMissing = -1;
-  // The least time between two returns of Wait. The process that changes the files pays for each.
-  static constexpr absl::Duration kRest = absl::Milliseconds(10);
+  // Minimum time between two returns of Wait. It limits the rate of notifications, because each one
+  // slows the process that writes the files.
+  static constexpr absl::Duration kMinInterval = absl::Milliseconds(10);
 
   FileWatch();
   ~FileWatch();
   FileWatch(const FileWatch&) = delete;
   FileWatch& operator=(const FileWatch&) = delete;
 
-  // Watches the names and the files in the directory. Returns its number for HasChanged.
+  // Watches the directory's entries and the contents of its files. Returns an id for HasChanged.
   int Add(const std::string& directory);
-  // Returns when something has changed since the last call, when a signal comes, or after
-  // `timeout`. Stores into mapped memory change nothing here.
+  // Blocks until a watched directory has changed since the last call, a signal interrupts the wait,
+  // or `timeout` expires. Writes through a memory mapping are not detected.
   void Wait(absl::Duration timeout);
-  // Ends a running Wait, and all later ones at once.
+  // Interrupts the current Wait, and makes all later ones return immediately.
   void Stop();
-  // Whether the last call of Wait has found a change there. Always true for what is not watched,
-  // because it is missing or the system has no watch left.
+  // Returns whether the last Wait saw a change in the directory. Always true for a directory that
+  // is not watched, because it is missing or the inotify watch limit is reached.
   bool HasChanged(int directory) const;
 
  private:
@@ -45,10 +46,10 @@ class FileWatch {
   bool Watch(std::size_t directory);
   bool ReadChanges();
 
-  const int fd_;                     // -1: none
-  absl::StatusOr<EventFd> stopped_;  // an error: no descriptor is left
+  const int fd_;                     // the inotify instance; -1 if none could be created
+  absl::StatusOr<EventFd> stopped_;  // raised by Stop; an error if out of descriptors
   std::vector<Directory> directories_;
-  std::map<int, std::size_t> watched_;  // directories by the system's number of their watch
+  std::map<int, std::size_t> watched_;  // directory index by inotify watch descriptor
   absl::Duration returned_ = -absl::InfiniteDuration();
 };
 

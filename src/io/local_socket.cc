@@ -13,11 +13,11 @@
 
 #include "base/error.h"
 #include "fmt/format.h"
-#include "io/complete.h"
 #include "io/descriptor.h"
 #include "io/durable_file.h"
 #include "io/file_identity.h"
 #include "io/posix_path_error.h"
+#include "io/retry_on_eintr.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -36,14 +36,15 @@ int CallWithAddress(Call call, int fd, const std::string& path) {
 absl::StatusOr<LocalSocket> NewLocalSocket(const std::string& path) {
   OwnedDescriptor fd(NewSocketDescriptor(AF_UNIX));
   if (fd.get() < 0 || fcntl(fd.get(), F_SETFL, O_NONBLOCK) != 0) {
-    return ErrnoError(errno, "make a socket for", path);
+    return ErrnoError(errno, "create a socket for", path);
   }
   return LocalSocket(std::move(fd));
 }
 
 std::optional<std::size_t> BytesMoved(ssize_t result) {
   if (result > 0) return static_cast<std::size_t>(result);
-  // Memory, and room for descriptors on their way, may be there again later.
+  // Report "0 bytes" instead of a closed connection for errors that may be transient. These include
+  // a shortage of kernel memory, or of buffers for passed descriptors.
   const bool may_pass = errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
   return result < 0 && may_pass ? std::optional<std::size_t>(0) : std::nullopt;
 }
@@ -78,14 +79,15 @@ std::optional<std::size_t> LocalSocket::Send(std::string_view bytes, int descrip
     header->cmsg_len = CMSG_LEN(sizeof descriptor);
     std::memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
   }
-  return BytesMoved(Complete([&] { return sendmsg(fd(), &message, MSG_DONTWAIT | MSG_NOSIGNAL); }));
+  return BytesMoved(
+      RetryOnEintr([&] { return sendmsg(fd(), &message, MSG_DONTWAIT | MSG_NOSIGNAL); }));
 }
 
 std::optional<std::size_t> LocalSocket::Receive(absl::Span<char> bytes,
                                                 std::optional<OwnedDescriptor>* descriptor) {
   if (descriptor == nullptr) {
     return BytesMoved(
-        Complete([&] { return recv(fd(), bytes.data(), bytes.size(), MSG_DONTWAIT); }));
+        RetryOnEintr([&] { return recv(fd(), bytes.data(), bytes.size(), MSG_DONTWAIT); }));
   }
   ssize_t got = 0;
   const int received = ReceiveDescriptor(fd(), bytes, &got);
@@ -93,22 +95,22 @@ std::optional<std::size_t> LocalSocket::Receive(absl::Span<char> bytes,
   return BytesMoved(got);
 }
 
-absl::StatusOr<SocketPlace> SocketPlace::Find(const std::string& path) {
+absl::StatusOr<SocketEndpoint> SocketEndpoint::Find(const std::string& path) {
   const std::string parent = ParentDirectory(path);
   OwnedDescriptor directory(OpenDescriptor(AT_FDCWD, parent, O_RDONLY | O_DIRECTORY));
   if (directory.get() < 0) return PathError(errno, "open", parent);
-  if (path.size() <= kMaxAddressBytes) return SocketPlace(std::move(directory), path, path);
+  if (path.size() <= kMaxAddressBytes) return SocketEndpoint(std::move(directory), path, path);
   const std::string by_number = fmt::format("/proc/self/fd/{}", directory.get());
   if (!IdentityOf(by_number).has_value()) {
-    return MakeError(ErrorReason::kInvalidOption,
-                     fmt::format("{} has {} bytes: a socket's path can have {}, unless /proc is "
-                                 "mounted",
-                                 path, path.size(), kMaxAddressBytes));
+    return MakeError(
+        ErrorReason::kInvalidOption,
+        fmt::format("{} has {} bytes, but a socket path is limited to {} unless /proc is mounted",
+                    path, path.size(), kMaxAddressBytes));
   }
-  return SocketPlace(std::move(directory), path, by_number + path.substr(path.rfind('/')));
+  return SocketEndpoint(std::move(directory), path, by_number + path.substr(path.rfind('/')));
 }
 
-absl::StatusOr<LocalSocket> SocketPlace::Listen() const {
+absl::StatusOr<LocalSocket> SocketEndpoint::Listen() const {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
   Remove();
   if (CallWithAddress(bind, socket.fd(), address_) == 0 && listen(socket.fd(), SOMAXCONN) == 0) {
@@ -117,27 +119,29 @@ absl::StatusOr<LocalSocket> SocketPlace::Listen() const {
   if (errno != EOPNOTSUPP && errno != EPERM && errno != ENOSYS && errno != EINVAL) {
     return PathError(errno, "listen at", path_);
   }
-  return MakeError(ErrorReason::kNotOnThisFileSystem,
-                   fmt::format("{}: its file system has no sockets, which a shared log needs: {}",
-                               path_, std::generic_category().message(errno)));
+  return MakeError(
+      ErrorReason::kNotOnThisFileSystem,
+      fmt::format(
+          "{}: the file system does not support Unix sockets, which a shared log requires: {}",
+          path_, std::generic_category().message(errno)));
 }
 
-absl::StatusOr<LocalSocket> SocketPlace::Connect() const {
+absl::StatusOr<LocalSocket> SocketEndpoint::Connect() const {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
   if (CallWithAddress(connect, socket.fd(), address_) == 0) return socket;
   const int error = errno;
-  if (error == ECONNREFUSED) return absl::NotFoundError("nobody listens at " + path_);
-  if (error == EAGAIN) return absl::UnavailableError("too many connections wait at " + path_);
+  if (error == ECONNREFUSED) return absl::NotFoundError("no process is listening at " + path_);
+  if (error == EAGAIN) return absl::UnavailableError("too many pending connections at " + path_);
   if (error != EACCES && error != EPERM) return PathError(error, "connect to", path_);
   return absl::PermissionDeniedError(
-      fmt::format("connect to {}: {}; a security module such as SELinux may keep this process from "
-                  "the owner of the log",
+      fmt::format("connect to {}: {}; a security module such as SELinux may be blocking "
+                  "connections to the owner process",
                   path_, std::generic_category().message(error)));
 }
 
-void SocketPlace::Remove() const { unlinkat(directory_.get(), name(), 0); }
+void SocketEndpoint::Remove() const { unlinkat(directory_.get(), name(), 0); }
 
-std::optional<uid_t> SocketPlace::user() const {
+std::optional<uid_t> SocketEndpoint::user() const {
   const OwnedDescriptor file(OpenDescriptor(directory_.get(), name(), O_PATH | O_NOFOLLOW));
   struct stat status = {};
   if (file.get() < 0 || fstat(file.get(), &status) != 0) return std::nullopt;

@@ -1,5 +1,6 @@
-// Unix sockets between the processes that share a log. No call here waits, except for WaitForAny. A
-// forked child closes them all, so it cannot hide the end of its parent from the other side.
+// Unix sockets between the processes that share a log. All functions except WaitForAny are
+// non-blocking. A forked child closes its inherited sockets; otherwise the peer would not see EOF
+// when the parent exits.
 #pragma once
 
 #include <poll.h>
@@ -18,11 +19,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// One thread at a time.
+// Not thread-safe.
 class LocalSocket {
  public:
   struct Peer {
-    pid_t process = 0;  // 0: it is in a namespace that this process cannot see
+    pid_t process = 0;  // 0 if the peer's PID namespace is not visible from here
     uid_t user = 0;
   };
 
@@ -31,13 +32,16 @@ class LocalSocket {
   int fd() const { return fd_.get(); }
   // The process at the other end.
   Peer peer() const;
-  // For a listening socket that poll(2) has found readable. ResourceExhausted: no descriptor is
-  // left. Another error: the connection has gone again.
+  // Accepts a connection after poll(2) has reported the listening socket as readable. Fails with
+  // ResourceExhausted if the process is out of descriptors. Any other error means that the
+  // connection was aborted.
   absl::StatusOr<LocalSocket> Accept();
-  // Both return how many bytes they have moved, which may be none. nullopt: the connection has
-  // ended. `descriptor` goes with the first byte, unless it is -1.
+  // Send and Receive return the number of bytes transferred, possibly 0, or nullopt if the
+  // connection is closed. Unless `descriptor` is -1, Send passes that file descriptor to the peer
+  // with the first byte.
   std::optional<std::size_t> Send(std::string_view bytes, int descriptor = -1);
-  // Sets *descriptor when one comes. Null: such descriptors are closed.
+  // If the peer passed a file descriptor with the bytes, stores it in *descriptor. If `descriptor`
+  // is null, the passed descriptor is closed.
   std::optional<std::size_t> Receive(absl::Span<char> bytes,
                                      std::optional<OwnedDescriptor>* descriptor = nullptr);
 
@@ -45,35 +49,36 @@ class LocalSocket {
   OwnedDescriptor fd_;
 };
 
-// The name of a socket in a directory. Thread-safe.
-class SocketPlace {
+// The path of a Unix socket. Thread-safe.
+class SocketEndpoint {
  public:
-  // InvalidArgument (kInvalidOption): the path is too long for a socket, and there is no /proc to
-  // shorten it. Other errors as FileSystem::List of its directory.
-  static absl::StatusOr<SocketPlace> Find(const std::string& path);
+  // Returns the endpoint for `path`. Fails with InvalidArgument (kInvalidOption) if the path is too
+  // long for a socket address and /proc, which provides a shorter alias, is not mounted. Otherwise
+  // fails like FileSystem::List of the path's directory.
+  static absl::StatusOr<SocketEndpoint> Find(const std::string& path);
 
-  // Replaces what has the name. FailedPrecondition
-  // (kNotOnThisFileSystem), ResourceExhausted.
-  absl::StatusOr<LocalSocket> Listen() const;
-  // NotFound: nobody listens. Unavailable: too many connections wait there. PermissionDenied,
+  // Listens at the path, replacing any existing file. Fails with FailedPrecondition
+  // (kNotOnThisFileSystem) if the file system does not support Unix sockets, or with
   // ResourceExhausted.
+  absl::StatusOr<LocalSocket> Listen() const;
+  // Connects to the socket. Fails with NotFound if no process is listening, and with Unavailable if
+  // the listen backlog is full. May also fail with PermissionDenied or ResourceExhausted.
   absl::StatusOr<LocalSocket> Connect() const;
   void Remove() const;
-  // The user whose socket has the name now. nullopt: there is none.
+  // Returns the user that owns the socket file, or nullopt if it does not exist.
   std::optional<uid_t> user() const;
 
  private:
-  SocketPlace(OwnedDescriptor directory, std::string path, std::string address)
+  SocketEndpoint(OwnedDescriptor directory, std::string path, std::string address)
       : directory_(std::move(directory)), path_(std::move(path)), address_(std::move(address)) {}
   const char* name() const { return path_.c_str() + path_.rfind('/') + 1; }
 
   OwnedDescriptor directory_;
   std::string path_;
-  std::string address_;  // the path, or a shorter one to the same place
+  std::string address_;  // path_, or an alias under /proc/self/fd if path_ is too long
 };
 
-// Waits until one of the descriptors is ready, a signal comes, or for `timeout`. Sets all
-// `revents`.
+// Waits until a descriptor is ready, a signal arrives or `timeout` expires. Sets all `revents`.
 void WaitForAny(absl::Span<pollfd> descriptors, absl::Duration timeout);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,4 @@
-// What LockDirectory answers with: a File that is held and destroyed, never read or written.
+// The result of LockDirectory: a File that is only held and destroyed, never read or written.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ class LockHandle : public File {
 
  private:
   static absl::Status Refusal() {
-    return absl::FailedPreconditionError("the lock of a directory is only held");
+    return absl::FailedPreconditionError("a directory lock does not support file operations");
   }
 };
 

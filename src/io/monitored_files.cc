@@ -15,7 +15,8 @@ const absl::Status& StatusIn(const absl::StatusOr<T>& result) {
   return result.status();
 }
 
-// Takes a function so that the result is constructed in place: appends pass through here.
+// Runs `operation` and records its error, if any. It takes a function instead of a result so that
+// the result is never moved, which matters because every append passes through here.
 template <typename Operation>
 auto Monitor(StorageErrors* errors, const Operation& operation) {
   auto result = operation();

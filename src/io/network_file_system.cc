@@ -10,24 +10,24 @@
 #include <iterator>
 
 #include "fmt/format.h"
-#include "io/complete.h"
 #include "io/descriptor.h"
 #include "io/owned_descriptor.h"
 #include "io/posix_path_error.h"
+#include "io/retry_on_eintr.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr uint32_t kFuse = 0x65735546;
 
-// Those that several machines can have mounted at the same time.
+// FUSE file systems that several machines can mount at the same time.
 constexpr std::string_view kNetworkFuse[] = {
     "blobfuse", "blobfuse2", "ceph",          "ceph-fuse", "cephfs", "curlftpfs",  "davfs",
     "davfs2",   "drivefs",   "gcsfuse",       "glusterfs", "goofys", "gvfsd-fuse", "juicefs",
     "lizardfs", "mfs",       "mountpoint-s3", "onedriver", "ossfs",  "rclone",     "rozofs",
     "s3fs",     "seaweedfs", "smbnetfs",      "sshfs"};
 
-// All of a file of /proc, whose size is not known before. What cannot be read is missing.
+// Reads a whole /proc file, whose size is unknown in advance. On an error, returns what was read.
 std::string ReadProcFile(const char* path) {
   std::string text;
   const OwnedDescriptor file(OpenDescriptor(AT_FDCWD, path, O_RDONLY));
@@ -36,12 +36,12 @@ std::string ReadProcFile(const char* path) {
   do {
     text.append(part, static_cast<std::size_t>(got));
     const auto at = static_cast<off_t>(text.size());
-    got = Complete([&] { return pread(file.get(), part, sizeof part, at); });
+    got = RetryOnEintr([&] { return pread(file.get(), part, sizeof part, at); });
   } while (got > 0);
   return text;
 }
 
-// Takes the next word off `line`.
+// Removes the next word from `line` and returns it.
 std::string_view NextWord(std::string_view* line) {
   const std::string_view word = line->substr(0, line->find(' '));
   line->remove_prefix(std::min(line->size(), word.size() + 1));
@@ -61,8 +61,10 @@ absl::StatusOr<std::string> NetworkFileSystemOf(int directory_fd, const std::str
   return std::string(NetworkFuseName(ReadProcFile("/proc/self/mountinfo"), status.st_dev));
 }
 
-// A line is "36 35 0:52 / /mnt rw,noatime shared:1 - fuse.sshfs host:/home rw". Where the type is
-// only "fuse", the source has the name: "curlftpfs#ftp://host".
+// A mountinfo line looks like this:
+//   36 35 0:52 / /mnt rw,noatime shared:1 - fuse.sshfs host:/home rw
+// The name follows "fuse." in the type field. If the type is just "fuse", the name is at the start
+// of the next field instead, as in "curlftpfs#ftp://host".
 std::string_view NetworkFuseName(std::string_view mountinfo, dev_t device) {
   const std::string number = fmt::format("{}:{}", major(device), minor(device));
   while (!mountinfo.empty()) {
@@ -124,11 +126,11 @@ std::string_view NetworkFileSystemName(int64_t statfs_type) {
     case 0x20030528:
       return "OrangeFS";
     case 0x786f4256:
-      return "a folder that VirtualBox shares";
+      return "a VirtualBox shared folder";
     case 0xbacbacbc:
-      return "a folder that VMware shares";
+      return "a VMware shared folder";
     case 0x7c7c6673:
-      return "a folder that Parallels shares";
+      return "a Parallels shared folder";
     default:
       return {};
   }

@@ -1,4 +1,4 @@
-// File systems whose locks and syncs do not hold between machines, by their names.
+// Detects network file systems, whose locks and fsyncs are not reliable across machines.
 #pragma once
 
 #include <sys/types.h>
@@ -11,15 +11,18 @@
 
 namespace eventlog::inline v1::internal {
 
-// The name of the network file system that an open directory is on. Empty when this machine has it
-// for itself, as far as the kernel tells. `path` is for messages.
+// Returns the name of the network file system that an open directory is on, or an empty string if
+// the kernel reports a local one. `path` is for error messages.
 absl::StatusOr<std::string> NetworkFileSystemOf(int directory_fd, const std::string& path);
 
-// "NFS" and its like by the f_type of statfs(2); empty for others.
+// Returns the name, such as "NFS", of the network file system with this f_type from statfs(2).
+// Returns an empty string if the type is not a network file system.
 std::string_view NetworkFileSystemName(int64_t statfs_type);
 
-// "sshfs" and its like: file systems in user space have one f_type, and a name only in
-// /proc/self/mountinfo. `device` is the st_dev of stat(2). Empty for local ones, such as mergerfs.
+// Returns the name, such as "sshfs", of the FUSE network file system on `device`, which is the
+// st_dev of stat(2). Returns an empty string for a local one, such as mergerfs. All FUSE file
+// systems have the same f_type, so the name is looked up in `mountinfo`, the contents of
+// /proc/self/mountinfo.
 std::string_view NetworkFuseName(std::string_view mountinfo, dev_t device);
 
 }  // namespace eventlog::inline v1::internal

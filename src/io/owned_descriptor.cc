@@ -10,7 +10,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Linked through the objects: a fork handler may not allocate.
+// All open OwnedDescriptor objects. The list is intrusive because the fork handler that closes them
+// must not allocate memory.
 struct OwnedDescriptor::List {
   Mutex mutex;
   OwnedDescriptor* first = nullptr;

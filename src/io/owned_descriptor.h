@@ -1,22 +1,22 @@
-// An open descriptor that its object closes.
+// Owns a file descriptor and closes it on destruction.
 //
-// A child of fork(2) closes its copy at once. Otherwise a worker process that never touches the log
-// would keep the space of every file that was open at the fork and is deleted later.
+// A child of fork(2) closes its copy of the descriptor immediately. Otherwise a child that never
+// uses the log would keep the log's files open, and deleting them would not free their disk space.
 #pragma once
 
 namespace eventlog::inline v1::internal {
 
 class OwnedDescriptor {
  public:
-  // Negative: there is none.
+  // A negative `fd` means no descriptor.
   explicit OwnedDescriptor(int fd);
   OwnedDescriptor(OwnedDescriptor&& other) noexcept : OwnedDescriptor(other.Release()) {}
   OwnedDescriptor& operator=(OwnedDescriptor&&) = delete;
   ~OwnedDescriptor();
 
-  // -1 in a child of the process that opened it.
+  // Returns the descriptor, or -1 in a forked child, where it has been closed.
   int get() const { return fd_; }
-  // Gives the descriptor to the caller, who closes it.
+  // Transfers ownership of the descriptor to the caller.
   int Release();
 
  private:

@@ -1,4 +1,5 @@
-// FileSystem::Posix(), and the same for one directory that stays the same wherever it is moved.
+// Implements FileSystem::Posix(), and a variant that keeps using one directory even after that
+// directory is moved.
 #pragma once
 
 #include <memory>
@@ -9,15 +10,16 @@
 
 namespace eventlog::inline v1::internal {
 
-// Finds `directory` and everything below it through an open descriptor instead of by path. So a log
-// goes on in its own files after its directory was moved, when another directory has taken the old
-// path, and after chroot(2). All other paths work as in FileSystem::Posix(). Errors as List.
+// Returns a file system that resolves `directory` and everything below it through an open
+// descriptor instead of by path. A log therefore keeps using its own files after its directory is
+// moved or replaced, and after chroot(2). Other paths work as in FileSystem::Posix(). Fails like
+// FileSystem::List of `directory`.
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& directory);
 
-// Whether paths are those of the operating system.
+// Returns whether the file system is the operating system's.
 bool IsPosix(FileSystem* file_system);
-// Gives two files or directories each other's names, in one step. Unimplemented: this cannot be
-// done there.
+// Atomically exchanges the names of two files or directories. Returns Unimplemented if the file
+// system does not support that.
 absl::Status ExchangePosixNames(FileSystem* file_system, const std::string& first,
                                 const std::string& second);
 

@@ -1,4 +1,4 @@
-// What a failed system call on a path means where the path leads to something of another kind.
+// Error mapping for system calls on a path that may refer to the wrong kind of file.
 #pragma once
 
 #include <errno.h>
@@ -12,8 +12,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// FailedPrecondition for ENOTDIR, EISDIR, ENOTEMPTY and ELOOP (a symbolic link is not followed);
-// ErrnoError for the others.
+// Returns FailedPrecondition for ENOTDIR, EISDIR, ENOTEMPTY and ELOOP (a symbolic link that is not
+// followed), and ErrnoError otherwise.
 inline absl::Status PathError(int error_number, std::string_view call, std::string_view path) {
   switch (error_number) {
     case ENOTDIR:

@@ -1,5 +1,6 @@
-// Shows which processes are still there, whether they run or are stopped. Each has a number, and
-// locks the byte with that number of a directory. The system ends the lock with its process.
+// Detects which processes are still alive, including those that are stopped by a signal. Each
+// process has a number, and holds a one-byte range lock at that offset on a common directory. The
+// kernel releases the lock when the process exits.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +11,19 @@
 
 namespace eventlog::inline v1::internal {
 
-// Without a descriptor, or on a file system that does not lock directories, it shows nobody.
+// If the directory cannot be opened, or the file system cannot lock directories, no other process
+// is ever detected.
 class Presence {
  public:
   static constexpr int64_t kMaxNumber = int64_t{1} << 62;
 
   explicit Presence(const std::string& directory);
 
-  // Shows this number, 0 to kMaxNumber, as long as the object exists.
+  // Registers this process under `number`, which is from 0 to kMaxNumber, until this object is
+  // destroyed.
   void Show(int64_t number);
-  // Whether another object shows a number that is none of these.
+  // Returns whether another Presence, in any process, has registered a number that is not in
+  // `numbers`.
   bool HasOthersThan(const std::set<int64_t>& numbers) const;
 
  private:

@@ -33,7 +33,8 @@ absl::Status ReadOnlyFiles::Link(const std::string& /*from*/, const std::string&
 
 absl::Status ReadOnlyFiles::Remove(const std::string& path) {
   const absl::Status removed = made_.Remove(NameInMemory(path));
-  // A temporary file on disk belongs to the writer, which may be building the same index.
+  // For a .tmp file, ignore the disk. A file there with that name belongs to the writer process,
+  // which may be building the same index as this reader.
   if (!absl::IsNotFound(removed) || path.ends_with(".tmp")) return removed;
   const absl::Status on_disk = disk_->OpenFile(path, Open::kReadOnly).status();
   return absl::IsNotFound(on_disk) ? on_disk : ReadOnlyError();

@@ -1,4 +1,4 @@
-// The files of a log that is only read.
+// The file system of a read-only log.
 #pragma once
 
 #include <memory>
@@ -12,9 +12,10 @@
 
 namespace eventlog::inline v1::internal {
 
-// Shows the files of another file system and changes none: such calls return PermissionDenied
-// (kReadOnly). Only new files can be made, and renamed. They are in memory: a reader may need an
-// index that the writer has not written yet. Thread-safe, as the other one, which must outlive it.
+// A read-only view of the file system `disk`. Attempts to modify it return PermissionDenied
+// (kReadOnly). New files can still be created and renamed, but they exist only in memory. A reader
+// uses them to build an index that the writer has not written yet. Thread-safe. `disk` must be
+// thread-safe too, and must outlive this object.
 class ReadOnlyFiles final : public FileSystem {
  public:
   explicit ReadOnlyFiles(FileSystem* disk) : disk_(disk) {}
@@ -34,7 +35,7 @@ class ReadOnlyFiles final : public FileSystem {
 
  private:
   FileSystem* const disk_;
-  MemoryFileSystem made_;  // all in one directory
+  MemoryFileSystem made_;  // in-memory files, all in one directory
 };
 
 }  // namespace eventlog::inline v1::internal

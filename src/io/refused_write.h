@@ -1,4 +1,5 @@
-// Tells what a write that was refused for lack of space has left in the file.
+// Checks whether a write that failed because the disk was full has nevertheless stored all its data
+// in the file.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Whether all of `bytes` may be in the file at `offset`. False: some are missing, or differ.
+// Returns true if the file contains `bytes` at `offset`, or if the file cannot be read to check
+// that.
 bool MayHave(File* file, int64_t offset, std::string_view bytes);
 
 }  // namespace eventlog::inline v1::internal

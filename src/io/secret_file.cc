@@ -21,14 +21,15 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
 
 absl::StatusOr<std::string> ReadSecret(const std::string& path) {
   EVENTLOG_ASSIGN_OR_RETURN(std::string secret, ReadSecretFile(path));
-  if (secret.starts_with("\xef\xbb\xbf")) secret.erase(0, 3);  // Windows marks UTF-8 by it
+  if (secret.starts_with("\xef\xbb\xbf")) secret.erase(0, 3);  // UTF-8 byte order mark
   if (secret.ends_with('\n')) secret.pop_back();
   if (secret.ends_with('\r')) secret.pop_back();
-  // A null byte is that of UTF-16.
+  // Accept a single non-empty line. Reject NUL bytes, which indicate that the file is UTF-16.
   if (!secret.empty() && secret.find_first_of(std::string_view("\n\0", 2)) == std::string::npos) {
     return secret;
   }
-  return absl::FailedPreconditionError(path + " must have one line of UTF-8 text, the password");
+  return absl::FailedPreconditionError(
+      path + " must contain only the password, as one line of UTF-8 text");
 }
 
 }  // namespace eventlog::inline v1::internal

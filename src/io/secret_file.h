@@ -1,4 +1,4 @@
-// Reads files in which others keep passwords and credentials.
+// Reads files that contain passwords and credentials.
 #pragma once
 
 #include <string>
@@ -7,9 +7,10 @@
 
 namespace eventlog::inline v1::internal {
 
-// The whole file, also behind a symbolic link. The errors name it, and nothing of what it has.
+// Reads the whole file, following symbolic links. Error messages include the file's path, but never
+// its contents.
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path);
-// The only line of the file, without its end.
+// Returns the file's only line, without the line ending.
 absl::StatusOr<std::string> ReadSecret(const std::string& path);
 
 }  // namespace eventlog::inline v1::internal

@@ -9,20 +9,20 @@
 #include <cstdint>
 
 #include "base/error.h"
-#include "io/complete.h"
 #include "io/descriptor.h"
 #include "io/file_size_limit.h"
+#include "io/retry_on_eintr.h"
 
 namespace eventlog::inline v1::internal {
 
 absl::StatusOr<std::shared_ptr<SharedMemory>> SharedMemory::Create(
     std::size_t bytes, std::optional<OwnedDescriptor>* descriptor) {
   const auto size = static_cast<int64_t>(bytes);
-  if (FileSizeLimit() < size) return ErrnoError(EFBIG, "make", "shared memory");
+  if (FileSizeLimit() < size) return ErrnoError(EFBIG, "create", "shared memory");
   const int fd = descriptor->emplace(NewMemoryDescriptor()).get();
-  if (fd < 0 || Complete([&] { return ftruncate(fd, size); }) != 0 ||
+  if (fd < 0 || RetryOnEintr([&] { return ftruncate(fd, size); }) != 0 ||
       fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW) != 0) {
-    return ErrnoError(errno, "make", "shared memory");
+    return ErrnoError(errno, "create", "shared memory");
   }
   return Map(**descriptor, bytes, bytes);
 }
@@ -33,11 +33,14 @@ absl::StatusOr<std::shared_ptr<SharedMemory>> SharedMemory::Map(const OwnedDescr
   const int seals = fcntl(descriptor.get(), F_GET_SEALS);
   struct stat status;
   if (seals < 0 || (seals & F_SEAL_SHRINK) == 0 || fstat(descriptor.get(), &status) != 0) {
-    return absl::InvalidArgumentError("the shared memory of another process is not sealed");
+    return absl::InvalidArgumentError(
+        "cannot map the shared memory of another process: it is not sealed against shrinking "
+        "(F_SEAL_SHRINK)");
   }
   const auto bytes = static_cast<std::size_t>(status.st_size);
   if (bytes < least_bytes || bytes > most_bytes) {
-    return absl::InvalidArgumentError("the shared memory of another process has a wrong size");
+    return absl::InvalidArgumentError(
+        "the shared memory of another process has an unexpected size");
   }
   void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor.get(), 0);
   if (at == MAP_FAILED) return ErrnoError(errno, "map", "shared memory");

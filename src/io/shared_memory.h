@@ -1,4 +1,4 @@
-// Memory that two processes have mapped. One makes it and sends its descriptor to the other.
+// Memory mapped by two processes. One creates it and sends the descriptor to the other.
 #pragma once
 
 #include <cstddef>
@@ -13,11 +13,13 @@ namespace eventlog::inline v1::internal {
 
 class SharedMemory {
  public:
-  // Filled with zeros. Sets *descriptor, which is for the other process. ResourceExhausted.
+  // Creates zero-filled memory, and sets *descriptor to the descriptor to send to the other
+  // process. Fails with ResourceExhausted.
   static absl::StatusOr<std::shared_ptr<SharedMemory>> Create(
       std::size_t bytes, std::optional<OwnedDescriptor>* descriptor);
-  // Maps what another process has made. InvalidArgument: its size is not within these, or that
-  // process could still shrink it, which would kill this one. ResourceExhausted.
+  // Maps memory that another process created. Fails with InvalidArgument if its size is outside
+  // [least_bytes, most_bytes], or if the other process could still shrink it, which would crash
+  // this one. May also fail with ResourceExhausted.
   static absl::StatusOr<std::shared_ptr<SharedMemory>> Map(const OwnedDescriptor& descriptor,
                                                            std::size_t least_bytes,
                                                            std::size_t most_bytes);
@@ -25,7 +27,7 @@ class SharedMemory {
   SharedMemory(const SharedMemory&) = delete;
   SharedMemory& operator=(const SharedMemory&) = delete;
 
-  // They begin at a page.
+  // The bytes are page-aligned.
   absl::Span<char> bytes() const { return bytes_; }
 
  private:

@@ -1,4 +1,4 @@
-// The files of a shared log, which a process only reads until it has become the owner.
+// The file system of a shared log, which is read-only until the process becomes the owner.
 #pragma once
 
 #include <atomic>
@@ -12,12 +12,12 @@
 
 namespace eventlog::inline v1::internal {
 
-// Thread-safe, but no other call may be under way during a switch.
+// Thread-safe, but SwitchTo must not run concurrently with other calls.
 class SwitchedFiles final : public FileSystem {
  public:
   explicit SwitchedFiles(FileSystem* disk) : read_only_(disk) {}
 
-  // From now on all calls go to `writable`. Null: the files are only read again.
+  // Forwards all later calls to `writable`. Null makes the files read-only again.
   void SwitchTo(std::unique_ptr<FileSystem> writable) {
     now_.store(writable == nullptr ? &read_only_ : writable.get());
     writable_ = std::move(writable);

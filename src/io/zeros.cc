@@ -10,7 +10,8 @@
 namespace eventlog::inline v1::internal {
 
 absl::Status WriteZeros(File* file, int64_t begin, int64_t end) {
-  std::array<std::string_view, 64> pieces;  // which are all the same: little memory is read
+  // All pieces point to the same small block of zeros, which therefore remains in the CPU cache.
+  std::array<std::string_view, 64> pieces;
   while (begin < end) {
     std::size_t count = 0;
     const int64_t from = begin;

@@ -15,10 +15,11 @@ inline constexpr std::array<char, 4 << 10> kZeros = {};
 // Writes zeros from `begin` up to `end`.
 absl::Status WriteZeros(File* file, int64_t begin, int64_t end);
 
-// Overwrites the blocks below `end` that are not all zeros, and syncs the file if there were any.
+// Overwrites the file's contents before position `end` with zeros, skipping regions that are
+// already zero. Fsyncs the file if it wrote anything.
 absl::Status EraseContents(File* file, int64_t end);
 
-inline bool IsAllZeros(std::string_view block) {  // of at most kZeros.size() bytes
+inline bool IsAllZeros(std::string_view block) {  // `block` must not be larger than kZeros
   return block == std::string_view(kZeros.data(), block.size());
 }
 

@@ -18,8 +18,9 @@ namespace {
 constexpr std::size_t kLargeUnits = Arena::kLargeChunkBytes / kArenaUnitBytes;
 constexpr uint64_t kLargeMask = (uint64_t{1} << kLargeUnits) - 1;
 
-// The lowest position of `units` consecutive free units, at a multiple of `units`; kArenaSlots when
-// there is none. Low units are reused again and again, so they tend to be in the processor's cache.
+// Returns the index of the first `units` consecutive free units that is a multiple of `units`, or
+// kArenaSlots if there is none. Low indexes are preferred because they are reused most often, and
+// so tend to be in the CPU cache.
 std::size_t FindFree(uint64_t free, std::size_t units) {
   const uint64_t mask = (uint64_t{1} << units) - 1;
   for (std::size_t at = 0; at < kArenaSlots; at += units) {
@@ -28,8 +29,8 @@ std::size_t FindFree(uint64_t free, std::size_t units) {
   return kArenaSlots;
 }
 
-// Finds a free unit in a group of four that is partly in use, so that the other groups stay whole
-// for large chunks.
+// Finds a free unit for a small chunk within an aligned group of four units that is already partly
+// used. This keeps completely free groups available for large chunks.
 std::size_t FindRemainder(uint64_t free) {
   for (std::size_t at = 0; at < kArenaSlots; at += kLargeUnits) {
     const uint64_t four = free >> at & kLargeMask;
@@ -38,8 +39,7 @@ std::size_t FindRemainder(uint64_t free) {
   return kArenaSlots;
 }
 
-// Maps the whole file. First makes sure that it has disk space everywhere, also when the file
-// existed before.
+// Maps the whole file, after allocating disk space for all of it, even if it already existed.
 absl::StatusOr<absl::Span<char>> MapWhole(File* file) {
   constexpr auto kBytes = static_cast<int64_t>(kArenaFileBytes);
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t size, file->Size());
@@ -50,7 +50,8 @@ absl::StatusOr<absl::Span<char>> MapWhole(File* file) {
   return bytes;
 }
 
-// Skips blocks that are zero already, so that their pages stay clean. Returns whether it wrote.
+// Zeroes `bytes`, and returns whether any byte changed. Blocks that are already zero are skipped,
+// so that their pages are not dirtied.
 bool ZeroBytes(absl::Span<char> bytes) {
   bool has_written = false;
   for (std::size_t at = 0; at < bytes.size(); at += kZeros.size()) {
@@ -67,12 +68,13 @@ bool ZeroBytes(absl::Span<char> bytes) {
 ArenaChunk::ArenaChunk(Arena* arena, std::size_t file, std::size_t slot, std::size_t units)
     : arena_(arena), file_(file), slot_(slot), capacity_(units * kArenaUnitBytes) {}
 
-ArenaChunk::~ArenaChunk() { arena_->GiveBack(this); }
+ArenaChunk::~ArenaChunk() { arena_->ReleaseChunk(this); }
 
 void ArenaChunk::Begin(ArenaChunkHeader header) {
   published_word()->store(0, std::memory_order_relaxed);
-  // The process may die between any two stores. The file keeps them in the order in which the
-  // processor made them, so only the compiler must be kept from reordering them.
+  // The chunk must be unpublished before its header changes, because the process may crash between
+  // any two stores. The file receives stores in program order, so only compiler reordering must be
+  // prevented.
   std::atomic_signal_fence(std::memory_order_seq_cst);
   header.generation = arena_->generation_;
   header.chunk_bytes = static_cast<uint32_t>(capacity_);
@@ -132,7 +134,7 @@ void Arena::CountTaken(std::ptrdiff_t units) {
   scarce_.store(taken_units_ * 2 > kMaxFiles * kArenaSlots, std::memory_order_relaxed);
 }
 
-void Arena::GiveBack(ArenaChunk* chunk) {
+void Arena::ReleaseChunk(ArenaChunk* chunk) {
   MutexLock lock(&mutex_);
   const std::size_t units = chunk->capacity_ / kArenaUnitBytes;
   files_[chunk->file_].free |= ((uint64_t{1} << units) - 1) << chunk->slot_;
@@ -156,13 +158,14 @@ std::string Arena::WhyOff() const {
 void Arena::EraseUnits(MappedFile* file, uint64_t units) {
   units &= file->stale;
   file->stale &= ~units;
-  // In ascending order, so that a chunk is unpublished before any of its units changes.
+  // Erase in ascending order. A chunk's header is in the slot of its first unit, so the chunk is
+  // unpublished before any of its bytes change.
   for (; units != 0; units &= units - 1) {
     const auto unit = static_cast<std::size_t>(std::countr_zero(units));
     char* const slot = file->bytes.data() + unit * kArenaSlotBytes;
     auto* const published = reinterpret_cast<std::atomic<uint64_t>*>(slot + kPublishedAt);
     if (published->load(std::memory_order_relaxed) != 0) published->store(0);
-    std::atomic_signal_fence(std::memory_order_seq_cst);  // as in ArenaChunk::Begin
+    std::atomic_signal_fence(std::memory_order_seq_cst);  // prevent compiler reordering
     if (ZeroBytes(
             file->bytes.subspan(kArenaTableBytes + unit * kArenaUnitBytes, kArenaUnitBytes))) {
       file->has_unsynced_zeros = true;
@@ -179,7 +182,8 @@ absl::Status Arena::MarkStale() {
   return absl::OkStatus();
 }
 
-// Their chunks belong to earlier generations, which recovery ignores (R18).
+// Erases the arena files that this process has not mapped. That is safe because their chunks belong
+// to earlier generations, which recovery ignores (R18).
 absl::Status Arena::EraseUnmappedFiles() {
   const auto names = file_system_->List(ArenaDirectory(log_directory_));
   if (absl::IsNotFound(names.status())) return absl::OkStatus();
@@ -210,7 +214,7 @@ absl::Status Arena::EraseStale() {
       MutexLock lock(&mutex_);
       if (!EraseFreeUnits()) break;
     }
-    // Stale chunks are older than all others.
+    // Chunks marked for erasure are older than all others, so spill the oldest chunk's user.
     if (const auto user = LongestUser(); user != nullptr) {
       EVENTLOG_RETURN_IF_ERROR(user->SpillChunks());
     }
@@ -219,7 +223,8 @@ absl::Status Arena::EraseStale() {
   return SyncErased();
 }
 
-// Without the lock during the syncs, so that appends continue.
+// Fsyncs the arena files in which units were zeroed. Releases the lock during each fsync, so that
+// appends can continue.
 absl::Status Arena::SyncErased() {
   for (std::size_t number = 0;; ++number) {
     File* file = nullptr;
@@ -239,7 +244,8 @@ bool Arena::Grow() {
   if (is_off() || files_.size() == kMaxFiles) return false;
   auto mapped = Map(files_.size());
   if (!mapped.ok()) {
-    // Disk space and descriptors may become available again. Every other error is permanent.
+    // A lack of disk space or file descriptors may be temporary. Any other failure to map the first
+    // file disables the arena.
     if (!absl::IsResourceExhausted(mapped.status()) && files_.empty()) {
       why_off_ = std::string(mapped.status().message());
       off_.store(true, std::memory_order_relaxed);
@@ -261,7 +267,7 @@ absl::StatusOr<Arena::MappedFile> Arena::Map(uint64_t number) const {
   EVENTLOG_RETURN_IF_ERROR(file);
   auto bytes = MapWhole(file->get());
   if (bytes.ok()) return MappedFile{*std::move(file), *bytes};
-  RemoveIfExists(file_system_, path).IgnoreError();  // it would waste disk space
+  RemoveIfExists(file_system_, path).IgnoreError();  // do not leave an unusable file
   return bytes.status();
 }
 

@@ -19,8 +19,9 @@ absl::Status ReadSlot(const std::string& path, std::string_view file, std::size_
     return absl::OkStatus();
   }
   if (!absl::IsDataLoss(frame.status())) return frame.status();
-  // The checkpoint of a generation is durable before its first chunk is begun (R16). So a newer
-  // chunk proves that this checkpoint is outdated.
+  // The writer makes a generation's checkpoint durable before it writes any chunk of that
+  // generation (R16). A chunk of a newer generation therefore means that this checkpoint is
+  // outdated.
   if (header.has_value() && header->generation > checkpoint.generation) {
     return Annotate(frame.status(), path);
   }
@@ -30,7 +31,7 @@ absl::Status ReadSlot(const std::string& path, std::string_view file, std::size_
   return absl::OkStatus();
 }
 
-// Reads as many bytes as a whole file has. Fills in zeros where the file is shorter.
+// Reads kArenaFileBytes, padding with zeros if the file is shorter.
 absl::StatusOr<std::string> ReadFile(FileSystem* file_system, const std::string& path,
                                      int64_t* bytes) {
   EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system->OpenFile(path, FileSystem::Open::kReadOnly));

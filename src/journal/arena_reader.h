@@ -1,4 +1,4 @@
-// Reads the arena for recovery (rules R15, R18). Changes nothing.
+// Reads the arena files for recovery (R15, R18), without modifying them.
 #pragma once
 
 #include <cstdint>
@@ -14,18 +14,19 @@
 namespace eventlog::inline v1::internal {
 
 struct ArenaContents {
-  // A chunk that does not verify. That is damage after a kill, but expected after a power cut.
+  // A chunk that fails verification. After a process crash this indicates corruption, but after
+  // power loss it is normal.
   struct Damaged {
-    std::string what;         // file, slot and reason, for people
-    ArenaChunkHeader header;  // partition 0 of topic 0 when the header is damaged too
+    std::string what;         // file, slot and reason, for messages
+    ArenaChunkHeader header;  // topic 0, partition 0 if the header is corrupt too
   };
   std::vector<std::string> files;    // the memory that the frames' records point into
-  std::vector<JournalFrame> frames;  // from the chunks of the checkpoint's generation, in no order
+  std::vector<JournalFrame> frames;  // from chunks of the checkpoint's generation, unordered
   std::vector<Damaged> damaged;
 };
 
-// Reads all files of the arena. Reports a file that is too short as damaged, but reads the chunks
-// that it still has.
+// Reads all arena files. A file that is too short is reported as damaged, but its remaining chunks
+// are still read.
 //
 // DataLoss (kCorruptData): a chunk belongs to a later generation, so the checkpoint is outdated.
 // Unimplemented (kNewerFormat).

@@ -47,20 +47,22 @@ absl::Status Journal::Commit(absl::Span<const std::shared_ptr<JournalClient>> me
     Wakeups wakeups;
     MutexLock lock(&mutex_);
     request.place = requests_.insert(requests_.end(), &request);
-    waits = Look(&request, &status, &wakeups);
+    waits = LeadOrWait(&request, &status, &wakeups);
   }
   while (waits) {
     if (request.word.Take() == kSettled) return absl::OkStatus();
     Wakeups wakeups;
     MutexLock lock(&mutex_);
-    waits = Look(&request, &status, &wakeups);
+    waits = LeadOrWait(&request, &status, &wakeups);
   }
   return status;
 }
 
-bool Journal::Look(Request* request, absl::Status* status, Wakeups* wakeups) {
+bool Journal::LeadOrWait(Request* request, absl::Status* status, Wakeups* wakeups) {
   while (!request->settled && !request->done()) {
-    if (leading_) {  // the leader may be reading this call's members
+    // Wait even if the log is poisoned, because the current leader may be using this request's
+    // members.
+    if (leading_) {
       request->called = false;
       return true;
     }
@@ -71,14 +73,15 @@ bool Journal::Look(Request* request, absl::Status* status, Wakeups* wakeups) {
   if (request->settled || request->done()) *status = absl::OkStatus();
   if (request->settled) return false;
   requests_.erase(request->place);
-  CallNext(wakeups);  // it may have been woken to lead, and now has nothing to do
+  // This thread may have been woken to be the next leader. It is leaving, so wake another.
+  WakeNextLeader(wakeups);
   return false;
 }
 
-// The threads that the last group has released often come back at once. If the next group began
-// without them, they would wait for that one and then for their own, and each sync would serve half
-// of the threads.
-void Journal::AwaitReturning() {
+// Waits briefly for the threads of the last group commit, which often append again immediately. If
+// the next group started without them, they would have to wait for two fsyncs, and each fsync would
+// serve only half of the threads.
+void Journal::AwaitMoreRequests() {
   const std::size_t expected = std::exchange(expected_, 0);
   const absl::Duration end = Clock::System()->Monotonic() + last_group_ / 2;
   while (requests_.size() < expected && Clock::System()->Monotonic() < end) {
@@ -91,11 +94,11 @@ void Journal::AwaitReturning() {
 void Journal::Lead(Request* own) {
   leading_ = true;
   const bool alone = requests_.size() == 1 && expected_ <= 1;
-  if (requests_.size() < expected_) AwaitReturning();
+  if (requests_.size() < expected_) AwaitMoreRequests();
   bool sync = false;
   for (const Request* request : requests_) {
     if (request->done()) continue;
-    for (const auto& member : request->members) {  // often all requests have the same one
+    for (const auto& member : request->members) {  // requests often have the same member
       if (members_.empty() || members_.back() != member) members_.push_back(member);
     }
     sync = sync || request->sync;
@@ -110,11 +113,11 @@ void Journal::Lead(Request* own) {
   }
   members_.clear();  // this may destroy a member, so do it without the lock
   {
-    Wakeups wakeups;  // wakes the next leader first
+    Wakeups wakeups;  // wakes the next leader before the other threads
     MutexLock lock(&mutex_);
     leading_ = false;
     Settle(&wakeups);
-    if (own->settled) CallNext(&wakeups);
+    if (own->settled) WakeNextLeader(&wakeups);
   }
   mutex_.Lock();
 }
@@ -133,11 +136,11 @@ void Journal::Settle(Wakeups* wakeups) {
   }
 }
 
-void Journal::CallNext(Wakeups* wakeups) {
+void Journal::WakeNextLeader(Wakeups* wakeups) {
   const bool poisoned = health_->poisoned();
   if (leading_ && !poisoned) return;
   for (Request* request : requests_) {
-    if (!std::exchange(request->called, true)) wakeups->Add(request->word.LeaveQuietly(kLookAgain));
+    if (!std::exchange(request->called, true)) wakeups->Add(request->word.LeaveQuietly(kRecheck));
     if (!poisoned) return;
   }
 }
@@ -150,7 +153,8 @@ absl::Status Journal::SyncToClose() {
 
 void Journal::RunGroup(const JournalClients& members, bool sync) {
   if (health_->poisoned()) return;
-  // A caller that waits for a sync must not wait longer because the records of others were refused.
+  // Ignore a rejected group and still fsync, because some callers are waiting only for the fsync of
+  // earlier groups.
   WriteGroup(members, sync).IgnoreError();
   if (health_->poisoned() || !sync) return;
   if (files_.unsynced()) {
@@ -161,7 +165,7 @@ void Journal::RunGroup(const JournalClients& members, bool sync) {
   for (const auto& member : members) member->OnSynced();
 }
 
-void Journal::Prepared(const absl::Status& prepared) {
+void Journal::PoisonOnIoError(const absl::Status& prepared) {
   if (!prepared.ok() && !IsRefusal(prepared)) PoisonWith(prepared);
 }
 
@@ -195,7 +199,8 @@ absl::Status Journal::WriteGroup(const JournalClients& members, bool sync) {
   return is_for_replicas ? ReplicateGroup(members, sync) : WriteReserved(members, sync);
 }
 
-// When the replicas have the group, it can no longer be refused here.
+// Sends the group to the replicas, then writes it locally. Once the replicas have the group it
+// cannot be rejected, so any local write error poisons the log.
 absl::Status Journal::ReplicateGroup(const JournalClients& members, bool sync) {
   absl::Status written;
   const absl::Status replicated =
@@ -222,7 +227,7 @@ absl::Status Journal::WriteReserved(const JournalClients& members, bool sync) {
   return absl::OkStatus();
 }
 
-// A member that has no records of its own. It notes the journal's position.
+// A journal client without records of its own. It captures the journal's position for a checkpoint.
 class Journal::Marker final : public JournalClient {
  public:
   Marker(Journal* journal, Carry carry) : journal_(journal), carry_(std::move(carry)) {}
@@ -241,7 +246,8 @@ class Journal::Marker final : public JournalClient {
     mark.place = journal_->files_.last_place();
   }
   void OnSynced() override {
-    if (carry_ != nullptr) return;  // this group was full, so the next one has the mark
+    // Collect was skipped because the group was full. Wait for the next group.
+    if (carry_ != nullptr) return;
     if (!in_group_) {
       mark.sequence = journal_->next_sequence_;
       mark.place = journal_->files_.place();
@@ -249,7 +255,8 @@ class Journal::Marker final : public JournalClient {
     mark.synced_upto = journal_->synced_upto();
     marked.store(true, std::memory_order_release);
   }
-  // Only this group was refused; earlier groups still have to be synced.
+  // If the marker's group is rejected, OnSynced still completes the mark after the earlier groups
+  // are fsynced.
   void OnRefused(const absl::Status&) override {
     mark.carried = false;
     in_group_ = false;
@@ -261,7 +268,7 @@ class Journal::Marker final : public JournalClient {
  private:
   Journal* const journal_;
   Carry carry_;
-  bool in_group_ = false;  // the group at the mark was written for it
+  bool in_group_ = false;  // the marker's Collect was called for the current group
 };
 
 absl::StatusOr<Journal::Mark> Journal::SyncAndMark(Carry carry) {
@@ -270,7 +277,8 @@ absl::StatusOr<Journal::Mark> Journal::SyncAndMark(Carry carry) {
   return marker->mark;
 }
 
-// A member without records that makes the leader write a group, and so a watermark note.
+// A journal client without records. It forces the leader to write a group, which then includes the
+// pending watermark note.
 class Journal::NoteRequest final : public JournalClient {
  public:
   void Collect(GroupBuilder* group) override { group->Mark(); }

@@ -1,14 +1,15 @@
-// Group commit: one write and one sync serve all threads that wait, whatever their partitions.
+// Group commit: one write and one fsync serve all waiting threads, across all partitions.
 //
-// A thread that has to wait registers its members. If there is no leader, it becomes the leader: it
-// collects the frames of all registered members into one group, writes the group, and syncs it when
-// a member needs that. Then it wakes the threads whose condition holds, and one of the others to
-// lead next. While one group is synced, the next one fills.
+// A thread that waits for durability registers the sources of its records, called members
+// (JournalClient). If no other thread is writing a group, it becomes the group commit leader. The
+// leader collects the records of all registered members into one journal group, writes it, and
+// fsyncs it if any member requires that. It then wakes the threads whose requests are complete, and
+// one more thread to be the next leader. Records for the next group accumulate during the fsync.
 //
 // Invariants:
-// - There is one leader at a time, and sequence numbers are consecutive.
-// - The synced_upto of a group covers only syncs that have returned (R1).
-// - After a failed write or sync nothing more is written (R19).
+// - Only one thread writes groups at a time, and their sequence numbers are consecutive.
+// - The synced_upto field of a group covers only fsyncs that have completed (R1).
+// - After a failed write or fsync, nothing more is written (R19).
 #pragma once
 
 #include <algorithm>
@@ -37,19 +38,20 @@
 
 namespace eventlog::inline v1::internal {
 
-// A source of records for the journal. Only the leader calls it, without holding journal locks. It
-// may do so after the member's own Commit has returned, which is why members are shared.
+// A source of records for the journal, such as a partition. Its methods are called only by the
+// group commit leader, with no journal lock held. They may be called even after the Commit call
+// that registered the client has returned, so clients are held by shared_ptr.
 class JournalClient {
  public:
   virtual ~JournalClient() = default;
-  // Adds the records that have to be journaled to `group`, if there are any. Not called when the
-  // group is full already; the calls below are made all the same.
+  // Adds the client's unjournaled records to `group`. This call is skipped if the group is already
+  // full, but the client still receives the notifications below.
   virtual void Collect(GroupBuilder* group) = 0;
-  // The group was written to the page cache: its records survive the death of the process.
+  // Called when the group is in the page cache, so that its records survive a process crash.
   virtual void OnWritten(uint64_t sequence) = 0;
-  // The group is on the device.
+  // Called when the group is durable.
   virtual void OnSynced() = 0;
-  // The group was refused for lack of space, and is not in the journal.
+  // Called when the group was rejected, for example for lack of space. It is not in the journal.
   virtual void OnRefused(const absl::Status& why) = 0;
 };
 
@@ -60,126 +62,134 @@ class Journal {
  public:
   static constexpr int64_t kMaxCarriedBytes = 1 << 20;
 
-  // Where recovery would start from the checkpoint that is about to be written. The group there was
-  // synced when its sequence is at most synced_upto. The checkpoint then says so, and a journal
-  // that has lost its groups is noticed.
+  // The journal position that a new checkpoint records, and at which recovery will start. The group
+  // at this position has been fsynced if `sequence` <= `synced_upto`. The checkpoint stores both
+  // numbers, so that recovery can detect the loss of that group.
   struct Mark {
     uint64_t sequence = 1;
-    JournalPlace place = {};
+    JournalPosition place = {};
     uint64_t synced_upto = 0;
-    bool carried = false;  // the group there holds the records that were carried over
+    bool carried = false;  // the marked group repeats earlier records (see CarryOver)
   };
-  // Adds the records to carry over, if any, to the group at the checkpoint's mark, up to `room`
-  // bytes of the group. The leader calls it like JournalClient::Collect, at most once, and never
-  // after SyncAndMark has returned.
+  // Callback that adds records to the group at the checkpoint's mark, so that they remain in the
+  // journal after the checkpoint (see CarryOver). It must not grow the group beyond `room` bytes.
+  // The group commit leader calls it at most once, like JournalClient::Collect, and never after
+  // SyncAndMark has returned.
   using Carry = std::function<void(GroupBuilder* group, int64_t room)>;
-  // Gives the frames of a group to the replicas of the log. Calls `write` when all of them have the
-  // group or will have it. After an error, `write` was not called.
+  // Callback that sends the frames of a group to the log's replicas. It calls `write`, which writes
+  // the group locally, once all replicas have received the group or are certain to receive it. If
+  // it returns an error, it has not called `write`.
   using Replicate =
       std::function<absl::Status(std::string_view frames, absl::FunctionRef<void()> write)>;
 
   Journal(FileSystem* file_system, std::string log_directory, int64_t max_bytes, Health* health);
 
-  // For a log that has replicas. Call it before Start.
+  // Enables replication. Call it before Start.
   void ReplicateBy(Replicate replicate) { replicate_ = std::move(replicate); }
-  // For a shared log. Call it before Start. The proof must outlive all later syncs.
+  // Makes the journal publish its fsync progress in `proof`, for the other processes of a shared
+  // log. Call it before Start. `proof` must outlive all later fsyncs.
   void ProveIn(SyncProof* proof) { proof_ = proof; }
-  // Starts an empty journal for a generation that has a durable checkpoint (R16). No other call may
-  // be under way.
+  // Starts an empty journal for a generation that has a durable checkpoint (R16). Must not run
+  // concurrently with other calls.
   absl::Status Start(const Uuid& log_id, uint64_t generation);
-  // Writes a first group without records, synced. Call it after Start, before any other call.
-  // Without disk space the mark names no group.
+  // Writes and fsyncs an empty first group, and returns its position. Call it after Start, before
+  // any other call. If the disk is full, writes nothing and returns the position of the next group.
   absl::StatusOr<Mark> WriteFirstMark();
   void Close() { files_.Close(); }
-  // As JournalFiles::ReleaseReserve. Start reserves the space again.
+  // See JournalFiles::ReleaseReserve. The next Start recreates the reserve file.
   bool ReleaseReserve() { return files_.ReleaseReserve(); }
 
-  // Registers `members` until `done` holds, then returns OK. Leads groups meanwhile when there is
-  // no other leader. `sync`: sync the groups that these members wait for. `done` may read atomics
-  // only, because it runs under the journal's lock. FailedPrecondition (kPoisoned). Blocks for
-  // writes and syncs.
+  // Registers `members` for group commit, and blocks until `done` returns true. The calling thread
+  // writes groups itself whenever no other thread is the leader. If `sync` is set, the groups are
+  // also fsynced. `done` runs under the journal's lock, so it may only read atomics. Returns OK, or
+  // FailedPrecondition (kPoisoned).
   absl::Status Commit(absl::Span<const std::shared_ptr<JournalClient>> members, bool sync,
                       absl::FunctionRef<bool()> done);
 
-  // Syncs all written groups. Returns where the next group goes or, with `carry`, where the group
-  // is that was written for it (R11, second step). Without disk space there is no such group.
+  // Fsyncs all written groups, and returns the position for a new checkpoint (step 2 of R11).
+  // Without `carry`, that is the position of the next group. With `carry`, a group is written for
+  // the carried records and its position is returned, unless the disk is full.
   absl::StatusOr<Mark> SyncAndMark(Carry carry = nullptr);
 
-  // Writes a watermark note, without a sync, if partitions other than `except` need one (R22). A
-  // full disk is no error: the next group that is written carries the note. FailedPrecondition
-  // (kPoisoned). Blocks like Commit.
+  // Writes a watermark note to the journal, without an fsync, if any partition other than `except`
+  // has new records that bypassed the journal (R22). A full disk is not an error: the next group
+  // that is written includes the note. Blocks like Commit. FailedPrecondition (kPoisoned).
   absl::Status NoteWatermarks(const WatermarkTracker::Source* except = nullptr);
   const std::shared_ptr<WatermarkTracker>& watermarks() const { return watermarks_; }
 
-  // The same as SyncAndMark before the log is closed. Syncs even if there is nothing new, because
-  // an error then shows that the disk is gone. No other call may be under way.
+  // Fsyncs all written groups when the log is closed. Fsyncs even if nothing new was written, so
+  // that a disk failure is reported. Must not run concurrently with other calls.
   absl::Status SyncToClose();
 
-  // Call it when a checkpoint that starts at `mark` is durable (R4).
+  // Frees the journal files that precede `mark`. Call it once the checkpoint that records `mark` is
+  // durable (R4).
   void FreeBelow(const Mark& mark) { files_.FreeBelow(mark.sequence, mark.place); }
-  // The last group that was written. No other call may be under way.
+  // Returns the sequence number of the last written group. Must not run concurrently with other
+  // calls.
   uint64_t written_upto() const { return next_sequence_ - 1; }
-  // The last group that is known to be on the device.
+  // Returns the sequence number of the last group that is known to be durable.
   uint64_t synced_upto() const { return synced_upto_.load(std::memory_order_acquire); }
 
-  // Of the syncs for which appends wait: those of the journal, and those of segments that bulk
-  // writes make in their place.
+  // Latencies of the fsyncs that appends wait for: those of the journal, and the segment fsyncs of
+  // bulk writes.
   SyncTimes* sync_times() { return &sync_times_; }
 
-  // WantsCheckpoint: a checkpoint would free enough space to be worthwhile. IsFull: a checkpoint
-  // must be made before more records are accepted.
+  // WantsCheckpoint returns whether a checkpoint would free enough journal space to be worthwhile.
+  // IsFull returns whether a checkpoint is required before more records are accepted.
   bool WantsCheckpoint() const { return files_.live_bytes() > max_bytes_ / 2; }
   bool IsFull() const { return files_.live_bytes() > max_bytes_; }
-  // The most that a checkpoint carries over. This must be little compared with the space that it
-  // frees and the time that it takes.
+  // Returns the maximum number of bytes that a checkpoint may journal again instead of sealing them
+  // (see CarryOver). The limit keeps this work small relative to the space that a checkpoint frees
+  // and the time that it takes.
   int64_t max_carried_bytes() const { return std::min(max_bytes_ / 4, kMaxCarriedBytes); }
   bool WantsSpare() const { return files_.WantsSpare(); }
-  // Make the next file in advance, or one for a group of this size. When space or descriptors are
-  // missing, the journal goes on without it.
-  void PrepareSpare() { Prepared(files_.PrepareSpare()); }
-  void PrepareRoom(int64_t group_bytes) { Prepared(files_.PrepareRoom(group_bytes)); }
-  // Gives back the space that a burst has taken beyond max_bytes. Call it after FreeBelow.
-  void Shrink() { Prepared(files_.Shrink()); }
-  // As in JournalFiles. An I/O error poisons the log.
+  // PrepareSpare creates the next journal file in advance. PrepareRoom creates a file for a group
+  // of `group_bytes`, if none is large enough. A lack of disk space or file descriptors is ignored.
+  void PrepareSpare() { PoisonOnIoError(files_.PrepareSpare()); }
+  void PrepareRoom(int64_t group_bytes) { PoisonOnIoError(files_.PrepareRoom(group_bytes)); }
+  // Deletes the extra journal files, beyond max_bytes, that a burst of writes has created. Call it
+  // after FreeBelow.
+  void Shrink() { PoisonOnIoError(files_.Shrink()); }
+  // See the JournalFiles methods of the same names. An I/O error poisons the log.
   void MarkStale() { files_.MarkStale(); }
   absl::Status EraseStale() {
     absl::Status erased = files_.EraseStale();
-    Prepared(erased);
+    PoisonOnIoError(erased);
     return erased;
   }
 
  private:
-  // A waiting call of Commit, on its stack. Once it is off the list, only its caller uses it. The
-  // thread that settles it leaves kSettled as its last access, so the caller may return without
-  // taking the lock.
+  // A waiting Commit call, allocated on the caller's stack. After its removal from requests_, only
+  // the caller uses it. The thread that completes a request does not access it after storing
+  // kSettled, so the caller can return without acquiring the lock.
   struct Request {
     absl::Span<const std::shared_ptr<JournalClient>> members;
     bool sync;
     absl::FunctionRef<bool()> done;
     std::list<Request*>::iterator place = {};
-    bool called = false;   // was woken and will look again
-    bool settled = false;  // off the list, because its condition held
-    WakeWord word = {};    // kLookAgain or kSettled
+    bool called = false;   // the caller was woken and will check its request again
+    bool settled = false;  // `done` returned true, so it was removed from requests_
+    WakeWord word = {};    // kRecheck or kSettled
   };
-  static constexpr uint32_t kLookAgain = 2;
+  static constexpr uint32_t kRecheck = 2;
   static constexpr uint32_t kSettled = 3;
 
   class Marker;
   class NoteRequest;
 
-  // Leads groups while the request needs it and there is no other leader. True: the request must
-  // wait for its word.
-  bool Look(Request* request, absl::Status* status, Wakeups* wakeups)
+  // Writes groups as the leader until the request is complete, unless another thread is the leader.
+  // Returns true if the caller must sleep until it is woken.
+  bool LeadOrWait(Request* request, absl::Status* status, Wakeups* wakeups)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Writes one group for all waiting requests.
   void Lead(Request* own) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Waits a moment for requests, if there were more of them at the end of the last group.
-  void AwaitReturning() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Removes the requests whose condition holds from the list.
+  // Delays the next group briefly if fewer requests are waiting now than when the last group ended.
+  void AwaitMoreRequests() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Removes the completed requests from requests_ and wakes their callers.
   void Settle(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Wakes one waiting request to lead when there is no leader. Wakes all of them when the log is
-  // poisoned.
-  void CallNext(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // If no thread is the group commit leader, wakes one waiting thread to become the leader. If the
+  // log is poisoned, wakes all waiting threads.
+  void WakeNextLeader(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunGroup(const JournalClients& members, bool sync);
   absl::Status WriteGroup(const JournalClients& members, bool sync);
   absl::Status ReplicateGroup(const JournalClients& members, bool sync);
@@ -189,29 +199,33 @@ class Journal {
     if (proof_ != nullptr) proof_->Set(sequence);
     synced_upto_.store(sequence, std::memory_order_release);
   }
-  void Prepared(const absl::Status& prepared);
+  void PoisonOnIoError(const absl::Status& prepared);
   void PoisonWith(const absl::Status& cause);
 
   const int64_t max_bytes_;
   Health* const health_;
   JournalFiles files_;
   const std::shared_ptr<WatermarkTracker> watermarks_ = std::make_shared<WatermarkTracker>();
-  Replicate replicate_;                               // null: there are no replicas
-  SyncProof* proof_ = nullptr;                        // null: the log is not shared
-  Uuid log_id_;                                       // constant after Start
-  uint64_t generation_ = 0;                           // constant after Start
-  GroupBuilder group_;                                // leader's
-  bool has_note_ = false;                             // leader's: group_ has a watermark note
-  JournalClients members_;                            // leader's: it has the memory of the last one
-  uint64_t next_sequence_ = 1;                        // leader's
-  absl::Duration last_group_ = absl::ZeroDuration();  // leader's: how long one of several took
+  Replicate replicate_;         // null unless the log is replicated
+  SyncProof* proof_ = nullptr;  // null unless the log is shared between processes
+  Uuid log_id_;                 // constant after Start
+  uint64_t generation_ = 0;     // constant after Start
+  // The next five members are accessed only by the thread that is the group commit leader.
+  GroupBuilder group_;
+  bool has_note_ = false;       // whether group_ includes a watermark note
+  JournalClients members_;      // members of the current group; reused to avoid allocations
+  uint64_t next_sequence_ = 1;  // sequence number of the next group
+  // How long the last group commit with several waiting threads took. It limits the delay in
+  // AwaitMoreRequests.
+  absl::Duration last_group_ = absl::ZeroDuration();
   std::atomic<uint64_t> synced_upto_{0};
   SyncTimes sync_times_;
 
   Mutex mutex_;
   bool leading_ ABSL_GUARDED_BY(mutex_) = false;
   std::list<Request*> requests_ ABSL_GUARDED_BY(mutex_);
-  std::size_t expected_ ABSL_GUARDED_BY(mutex_) = 0;  // requests when the last group ended
+  // Number of requests that were waiting when the last group commit ended.
+  std::size_t expected_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace eventlog::inline v1::internal

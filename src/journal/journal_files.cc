@@ -35,12 +35,12 @@ JournalFiles::JournalFiles(FileSystem* file_system, std::string log_directory, i
 absl::Status JournalFiles::Open(const Uuid& log_id) {
   Close();
   log_id_ = log_id;
-  // A process that was killed, or failed to sync the directory, may have left names that are not
-  // durable yet (R14).
+  // Sync the directory first. A previous process that crashed or failed to sync it may have left
+  // directory entries that are not durable yet (R14).
   const std::string directory = JournalDirectory(log_directory_);
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(directory));
-  // Recovery has already checked the list. If it is damaged here, the caller chose a recovery mode
-  // that ignores that.
+  // Tolerate a missing or corrupt file list. Recovery has already checked the list, so this happens
+  // only in a new log, or in a recovery mode that ignores corruption.
   const auto listed = ReadList();
   if (!listed.ok() && !absl::IsNotFound(listed.status()) && !absl::IsDataLoss(listed.status())) {
     return listed.status();
@@ -50,7 +50,8 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
   for (const std::string& name : names) {
     const auto number = ParseJournalName(name);
     if (!number.has_value()) continue;
-    if (listed.ok() && !Has(*listed, *number)) {  // never used, and nothing else would remove it
+    // A file that is not in the list was never used. Delete it, because nothing else would.
+    if (listed.ok() && !Has(*listed, *number)) {
       EVENTLOG_RETURN_IF_ERROR(file_system_->Remove(JournalPath(log_directory_, *number)));
       continue;
     }
@@ -61,7 +62,8 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
         file_system_->OpenFile(JournalPath(log_directory_, *number), FileSystem::Open::kExisting));
     EVENTLOG_ASSIGN_OR_RETURN(journal->bytes, journal->file->Size());
     journal->used_bytes = journal->bytes;
-    // The files of a copied log may have holes, or share their blocks with the original.
+    // Allocate the file's blocks, because the files of a copied log may be sparse or share blocks
+    // with the original.
     const absl::Status allocated = journal->file->Allocate(0, journal->bytes);
     if (!allocated.ok() && !IsDiskFull(allocated)) return allocated;
     found.push_back(std::move(journal));
@@ -81,10 +83,11 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
     position_ = 0;
     covered_ = 0;
     must_leave_ = false;
-    Account();
+    UpdateCounters();
   }
   if (const auto files = Entries(); !listed.ok() || listed->files != files) {
-    // A crash while the log was created may have left them unsynced.
+    // Sync the files before listing them. A crash during the creation of the log may have left them
+    // unsynced.
     EVENTLOG_RETURN_IF_ERROR(SyncFiles());
     EVENTLOG_RETURN_IF_ERROR(WriteList(files));
   }
@@ -108,7 +111,7 @@ absl::StatusOr<JournalList> JournalFiles::ReadList() const {
       ReadWholeFile(file_system_, JournalListPath(log_directory_), kMaxJournalListBytes));
   EVENTLOG_ASSIGN_OR_RETURN(JournalList list, DecodeJournalList(bytes));
   if (list.log_id != log_id_) {
-    return MakeError(ErrorReason::kCorruptData, "the list belongs to another log");
+    return MakeError(ErrorReason::kCorruptData, "the journal's file list belongs to another log");
   }
   return list;
 }
@@ -125,8 +128,8 @@ std::vector<JournalListEntry> JournalFiles::Entries() const {
   return entries;
 }
 
-// Makes the reserve as large as the disk allows. A log with a smaller reserve is better than no
-// log.
+// Resizes the reserve file to the total size of the journal files. If the disk is too full for
+// that, the reserve stays smaller, which is not an error.
 void JournalFiles::KeepReserve() {
   int64_t bytes = 0;
   {
@@ -152,7 +155,7 @@ void JournalFiles::Close() {
   files_.clear();
   current_ = nullptr;
   next_ = nullptr;
-  Account();
+  UpdateCounters();
   unsynced_ = false;
   fresh_block_ = false;
 }
@@ -169,15 +172,16 @@ absl::StatusOr<JournalFiles::JournalFile> JournalFiles::Make(uint64_t number, in
     return listed;
   }
   MutexLock lock(&mutex_);
-  next_number_ = number + 1;  // the list may name this file, so its number stays used
+  // Do not reuse this file number, because the list on disk may include it despite the error.
+  next_number_ = number + 1;
   return listed;
 }
 
 absl::StatusOr<JournalFiles::JournalFile> JournalFiles::MakeUnlisted(uint64_t number,
                                                                      int64_t bytes) {
   const std::string path = JournalPath(log_directory_, number);
-  // Remove a file that an earlier, failed attempt left. It was never used, because no list names
-  // it.
+  // Remove any file left by an earlier, failed attempt. Such a file was never used, because it is
+  // not in the journal's file list.
   EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system_, path));
   JournalFile made;
   made.number = number;
@@ -196,7 +200,7 @@ absl::StatusOr<JournalFiles::JournalFile> JournalFiles::MakeUnlisted(uint64_t nu
 int64_t JournalFiles::NextFileBytes(int64_t at_least) const {
   int64_t largest = kFirstJournalFileBytes / 2;
   for (const auto& file : files_) largest = std::max(largest, file->bytes);
-  // Recovery reads files up to kMaxJournalFileBytes.
+  // Limit the file size, because recovery rejects journal files larger than kMaxJournalFileBytes.
   const int64_t doubled =
       std::min({largest * 2, std::max(kFirstJournalFileBytes, max_bytes_ / 4), kMaxGroupBytes});
   return RoundUp(std::max(doubled, at_least), kJournalBlockBytes);
@@ -222,7 +226,7 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
     next_number_ = number + 1;
     files_.push_back(std::make_unique<JournalFile>(std::move(made)));
     added = files_.back().get();
-    Account();
+    UpdateCounters();
   }
   KeepReserve();
   return added;
@@ -284,21 +288,21 @@ absl::Status JournalFiles::EraseStale() {
   for (const JournalFile* file : files) {
     if (!file->is_stale) continue;
     return MakeError(ErrorReason::kDiskFull,
-                     JournalPath(log_directory_, file->number) +
-                         " is still in use, because no other journal file could be created; free "
-                         "disk space");
+                     "cannot erase " + JournalPath(log_directory_, file->number) +
+                         ": it is still in use, because no other journal file could be created; "
+                         "free disk space");
   }
   return absl::OkStatus();
 }
 
 bool JournalFiles::ReserveInCurrent(int64_t bytes) {
   const int64_t start = RoundUp(position_, fresh_block_ ? kJournalBlockBytes : kGroupAlignment);
-  // A file that is larger than the whole journal was made for one group. It is left after that, so
-  // that Shrink can remove it.
+  // A file larger than the journal's size limit was created for one oversized group. Write no
+  // further groups to it, so that Shrink can remove it.
   const bool used_up = position_ > 0 && current_->bytes > max_bytes_;
   if (used_up || start + RoundUp(bytes, kJournalBlockBytes) > current_->bytes) return false;
   position_ = start;
-  Account();
+  UpdateCounters();
   return true;
 }
 
@@ -312,7 +316,9 @@ absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed)
   }
   if (absl::Status found = FindNext(RoundUp(bytes, kJournalBlockBytes) + kJournalBlockBytes);
       !found.ok()) {
-    MutexLock lock(&mutex_);  // an erasure must not make appends fail on a full disk
+    // The switch may have been requested only for an erasure. If the disk is too full for a new
+    // file, keep using the current one, so that appends do not fail.
+    MutexLock lock(&mutex_);
     return IsRefusal(found) && ReserveInCurrent(bytes) ? absl::OkStatus() : found;
   }
   if (unsynced_) {
@@ -327,7 +333,7 @@ absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed)
   position_ = 0;
   covered_ = 0;
   fresh_block_ = false;
-  Account();
+  UpdateCounters();
   return absl::OkStatus();
 }
 
@@ -338,7 +344,8 @@ absl::Status JournalFiles::Write(std::string_view group, uint64_t sequence, bool
     MutexLock lock(&mutex_);
     file = current_->file.get();
     at = position_;
-    // Before the write, because a failed one may store a part of the group.
+    // Update used_bytes before writing, because even a failed write may leave bytes that must be
+    // erased later.
     current_->used_bytes = std::max(current_->used_bytes, at + std::ssize(group));
   }
   const int64_t end = at + static_cast<int64_t>(group.size());
@@ -353,7 +360,7 @@ absl::Status JournalFiles::Write(std::string_view group, uint64_t sequence, bool
   last_place_ = {current_->number, at};
   current_->last_sequence = sequence;
   position_ = end;
-  Account();
+  UpdateCounters();
   return absl::OkStatus();
 }
 
@@ -369,7 +376,7 @@ absl::Status JournalFiles::Sync() {
   return absl::OkStatus();
 }
 
-JournalPlace JournalFiles::place() const {
+JournalPosition JournalFiles::place() const {
   MutexLock lock(&mutex_);
   return {current_->number, position_};
 }
@@ -387,13 +394,13 @@ int64_t JournalFiles::RoomLocked() const {
   return room;
 }
 
-void JournalFiles::FreeBelow(uint64_t sequence, const JournalPlace& place) {
+void JournalFiles::FreeBelow(uint64_t sequence, const JournalPosition& place) {
   MutexLock lock(&mutex_);
   if (current_->number == place.file) covered_ = place.position;
   for (const auto& file : files_) {
     if (file.get() != current_ && file->last_sequence < sequence) file->last_sequence = 0;
   }
-  Account();
+  UpdateCounters();
 }
 
 bool JournalFiles::WantsSpareLocked() const {
@@ -410,7 +417,7 @@ int64_t JournalFiles::TotalBytes() const {
   return total;
 }
 
-void JournalFiles::Account() {
+void JournalFiles::UpdateCounters() {
   int64_t live = position_ - covered_;
   for (const auto& file : files_) {
     if (file.get() != current_ && file->last_sequence != 0) live += file->bytes;
@@ -464,10 +471,11 @@ absl::Status JournalFiles::Shrink() {
     surplus = TakeSurplus();
   }
   if (surplus.empty()) {
-    KeepReserve();  // it may have been released
+    KeepReserve();  // recreate the reserve file if ReleaseReserve has deleted it
     return absl::OkStatus();
   }
-  // A listed file that is missing is damage, so the list changes first.
+  // Remove the files from the list before deleting them, because recovery treats a listed file that
+  // is missing as corruption.
   if (absl::Status listed = WriteList(Entries()); !listed.ok()) {
     MutexLock lock(&mutex_);
     for (auto& file : surplus) files_.push_back(std::move(file));
@@ -478,7 +486,7 @@ absl::Status JournalFiles::Shrink() {
   for (auto& file : surplus) {
     const std::string path = JournalPath(log_directory_, file->number);
     file.reset();
-    // If that fails, the next Open removes it.
+    // If the removal fails, the next Open deletes the file.
     static_cast<void>(RemoveIfExists(file_system_, path));
   }
   KeepReserve();

@@ -40,7 +40,7 @@ class JournalReader {
 
  private:
   absl::Status CheckFiles(FileSystem* file_system) const;
-  // The group with the next sequence at `position` of `file`, if it is there.
+  // Returns the group at `position` of `file`, if it is valid and has the next sequence number.
   absl::StatusOr<std::optional<JournalGroup>> GroupAt(const LoadedFile& file, std::size_t position);
   absl::StatusOr<std::optional<JournalGroup>> NextGroup();
   absl::StatusOr<std::vector<LaterGroup>> FindLaterGroups(uint64_t* proven_upto);
@@ -50,7 +50,7 @@ class JournalReader {
   std::string Place() const;
   absl::Status Damaged() const;
   void AddLost(const std::vector<LaterGroup>& groups, uint64_t proven_upto);
-  void Tell(const std::string& line) {
+  void ReportCorruption(const std::string& line) {
     contents_->damage += (contents_->damage.empty() ? "" : "\n") + line;
   }
 
@@ -59,12 +59,13 @@ class JournalReader {
   const RecoveryMode mode_;
   JournalContents* const contents_;
   std::vector<LoadedFile> files_;
-  uint64_t sequence_ = 1;  // of the next group to replay
-  uint64_t file_ = 0;      // where that group is expected
+  uint64_t sequence_ = 1;  // sequence number of the next group to replay
+  uint64_t file_ = 0;      // number of the file that should contain that group
   std::size_t position_ = 0;
 };
 
-// What a recovery believes must be on the device (R14).
+// Fsyncs a journal file and drops it from the page cache, because recovery may rely only on durable
+// data (R14).
 absl::Status SyncJournalFile(FileSystem* file_system, const std::string& path) {
   EVENTLOG_ASSIGN_OR_RETURN(auto file, file_system->OpenFile(path, FileSystem::Open::kExisting));
   EVENTLOG_RETURN_IF_ERROR(file->SyncData());
@@ -94,25 +95,28 @@ absl::Status JournalReader::Load(FileSystem* file_system, bool in_use) {
   if (!missing.ok() && (mode_ == RecoveryMode::kRefuse || !absl::IsDataLoss(missing))) {
     return missing;
   }
-  if (!missing.ok()) Tell(std::string(missing.message()));
+  if (!missing.ok()) ReportCorruption(std::string(missing.message()));
   sequence_ = checkpoint_.sequence;
   file_ = checkpoint_.journal_file;
   position_ = checkpoint_.journal_position;
   return absl::OkStatus();
 }
 
-// Compares the files with the list, which names every file before it is used.
+// Checks that every file in the journal's file list exists and has the listed size. A file is
+// always listed before it is used.
 absl::Status JournalReader::CheckFiles(FileSystem* file_system) const {
   const std::string path = JournalListPath(log_directory_);
   const auto bytes = ReadWholeFile(file_system, path, kMaxJournalListBytes);
   if (absl::IsNotFound(bytes.status())) {
-    return MakeError(ErrorReason::kDurableDataMissing, path + ": the list of files is missing");
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     path + ": the journal's file list is missing");
   }
   EVENTLOG_RETURN_IF_ERROR(bytes);
   const auto list = DecodeJournalList(*bytes);
   if (!list.ok()) return Annotate(list.status(), path);
   if (list->log_id != checkpoint_.log_id) {
-    return MakeError(ErrorReason::kCorruptData, path + ": the list belongs to another log");
+    return MakeError(ErrorReason::kCorruptData,
+                     path + ": the journal's file list belongs to another log");
   }
   for (const JournalListEntry& listed : list->files) {
     const auto file = std::find_if(files_.begin(), files_.end(), [&](const LoadedFile& loaded) {
@@ -160,9 +164,9 @@ absl::StatusOr<std::optional<JournalGroup>> JournalReader::NextGroup() {
   return std::nullopt;
 }
 
-// Finds valid groups of this generation after the end of the journal, sorted by sequence. Sets
-// `*proven_upto` to the last sequence up to which all groups were synced, according to these groups
-// and the checkpoint (R2).
+// Returns the valid groups of this generation that lie beyond the point where replay stopped,
+// sorted by sequence number. Sets `*proven_upto` to the highest `synced_upto` of these groups and
+// the checkpoint. All groups up to that sequence number were fsynced (R2).
 absl::StatusOr<std::vector<LaterGroup>> JournalReader::FindLaterGroups(uint64_t* proven_upto) {
   *proven_upto = checkpoint_.synced_upto;
   std::vector<LaterGroup> later;
@@ -182,8 +186,8 @@ absl::StatusOr<std::vector<LaterGroup>> JournalReader::FindLaterGroups(uint64_t*
   return later;
 }
 
-// The checkpoint of a generation is durable before its first group is written (R16). So a group of
-// a later generation proves that this checkpoint is outdated.
+// The writer makes a generation's checkpoint durable before it writes any journal group of that
+// generation (R16). A group of a newer generation therefore means that this checkpoint is outdated.
 absl::Status JournalReader::CheckGeneration(std::string_view bytes, uint64_t file,
                                             std::size_t position) const {
   const uint64_t generation = ReadGroupClaim(bytes).generation;
@@ -191,15 +195,16 @@ absl::Status JournalReader::CheckGeneration(std::string_view bytes, uint64_t fil
       !GroupBytes(bytes, generation, checkpoint_.log_id).ok()) {
     return absl::OkStatus();
   }
-  return MakeError(
-      ErrorReason::kCorruptData,
-      fmt::format("{}: has generation {}, but {} has a group of generation {} at byte {}",
-                  CheckpointPath(log_directory_), checkpoint_.generation,
-                  JournalPath(log_directory_, file), generation, position));
+  return MakeError(ErrorReason::kCorruptData,
+                   fmt::format("{}: has generation {}, but {} has a journal group of generation {} "
+                               "at byte {}, so the checkpoint is outdated",
+                               CheckpointPath(log_directory_), checkpoint_.generation,
+                               JournalPath(log_directory_, file), generation, position));
 }
 
-// Whether these bytes look like an incomplete next group. Remains of older groups can look like one
-// too, but their headers are valid for their own generation.
+// Whether these bytes look like a partly written next group: at least two of magic, generation and
+// sequence number match. A leftover group of an older generation can match two as well, but is
+// recognized by its valid header.
 bool JournalReader::IsTorn(std::string_view bytes) const {
   if (bytes.size() < kGroupHeaderBytes) return false;
   const GroupClaim claim = ReadGroupClaim(bytes);
@@ -210,7 +215,7 @@ bool JournalReader::IsTorn(std::string_view bytes) const {
   return signs == 3 || !GroupBytes(bytes, claim.generation, checkpoint_.log_id).ok();
 }
 
-// Checks the same places as NextGroup.
+// Whether there is a partly written group at any of the positions that NextGroup tries.
 bool JournalReader::NextIsTorn() const {
   return std::any_of(files_.begin(), files_.end(), [&](const LoadedFile& file) {
     const auto torn_at = [&](std::size_t position) {
@@ -229,7 +234,7 @@ std::string JournalReader::Place() const {
 }
 
 absl::Status JournalReader::Damaged() const {
-  return MakeError(ErrorReason::kCorruptData, Place() + ", was synced and is damaged or missing");
+  return MakeError(ErrorReason::kCorruptData, Place() + ", was fsynced but is corrupt or missing");
 }
 
 void JournalReader::AddLost(const std::vector<LaterGroup>& groups, uint64_t proven_upto) {
@@ -258,14 +263,15 @@ absl::Status JournalReader::Replay() {
     EVENTLOG_ASSIGN_OR_RETURN(const auto later, FindLaterGroups(&proven_upto));
     if (proven_upto < sequence_) {
       if (later.empty() && !NextIsTorn()) return absl::OkStatus();
-      contents_->torn = Place() + ", is incomplete, and nothing proves that it was ever complete";
+      contents_->torn = Place() + ", is incomplete and was not proven durable (torn write)";
       return absl::OkStatus();
     }
     if (mode_ == RecoveryMode::kRefuse) return Damaged();
-    Tell(std::string(Damaged().message()));
+    ReportCorruption(std::string(Damaged().message()));
     if (mode_ == RecoveryMode::kTruncate) AddLost(later, proven_upto);
     if (mode_ == RecoveryMode::kTruncate || later.empty()) return absl::OkStatus();
-    // A missing group that was not proven durable ends the journal in this mode too.
+    // Even kSkipDamaged skips only groups that are known to have been fsynced. Any other missing
+    // group marks the end of the journal.
     if (later.front().sequence > proven_upto + 1) return absl::OkStatus();
     sequence_ = later.front().sequence;
     file_ = later.front().file;

@@ -1,5 +1,5 @@
-// Reads the journal for recovery (rules R1, R2, R14) and for backups. Reads every journal file
-// completely. Changes nothing, except that it syncs the files that it uses.
+// Reads the journal for recovery (R1, R2, R14) and for backups. Every journal file is read
+// completely. The files may be fsynced, but are not modified.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +17,22 @@ namespace eventlog::inline v1::internal {
 struct JournalContents {
   std::vector<std::string> files;    // the memory that the frames' records point into
   std::vector<JournalFrame> frames;  // from the groups to replay, in order
-  std::vector<JournalFrame> lost;    // from synced groups that kTruncate leaves out
+  std::vector<JournalFrame> lost;    // frames of fsynced groups that kTruncate discards
   int64_t groups = 0;
-  std::string damage = {};  // damage that the recovery mode allowed to ignore; empty: none
-  std::string torn = {};    // an incomplete group that was not proven durable; empty: none
+  std::string damage = {};  // describes corruption that the recovery mode ignored, if any
+  std::string torn = {};    // describes a torn write at the end of the journal, if any
 };
 
-// Reads the groups that follow `checkpoint`. A missing or invalid group ends the journal. If that
-// group was proven durable, the result depends on `mode`: kRefuse returns DataLoss (kCorruptData)
-// with file and position, kTruncate ends the journal there, and kSkipDamaged goes on with the
-// groups after it. A missing or shortened file is DataLoss (kDurableDataMissing), which kTruncate
-// and kSkipDamaged ignore as well. Unimplemented (kNewerFormat). Syncs each file before it uses its
-// contents, unless the journal is `in_use`: then that is the writer's business.
+// Reads the journal groups that follow `checkpoint`. A missing or invalid group normally marks the
+// end of the journal. But if that group is known to have been fsynced, the journal is corrupt, and
+// the result depends on `mode`:
+// - kRefuse returns DataLoss (kCorruptData), with the file and position in the message.
+// - kTruncate treats the group as the end of the journal.
+// - kSkipDamaged continues with the later groups.
+//
+// A missing or truncated file is DataLoss (kDurableDataMissing), which kTruncate and kSkipDamaged
+// also ignore. A newer format is Unimplemented (kNewerFormat). Each file is fsynced before it is
+// read, unless `in_use` indicates that a running writer is responsible for that.
 absl::StatusOr<JournalContents> ReadJournal(FileSystem* file_system,
                                             const std::string& log_directory,
                                             const Checkpoint& checkpoint, RecoveryMode mode,

@@ -1,6 +1,6 @@
-// How far the journal is on the device, in memory that other processes have mapped. It is written
-// before any record of that group is acknowledged. So those who read the files need not sync them
-// to know what they may show.
+// Publishes the sequence number of the last fsynced journal group in memory that other processes
+// have mapped. The number is updated before any record of that group is acknowledged. Processes
+// that read the log's files thus know which records are durable, without calling fsync themselves.
 #pragma once
 
 #include <atomic>
@@ -9,7 +9,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// All zeros is its first state. One thread at a time writes it; any may read it.
+// The initial state is all zeros. One thread at a time writes it; any thread may read it.
 class SyncProof {
  public:
   void Begin(uint64_t generation) {
@@ -19,7 +19,8 @@ class SyncProof {
   void Set(uint64_t synced_upto) { synced_upto_.store(synced_upto); }
 
   uint64_t generation() const { return generation_.load(); }
-  // The last group that is synced. nullopt: this is about another generation.
+  // Returns the sequence number of the last fsynced journal group, or nullopt if the writer is in
+  // another generation.
   std::optional<uint64_t> SyncedUpto(uint64_t generation) const {
     if (generation_.load() != generation) return std::nullopt;
     const uint64_t synced_upto = synced_upto_.load();

@@ -1,6 +1,7 @@
-// Tracks the partitions whose acknowledged records have bypassed the journal, by a bulk write or
-// through the arena. The next journal group then carries their high watermarks in a note (R22).
-// Appends do no work for this: the tracker reads the high watermarks when a group is built.
+// Tracks the partitions whose acknowledged records have bypassed the journal, in a bulk write or
+// through the arena. The next journal group records the high watermarks of those partitions in a
+// watermark note (R22), which backups use. Appends do no extra work for this, because the tracker
+// reads the high watermarks when a group is built.
 #pragma once
 
 #include <atomic>
@@ -34,8 +35,9 @@ class WatermarkTracker {
     Source(const Source&) = delete;
     Source& operator=(const Source&) = delete;
 
-    // Tracks the partition until a written note reaches `end_offset`. Call it before records that
-    // bypass the journal become visible. Replaces the offset of an earlier call.
+    // Tracks the partition until a watermark note with at least `end_offset` has been written. Call
+    // it before records that bypass the journal become visible. Replaces the `end_offset` of any
+    // earlier call.
     void TrackUntil(int64_t end_offset);
     void StopTracking();
 
@@ -50,16 +52,17 @@ class WatermarkTracker {
     bool is_tracked_ = false;
     std::list<Source*>::iterator place_;
     int64_t until_ = 0;
-    int64_t noted_ = 0;      // the journal covers the records below it
-    int64_t collected_ = 0;  // in the group that is being written
+    int64_t noted_ = 0;      // high watermark in the last note that was written
+    int64_t collected_ = 0;  // high watermark in the note that is being written
   };
 
-  // Whether a partition other than `except`, which may be null, has acknowledged records that the
-  // journal does not cover.
+  // Whether any partition other than `except` has acknowledged records that are covered neither by
+  // a journal frame nor by a watermark note. `except` may be null.
   bool HasUnnoted(const Source* except) const;
 
-  // For the journal's leader. Call Collect after the group's other frames were added, and OnWritten
-  // only if Collect returned true and the group was written.
+  // Called by the group commit leader. Collect adds a watermark note to `group` if one is needed,
+  // and returns whether it did. Call it after all other frames were added. Call OnWritten only if
+  // Collect returned true and the group was written.
   bool Collect(GroupBuilder* group) {
     return !is_empty_.load(std::memory_order_acquire) && CollectTracked(group);
   }

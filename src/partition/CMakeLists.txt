@@ -1,8 +1,7 @@
 target_sources(eventlog PRIVATE
-  append_wait.cc atomic_write.cc carry_over.cc compaction.cc key_lookup.cc key_record_cache.cc
-  key_summaries.cc key_table.cc open_batch.cc partition.cc partition_append.cc partition_arena.cc
-  partition_bulk.cc partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc
-  partition_seal.cc partition_written.cc receipt.cc segment_rewriter.cc segment_set.cc superseded.cc
-  tail.cc)
+  append_wait.cc atomic_write.cc carry_over.cc key_lookup.cc key_record_cache.cc key_summaries.cc
+  key_table.cc open_batch.cc partition.cc partition_append.cc partition_arena.cc partition_bulk.cc
+  partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc partition_seal.cc
+  partition_written.cc receipt.cc segment_rewriter.cc segment_set.cc superseded.cc tail.cc)
 target_sources(eventlog_cold PRIVATE
-  partition_recovery.cc partition_replace.cc partition_retention.cc segment_repair.cc)
+  compaction.cc partition_recovery.cc partition_replace.cc partition_retention.cc segment_repair.cc)

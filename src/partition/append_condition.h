@@ -1,5 +1,6 @@
-// What must still be so at the moment when records are appended. Whoever decides to append has
-// looked at the partition before, without its lock.
+// A precondition of a conditional append. The caller has already checked the partition without
+// holding its lock. The partition checks this condition under the lock, to detect changes since
+// then.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +15,13 @@ class Partition;
 
 struct AppendCondition {
   Partition* partition = nullptr;
-  int64_t log_end = -1;  // the log ends here; -1: anywhere
-  // No record at or after this offset has a key with this hash. -1: there may be some.
+  int64_t log_end = -1;  // required log end offset, or -1 for any
+  // Requires that no record at or above this offset has a key whose hash is key_hash. -1 disables
+  // the check.
   int64_t unchanged_from = -1;
   uint64_t key_hash = 0;
-  // The topic still has this many partitions, so the key cannot be in a new one. Null: any count.
+  // Requires that the topic still has partition_count partitions, because the key could be in a
+  // newly added one. Null disables the check.
   const GrowingList<std::shared_ptr<Partition>>* topic_partitions = nullptr;
   std::size_t partition_count = 0;
 };

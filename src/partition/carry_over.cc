@@ -8,8 +8,8 @@ namespace eventlog::inline v1::internal {
 
 CarryOver::CarryOver(absl::Span<const std::shared_ptr<Partition>> partitions, int64_t max_bytes) {
   for (const auto& partition : partitions) {
-    // Partitions without data are chosen too. They may get records meanwhile, which are not worth a
-    // file either.
+    // Choose partitions without unsealed records too. A few records may be appended to them
+    // concurrently, and sealing would not be worthwhile for those either.
     const std::optional<int64_t> bytes = partition->CarriedBytes();
     if (bytes.has_value() && *bytes <= max_bytes) {
       chosen_.push_back({*bytes, partition});

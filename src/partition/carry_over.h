@@ -1,8 +1,8 @@
-// Chooses the partitions that a checkpoint need not seal. Sealing costs a file, a write and a sync,
-// however few records a partition has. So when a checkpoint is made to free the journal, the
-// records of the partitions with the least data are written to the journal again, in the group at
-// which recovery will start. Until this checkpoint is durable the journal has these records twice,
-// which recovery allows (R5).
+// Chooses the partitions that a checkpoint does not need to seal. Sealing a partition costs a file,
+// a write and an fsync, even if it has few records. So a checkpoint that is made to free journal
+// space skips the partitions with the least data. Instead it carries their records over: it writes
+// them again to the journal group at which recovery will start. Until the checkpoint is durable,
+// the journal contains these records twice, which recovery allows (R5).
 #pragma once
 
 #include <cstdint>
@@ -20,13 +20,13 @@ class CarryOver {
   // Chooses the partitions with the least data, up to `max_bytes` in total.
   CarryOver(absl::Span<const std::shared_ptr<Partition>> partitions, int64_t max_bytes);
 
-  // The size of the chosen records, and of a group with them.
+  // bytes() returns the size of the chosen records. group_bytes() adds the journal group header.
   int64_t bytes() const { return bytes_; }
   int64_t group_bytes() const { return static_cast<int64_t>(kGroupHeaderBytes) + bytes_; }
-  // Adds the chosen records to the group of the journal's leader, as long as the group takes at
-  // most `room` bytes.
+  // Adds the chosen records to the journal group that is being built, as long as the group stays
+  // within `room` bytes.
   void Collect(GroupBuilder* group, int64_t room);
-  // The partitions that must be sealed, if the group was written.
+  // Returns the partitions whose records were not carried over. The checkpoint must seal them.
   const std::vector<std::shared_ptr<Partition>>& left() const { return left_; }
 
  private:

@@ -14,19 +14,21 @@ namespace {
 
 using Segments = std::vector<std::shared_ptr<Segment>>;
 
-// The offsets that are left out of one new segment are in memory while it is written.
-constexpr int64_t kMostSupersededOfRun = int64_t{8} << 20;
-constexpr int64_t kMostOffsetsOfRun = std::numeric_limits<uint32_t>::max();
+// Maximum number of records removed by one segment rewrite. It limits memory use, because their
+// offsets are held in memory during the rewrite.
+constexpr int64_t kMaxSupersededPerRun = int64_t{8} << 20;
+constexpr int64_t kMaxOffsetsPerRun = std::numeric_limits<uint32_t>::max();
 
-// When the first record of the segment was appended. Without a readable header: long ago.
-// `eventlog verify` reports the damage.
+// Returns the append time of the segment's first record, or 0 if the header is corrupt. `eventlog
+// verify` reports such corruption.
 absl::StatusOr<int64_t> CreatedMsOf(Segment* segment) {
   auto created_ms = segment->CreatedMs();
   return IsDamage(created_ms.status()) ? 0 : created_ms;
 }
 
-// The segments that may be replaced, but not the damaged ones and those below them, and none of
-// which a transaction may still be aborted.
+// Returns the segments that compaction may rewrite. This excludes a known corrupt segment and all
+// older ones. It also excludes segments that extend past the last stable offset, because their
+// transactions may still be aborted.
 Segments ReadableSegments(const Partition& partition) {
   Segments segments = partition.ReplaceableSegments();
   const int64_t stable_end = partition.last_stable_offset();
@@ -38,20 +40,23 @@ Segments ReadableSegments(const Partition& partition) {
   return segments;
 }
 
-// Whether there are segments below the readable ones. The tombstones of their records must stay.
+// Whether compaction skips any segments because of corruption. Tombstones must then be kept,
+// because the skipped segments may contain values for their keys.
 bool HasUnreadable(const Partition& partition) {
   const Segments all = partition.ReplaceableSegments();
   return !all.empty() && all.front()->next_offset() <= partition.compaction_report().damaged_end;
 }
 
-// The segments whose records are all old enough: the next segment was begun that long ago.
+// Returns the segments whose records are all at least `age_ms` old, judged by the creation time of
+// the following segment.
 absl::StatusOr<Segments> SegmentsOlderThan(const Partition& partition, int64_t age_ms,
                                            int64_t now_ms) {
   Segments segments = ReadableSegments(partition);
   if (age_ms <= 0 || segments.empty()) return segments;
   const Segments all = partition.segments();
   const auto last = std::find(all.begin(), all.end(), segments.back());
-  if (last == all.end() || std::next(last) == all.end()) return Segments();  // changed meanwhile
+  // The segment list changed concurrently.
+  if (last == all.end() || std::next(last) == all.end()) return Segments();
   std::shared_ptr<Segment> next = *std::next(last);
   while (!segments.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t next_created_ms, CreatedMsOf(next.get()));
@@ -62,7 +67,8 @@ absl::StatusOr<Segments> SegmentsOlderThan(const Partition& partition, int64_t a
   return segments;
 }
 
-// Everything below the last segment that compaction has written is clean, also after a restart.
+// Returns the offset below which the partition is already compacted. It is also derived from the
+// names of the compacted segments, so it survives a restart.
 int64_t CleanEnd(const Partition& partition, const Segments& segments) {
   int64_t clean_end = partition.compaction_report().clean_end;
   for (const auto& segment : segments) {
@@ -92,7 +98,8 @@ absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms)
     bytes += segment->end_position();
     if (segment->base_offset() < clean_end) {
       const absl::StatusOr<int64_t> horizon_ms = segment->Keys()->DeleteHorizonMs();
-      if (IsDamage(horizon_ms.status())) return true;  // the compaction reports it
+      // Start a compaction, which will report the corruption.
+      if (IsDamage(horizon_ms.status())) return true;
       EVENTLOG_RETURN_IF_ERROR(horizon_ms);
       if (drops_tombstones && *horizon_ms >= 0 && *horizon_ms <= now_ms) return true;
       continue;
@@ -132,15 +139,16 @@ Compaction::Compaction(std::shared_ptr<Partition> partition, FileCache* files, c
 
 absl::StatusOr<bool> Compaction::Step(int64_t max_bytes) {
   absl::StatusOr<bool> done = DoStep(max_bytes);
-  // Retention or the deletion of the topic was faster. What is left is for the next compaction.
-  if (absl::IsNotFound(done.status()) && !AreThere()) done = true;
+  // Retention or a topic deletion has removed segments concurrently. End this compaction without an
+  // error; the next one handles the remaining segments.
+  if (absl::IsNotFound(done.status()) && !SegmentsStillExist()) done = true;
   if (done.ok() && !*done) return false;
   if (IsDamage(done.status())) {
     report_.damaged_end = EndOfDamage();
   } else if (done.ok() && has_unreadable_) {
     done = MakeError(ErrorReason::kCorruptData,
-                     fmt::format("{}: a segment is damaged, so those below offset {} are not "
-                                 "compacted (`eventlog verify` says where)",
+                     fmt::format("{}: a segment is corrupt, so the segments below offset {} are "
+                                 "not compacted; run `eventlog verify` to locate it",
                                  partition_->name().directory, report_.damaged_end));
   }
   report_.error = done.status();
@@ -149,8 +157,8 @@ absl::StatusOr<bool> Compaction::Step(int64_t max_bytes) {
   return done;
 }
 
-// Whether the partition still has the segments that are not compacted yet.
-bool Compaction::AreThere() const {
+// Whether the segments that remain to be compacted still belong to the partition.
+bool Compaction::SegmentsStillExist() const {
   const Segments now = partition_->segments();
   return std::all_of(segments_.begin() + static_cast<std::ptrdiff_t>(run_.begin), segments_.end(),
                      [&now](const auto& segment) {
@@ -158,7 +166,7 @@ bool Compaction::AreThere() const {
                      });
 }
 
-// Behind the segment that could not be read, as far as that is known.
+// Returns the end offset of the segment that was being read when the corruption was found.
 int64_t Compaction::EndOfDamage() const {
   std::size_t damaged = superseded_.reading();
   if (searched_) damaged = rewriter_ != nullptr ? run_.begin + rewriter_->reading() : run_.end;
@@ -184,7 +192,8 @@ absl::StatusOr<bool> Compaction::DoStep(int64_t max_bytes) {
     EVENTLOG_RETURN_IF_ERROR(rewritten);
     return false;
   }
-  // Each segment for itself needs less space, and gives some back before the next one.
+  // The disk is full. Retry with one segment at a time: that needs less space, and each rewrite
+  // frees space for the next.
   one_by_one_ = true;
   rewriter_.reset();
   run_.end = run_.begin;
@@ -196,7 +205,8 @@ absl::Status Compaction::Rewrite(int64_t max_bytes) {
   return copied ? EndRewrite() : absl::OkStatus();
 }
 
-// Whether a rewrite drops records of the segment, or notes when it may drop tombstones.
+// Whether rewriting the segment would remove records from it, or set the delete horizon of its
+// tombstones.
 absl::StatusOr<bool> Compaction::HasWork(std::size_t segment) const {
   if (superseded_.CountSuperseded(segment) > 0) return true;
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t horizon_ms,
@@ -204,7 +214,9 @@ absl::StatusOr<bool> Compaction::HasWork(std::size_t segment) const {
   return !has_unreadable_ && horizon_ms <= time_->NowMs();
 }
 
-// The neighbours that fit into one segment by what is left of them, and at least one.
+// Returns the index after the last segment that can be merged with segment `begin`, such that the
+// remaining records fit into one segment. The range always includes `begin`. Sets `*worthwhile` if
+// rewriting the range would change anything.
 absl::StatusOr<std::size_t> Compaction::EndOfRun(std::size_t begin, bool* worthwhile) const {
   int64_t bytes = 0;
   int64_t kept = 0;
@@ -220,7 +232,7 @@ absl::StatusOr<std::size_t> Compaction::EndOfRun(std::size_t begin, bool* worthw
     superseded += superseded_.CountSuperseded(end);
     const int64_t offsets = segments_[end]->next_offset() - segments_[begin]->base_offset();
     if (end > begin && (one_by_one_ || bytes > config_.segment_bytes || kept > kMaxKeyedOffsets ||
-                        superseded > kMostSupersededOfRun || offsets > kMostOffsetsOfRun)) {
+                        superseded > kMaxSupersededPerRun || offsets > kMaxOffsetsPerRun)) {
       break;
     }
     EVENTLOG_ASSIGN_OR_RETURN(const bool has_work, HasWork(end));
@@ -250,7 +262,8 @@ absl::Status Compaction::BeginRewrite() {
                    .compression_type = config_.compression_type,
                    .now_ms = time_->NowMs(),
                    .delete_retention_ms = config_.delete_retention_ms,
-                   // The segments below have no older records of these keys any more.
+                   // Older segments are already compacted, so they contain no values for the keys
+                   // of these tombstones.
                    .drop_tombstones = !has_unreadable_,
                    .keeps_tombstone = keeps_tombstone_});
   return absl::OkStatus();
@@ -262,10 +275,10 @@ absl::Status Compaction::EndRewrite() {
   EVENTLOG_RETURN_IF_ERROR(partition_->ReplaceSegments(old, rewritten));
   for (const auto& segment : old) report_.bytes_before += segment->end_position();
   report_.bytes_after += rewritten->end_position();
-  report_.records_removed += rewriter_->figures().dropped;
+  report_.records_removed += rewriter_->stats().dropped;
   rewriter_.reset();
   run_.begin = run_.end;
-  // So that no reader has to. If it cannot be built now, it is built when it is needed.
+  // Build the key index now, so that no reader has to. If that fails, it is built on demand.
   static_cast<void>(rewritten->Keys()->Prepare());
   return absl::OkStatus();
 }

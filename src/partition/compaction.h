@@ -1,12 +1,14 @@
-// One compaction of a partition: of each key, the newest record stays.
+// One compaction of a partition, which keeps the newest record of each key.
 //
-// It finds the records that are superseded, then rewrites the segments that have some, and those
-// that are small, oldest first. Each new segment is in its place, durably, before the next one is
-// begun. So a compaction can end anywhere, and what it has done stays done. It also means that a
-// tombstone is dropped only when all older records of its key are gone.
+// It first finds the records that a newer record of the same key supersedes. It then rewrites the
+// segments that contain such records, and merges small segments, oldest first. Each new segment is
+// durably installed before the next one is started. A compaction can therefore stop at any point
+// without losing its progress, and a tombstone is removed only after all older records of its key
+// are gone.
 //
-// A damaged segment ends a compaction. The next ones leave it and all below it as they are, and
-// drop no tombstone, because older records of its key may be there.
+// A corrupt segment stops a compaction. Later compactions skip that segment and all older ones.
+// They also keep all tombstones, because the skipped segments may contain older records of the same
+// keys.
 #pragma once
 
 #include <cstddef>
@@ -25,41 +27,41 @@
 
 namespace eventlog::inline v1::internal {
 
-// Whether the partition should be compacted now: by min.cleanable.dirty.ratio,
-// max.compaction.lag.ms, or because it has tombstones whose time is over.
+// Whether the partition should be compacted now, because of min.cleanable.dirty.ratio,
+// max.compaction.lag.ms or expired tombstones.
 absl::StatusOr<bool> IsCompactionDue(const Partition& partition, int64_t now_ms);
 
-// Whether the newest segment has records and is older than max.compaction.lag.ms. It must be rolled
-// before it can be compacted.
+// Whether the active segment has records and is older than max.compaction.lag.ms. Such a segment
+// must be rolled so that it can be compacted.
 bool IsRollOverdue(const Partition& partition, int64_t now_ms);
 
-// For one thread. At most one for a partition at a time.
+// Not thread-safe. At most one compaction may run per partition at a time.
 class Compaction {
  public:
-  // `everything`: also records younger than min.compaction.lag.ms. Only segments that the durable
-  // checkpoint covers take part.
+  // If `everything` is set, also compacts records younger than min.compaction.lag.ms. Only segments
+  // that the durable checkpoint covers are compacted.
   Compaction(std::shared_ptr<Partition> partition, FileCache* files, const LogTime* time,
              bool everything, TombstoneGuard keeps_tombstone = nullptr);
 
-  // Does the next part, which reads about `max_bytes`. Returns whether everything is done. The
-  // partition's compaction_report() then has the result. It also has an error of this method, after
-  // which this compaction is over. DataLoss (kCorruptData), ResourceExhausted, FailedPrecondition
-  // (kPoisoned).
+  // Performs the next step, which reads about `max_bytes`. Returns whether the compaction is
+  // complete. An error also ends the compaction. When it ends, the result is stored in the
+  // partition's compaction_report(). Errors: DataLoss (kCorruptData), ResourceExhausted,
+  // FailedPrecondition (kPoisoned).
   absl::StatusOr<bool> Step(int64_t max_bytes);
   const Partition& partition() const { return *partition_; }
 
  private:
-  // Neighbours that become one segment.
+  // A range of adjacent segments that is rewritten as one segment.
   struct Run {
     std::size_t begin = 0;
     std::size_t end = 0;
   };
 
   absl::StatusOr<bool> DoStep(int64_t max_bytes);
-  bool AreThere() const;
+  bool SegmentsStillExist() const;
   int64_t EndOfDamage() const;
   absl::StatusOr<bool> HasWork(std::size_t segment) const;
-  // The next run that is worth a rewrite; empty: there is none.
+  // Returns the next range of segments that is worth rewriting, or an empty range if there is none.
   absl::StatusOr<Run> NextRun();
   absl::StatusOr<std::size_t> EndOfRun(std::size_t begin, bool* worthwhile) const;
   absl::Status BeginRewrite();
@@ -72,12 +74,12 @@ class Compaction {
   const TombstoneGuard keeps_tombstone_;
   const PartitionConfig config_;
   const std::vector<std::shared_ptr<Segment>> segments_;
-  const bool has_unreadable_;  // there are older segments, which are left as they are
+  const bool has_unreadable_;  // older segments are skipped because of corruption
   SupersededRecords superseded_;
   bool searched_ = false;
-  bool one_by_one_ = false;  // there is no space for runs of several segments
+  bool one_by_one_ = false;  // too little disk space to merge several segments
   Run run_;
-  std::unique_ptr<SegmentRewriter> rewriter_;  // of the run; null: it is not begun
+  std::unique_ptr<SegmentRewriter> rewriter_;  // for run_; null until its rewrite starts
   CompactionReport report_;
 };
 

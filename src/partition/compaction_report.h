@@ -1,4 +1,4 @@
-// What the last compaction of a partition has done.
+// The result of a partition's last compaction.
 #pragma once
 
 #include <cstdint>
@@ -8,15 +8,15 @@
 namespace eventlog::inline v1::internal {
 
 struct CompactionReport {
-  int64_t bytes_before = 0;  // of the segments that were rewritten
-  int64_t bytes_after = 0;   // of those in their place
+  int64_t bytes_before = 0;  // size of the segments that were rewritten
+  int64_t bytes_after = 0;   // size of their replacements
   int64_t records_removed = 0;
-  int64_t ended_ms = 0;   // in the log's time; 0: there was none since the log was opened
-  int64_t clean_end = 0;  // below this offset no record has a newer one with the same key there
-  // Behind the newest segment that compaction found damaged. It leaves the segments below this
-  // offset as they are.
+  int64_t ended_ms = 0;   // when it ended, in log time; 0 if none has run since the log was opened
+  int64_t clean_end = 0;  // the records below this offset have distinct keys
+  // End offset of the newest segment that compaction found corrupt. Compaction skips the segments
+  // below this offset.
   int64_t damaged_end = 0;
-  absl::Status error;  // why it ended before everything was done
+  absl::Status error;  // why the compaction stopped early
 };
 
 }  // namespace eventlog::inline v1::internal

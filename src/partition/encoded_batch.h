@@ -1,5 +1,5 @@
-// A batch that a client of Kafka's protocol has encoded. It is stored as it came, so that readers
-// can check the client's CRC and recovery knows the client's sequence.
+// A batch encoded by a Kafka client. It is stored as received, so that readers can verify the
+// client's CRC and recovery can restore the client's sequence number.
 #pragma once
 
 #include <memory>
@@ -9,11 +9,11 @@
 
 namespace eventlog::inline v1::internal {
 
-// The caller has checked it: the offset deltas are consecutive from 0 on.
+// The caller must have validated the batch: its offset deltas are consecutive from 0.
 struct EncodedBatch {
   BatchHeader header = {};  // Partition::AppendEncoded sets base_offset and leader_epoch
   std::string_view body = {};
-  std::string_view records = {};         // the same, uncompressed
+  std::string_view records = {};         // the uncompressed body
   std::shared_ptr<const void> pin = {};  // owns `body`, which may be needed after the append
 };
 

@@ -6,14 +6,15 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kUsualBytes = 256;
-constexpr std::size_t kLargestPart = 8;  // larger records would drive out too many others
+constexpr std::size_t kTypicalEntryBytes = 256;
+// An entry may use at most 1/kLargestPart of a shard. A larger one would evict too many others.
+constexpr std::size_t kLargestPart = 8;
 
 std::size_t BytesOf(const KeyRecordCache::EntryPtr& entry) {
   return entry == nullptr ? 0 : sizeof *entry + entry->record.size();
 }
 
-std::size_t PlaceOf(const KeyHash& key, std::size_t places) { return key.hash & (places - 1); }
+std::size_t SlotIndexOf(const KeyHash& key, std::size_t places) { return key.hash & (places - 1); }
 
 }  // namespace
 
@@ -21,7 +22,7 @@ KeyRecordCache::EntryPtr KeyRecordCache::Find(const KeyHash& key, uint64_t versi
   Shard& shard = ShardOf(key);
   MutexLock lock(&shard.mutex);
   if (shard.entries.empty()) return nullptr;
-  const EntryPtr& entry = shard.entries[PlaceOf(key, shard.entries.size())];
+  const EntryPtr& entry = shard.entries[SlotIndexOf(key, shard.entries.size())];
   return entry != nullptr && entry->key == key && entry->version == version ? entry : nullptr;
 }
 
@@ -30,8 +31,8 @@ void KeyRecordCache::Add(Entry entry) {
   if (BytesOf(added) > shard_bytes_ / kLargestPart) return;
   Shard& shard = ShardOf(added->key);
   MutexLock lock(&shard.mutex);
-  if (shard.entries.empty()) shard.entries.resize(std::bit_ceil(shard_bytes_ / kUsualBytes));
-  Put(added, PlaceOf(added->key, shard.entries.size()), &shard);
+  if (shard.entries.empty()) shard.entries.resize(std::bit_ceil(shard_bytes_ / kTypicalEntryBytes));
+  Put(added, SlotIndexOf(added->key, shard.entries.size()), &shard);
   while (shard.bytes > shard_bytes_) {
     Put(nullptr, shard.next, &shard);
     shard.next = (shard.next + 1) % shard.entries.size();

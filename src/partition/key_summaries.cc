@@ -13,8 +13,8 @@ namespace {
 // A merge starts when this many consecutive segments have no summary.
 constexpr std::size_t kMinMergedSegments = 8;
 constexpr std::size_t kMaxMergedSegments = 32;
-// It also absorbs each older range that is at most this many times as large as its result so far.
-// So the sizes of the summaries grow geometrically.
+// A merge also includes the next older summary or segment if that covers at most this many times as
+// many segments as the inputs chosen so far. Summary sizes therefore grow geometrically.
 constexpr std::size_t kSummarySizeRatio = 4;
 constexpr std::size_t kMaxMergeInputs = 64;
 constexpr std::size_t kMergeStepEntries = 1 << 19;
@@ -23,8 +23,8 @@ bool IsMergeable(const KeyCoverage& coverage, const SegmentRange& range) {
   return range.summary != nullptr || coverage.segments[range.begin]->Keys()->is_prepared();
 }
 
-// The oldest run of segments without a summary that is long enough to merge, as indexes
-// [first, second) of coverage.ranges. Empty if there is none.
+// Finds the oldest sequence of segments without a summary that is long enough to merge. Returns it
+// as a half-open range of indexes into coverage.ranges, which is empty if there is none.
 std::pair<std::size_t, std::size_t> FindUncoveredRun(const KeyCoverage& coverage) {
   std::size_t begin = coverage.ranges.size();
   std::size_t end = begin;
@@ -38,11 +38,12 @@ std::pair<std::size_t, std::size_t> FindUncoveredRun(const KeyCoverage& coverage
   return {end - begin >= kMinMergedSegments ? begin : end, end};
 }
 
-// The inputs of the next merge. Empty if none is due.
+// Returns the inputs of the next merge, or an empty span if no merge is due.
 absl::Span<const SegmentRange> PlanMerge(const KeyCoverage& coverage) {
   const absl::Span<const SegmentRange> ranges = coverage.ranges;
   for (const SegmentRange& range : ranges) {
-    // Reclaims the space of entries whose segments were deleted or compacted.
+    // Rebuild a summary if at least half of its segments were deleted or compacted, to reclaim the
+    // space of their entries.
     if (range.summary != nullptr && 2 * range.size() <= range.summary->table().size()) {
       return {&range, 1};
     }
@@ -84,7 +85,7 @@ std::shared_ptr<const KeyCoverage> KeySummaries::Refresh(bool* reloaded) {
   if (!*reloaded) return coverage_;
   if (coverage_ != nullptr) {
     for (const SegmentRange& range : coverage_->ranges) {
-      // The file may have been replaced or deleted.
+      // Close the cached descriptor, because the summary file may have been replaced or deleted.
       if (range.summary != nullptr) files_->Forget(range.summary->path());
     }
   }
@@ -113,7 +114,8 @@ void KeySummaries::DropFilters(const KeyCoverage& next) {
   }
 }
 
-// The longest range that ends at `end` and that one summary covers, or else a single segment.
+// Loads the summary that is named after segments[end - 1], and returns the range of segments for
+// which it is valid. If there is no valid summary, the range contains only that segment.
 SegmentRange KeySummaries::LoadRange(const std::vector<std::shared_ptr<Segment>>& segments,
                                      std::size_t end) {
   const Segment::Place& newest = segments[end - 1]->place();
@@ -131,7 +133,8 @@ SegmentRange KeySummaries::LoadRange(const std::vector<std::shared_ptr<Segment>>
     --begin;
   }
   if (begin == end) return {end - 1, end};
-  // Reuses the object of an unchanged summary, whose filter may be in memory.
+  // If the summary is unchanged, keep the existing object, because its filter may already be in
+  // memory.
   const auto known = coverage_ != nullptr ? SummaryAt(*coverage_, (*summary)->path()) : nullptr;
   const bool is_same = known != nullptr && known->table() == (*summary)->table();
   return {begin, end, is_same ? known : *summary};
@@ -145,7 +148,8 @@ void KeySummaries::Reject(const KeySummary& summary, const absl::Status& error) 
 void KeySummaries::Exclude(const KeySummary& summary, const absl::Status& error) {
   MutexLock lock(&mutex_);
   is_stale_ = true;
-  // A file that a merge has deleted needs no entry, because it cannot be loaded again.
+  // Remember the summary as unusable, unless a merge has deleted its file and it cannot be loaded
+  // again anyway.
   const bool is_deleted =
       absl::IsNotFound(error) &&
       !files_->file_system()->OpenFile(summary.path(), FileSystem::Open::kReadOnly).ok();
@@ -171,7 +175,8 @@ bool KeySummaries::Merge() {
   const std::unique_ptr<KeySummaryBuilder> ended = std::move(builder_);
   if (const KeySummary* const failed = ended->failed_input()) {
     Exclude(*failed, done.status());
-    // Retrying after an I/O error could rebuild and reject the same summary endlessly.
+    // Retry only if the input was corrupt or missing. After an I/O error, a retry could rebuild and
+    // reject the same summary endlessly.
     if (IsDamage(done.status()) || absl::IsNotFound(done.status())) return true;
   }
   return (done.ok() && Install(*ended)) || segments_->version() != planned_version_;
@@ -186,7 +191,7 @@ bool KeySummaries::Install(const KeySummaryBuilder& built) {
   }
   bool reloaded = false;
   const std::shared_ptr<const KeyCoverage> coverage = Refresh(&reloaded);
-  // Listing the directory also finds files that a crash has left.
+  // Delete all summary files that are no longer in use, including any left by a crash.
   const std::string directory = ParentDirectory(built.path());
   const auto names = files_->file_system()->List(directory);
   for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {

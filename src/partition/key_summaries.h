@@ -1,11 +1,13 @@
-// The key summaries of one partition (format/key_summary_file.h): which segments each one covers,
-// and when they are merged. With them a lookup reads at most one page per summary instead of
-// searching every segment, and the number of summaries is logarithmic in the number of segments.
+// Manages the key summaries of one partition (format/key_summary_file.h): it tracks which segments
+// each summary covers, and decides when to merge them. With summaries, a key lookup reads at most
+// one page per summary instead of searching every segment. The number of summaries is logarithmic
+// in the number of segments.
 //
 // Invariants:
-// - A summary is used only for segments whose key indexes it was merged from, which is checked
-//   whenever the segments change. So any process may change segments and ignore the summaries.
-// - Summaries are optional. Lookups search the segments that no valid summary covers one by one.
+// - A summary is used for a segment only if it was built from that segment's current key index.
+//   This is checked whenever the segment list changes, so any process may change segments without
+//   updating the summaries.
+// - Summaries are optional. Segments that no valid summary covers are searched individually.
 #pragma once
 
 #include <cstdint>
@@ -27,13 +29,14 @@ namespace eventlog::inline v1::internal {
 struct KeyCoverage {
   uint64_t version = 0;                            // SegmentSet::version
   std::vector<std::shared_ptr<Segment>> segments;  // oldest first
-  std::vector<SegmentRange> ranges;                // of all segments but the last, newest first
+  // Partitions the rolled segments into ranges with at most one summary each, newest first.
+  std::vector<SegmentRange> ranges;
 };
 
 // Thread-safe. Lock order: merge_mutex_, mutex_, the lock of a key index or summary.
 class KeySummaries {
  public:
-  // `cache` may be null. `request_merge` asks for calls of Merge. It is called without a lock.
+  // `cache` may be null. `request_merge` schedules calls to Merge, and is called with no lock held.
   KeySummaries(FileCache* files, KeyIndexCache* cache, const SegmentSet* segments,
                std::function<void()> request_merge)
       : files_(files),
@@ -41,26 +44,29 @@ class KeySummaries {
         segments_(segments),
         request_merge_(std::move(request_merge)) {}
 
-  // The current snapshot. Reads files if the segments have changed since the last call.
+  // Returns the current snapshot. Reads files if the segments have changed since the last call.
   std::shared_ptr<const KeyCoverage> Coverage();
   // Stops using a summary that could not be read. Merge rebuilds it.
   void Reject(const KeySummary& summary, const absl::Status& error);
 
-  // For the writer. Performs one step of a merge, if one is due among the segments whose key
-  // indexes are prepared. Returns whether to call it again. After an error, such as a full disk,
-  // the merge is abandoned, and a later call restarts it.
+  // Performs one step of merging key indexes into a summary, if a merge is due. Only segments whose
+  // key indexes are already built are merged. Returns whether the caller should call again. After
+  // an error, such as a full disk, the merge is abandoned, and a later call restarts it. Only the
+  // process that writes the log may call this.
   bool Merge();
-  // Waits for a running step. Afterwards no file is written.
+  // Stops merging, and waits for a running Merge call. No file is written afterwards.
   void Stop();
 
  private:
   std::shared_ptr<const KeyCoverage> Refresh(bool* reloaded);
   SegmentRange LoadRange(const std::vector<std::shared_ptr<Segment>>& segments, std::size_t end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Frees the filters in coverage_ that `next` no longer needs.
+  // Evicts the cached key filters of the segments and summaries that the snapshot `next` no longer
+  // searches.
   void DropFilters(const KeyCoverage& next) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Exclude(const KeySummary& summary, const absl::Status& error);
-  // Starts to use a new summary and deletes those that it supersedes. False: it is unusable.
+  // Starts using a newly built summary, and deletes the summaries that it supersedes. Returns false
+  // if the new summary is unusable.
   bool Install(const KeySummaryBuilder& built);
 
   FileCache* const files_;
@@ -70,13 +76,15 @@ class KeySummaries {
 
   Mutex merge_mutex_;
   bool stopped_ ABSL_GUARDED_BY(merge_mutex_) = false;
-  std::unique_ptr<KeySummaryBuilder> builder_ ABSL_GUARDED_BY(merge_mutex_);  // null: no merge
-  uint64_t planned_version_ ABSL_GUARDED_BY(merge_mutex_) = 0;  // of the segments, for builder_
+  std::unique_ptr<KeySummaryBuilder> builder_ ABSL_GUARDED_BY(merge_mutex_);  // null when idle
+  // SegmentSet::version when builder_ was created.
+  uint64_t planned_version_ ABSL_GUARDED_BY(merge_mutex_) = 0;
 
   Mutex mutex_ ABSL_ACQUIRED_AFTER(merge_mutex_);
   std::shared_ptr<const KeyCoverage> coverage_ ABSL_GUARDED_BY(mutex_);
   bool is_stale_ ABSL_GUARDED_BY(mutex_) = true;
-  std::vector<uint64_t> rejected_ ABSL_GUARDED_BY(mutex_);  // table hashes
+  // The table_hash of each summary that could not be read and must not be used again.
+  std::vector<uint64_t> rejected_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

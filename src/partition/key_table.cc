@@ -6,11 +6,11 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kFirstPlaces = 64;
+constexpr std::size_t kInitialSlots = 64;
 
 }  // namespace
 
-std::size_t KeyTable::PlaceOf(uint64_t hash) const {
+std::size_t KeyTable::SlotIndexOf(uint64_t hash) const {
   const std::size_t mask = newest_.size() - 1;
   std::size_t place = static_cast<std::size_t>(hash) & mask;
   for (; newest_[place] != kFree; place = (place + 1) & mask) {
@@ -34,31 +34,31 @@ int64_t KeyTable::FirstFrom(int64_t offset) const {
 }
 
 void KeyTable::Add(uint64_t hash, int64_t offset, std::size_t position) {
-  if (4 * (used_places_ + 1) > 3 * newest_.size() || next_number_ - slot_base_ > UINT32_MAX) {
+  if (4 * (used_slots_ + 1) > 3 * newest_.size() || next_number_ - slot_base_ > UINT32_MAX) {
     Rehash();
   }
-  uint32_t* const newest = &newest_[PlaceOf(hash)];
+  uint32_t* const newest = &newest_[SlotIndexOf(hash)];
   const bool is_first = *newest == kFree;
   const uint32_t back = is_first ? 0 : static_cast<uint32_t>(next_number_ - NumberIn(*newest));
   if (chunks_.empty() || chunks_.back().size() == kChunkEntries) {
     chunks_.emplace_back().reserve(next_number_ == 0 ? 1 : kChunkEntries);
   }
   chunks_.back().push_back({hash, offset, back, static_cast<uint32_t>(position)});
-  if (is_first) ++used_places_;
+  if (is_first) ++used_slots_;
   *newest = SlotFor(next_number_++);
 }
 
-// Goes through the entries rather than the slots, which reads memory sequentially and needs no copy
-// of the old slots.
+// Rebuilds newest_ from the entries instead of the old slots. That reads memory sequentially, and
+// needs no copy of the old slots.
 void KeyTable::Rehash() {
   const auto hashes = static_cast<std::size_t>(std::count_if(
       newest_.begin(), newest_.end(), [this](uint32_t slot) { return IsHeld(NumberIn(slot)); }));
   newest_ = std::vector<uint32_t>();
-  newest_.resize(std::max(kFirstPlaces, std::bit_ceil(2 * (hashes + 1))), kFree);
+  newest_.resize(std::max(kInitialSlots, std::bit_ceil(2 * (hashes + 1))), kFree);
   slot_base_ = first_number_ - kFirstSlot;
-  used_places_ = hashes;
+  used_slots_ = hashes;
   for (int64_t number = first_number_; number < next_number_; ++number) {
-    newest_[PlaceOf(At(number).hash)] = SlotFor(number);
+    newest_[SlotIndexOf(At(number).hash)] = SlotFor(number);
   }
 }
 
@@ -72,7 +72,7 @@ void KeyTable::AddAll(const KeyTable& newer) {
 void KeyTable::TruncateTo(int64_t end) {
   for (const int64_t kept_end = FirstFrom(end); next_number_ > kept_end; --next_number_) {
     const int64_t last = next_number_ - 1;
-    newest_[PlaceOf(At(last).hash)] = SlotFor(Previous(last));
+    newest_[SlotIndexOf(At(last).hash)] = SlotFor(Previous(last));
     chunks_.back().pop_back();
     if (chunks_.back().empty()) chunks_.pop_back();
   }

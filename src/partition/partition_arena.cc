@@ -1,6 +1,6 @@
-// Gets chunks of the arena for appends with `process` durability. Records there are safe without
-// the journal and visible immediately. Space in the segment is reserved before a chunk is used, so
-// its records can always be written there.
+// Acquires arena chunks for appends with `process` durability. Records in a chunk survive a process
+// crash without the journal and are visible immediately. Segment space is reserved before a chunk
+// is used, so its records can always be written to the segment.
 #include <algorithm>
 #include <utility>
 
@@ -24,7 +24,7 @@ std::unique_ptr<ArenaChunk> Partition::BeginChunk(int64_t base_timestamp_ms) {
 absl::StatusOr<bool> Partition::GetChunk() {
   for (const bool first : {true, false}) {
     EVENTLOG_ASSIGN_OR_RETURN(const ChunkSearch found, PrepareChunk());
-    if (found != ChunkSearch::kNoneFree) return found == ChunkSearch::kLookAgain;
+    if (found != ChunkSearch::kNoneFree) return found == ChunkSearch::kRetry;
     if (!first) break;
     const std::shared_ptr<ArenaUser> longest = environment_.arena->LongestUser();
     if (longest == nullptr || !longest->SpillChunks().ok()) break;
@@ -37,8 +37,9 @@ absl::StatusOr<Partition::ChunkSearch> Partition::PrepareChunk() {
   MutexLock segment_lock(&segment_mutex_);
   {
     MutexLock lock(&mutex_);
-    // Another thread was faster, or there are records now that must become visible first.
-    if (deleted_ || spare_chunk_ != nullptr || !MayAppendVisible(0)) return ChunkSearch::kLookAgain;
+    // Make the caller retry if another thread has already acquired a chunk, or if earlier records
+    // are still waiting to become visible.
+    if (deleted_ || spare_chunk_ != nullptr || !MayAppendVisible(0)) return ChunkSearch::kRetry;
   }
   absl::Status status = WriteBeforeChunk();
   if (!status.ok() && !IsRefusal(status)) return status;
@@ -49,10 +50,11 @@ absl::StatusOr<Partition::ChunkSearch> Partition::PrepareChunk() {
   EVENTLOG_RETURN_IF_ERROR(status);
   MutexLock lock(&mutex_);
   if (!deleted_) spare_chunk_ = std::move(chunk);
-  return ChunkSearch::kLookAgain;
+  return ChunkSearch::kRetry;
 }
 
-// Writes closed batches if they are worth a write. If chunks are scarce, writes the open batch too.
+// Writes the closed batches to the segment before a new chunk is acquired. If arena chunks are
+// scarce, also closes and writes the open batch.
 absl::Status Partition::WriteBeforeChunk() {
   {
     MutexLock lock(&mutex_);

@@ -7,12 +7,14 @@
 
 namespace eventlog::inline v1::internal {
 
-// When an append is acknowledged. Two values are for all partitions of a log. kMemory, for memory
-// logs: immediately, without the journal. kReplicas, for logs that have replicas: when its journal
-// group was written, which happens after all replicas have it.
+// When an append is acknowledged. kDisk and kProcess follow the topic's durability. The other two
+// values apply to all partitions of a log:
+// - kMemory, for memory logs: immediately, without the journal.
+// - kReplicas, for replicated logs: when the append's journal group is written, which happens after
+//   all replicas have received it.
 enum class Acknowledgement { kDisk, kProcess, kMemory, kReplicas };
 
-// Where the records of a log are.
+// Where a log stores its records.
 enum class LogKind { kDisk, kMemory, kReplicated };
 
 struct PartitionConfig {

@@ -1,4 +1,5 @@
-// Takes batches as another replica has stored them, for a follower that lacks many.
+// Appends batches that were read from another replica's segments, so that a lagging follower can
+// catch up.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +10,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// The part of a batch from `offset` on, with its records in `*buffer`.
+// Returns a new batch with the records of `whole` at and above `offset`. The result points into
+// `*buffer`.
 absl::StatusOr<SealedBatch> BatchFrom(int64_t offset, const BatchHeader& whole,
                                       std::string_view body, uint64_t seed, std::string* buffer) {
   std::string unpacked;
@@ -64,19 +66,21 @@ absl::Status Partition::AppendStored(std::string_view batches) {
   EVENTLOG_RETURN_IF_ERROR(SealAll());
   const uint64_t seed = name_.identity.Seed();
   std::vector<SealedBatch> sealed;
-  std::string buffer;  // of the first batch, of which the partition may have a part
+  std::string buffer;  // for the first batch, which may overlap existing records
   int64_t end = high_watermark();
   int64_t bytes = 0;
   for (std::string_view left = batches; !left.empty();) {
     EVENTLOG_ASSIGN_OR_RETURN(const BatchHeader header, DecodeBatchHeader(left, seed));
     if (left.size() < static_cast<std::size_t>(header.batch_bytes())) {
-      return Corrupt("stored batches", "cut short");
+      return Corrupt("batches from another replica", "the last one is truncated");
     }
     const std::string_view body = left.substr(kBatchHeaderBytes, header.body_bytes);
     EVENTLOG_RETURN_IF_ERROR(VerifyBatchBody(header, body, seed));
     left.remove_prefix(static_cast<std::size_t>(header.batch_bytes()));
     if (header.next_offset() <= end) continue;
-    if (header.base_offset > end) return Corrupt("stored batches", "offsets are missing");
+    if (header.base_offset > end) {
+      return Corrupt("batches from another replica", "offsets are missing");
+    }
     if (header.base_offset == end) {
       sealed.push_back(SealStoredBody(header, body, seed));
     } else {
@@ -101,10 +105,10 @@ absl::Status Partition::WriteStored(const std::vector<SealedBatch>& batches, int
   has_file_ = true;
   newest_append_ms_ = std::max(newest_append_ms_, now_ms);
   atomic_.bypassed = true;
-  keys_.reset();  // it does not know the keys of these records
+  keys_.reset();  // rebuild the key table later, because it lacks these records
   journaled_end_ = batches.back().header.next_offset();
   ends_.SetLogEnd(journaled_end_);
-  ends_.Show(journaled_end_, &wakeups);
+  ends_.Publish(journaled_end_, &wakeups);
   return absl::OkStatus();
 }
 

@@ -1,8 +1,9 @@
-// The offsets at which a partition begins and ends, and the readers that wait for new records:
+// A partition's start and end offsets, and the readers that wait for new records:
 //
 //   log start <= high watermark <= log end
 //
-// They change under the partition's lock. The first two can also be read without it.
+// The offsets are modified under the partition's lock. The log start offset and the high watermark
+// can be read without it.
 #pragma once
 
 #include <atomic>
@@ -16,7 +17,7 @@ namespace eventlog::inline v1::internal {
 
 class PartitionEnds {
  public:
-  // `mutex`: the partition's lock.
+  // `mutex` is the partition's lock.
   explicit PartitionEnds(Mutex* mutex) : waiters_(mutex) {}
 
   int64_t log_start() const { return log_start_.load(std::memory_order_acquire); }
@@ -24,9 +25,9 @@ class PartitionEnds {
   const std::atomic<int64_t>* shared_high_watermark() const { return &high_watermark_; }
   WaitSet* waiters() { return &waiters_; }
 
-  // --- under the partition's lock
+  // --- methods that require the partition's lock
   int64_t log_end() const { return log_end_; }
-  // Starts with the records from `log_start` to `end`, which are all visible.
+  // Resets the offsets so that all records from `log_start` to `end` are visible.
   void Restart(int64_t log_start, int64_t end) {
     EVENTLOG_ASSERT(0 <= log_start && log_start <= end);
     log_end_ = end;
@@ -41,21 +42,21 @@ class PartitionEnds {
     EVENTLOG_ASSERT(high_watermark() <= offset);
     log_end_ = offset;
   }
-  // Makes the records below `offset` visible and wakes the waiting readers. None is missed: a
-  // reader that saw the old value takes the partition's lock to register and then looks again.
-  void Show(int64_t offset, Wakeups* wakeups) {
+  // Makes the records below `offset` visible and wakes the waiting readers. No wakeup is lost: a
+  // reader that saw the old value registers under the partition's lock and then checks again.
+  void Publish(int64_t offset, Wakeups* wakeups) {
     EVENTLOG_ASSERT(high_watermark() <= offset && offset <= log_end_);
-    Publish(offset, wakeups);
+    StoreAndNotify(offset, wakeups);
   }
-  // Makes the records from `first_offset` to the log end visible, which are safe immediately. All
-  // records before them must be visible already.
-  void ShowAppended(int64_t first_offset, Wakeups* wakeups) {
+  // Publishes the records from `first_offset` to the log end, which are acknowledged immediately.
+  // All earlier records must already be visible.
+  void PublishAppended(int64_t first_offset, Wakeups* wakeups) {
     EVENTLOG_ASSERT(high_watermark() == first_offset);
-    Publish(log_end_, wakeups);
+    StoreAndNotify(log_end_, wakeups);
   }
 
  private:
-  void Publish(int64_t offset, Wakeups* wakeups) {
+  void StoreAndNotify(int64_t offset, Wakeups* wakeups) {
     high_watermark_.store(offset, std::memory_order_release);
     waiters_.NotifyLocked(wakeups);
   }

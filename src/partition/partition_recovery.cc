@@ -62,8 +62,8 @@ class Recovery final : public PartitionRecovery {
   void NoteTransaction(const StoredBatch& batch);
   absl::Status CheckNotNewer(const FoundSegment& found);
   absl::Status ReplayFrames();
-  absl::Status JudgeEnd();
-  absl::Status CutFiles();
+  absl::Status CheckDurableEnd();
+  absl::Status TruncateFiles();
   std::vector<const JournalFrame*> FramesInOrder() const;
   bool MustRenameLast() const;
   absl::Status MakeLastFilePlain();
@@ -74,10 +74,10 @@ class Recovery final : public PartitionRecovery {
   bool IsBeforeCheckpoint(const FoundSegment& found) const {
     return start_.segment_base_offset >= 0 && found.name.base_offset < start_.segment_base_offset;
   }
-  // Whether the file must be read from the device and not from the page cache. The part that the
-  // checkpoint covers was synced before the checkpoint was written, so it is on the device. For
-  // everything else only the device can tell.
-  bool IsToBeRead(const FoundSegment& found) const {
+  // Whether the file must be read from the device rather than the page cache. Data that the
+  // checkpoint covers was synced, so the page cache can be trusted for it. For newer data, the page
+  // cache may differ from the device after a failed fsync (R20).
+  bool MustReadFromDevice(const FoundSegment& found) const {
     const bool covered =
         IsBeforeCheckpoint(found) ||
         (found.name.base_offset == start_.segment_base_offset && found.bytes <= start_.position);
@@ -89,15 +89,15 @@ class Recovery final : public PartitionRecovery {
   PartitionCheckpoint start_;
   PartitionRecoveryResult result_;
   std::vector<FoundSegment> found_;
-  std::size_t good_ = 0;                // found_[0, good_) are kept
-  int64_t segment_end_ = 0;             // the offset where the segments end
-  absl::Status hole_;                   // why the scan ended, unless the data simply ended there
-  Tail replayed_;                       // the records that journal and arena add
-  int64_t merged_end_ = 0;              // where these end
+  std::size_t good_ = 0;     // found_[0, good_) are kept
+  int64_t segment_end_ = 0;  // the offset where the segments end
+  absl::Status hole_;        // why the segment scan stopped; OK at the normal end of the data
+  Tail replayed_;            // records replayed from the journal and the arena
+  int64_t merged_end_ = 0;   // the end offset after the replay
   std::vector<SegmentName> leftovers_;  // segments whose removal was interrupted
-  std::vector<std::string> strays_;     // other files that have no meaning any more
-  bool only_held_place_ = false;        // there was no segment but a placeholder for one
-  bool changed_ = false;  // files were cut or removed, or are newer than the checkpoint
+  std::vector<std::string> strays_;     // other obsolete files
+  bool only_placeholder_ = false;       // only a placeholder existed, and no segment
+  bool changed_ = false;  // files were truncated or removed, or are newer than the checkpoint
 };
 
 absl::Status Recovery::ListSegments() {
@@ -122,12 +122,13 @@ absl::Status Recovery::ListSegments() {
     found.name = *segment;
     EVENTLOG_ASSIGN_OR_RETURN(auto file, input_.files->Open(PathOf(found)));
     EVENTLOG_ASSIGN_OR_RETURN(found.bytes, file->Size());
-    if (IsToBeRead(found)) EVENTLOG_RETURN_IF_ERROR(file->DropCache());
+    if (MustReadFromDevice(found)) EVENTLOG_RETURN_IF_ERROR(file->DropCache());
     found_.push_back(found);
   }
-  only_held_place_ = found_.empty() && leftovers_.empty() && !strays_.empty();
+  only_placeholder_ = found_.empty() && leftovers_.empty() && !strays_.empty();
   for (std::size_t i = 0; i < found_.size(); ++i) {
-    // A file without a complete header has no batches. Readers then get an error.
+    // Treat a file that is shorter than its header as having no batches. Reading its offsets later
+    // returns an error.
     found_[i].end_position = std::max(found_[i].bytes, kSegmentHeaderBytes);
     found_[i].next_offset = i + 1 < found_.size() ? found_[i + 1].name.base_offset : 0;
   }
@@ -141,9 +142,9 @@ absl::Status Recovery::RemoveSegment(const SegmentName& segment) {
       ->Remove();
 }
 
-// The records in these files were deleted (R12) or are in a replacement (R21), but a crash may have
-// left or brought back the files. One that stays is in nobody's way, and the next recovery finds it
-// again.
+// Removes obsolete files that a crash has left: segments whose records were deleted (R12) or
+// compacted into another segment (R21), orphaned indexes and temporary files. A file that cannot be
+// removed is harmless, and the next recovery retries.
 absl::Status Recovery::RemoveLeftovers() {
   absl::Status removed;
   for (const SegmentName& segment : leftovers_) removed.Update(RemoveSegment(segment));
@@ -164,20 +165,21 @@ absl::Status Recovery::CheckCheckpointedFile() {
   const std::string path = SegmentPath(input_.name.directory, start_.segment_base_offset);
   if (named == found_.end()) {
     return MakeError(ErrorReason::kDurableDataMissing,
-                     fmt::format("{}: the segment that the checkpoint names is missing (offsets "
-                                 "below {} are proven durable)",
+                     fmt::format("{}: the segment that the checkpoint references is missing "
+                                 "(offsets below {} had been fsynced)",
                                  path, start_.end_offset));
   }
   if (named->bytes < start_.position) {
-    return MakeError(
-        ErrorReason::kDurableDataMissing,
-        fmt::format("{}: {} bytes long, but {} bytes (offsets below {}) are proven durable", path,
-                    named->bytes, start_.position, start_.end_offset));
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     fmt::format("{}: the file has {} bytes, but the checkpoint records that {} "
+                                 "bytes (offsets below {}) had been fsynced",
+                                 path, named->bytes, start_.position, start_.end_offset));
   }
   return absl::OkStatus();
 }
 
-// nullopt: the file is corrupt or unreadable, which a reader of its records reports.
+// Returns the end offset of a rolled segment, or nullopt if the file is corrupt or unreadable. That
+// error is reported later, when its records are read.
 std::optional<int64_t> Recovery::EndOffsetOf(const FoundSegment& found) const {
   if (found.name.is_replacement()) return found.name.end_offset;
   const auto file = input_.files->Open(PathOf(found));
@@ -188,26 +190,26 @@ std::optional<int64_t> Recovery::EndOffsetOf(const FoundSegment& found) const {
                        indexed.value_or(kSegmentHeaderBytes), found.bytes);
 }
 
-// The segments up to the checkpointed one must cover all offsets from the log start on.
+// Checks that no segment is missing between the log start offset and the checkpointed segment.
 absl::Status Recovery::CheckNoneMissing() const {
   std::optional<int64_t> expected = start_.log_start_offset;
   for (const FoundSegment& found : found_) {
     if (found.name.base_offset > start_.segment_base_offset) break;
     if (expected.has_value() && *expected < found.name.base_offset) {
-      return MakeError(
-          ErrorReason::kDurableDataMissing,
-          fmt::format("{}: the segment with offsets {} to {} is missing; copy it from a backup, "
-                      "or recover with mode skip",
-                      SegmentPath(input_.name.directory, *expected), *expected,
-                      found.name.base_offset - 1));
+      return MakeError(ErrorReason::kDurableDataMissing,
+                       fmt::format("{}: the segment with offsets {} to {} is missing; copy it from "
+                                   "a backup, or run `eventlog recover --mode skip` "
+                                   "to continue without these records",
+                                   SegmentPath(input_.name.directory, *expected), *expected,
+                                   found.name.base_offset - 1));
     }
     if (IsBeforeCheckpoint(found)) expected = EndOffsetOf(found);
   }
   return absl::OkStatus();
 }
 
-// Scans one file after another, from the checkpointed position to the first hole. A hole is an
-// invalid batch, unless the next file continues at exactly this offset.
+// Scans the segments in order, starting at the checkpointed position. Stops at the first invalid
+// batch, unless the next segment begins at exactly that offset.
 absl::Status Recovery::ScanSegments() {
   segment_end_ = start_.end_offset;
   for (FoundSegment& found : found_) {
@@ -225,8 +227,9 @@ absl::Status Recovery::ScanSegments() {
   return absl::OkStatus();
 }
 
-// A file that does not continue the log is what a crash left, and is removed. But when a later
-// opening wrote it, somebody copied older files over a newer log.
+// Checks a segment that does not continue the previous ones. Normally it was left by a crash, and
+// is removed. But if it has a higher leader epoch than the checkpoint, files from an older copy
+// were copied over a newer log, which is an error.
 absl::Status Recovery::CheckNotNewer(const FoundSegment& found) {
   EVENTLOG_ASSIGN_OR_RETURN(auto file, input_.files->Open(PathOf(found)));
   EVENTLOG_ASSIGN_OR_RETURN(
@@ -234,10 +237,11 @@ absl::Status Recovery::CheckNotNewer(const FoundSegment& found) {
       ScanSegment(file.get(), PathOf(found), input_.name.identity.Seed(), kSegmentHeaderBytes,
                   found.name.base_offset, input_.leader_epoch, /*allow_gaps=*/false));
   if (!scan.newer_epoch) return absl::OkStatus();
-  return Annotate(scan.stopped, "the checkpoint is older than its log");
+  return Annotate(scan.stopped, "the checkpoint is older than its log's segments");
 }
 
-// False: the file does not continue where the segments before it end.
+// Scans one segment. Returns false if it has an invalid header or does not start at the end offset
+// of the previous segment.
 absl::StatusOr<bool> Recovery::ScanOne(FoundSegment* found) {
   const int64_t base_offset = found->name.base_offset;
   const bool checkpointed = base_offset == start_.segment_base_offset;
@@ -250,7 +254,8 @@ absl::StatusOr<bool> Recovery::ScanOne(FoundSegment* found) {
   }
   EVENTLOG_ASSIGN_OR_RETURN(auto file, input_.files->Open(PathOf(*found)));
   if (!checkpointed) {
-    changed_ = true;  // the checkpoint does not cover the file, so it and its name must be synced
+    // The checkpoint does not cover this file, so the file and its directory entry must be synced.
+    changed_ = true;
     if (base_offset != segment_end_) return false;
     auto header = ReadSegmentHeader(file.get());
     if (!header.ok() && !absl::IsDataLoss(header.status())) return header.status();
@@ -273,9 +278,10 @@ absl::StatusOr<bool> Recovery::ScanOne(FoundSegment* found) {
                                 },
                                 /*needs_records=*/false));
   if (scan.newer_format) return scan.stopped;
-  // The checkpoint with an epoch is durable before the first batch of that epoch is written.
+  // The writer makes a checkpoint with a new leader epoch before it writes batches with that epoch.
+  // A batch with a higher epoch therefore means that the checkpoint is outdated.
   if (scan.newer_epoch) {
-    return Annotate(scan.stopped, "the checkpoint is older than its log");
+    return Annotate(scan.stopped, "the checkpoint is older than its log's segments");
   }
   hole_ = scan.stopped;
   changed_ = changed_ || scan.end_position > position;
@@ -287,8 +293,8 @@ absl::StatusOr<bool> Recovery::ScanOne(FoundSegment* found) {
   return true;
 }
 
-// A repair changes up to where the segments are known to be good. So the checkpoint's transactions
-// belong to another position.
+// Rebuilds the transaction state from the segments after a repair. The state in the checkpoint no
+// longer applies, because the repair may have changed the offset from which recovery continues.
 absl::Status Recovery::FindTransactions() {
   start_.transactions = {};
   for (const FoundSegment& found : found_) {
@@ -320,8 +326,9 @@ std::vector<const JournalFrame*> Recovery::FramesInOrder() const {
   return frames;
 }
 
-// Frames and chunks may overlap. They have the same records there, because within a generation an
-// offset is not used again once its record was journaled or published in the arena.
+// Replays the records of the journal and the arena that follow the segments. Journal frames and
+// arena chunks may overlap. The overlapping records are identical, because an offset whose record
+// was journaled or published in the arena is never reused within a generation.
 absl::Status Recovery::ReplayFrames() {
   merged_end_ = segment_end_;
   for (const JournalFrame* frame : FramesInOrder()) {
@@ -331,7 +338,8 @@ absl::Status Recovery::ReplayFrames() {
       result_.notes.push_back(fmt::format("{}: offsets {} to {} are lost", input_.name.directory,
                                           merged_end_, frame->first_offset - 1));
       merged_end_ = frame->first_offset;
-      replayed_.CloseOpenBatch();  // a batch cannot have gaps; a filler goes in between
+      // Start a new batch. The lost offsets are later covered by an empty filler batch.
+      replayed_.CloseOpenBatch();
     }
     const auto records = ReplayFrame(*frame, merged_end_, frame->end_offset(),
                                      input_.config.batch_bytes, input_.now_ms, &replayed_);
@@ -349,9 +357,10 @@ absl::Status Recovery::ReplayFrames() {
   return absl::OkStatus();
 }
 
-// Fails when records are missing that are proven durable: by the checkpoint, or by a `disk` frame,
-// which starts only where everything before it was journaled or durable (R6).
-absl::Status Recovery::JudgeEnd() {
+// Fails if the recovered end offset is below an offset that is known to have been durable. The
+// checkpoint records one such offset. The first offset of each `disk` journal frame is another,
+// because all earlier records were journaled or durable when the frame was written (R6).
+absl::Status Recovery::CheckDurableEnd() {
   int64_t proven = start_.end_offset;
   if (input_.config.acknowledgement == Acknowledgement::kDisk) {
     for (const JournalFrame* frame : input_.frames) proven = std::max(proven, frame->first_offset);
@@ -372,9 +381,9 @@ absl::Status Recovery::JudgeEnd() {
   return absl::OkStatus();
 }
 
-// Removes everything after the last valid byte. Otherwise old batches could follow new ones and
-// look valid.
-absl::Status Recovery::CutFiles() {
+// Removes all data after the last valid batch. Otherwise, old batches could end up directly after
+// newly written ones, and a later recovery would take them as valid.
+absl::Status Recovery::TruncateFiles() {
   const absl::Status removed = RemoveLeftovers();
   if (MustRenameLast()) EVENTLOG_RETURN_IF_ERROR(removed);
   for (std::size_t i = good_; i < found_.size(); ++i) {
@@ -392,8 +401,9 @@ absl::Status Recovery::CutFiles() {
   return MakeLastFilePlain();
 }
 
-// The last file takes the next batches, so its name must not say where it ends. It is a replacement
-// only when a repair has removed everything after it.
+// Whether the last remaining segment is a compacted one, which happens only if a repair has removed
+// all later segments. It must then be renamed: it will receive new batches, so its name must not
+// contain an end offset.
 bool Recovery::MustRenameLast() const {
   return good_ > 0 && found_[good_ - 1].name.is_replacement();
 }
@@ -404,10 +414,11 @@ absl::Status Recovery::MakeLastFilePlain() {
   const std::string path = PathOf(found_.back());
   found_.back().name = replacement.base_offset;
   input_.files->Forget(path);
-  // Under the plain name it replaces nothing, so the files that it has replaced must be gone.
+  // Recovery ignores the segments that this one replaced only because of its compacted name (R21).
+  // So make their removal durable before renaming it.
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(input_.name.directory));
   EVENTLOG_RETURN_IF_ERROR(DurableRename(file_system_, path, PathOf(found_.back())));
-  return RemoveSegment(replacement);  // its indexes
+  return RemoveSegment(replacement);  // remove the index files with the old name
 }
 
 absl::Status Recovery::WriteReplayed() {
@@ -434,7 +445,7 @@ absl::Status Recovery::WriteReplayed() {
         AppendBatch(&segments, *batch, input_.config, input_.name.identity.Seed(), input_.now_ms));
     offset = batch->end_offset();
   }
-  EVENTLOG_RETURN_IF_ERROR(segments.SyncAndCut());
+  EVENTLOG_RETURN_IF_ERROR(segments.SyncAndTrim());
   if (changed_) {
     EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(input_.name.directory));
   }
@@ -445,8 +456,8 @@ absl::Status Recovery::WriteReplayed() {
   result_.checkpoint.partition = input_.name.identity.partition;
   result_.checkpoint.log_start_offset = result_.partition.log_start_offset;
   result_.checkpoint.end_offset = merged_end_;
-  // The log's time restarts from the wall clock, which may have been set back meanwhile. So the
-  // stored time is limited to now.
+  // The log's clock restarts from the wall clock, which may have been set back. So cap the stored
+  // append time at the current time.
   const bool known = start_.newest_append_ms > 0 && merged_end_ <= start_.end_offset;
   result_.partition.newest_append_ms =
       known ? std::min(start_.newest_append_ms, input_.now_ms) : input_.now_ms;
@@ -475,13 +486,14 @@ absl::Status Recovery::Examine() {
   EVENTLOG_RETURN_IF_ERROR(CheckNoneMissing());
   EVENTLOG_RETURN_IF_ERROR(ScanSegments());
   EVENTLOG_RETURN_IF_ERROR(ReplayFrames());
-  return JudgeEnd();
+  return CheckDurableEnd();
 }
 
 absl::StatusOr<PartitionRecoveryResult> Recovery::Finish() {
-  EVENTLOG_RETURN_IF_ERROR(CutFiles());
+  EVENTLOG_RETURN_IF_ERROR(TruncateFiles());
   EVENTLOG_RETURN_IF_ERROR(WriteReplayed());
-  if (only_held_place_ && result_.partition.segments.empty()) {  // it takes an inode too
+  // Remove the empty partition directory too, to free its inode.
+  if (only_placeholder_ && result_.partition.segments.empty()) {
     file_system_->Remove(input_.name.directory).IgnoreError();
   }
   return std::move(result_);

@@ -1,7 +1,8 @@
-// Recovers one partition (rules R15, R16). Scans its segments from the checkpointed position to the
-// first hole, then adds records of the journal and the arena as long as they continue there. Only
-// the resulting end is compared with what is proven durable. Data after it is removed, before
-// anything new can be written there.
+// Recovers one partition (R15, R16). Scans its segments from the checkpointed position to the first
+// missing or invalid batch (a "hole"), then replays the records that follow without a gap from the
+// journal and the arena. Recovery fails only if the resulting end offset is below the offset that
+// is known to have been durable. Any data beyond the resulting end is removed before new records
+// are written.
 #pragma once
 
 #include <cstdint>
@@ -26,11 +27,13 @@ struct PartitionRecoveryInput {
   PartitionName name = {};
   PartitionConfig config = {};
   PartitionCheckpoint checkpoint = {};           // default values when the checkpoint has no entry
-  std::vector<const JournalFrame*> frames = {};  // of this partition, in order
-  std::vector<const JournalFrame*> lost_frames = {};  // these only prove what there was
-  std::vector<const JournalFrame*> chunks = {};  // of this partition in the arena, in any order
-  std::vector<const ArenaContents::Damaged*> damaged_chunks = {};  // of this partition
-  int32_t leader_epoch = 0;  // of the checkpoint; no valid batch has a higher one
+  std::vector<const JournalFrame*> frames = {};  // this partition's journal frames, in order
+  // Frames that the recovery mode discards. They are used only to report the lost offsets.
+  std::vector<const JournalFrame*> lost_frames = {};
+  std::vector<const JournalFrame*> chunks = {};  // this partition's arena chunks, unordered
+  // This partition's arena chunks that failed verification.
+  std::vector<const ArenaContents::Damaged*> damaged_chunks = {};
+  int32_t leader_epoch = 0;  // the checkpoint's epoch; no valid batch has a higher one
   RecoveryMode mode = RecoveryMode::kRefuse;
   int64_t now_ms = 0;
 };
@@ -39,28 +42,32 @@ struct PartitionRecoveryResult {
   RecoveredPartition partition;
   PartitionCheckpoint checkpoint;  // the entry for the next checkpoint
   int64_t records_replayed = 0;    // from the journal and the arena
-  int64_t bytes_cut = 0;           // bytes that were cut off files
-  // One line for people for each repair of damage, which may have taken acknowledged records.
+  int64_t bytes_cut = 0;           // bytes truncated from files
+  // One human-readable line per repair. A repair may have dropped acknowledged records.
   std::vector<std::string> notes = {};
 };
 
-// Recovers a partition in two steps, so that no partition is changed when another one is refused.
+// Recovers a partition in two steps. The caller examines all partitions before it finishes any, so
+// that no files are modified if one partition is corrupt.
 class PartitionRecovery {
  public:
   virtual ~PartitionRecovery() = default;
-  // Finds out what the partition has. Call it once. Changes nothing, except in the modes that
-  // repair. DataLoss (kDurableDataMissing, kCorruptData): records that were proven durable are
-  // missing, or the files are newer than the checkpoint; the message has the file, offsets and
-  // bytes. Unimplemented (kNewerFormat). ResourceExhausted: nothing is lost; try again with more
-  // space.
+  // Determines the partition's contents. Call it only once. Modifies no files, except in the repair
+  // modes.
+  // - DataLoss (kDurableDataMissing, kCorruptData): records that were known to be durable are
+  //   missing, or the files are newer than the checkpoint. The message includes the file, offsets
+  //   and byte position.
+  // - Unimplemented (kNewerFormat).
+  // - ResourceExhausted: nothing is lost; retry after freeing space.
   virtual absl::Status Examine() = 0;
-  // Cuts and writes the segments. Call it once, after Examine. ResourceExhausted as above.
+  // Truncates the segments and writes the replayed records to them. Call it once, after Examine.
+  // After ResourceExhausted, nothing is lost; retry after freeing space.
   virtual absl::StatusOr<PartitionRecoveryResult> Finish() = 0;
 };
 
 std::unique_ptr<PartitionRecovery> NewPartitionRecovery(PartitionRecoveryInput input);
 
-// Does both steps.
+// Runs Examine and Finish.
 absl::StatusOr<PartitionRecoveryResult> RecoverPartition(const PartitionRecoveryInput& input);
 
 }  // namespace eventlog::inline v1::internal

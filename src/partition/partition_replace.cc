@@ -1,4 +1,4 @@
-// Puts compacted segments in the place of others (R21).
+// Replaces segments with their compacted versions (R21).
 #include <algorithm>
 
 #include "partition/partition.h"
@@ -13,7 +13,7 @@ bool Partition::NoteCheckpoint(const PartitionCheckpoint& durable) {
 std::vector<std::shared_ptr<Segment>> Partition::ReplaceableSegments() const {
   std::vector<std::shared_ptr<Segment>> segments = segments_.segments();
   if (segments.empty()) return segments;
-  // A log in memory has no checkpoint. Its last segment takes new batches.
+  // A memory log has no checkpoint, so all segments except the active one are replaceable.
   const int64_t end = acknowledgement_.load(std::memory_order_acquire) == Acknowledgement::kMemory
                           ? segments.back()->base_offset()
                           : checkpointed_segment_.load(std::memory_order_acquire);
@@ -31,14 +31,15 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
     if (!replaced.ok()) return SegmentFailed(replaced);
   }
   {
-    // The newest record of a key may be gone: a tombstone, or one that was aborted.
+    // Discard the key table if it covers the replaced segments. Compaction may have removed a key's
+    // newest record, if that was a tombstone or belonged to an aborted transaction.
     MutexLock lock(&mutex_);
     const bool has_old = keys_ != nullptr &&
                          (!keys_->is_complete || keys_->table.begin() < old.back()->next_offset());
     if (has_old) keys_.reset();
   }
-  // Without the lock, because deleting a large file takes long. A file that cannot be deleted
-  // is ignored; RemoveBelowLogStart or the next recovery deletes it.
+  // Delete without the lock, because deleting a large file is slow. If a file cannot be deleted,
+  // RemoveBelowLogStart or the next recovery retries.
   std::vector<std::shared_ptr<Segment>> left;
   for (const auto& segment : old) {
     if (!segment->Remove().ok()) left.push_back(segment);

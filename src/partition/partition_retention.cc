@@ -1,4 +1,5 @@
-// Deletes the oldest records. The log start is durable before the files below it are removed (R12).
+// Deletes the oldest records. The log start offset is durable before the files below it are removed
+// (R12).
 #include "fmt/format.h"
 #include "partition/partition.h"
 
@@ -6,7 +7,8 @@ namespace eventlog::inline v1::internal {
 
 RetentionView Partition::retention_view() const {
   RetentionView view;
-  // Copy the segments first. A segment that is begun afterwards has only newer records.
+  // Copy the segment list before reading the offsets. A segment that is created in between contains
+  // only newer records.
   view.segments = segments_.segments();
   MutexLock lock(&mutex_);
   view.log_start = ends_.log_start();
@@ -22,9 +24,9 @@ void Partition::SetLogStart(int64_t offset) {
   transactions_.ForgetBelow(offset);
 }
 
-// Call it when segments were removed. If none is left, newer records need another file, for which
-// there is an inode now.
-void Partition::KeepPlace() {
+// Creates a placeholder file if all segments were removed but the tail still has records. Call it
+// right after removing segments, when an inode has just been freed.
+void Partition::RestorePlaceholder() {
   MutexLock segment_lock(&segment_mutex_);
   if (!segments_.segments().empty()) return;
   {
@@ -32,7 +34,7 @@ void Partition::KeepPlace() {
     has_file_ = !tail_.empty();
     if (!has_file_) return;
   }
-  segments_.HoldPlace().IgnoreError();
+  segments_.EnsureSegmentFile().IgnoreError();
 }
 
 absl::Status Partition::RemoveBelowLogStart() {
@@ -45,22 +47,23 @@ absl::Status Partition::RemoveBelowLogStart() {
   }
   for (;;) {
     int64_t removed_bytes = 0;
-    MutexLock segment_lock(&segment_mutex_);  // for each file, so that appends can go on in between
+    // Lock once per file, so that appends can proceed between the removals.
+    MutexLock segment_lock(&segment_mutex_);
     const absl::Status removed = segments_.RemoveOldestBelow(log_start_offset(), &removed_bytes);
-    status.Update(removed);  // one file that stays keeps no other
+    status.Update(removed);  // a failure does not stop the other removals
     if (removed.ok() && removed_bytes == 0) break;
     bytes += removed_bytes;
     count += removed.ok() ? 1 : 0;
   }
   if (count > 0) {
-    KeepPlace();
+    RestorePlaceholder();
     ScheduleKeyIndexing();
-    environment_.events->Push({.kind = LogEvent::Kind::kRetained,
-                               .topic = name_.topic,
-                               .partition = name_.identity.partition,
-                               .bytes = bytes,
-                               .message = fmt::format("{} segments below offset {} are deleted",
-                                                      count, log_start_offset())});
+    environment_.events->Push(
+        {.kind = LogEvent::Kind::kRetained,
+         .topic = name_.topic,
+         .partition = name_.identity.partition,
+         .bytes = bytes,
+         .message = fmt::format("deleted {} segments below offset {}", count, log_start_offset())});
   }
   return status;
 }

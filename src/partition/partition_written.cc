@@ -1,5 +1,5 @@
-// Shows the records of a log that another process writes. As there, those that no segment has yet
-// are in the tail.
+// Makes the records that another process has written visible in a read-only log or a guest. As in
+// the writing process, records that are not in a segment yet are held in the tail.
 #include <algorithm>
 
 #include "base/assert.h"
@@ -8,16 +8,18 @@
 
 namespace eventlog::inline v1::internal {
 
-void Partition::ShowWritten(const WrittenPartition& written) {
+void Partition::PublishWritten(const WrittenPartition& written) {
   MutexLock segment_lock(&segment_mutex_);
   const int64_t cut = written.recovered_upto.value_or(high_watermark());
   if (cut < high_watermark()) {
-    // A reader that goes on meanwhile learns of it by the epoch.
+    // The other process's recovery has truncated visible records. Store the new leader epoch first,
+    // because concurrent readers use it to detect the truncation.
     MutexLock lock(&mutex_);
     leader_epoch_.store(written.leader_epoch, std::memory_order_release);
     ends_.Restart(std::min(log_start_offset(), cut), cut);
   }
-  // Whoever reads a record while its segment goes learns by this that it was deleted.
+  // Advance the log start offset first. A read from a segment that is about to disappear then fails
+  // with kBelowLogStart.
   SetLogStart(std::min(written.log_start_offset, high_watermark()));
   const uint64_t version = segments_version();
   transactions_.Restart(written.transactions);
@@ -27,14 +29,14 @@ void Partition::ShowWritten(const WrittenPartition& written) {
   }
   const int64_t sealed_end =
       written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
-  // Readers get whole batches from a segment. So what belongs to one that goes on behind the end
-  // has to be in the tail.
-  const bool shows_all_sealed = written.end_offset >= sealed_end;
+  // Segment reads return only whole batches. If a sealed batch extends past written.end_offset, its
+  // visible records must therefore stay in the tail.
+  const bool publishes_all_sealed = written.end_offset >= sealed_end;
   Wakeups wakeups;
   {
     MutexLock lock(&mutex_);
     if (deleted_) return;
-    shows_written_ = true;
+    has_external_writer_ = true;
     unreadable_ = OwnCopy(written.unreadable);
     leader_epoch_.store(written.leader_epoch, std::memory_order_release);
     if (written.recovered_upto.has_value()) {
@@ -44,10 +46,10 @@ void Partition::ShowWritten(const WrittenPartition& written) {
     int64_t next = ends_.log_end();
     const auto skip_to = [&](int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
       if (offset <= next) return;
-      keys_.reset();  // it does not know the keys of what only a segment has
+      keys_.reset();  // the key table does not cover the skipped records
       next = offset;
     };
-    if (shows_all_sealed) skip_to(sealed_end);
+    if (publishes_all_sealed) skip_to(sealed_end);
     for (const JournalFrame& frame : written.frames) {
       if (frame.end_offset() <= next) continue;
       skip_to(frame.first_offset);
@@ -57,10 +59,10 @@ void Partition::ShowWritten(const WrittenPartition& written) {
     skip_to(std::max(written.end_offset, written.log_start_offset));
     if (next > ends_.log_end()) {
       ends_.SetLogEnd(next);
-      Show(next, &wakeups);
+      Publish(next, &wakeups);
     }
     if (written.log_start_offset > log_start_offset()) ends_.SetLogStart(written.log_start_offset);
-    while (shows_all_sealed && !tail_.empty() && tail_.oldest().end_offset() <= sealed_end) {
+    while (publishes_all_sealed && !tail_.empty() && tail_.oldest().end_offset() <= sealed_end) {
       tail_.PopOldest(1);
     }
   }
@@ -72,7 +74,7 @@ absl::Status Partition::WhyUnreadable() const {
   return OwnCopy(unreadable_);
 }
 
-// Adds the records from this offset on.
+// Appends the frame's records at or after `from` to the tail.
 void Partition::AddWritten(const JournalFrame& frame, int64_t from) {
   if (!tail_.empty() && tail_.end_offset() != from) tail_.CloseOpenBatch();
   const BatchRoom room = {.batch_bytes = static_cast<std::size_t>(config_.batch_bytes),

@@ -20,8 +20,8 @@ std::vector<ReceiptPart> ReceiptPage::Read() const {
   return {part(0), part(std::min<std::size_t>(count().load(), room()))};
 }
 
-// The process may be killed between any two stores. The fences keep the compiler from moving those
-// of the records before these.
+// The process may be killed between any two stores, so the receipt must be written before the
+// records. The fence prevents the compiler from reordering these stores.
 void Receipt::Note(const ReceiptPart& part) {
   MutexLock lock(&mutex_);
   EVENTLOG_ASSERT(parts_.size() < page_.room());
@@ -31,7 +31,7 @@ void Receipt::Note(const ReceiptPart& part) {
   std::atomic_signal_fence(std::memory_order_seq_cst);
 }
 
-void Receipt::Strike(int32_t topic_id, int32_t partition, int64_t keep_end) {
+void Receipt::Revoke(int32_t topic_id, int32_t partition, int64_t keep_end) {
   MutexLock lock(&mutex_);
   for (std::size_t i = 0; i < parts_.size(); ++i) {
     ReceiptPart& part = parts_[i];

@@ -1,13 +1,14 @@
-// Tells a guest of a shared log what its request has appended, also when the owner is killed before
-// it can answer. The receipt lies in memory of the guest, which the owner has mapped:
+// Lets a guest of a shared log determine what its request appended, even if the owner is killed
+// before it responds. The receipt is in the guest's memory, which the owner has mapped:
 //
 //      state  u32
 //      count  u32
-//      parts  so many of ReceiptPart
+//      parts  ReceiptPart[count]
 //
-// A partition notes the offsets there before the records exist, and strikes them out before others
-// can get them. So a record of that offset and leader epoch is the guest's, and the next owner, who
-// begins another epoch, can tell whether it is there.
+// The owner writes the assigned offsets to the receipt before it stores the records. If it rolls
+// the records back, it removes the offsets from the receipt before reusing them. So a record whose
+// offset and leader epoch match the receipt came from this request. The next owner uses a new
+// epoch, and can therefore determine whether the record was stored.
 #pragma once
 
 #include <atomic>
@@ -31,28 +32,31 @@ struct ReceiptPart {
   int32_t partition = 0;
 };
 
-// The memory, which one request after another uses. Neither process trusts what the other writes.
+// The shared memory that holds a receipt. It is reused for consecutive requests. Neither process
+// trusts what the other writes.
 class ReceiptPage {
  public:
-  // The size of one for so many parts.
+  // Returns the size of a page with room for `parts` parts.
   static constexpr std::size_t BytesFor(std::size_t parts) {
     return 2 * sizeof(uint32_t) + parts * sizeof(ReceiptPart);
   }
-  // `memory` has at least BytesFor(1).
+  // `memory` must have at least BytesFor(1) bytes.
   explicit ReceiptPage(std::shared_ptr<SharedMemory> memory) : memory_(std::move(memory)) {}
 
   std::size_t room() const { return (memory_->bytes().size() - BytesFor(0)) / sizeof(ReceiptPart); }
 
   // --- for the guest
-  // Call it before a request is sent.
+  // Call this before sending a request.
   void Prepare();
-  // True: the owner has not begun the request, and never will.
+  // Cancels the request. Returns true if the owner has not started it, in which case the owner
+  // never will.
   bool Withdraw() { return Leave(kWithdrawn); }
-  // Call it when the owner has answered, or cannot do anything any more.
+  // Returns the offsets that the owner has assigned to the request. Call it after the owner has
+  // responded, or can no longer act on the request.
   std::vector<ReceiptPart> Read() const;
 
   // --- for the owner
-  // Call it before anything is done for a request. False: the guest has withdrawn it.
+  // Call this before processing a request. Returns false if the guest has withdrawn it.
   bool Begin() { return Leave(kBegun); }
 
  private:
@@ -72,20 +76,22 @@ class ReceiptPage {
   std::shared_ptr<SharedMemory> memory_;
 };
 
-// One request, in the owner. Thread-safe.
+// The owner's handle to the receipt of one request. Thread-safe.
 class Receipt : public std::enable_shared_from_this<Receipt> {
  public:
   // The page must have room for all parts of the request.
   explicit Receipt(ReceiptPage page) : page_(std::move(page)) {}
 
   void Note(const ReceiptPart& part);
-  // The records of this partition from `keep_end` on are refused.
-  void Strike(int32_t topic_id, int32_t partition, int64_t keep_end);
+  // Removes the partition's offsets at and above `keep_end` from the receipt, because those records
+  // were rolled back.
+  void Revoke(int32_t topic_id, int32_t partition, int64_t keep_end);
 
  private:
   const ReceiptPage page_;
   Mutex mutex_;
-  std::vector<ReceiptPart> parts_ ABSL_GUARDED_BY(mutex_);  // as the page should have them
+  // A private copy of the page's parts, which the guest cannot modify.
+  std::vector<ReceiptPart> parts_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

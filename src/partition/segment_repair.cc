@@ -18,10 +18,10 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 SealedBatch SealFiller(int64_t from, int64_t to, uint64_t identity_seed) {
-  constexpr int64_t kMostOffsets = std::numeric_limits<int32_t>::max();
+  constexpr int64_t kMaxFillerOffsets = std::numeric_limits<int32_t>::max();
   BatchHeader header;
   header.base_offset = from;
-  header.last_offset_delta = static_cast<int32_t>(std::min(to - from, kMostOffsets) - 1);
+  header.last_offset_delta = static_cast<int32_t>(std::min(to - from, kMaxFillerOffsets) - 1);
   return SealBatch(header, {}, CompressionType::kNone, identity_seed);
 }
 
@@ -56,33 +56,33 @@ class SegmentRepair {
   absl::Status Run();
 
  private:
-  struct Verdict {
+  struct Inspection {
     int64_t end_position = 0;
     int64_t next_offset = 0;
-    int64_t created_ms = 0;  // 0: the header is damaged
+    int64_t created_ms = 0;  // 0 if the header is corrupt
     bool header_good = false;
     bool whole = false;
   };
   absl::StatusOr<std::vector<SegmentName>> ListSegments();
-  // Where the batches of this file must end.
+  // Returns the offset at which the batches of segments[at] must end.
   int64_t EndOf(const std::vector<SegmentName>& segments, std::size_t at) const;
-  absl::StatusOr<Verdict> Judge(const SegmentName& segment, bool last);
+  absl::StatusOr<Inspection> Inspect(const SegmentName& segment, bool last);
   absl::Status Cut(const SegmentName& segment, int64_t bytes);
-  absl::Status CutBehind(const SegmentName& segment, const Verdict& verdict);
+  absl::Status TruncateAfterLastBatch(const SegmentName& segment, const Inspection& inspection);
   absl::Status Truncate(const std::vector<SegmentName>& segments, std::size_t at,
-                        const Verdict& verdict);
-  absl::Status Rewrite(const SegmentName& segment, int64_t end_offset, Verdict* verdict);
+                        const Inspection& inspection);
+  absl::Status Rewrite(const SegmentName& segment, int64_t end_offset, Inspection* inspection);
   absl::Status CopyGoodBatches(File* file, SegmentDraft* draft, int64_t* next_offset);
   absl::Status FillBefore(int64_t base_offset, int64_t from);
   absl::Status WriteGap(SegmentDraft* draft, int64_t from, int64_t to);
-  void SetProven(const SegmentName& segment, const Verdict& verdict) {
+  void SetProven(const SegmentName& segment, const Inspection& inspection) {
     proven_->segment_base_offset = segment.base_offset;
-    proven_->position = verdict.end_position;
-    proven_->end_offset = verdict.next_offset;
+    proven_->position = inspection.end_position;
+    proven_->end_offset = inspection.next_offset;
   }
 
-  // The partition continues at the log start, because offsets of deleted records are never used
-  // again.
+  // Makes the checkpoint entry reference no segment. The partition resumes at the log start offset,
+  // because the offsets of deleted records are never reused.
   void SetNothingProven() {
     proven_->segment_base_offset = -1;
     proven_->position = 0;
@@ -95,9 +95,9 @@ class SegmentRepair {
   const PartitionName& name_;
   const uint64_t seed_;
   const RecoveryMode mode_;
-  PartitionCheckpoint* const proven_;  // updated after each file
-  const int64_t proven_end_;           // the proven end before the repair
-  const int64_t active_base_;          // of the segment that the checkpoint names
+  PartitionCheckpoint* const proven_;  // the checkpoint entry, updated after each file
+  const int64_t proven_end_;           // its end offset before the repair
+  const int64_t active_base_;          // base offset of the checkpointed segment
   RepairFindings* const findings_;
 };
 
@@ -114,33 +114,34 @@ int64_t SegmentRepair::EndOf(const std::vector<SegmentName>& segments, std::size
   return segments[at].is_replacement() ? std::min(segments[at].end_offset, next) : next;
 }
 
-// A file is whole when all its batches are valid up to its end or to zeros. In the last file it is
-// enough that they are valid up to the proven end.
-absl::StatusOr<SegmentRepair::Verdict> SegmentRepair::Judge(const SegmentName& segment, bool last) {
+// Verifies a segment. It is intact if all its batches are valid, up to the end of the file or to
+// trailing zeros. The last segment needs to be valid only up to the checkpointed end offset.
+absl::StatusOr<SegmentRepair::Inspection> SegmentRepair::Inspect(const SegmentName& segment,
+                                                                 bool last) {
   const std::string path = SegmentPath(name_.directory, segment);
   const int64_t base_offset = segment.base_offset;
   EVENTLOG_ASSIGN_OR_RETURN(auto file, files_->Open(path));
-  Verdict verdict;
+  Inspection inspection;
   auto header = ReadSegmentHeader(file.get());
   if (!header.ok() && !absl::IsDataLoss(header.status())) return header.status();
-  verdict.header_good =
+  inspection.header_good =
       header.ok() && header->identity == name_.identity && header->base_offset == base_offset;
-  verdict.next_offset = base_offset;
-  if (!verdict.header_good) return verdict;
-  verdict.created_ms = header->created_ms;
+  inspection.next_offset = base_offset;
+  if (!inspection.header_good) return inspection;
+  inspection.created_ms = header->created_ms;
   EVENTLOG_ASSIGN_OR_RETURN(const ScanResult scan,
                             ScanSegment(file.get(), path, seed_, kSegmentHeaderBytes, base_offset,
                                         kAnyEpoch, /*allow_gaps=*/false));
   if (scan.newer_format) return scan.stopped;
-  verdict.end_position = scan.end_position;
-  verdict.next_offset = scan.next_offset;
+  inspection.end_position = scan.end_position;
+  inspection.next_offset = scan.next_offset;
   const bool unproven = last && scan.next_offset >= proven_end_;
-  verdict.whole = unproven || (scan.stopped.ok() && !last);
-  return verdict;
+  inspection.whole = unproven || (scan.stopped.ok() && !last);
+  return inspection;
 }
 
-// Keeps the first bytes of the file. A backup may share a finished segment by a link: then the log
-// must neither cut it nor go on in it, and gets a copy.
+// Truncates the file to `bytes`. A backup may share a rolled segment through a hard link, so such a
+// file is replaced with a copy rather than truncated or appended to in place.
 absl::Status SegmentRepair::Cut(const SegmentName& segment, int64_t bytes) {
   const std::string path = SegmentPath(name_.directory, segment);
   if (segment.base_offset < active_base_) {
@@ -152,30 +153,32 @@ absl::Status SegmentRepair::Cut(const SegmentName& segment, int64_t bytes) {
   return file->SyncData();
 }
 
-// Cuts off the bytes after the last batch of a complete file.
-absl::Status SegmentRepair::CutBehind(const SegmentName& segment, const Verdict& verdict) {
+// Truncates the extra bytes after the last batch of a segment that has all its records.
+absl::Status SegmentRepair::TruncateAfterLastBatch(const SegmentName& segment,
+                                                   const Inspection& inspection) {
   const std::string path = SegmentPath(name_.directory, segment);
   EVENTLOG_ASSIGN_OR_RETURN(auto file, files_->Open(path));
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t bytes, file->Size());
-  findings_->bytes_cut += bytes - verdict.end_position;
+  findings_->bytes_cut += bytes - inspection.end_position;
   findings_->notes.push_back(fmt::format("{}: {} bytes behind the last batch, at byte {}, were cut",
-                                         path, bytes - verdict.end_position, verdict.end_position));
-  return Cut(segment, verdict.end_position);
+                                         path, bytes - inspection.end_position,
+                                         inspection.end_position));
+  return Cut(segment, inspection.end_position);
 }
 
 absl::Status SegmentRepair::Truncate(const std::vector<SegmentName>& segments, std::size_t at,
-                                     const Verdict& verdict) {
+                                     const Inspection& inspection) {
   findings_->notes.push_back(fmt::format("{}: cut at byte {}, offset {}",
                                          SegmentPath(name_.directory, segments[at]),
-                                         verdict.end_position, verdict.next_offset));
+                                         inspection.end_position, inspection.next_offset));
   for (std::size_t i = segments.size(); i > at; --i) {
     const std::string path = SegmentPath(name_.directory, segments[i - 1]);
     EVENTLOG_ASSIGN_OR_RETURN(auto file, files_->Open(path));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t bytes, file->Size());
     findings_->bytes_cut += bytes;
-    if (i - 1 == at && verdict.header_good) {
-      findings_->bytes_cut -= verdict.end_position;
-      EVENTLOG_RETURN_IF_ERROR(Cut(segments[at], verdict.end_position));
+    if (i - 1 == at && inspection.header_good) {
+      findings_->bytes_cut -= inspection.end_position;
+      EVENTLOG_RETURN_IF_ERROR(Cut(segments[at], inspection.end_position));
       break;
     }
     file.reset();
@@ -183,14 +186,15 @@ absl::Status SegmentRepair::Truncate(const std::vector<SegmentName>& segments, s
     EVENTLOG_RETURN_IF_ERROR(file_system_->Remove(path));
   }
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(name_.directory));
-  if (verdict.header_good) {
-    // If the remaining records were deleted before, the file has no meaning any more.
+  if (inspection.header_good) {
+    // If all records that survive the truncation are below the log start offset, the file is
+    // obsolete.
     const bool all_deleted = segments[at].base_offset < proven_->log_start_offset &&
-                             verdict.next_offset <= proven_->log_start_offset;
+                             inspection.next_offset <= proven_->log_start_offset;
     if (all_deleted) {
       SetNothingProven();
     } else {
-      SetProven(segments[at], verdict);
+      SetProven(segments[at], inspection);
     }
     return absl::OkStatus();
   }
@@ -198,7 +202,7 @@ absl::Status SegmentRepair::Truncate(const std::vector<SegmentName>& segments, s
     SetNothingProven();
     return absl::OkStatus();
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const Verdict before, Judge(segments[at - 1], false));
+  EVENTLOG_ASSIGN_OR_RETURN(const Inspection before, Inspect(segments[at - 1], false));
   EVENTLOG_RETURN_IF_ERROR(Cut(segments[at - 1], before.end_position));
   SetProven(segments[at - 1], before);
   return absl::OkStatus();
@@ -223,11 +227,12 @@ absl::Status SegmentRepair::CopyGoodBatches(File* file, SegmentDraft* draft, int
 }
 
 absl::Status SegmentRepair::Rewrite(const SegmentName& segment, int64_t end_offset,
-                                    Verdict* verdict) {
+                                    Inspection* inspection) {
   const std::string path = SegmentPath(name_.directory, segment);
   EVENTLOG_ASSIGN_OR_RETURN(auto file, files_->Open(path));
   SegmentDraft draft(file_system_, path);
-  EVENTLOG_RETURN_IF_ERROR(draft.Start({name_.identity, segment.base_offset, verdict->created_ms}));
+  EVENTLOG_RETURN_IF_ERROR(
+      draft.Start({name_.identity, segment.base_offset, inspection->created_ms}));
   int64_t next_offset = segment.base_offset;
   EVENTLOG_RETURN_IF_ERROR(CopyGoodBatches(file.get(), &draft, &next_offset));
   EVENTLOG_RETURN_IF_ERROR(WriteGap(&draft, next_offset, end_offset));
@@ -236,13 +241,14 @@ absl::Status SegmentRepair::Rewrite(const SegmentName& segment, int64_t end_offs
   files_->Forget(path);
   findings_->notes.push_back(
       fmt::format("{}: damaged ranges were left out (first one at byte {}, offset {})", path,
-                  verdict->end_position, verdict->next_offset));
-  verdict->end_position = draft.position();
-  verdict->next_offset = next_offset;
+                  inspection->end_position, inspection->next_offset));
+  inspection->end_position = draft.position();
+  inspection->next_offset = next_offset;
   return absl::OkStatus();
 }
 
-// Writes the offsets [from, to): the records that the journal has, and fillers for the others.
+// Writes batches for the offsets [from, to). Uses the journal's records where available, and empty
+// filler batches for the rest.
 absl::Status SegmentRepair::WriteGap(SegmentDraft* draft, int64_t from, int64_t to) {
   Tail replayed;
   int64_t at = from;
@@ -267,7 +273,8 @@ absl::Status SegmentRepair::WriteGap(SegmentDraft* draft, int64_t from, int64_t 
   return WriteFiller(from, to, seed_, draft);
 }
 
-// Replaces a missing segment file by one with fillers.
+// Recreates the missing segment for the offsets [from, base_offset), with empty filler batches for
+// the lost records.
 absl::Status SegmentRepair::FillBefore(int64_t base_offset, int64_t from) {
   const std::string path = SegmentPath(name_.directory, from);
   SegmentDraft draft(file_system_, path);
@@ -286,24 +293,25 @@ absl::Status SegmentRepair::Run() {
     const SegmentName& segment = segments[i];
     const bool last = i + 1 == segments.size();
     const int64_t end_offset = EndOf(segments, i);
-    EVENTLOG_ASSIGN_OR_RETURN(Verdict verdict, Judge(segment, last));
+    EVENTLOG_ASSIGN_OR_RETURN(Inspection inspection, Inspect(segment, last));
     const bool unproven = segment.base_offset >= proven_end_ && i > 0;
-    if (unproven) break;  // the ordinary recovery handles it
+    if (unproven) break;  // normal recovery handles segments after the checkpoint
     const bool in_place = segment.base_offset <= expected;
-    const bool complete = verdict.header_good && !last && verdict.next_offset == end_offset;
-    if (complete && !verdict.whole) EVENTLOG_RETURN_IF_ERROR(CutBehind(segment, verdict));
-    const bool whole = complete || (last && verdict.whole);
+    const bool complete = inspection.header_good && !last && inspection.next_offset == end_offset;
+    if (complete && !inspection.whole)
+      EVENTLOG_RETURN_IF_ERROR(TruncateAfterLastBatch(segment, inspection));
+    const bool whole = complete || (last && inspection.whole);
     if (mode_ == RecoveryMode::kTruncate && !(in_place && whole)) {
-      if (!in_place) verdict = {kSegmentHeaderBytes, segment.base_offset, 0, false, false};
-      return Truncate(segments, i, verdict);
+      if (!in_place) inspection = {kSegmentHeaderBytes, segment.base_offset, 0, false, false};
+      return Truncate(segments, i, inspection);
     }
     if (!in_place) EVENTLOG_RETURN_IF_ERROR(FillBefore(segment.base_offset, expected));
-    if (!whole) EVENTLOG_RETURN_IF_ERROR(Rewrite(segment, end_offset, &verdict));
+    if (!whole) EVENTLOG_RETURN_IF_ERROR(Rewrite(segment, end_offset, &inspection));
     if (whole && last && segment.base_offset < active_base_) {
-      EVENTLOG_RETURN_IF_ERROR(Cut(segment, verdict.end_position));
+      EVENTLOG_RETURN_IF_ERROR(Cut(segment, inspection.end_position));
     }
-    expected = verdict.next_offset;
-    SetProven(segment, verdict);
+    expected = inspection.next_offset;
+    SetProven(segment, inspection);
   }
   if (segments.empty() && proven_end_ > proven_->log_start_offset) {
     if (mode_ == RecoveryMode::kTruncate) {
@@ -313,7 +321,7 @@ absl::Status SegmentRepair::Run() {
     }
     EVENTLOG_RETURN_IF_ERROR(CreateDirectories(file_system_, name_.directory));
     EVENTLOG_RETURN_IF_ERROR(FillBefore(proven_end_, expected));
-    EVENTLOG_ASSIGN_OR_RETURN(const Verdict filled, Judge(expected, true));
+    EVENTLOG_ASSIGN_OR_RETURN(const Inspection filled, Inspect(expected, true));
     SetProven(expected, filled);
   }
   return absl::OkStatus();
@@ -353,7 +361,7 @@ absl::StatusOr<int64_t> ReplayFrame(const JournalFrame& frame, int64_t from, int
     if (offset < from) continue;
     if (frame.batch_base_offset + encoded.offset_delta != offset) {
       return MakeError(ErrorReason::kCorruptData,
-                       fmt::format("a journal frame has offset {} where {} belongs",
+                       fmt::format("a journal frame contains offset {}, expected {}",
                                    frame.batch_base_offset + encoded.offset_delta, offset));
     }
     tail->Append(ToProducerRecord(encoded),

@@ -1,4 +1,4 @@
-// Writes recovered records to segments, and implements the two recovery modes that repair.
+// Writes recovered records to segments, and implements the two repair modes of recovery.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +18,17 @@
 
 namespace eventlog::inline v1::internal {
 
-// Seals a batch and appends it, if needed to a new segment. Does not sync.
+// Seals a batch and appends it, starting a new segment if necessary. Does not sync.
 absl::Status AppendBatch(SegmentSet* segments, const OpenBatch& batch,
                          const PartitionConfig& config, uint64_t identity_seed, int64_t now_ms);
-// Appends batches without records for the offsets [from, to), whose records are lost. So segments
-// never have gaps, and any gap is damage. Does nothing when the range is empty.
+// Appends empty filler batches for the offsets [from, to), whose records are lost. This keeps the
+// offsets in segments contiguous, so that any gap indicates corruption. Does nothing if the range
+// is empty.
 absl::Status AppendFiller(SegmentSet* segments, int64_t from, int64_t to,
                           const PartitionConfig& config, uint64_t identity_seed, int64_t now_ms);
 
-// Appends the records of a frame with offsets in [from, to) to `tail`, which encodes them again
-// (R5). Returns their number. DataLoss (kCorruptData).
+// Appends the frame's records with offsets in [from, to) to `tail`, which re-encodes them (R5).
+// Returns the number of records appended, or DataLoss (kCorruptData).
 absl::StatusOr<int64_t> ReplayFrame(const JournalFrame& frame, int64_t from, int64_t to,
                                     int64_t batch_bytes, int64_t now_ms, Tail* tail);
 
@@ -35,24 +36,26 @@ struct RepairInput {
   FileCache* files = nullptr;
   PartitionName name = {};
   PartitionConfig config = {};
-  std::vector<const JournalFrame*> frames = {};  // of this partition, by first offset
+  // This partition's journal and arena frames, sorted by first offset.
+  std::vector<const JournalFrame*> frames = {};
   RecoveryMode mode = RecoveryMode::kTruncate;
   int64_t now_ms = 0;
 };
 
 struct RepairFindings {
-  std::vector<std::string> notes;  // one line for people each
-  int64_t bytes_cut = 0;           // damaged bytes, and those that were cut off after them
+  std::vector<std::string> notes;  // one human-readable line per repair
+  int64_t bytes_cut = 0;           // corrupt bytes, and the bytes truncated after them
   int64_t records_replayed = 0;    // from the journal
 };
 
-// Verifies every segment of a partition and repairs damage, so that an ordinary recovery succeeds.
-// kTruncate cuts the partition at the first damage. kSkipDamaged replaces each damaged segment by a
-// copy, where damaged ranges are replaced by the journal's records, or by fillers if it has none.
+// Verifies every segment of a partition and repairs corruption, so that a normal recovery succeeds.
+// kTruncate truncates the partition at the first corruption. kSkipDamaged rewrites each corrupt
+// segment. It replaces a corrupt range with the same records from the journal or, if the journal
+// lacks them, with empty filler batches.
 //
-// Updates *proven to what is durable afterwards, and reports repairs in *findings. Takes time
-// proportional to the size of the partition. Unimplemented (kNewerFormat): a batch has a newer
-// format. That is not damage, and nothing is changed.
+// Updates the checkpoint entry *proven to describe the repaired segments, and reports the repairs
+// in *findings. Takes time proportional to the size of the partition. Unimplemented (kNewerFormat):
+// a batch has a newer format. That is not corruption, and nothing is changed.
 absl::Status RepairSegments(const RepairInput& input, PartitionCheckpoint* proven,
                             RepairFindings* findings);
 

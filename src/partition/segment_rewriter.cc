@@ -13,7 +13,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kReadAtOnceBytes = 1 << 20;
+constexpr int64_t kReadStepBytes = 1 << 20;
 
 Segment::Place PlaceOfReplacement(const std::vector<RewriteSource>& sources) {
   EVENTLOG_ASSERT(!sources.empty());
@@ -28,7 +28,8 @@ bool IsTombstone(const EncodedRecord& record) {
   return record.key != nullptr && record.value == nullptr;
 }
 
-// Records of several batches have no time in common, so each keeps the one that it is stored with.
+// Returns the attributes for a merged batch. kAppendTime is cleared, because the merged records
+// were appended at different times and each keeps its own timestamp.
 uint16_t MergedAttributes(const BatchHeader& header) {
   return WithCodec(static_cast<uint16_t>(header.attributes & ~kAppendTime), Codec::kNone);
 }
@@ -48,13 +49,14 @@ SegmentRewriter::SegmentRewriter(FileCache* files, std::vector<RewriteSource> so
       next_position_(kSegmentHeaderBytes) {}
 
 SegmentRewriter::~SegmentRewriter() {
-  // If it cannot be removed now, the next recovery does it.
+  // If the file cannot be removed now, the next recovery removes it.
   if (started_ && !finished_) draft_.Discard().IgnoreError();
 }
 
 absl::Status SegmentRewriter::Start() {
   started_ = true;
-  // Retention knows by this time when the records of the segment before were appended.
+  // Keep the first source's creation time. Retention uses it as an upper bound for the append times
+  // in the previous segment.
   const auto created_ms = sources_.front().segment->CreatedMs();
   if (!created_ms.ok() && !IsDamage(created_ms.status())) return created_ms.status();
   return draft_.Start({place_.identity, place_.name.base_offset, created_ms.value_or(0)});
@@ -72,11 +74,12 @@ absl::StatusOr<bool> SegmentRewriter::Copy(int64_t max_bytes) {
       continue;
     }
     batches.clear();
-    EVENTLOG_RETURN_IF_ERROR(segment->Read(next_offset_, next_position_,
-                                           std::min(max_bytes, kReadAtOnceBytes), &batches));
+    EVENTLOG_RETURN_IF_ERROR(
+        segment->Read(next_offset_, next_position_, std::min(max_bytes, kReadStepBytes), &batches));
     if (batches.empty()) {
-      return MakeError(ErrorReason::kCorruptData, fmt::format("{}: offsets from {} on are missing",
-                                                              segment->path(), next_offset_));
+      return MakeError(ErrorReason::kCorruptData,
+                       fmt::format("{}: records starting at offset {} are missing", segment->path(),
+                                   next_offset_));
     }
     for (const StoredBatch& batch : batches) {
       EVENTLOG_RETURN_IF_ERROR(Take(batch));
@@ -93,10 +96,10 @@ absl::Status SegmentRewriter::Take(const StoredBatch& batch) {
   if (header.base_offset != next_offset_) {
     return MakeError(
         ErrorReason::kCorruptData,
-        fmt::format("{}: batch at position {}: base offset {} where {} belongs", source().path(),
+        fmt::format("{}: batch at position {}: base offset is {}, expected {}", source().path(),
                     batch.position, header.base_offset, next_offset_));
   }
-  figures_.records += header.record_count;
+  stats_.records += header.record_count;
   if ((header.attributes & kControlBatch) != 0) return TakeMarker(batch);
   const auto selected = Select(batch);
   if (!selected.ok()) {
@@ -104,7 +107,7 @@ absl::Status SegmentRewriter::Take(const StoredBatch& batch) {
                     fmt::format("{}: batch at position {}", source().path(), batch.position));
   }
   const Remains& remains = *selected;
-  figures_.dropped += header.record_count - remains.count;
+  stats_.dropped += header.record_count - remains.count;
   if (header.writer.producer_id >= 0) return TakeOfWriter(batch, remains);
   if (remains.count == 0) return Skip(header);
   if (!CanMerge(header, remains)) {
@@ -131,8 +134,9 @@ absl::Status SegmentRewriter::TakeOfWriter(const StoredBatch& batch, const Remai
   return Seal(header, remains.records);
 }
 
-// A commit of which nothing is left says nothing any more. Aborts are in the list that Kafka's
-// clients get, and these wait for the marker.
+// Copies a transaction marker. A commit marker is dropped if none of its transaction's records
+// remain. Abort markers are always kept, because Kafka clients receive a list of aborted
+// transactions and wait for their markers.
 absl::Status SegmentRewriter::TakeMarker(const StoredBatch& batch) {
   const bool ends_nothing = !idle_writers_.insert(batch.header.writer.producer_id).second;
   if (ends_nothing && IsCommit(batch.records)) {
@@ -142,7 +146,7 @@ absl::Status SegmentRewriter::TakeMarker(const StoredBatch& batch) {
   return CopyWhole(batch);
 }
 
-// --- which records stay
+// --- selecting the records to keep
 
 bool SegmentRewriter::IsSuperseded(int64_t offset) {
   const std::vector<uint32_t>& superseded = sources_[current_].superseded;
@@ -153,7 +157,7 @@ bool SegmentRewriter::IsSuperseded(int64_t offset) {
   return next_superseded_ < superseded.size() && superseded[next_superseded_] == delta;
 }
 
-// Whether an offset is to be dropped that was not met yet and lies below `end_offset`.
+// Whether any superseded record that has not been processed yet is below `end_offset`.
 bool SegmentRewriter::HasSuperseded(int64_t end_offset) const {
   const std::vector<uint32_t>& superseded = sources_[current_].superseded;
   return next_superseded_ < superseded.size() &&
@@ -170,8 +174,9 @@ bool SegmentRewriter::KeepsTombstone(const EncodedRecord& record) const {
          rules_.keeps_tombstone({record.key, record.key_size});
 }
 
-// For a batch that still has tombstones. An expired horizon is renewed, because it would make
-// another compaction due immediately.
+// Returns the delete horizon, the time after which tombstones may be removed, for a batch that
+// still has tombstones. An expired horizon is extended, because it would otherwise trigger another
+// compaction immediately.
 int64_t SegmentRewriter::DeleteHorizonMs(const BatchHeader& header) const {
   constexpr int64_t kMinRenewalMs = 3'600'000;
   const bool has_expired = DropsTombstones(header);
@@ -182,7 +187,8 @@ int64_t SegmentRewriter::DeleteHorizonMs(const BatchHeader& header) const {
 
 absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::Select(const StoredBatch& batch) {
   const BatchHeader& header = batch.header;
-  // A batch that compaction has written has a delete horizon if it has tombstones.
+  // In a compacted segment, every batch with tombstones has a delete horizon. Other batches must be
+  // decoded to find their tombstones.
   const bool tombstones_known = source().name().is_replacement() || header.delete_horizon_ms >= 0;
   if (!tombstones_known || DropsTombstones(header) || HasSuperseded(header.next_offset())) {
     return SelectEach(batch);
@@ -205,7 +211,8 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
     EncodedRecord record;
     EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &record));
     if (record.offset_delta <= last_delta || record.offset_delta > header.last_offset_delta) {
-      return Corrupt("record batch", "the offsets of its records do not rise within its bounds");
+      return Corrupt("record batch",
+                     "record offsets are out of order or outside the batch's range");
     }
     last_delta = record.offset_delta;
     const bool tombstone = IsTombstone(record);
@@ -220,7 +227,7 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
     remains.max_timestamp_ms = std::max(
         remains.max_timestamp_ms, TimestampAt(header.base_timestamp_ms, record.timestamp_delta_ms));
   }
-  if (!left.empty()) return Corrupt("record batch", "bytes after the last record");
+  if (!left.empty()) return Corrupt("record batch", "unexpected bytes after the last record");
   if (has_tombstones) remains.delete_horizon_ms = DeleteHorizonMs(header);
   if (remains.count == header.record_count) {
     remains.records = batch.records;
@@ -234,7 +241,8 @@ absl::StatusOr<SegmentRewriter::Remains> SegmentRewriter::SelectEach(const Store
   return remains;
 }
 
-// Kafka keeps the state of a writer in the same way: its last batch says which sequence comes next.
+// Whether this is the last batch of its producer. As in Kafka, that batch is kept because it
+// determines the producer's next sequence number.
 absl::StatusOr<bool> SegmentRewriter::IsLastOfWriter(const BatchHeader& header) {
   if (last_of_writers_.empty()) EVENTLOG_RETURN_IF_ERROR(FindLastOfWriters());
   return last_of_writers_[header.writer.producer_id] == header.base_offset;
@@ -246,8 +254,8 @@ absl::Status SegmentRewriter::FindLastOfWriters() {
     int64_t position = kSegmentHeaderBytes;
     for (int64_t offset = each.segment->base_offset(); offset < each.segment->next_offset();) {
       batches.clear();
-      EVENTLOG_RETURN_IF_ERROR(each.segment->Read(offset, position, kReadAtOnceBytes, &batches));
-      if (batches.empty()) break;  // Copy reports what is missing
+      EVENTLOG_RETURN_IF_ERROR(each.segment->Read(offset, position, kReadStepBytes, &batches));
+      if (batches.empty()) break;  // Copy reports the missing records
       for (const StoredBatch& batch : batches) {
         last_of_writers_[batch.header.writer.producer_id] = batch.header.base_offset;
       }
@@ -258,16 +266,16 @@ absl::Status SegmentRewriter::FindLastOfWriters() {
   return absl::OkStatus();
 }
 
-// --- the batches of the new segment
+// --- building the batches of the new segment
 
-// Begins a batch without records where `header` begins.
+// Starts an empty merged batch at the base offset of `header`.
 void SegmentRewriter::BeginMerged(const BatchHeader& header) {
-  merged_ = Merged{};  // clang 14 finds no emplace() for a struct of this class
+  merged_ = Merged{};  // clang 14 rejects emplace() for this nested struct
   merged_->header.base_offset = header.base_offset;
   merged_->header.leader_epoch = header.leader_epoch;
 }
 
-// Whether the merged batch can go on to the end of this one.
+// Whether the merged batch can be extended to cover the offsets of `header`.
 bool SegmentRewriter::CanExtend(const BatchHeader& header) const {
   return merged_.has_value() && merged_->header.leader_epoch == header.leader_epoch &&
          header.last_offset() - merged_->header.base_offset <= std::numeric_limits<int32_t>::max();
@@ -283,7 +291,8 @@ absl::Status SegmentRewriter::Skip(const BatchHeader& header) {
 bool SegmentRewriter::CanMerge(const BatchHeader& header, const Remains& remains) const {
   if (!CanExtend(header)) return false;
   const BatchHeader& merged = merged_->header;
-  // To save a batch without records is not worth encoding a large one anew.
+  // The merged batch is still empty. Re-encoding a large batch just to avoid writing an empty one
+  // is not worthwhile.
   if (merged.record_count == 0) return IsSmall(remains);
   const bool same_horizon = merged.delete_horizon_ms == remains.delete_horizon_ms ||
                             merged.delete_horizon_ms < 0 || remains.delete_horizon_ms < 0;
@@ -302,7 +311,7 @@ absl::Status SegmentRewriter::Merge(const BatchHeader& header, const Remains& re
   merged.record_count += remains.count;
   merged.max_timestamp_ms = std::max(merged.max_timestamp_ms, remains.max_timestamp_ms);
   merged.delete_horizon_ms = std::max(merged.delete_horizon_ms, remains.delete_horizon_ms);
-  if (merged.base_offset == header.base_offset) {  // the deltas are the same
+  if (merged.base_offset == header.base_offset) {  // the deltas need no re-encoding
     merged_->records.append(remains.records);
     return absl::OkStatus();
   }
@@ -321,7 +330,8 @@ absl::Status SegmentRewriter::Merge(const BatchHeader& header, const Remains& re
   return absl::OkStatus();
 }
 
-// Ends the merged batch where the next one begins.
+// Writes the merged batch, if there is one. Its offset range extends to the start of the next
+// batch.
 absl::Status SegmentRewriter::SealMerged() {
   if (!merged_.has_value()) return absl::OkStatus();
   const Merged merged = *std::exchange(merged_, std::nullopt);
@@ -347,7 +357,7 @@ absl::StatusOr<std::shared_ptr<Segment>> SegmentRewriter::Finish() {
   EVENTLOG_RETURN_IF_ERROR(SealMerged());
   EVENTLOG_RETURN_IF_ERROR(draft_.Finish());
   finished_ = true;
-  // An index that cannot be written is rebuilt when it is needed.
+  // An index that cannot be written is rebuilt on demand.
   index_.Save(files_->file_system(), place_.partition_directory, draft_.position(), seed_)
       .IgnoreError();
   return Segment::Adopt(files_, place_, draft_.position(), next_offset_, /*sealed=*/true);

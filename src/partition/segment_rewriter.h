@@ -1,14 +1,14 @@
-// Copies neighbouring segments into a new one and leaves out the records that compaction drops.
+// Copies adjacent segments into a new one, omitting the records that compaction drops.
 //
 // Invariants:
-// - The new segment's batches cover the same offsets, without gaps. Batches without records stand
-//   for offsets that have none left. No offset gets a higher leader epoch than it had.
+// - The new segment's batches cover the same offsets, without gaps. Empty batches cover the offsets
+//   whose records were all dropped. The leader epoch of an offset never increases.
 // - Records keep their offsets, timestamps, headers, keys and values.
-// - Batches with a writer keep their bounds, and the last one of each writer stays, if need be
-//   without records. Small neighbours of the others are merged.
-// - The markers of transactions stay as they are, but for commits of which nothing is left.
+// - Batches with a producer ID keep their offset ranges, and each producer's last batch is kept
+//   even if it becomes empty. Other small adjacent batches are merged.
+// - Transaction markers are kept unchanged, except commit markers whose records are all gone.
 //
-// Memory: some batches and the offsets to drop, whatever the size of the segments.
+// Memory use is a few batches plus the offsets to drop, regardless of the size of the segments.
 #pragma once
 
 #include <cstdint>
@@ -34,64 +34,66 @@
 
 namespace eventlog::inline v1::internal {
 
-// A finished segment, and the offsets of its records that have a newer record with the same key.
+// A rolled segment, and the offsets of its records that have a newer record with the same key.
 struct RewriteSource {
   std::shared_ptr<Segment> segment;
-  std::vector<uint32_t> superseded = {};  // deltas against the segment's base offset, rising
+  std::vector<uint32_t> superseded = {};  // ascending deltas from the segment's base offset
 };
 
-// Whether the tombstone of this key must outlast its delete horizon.
+// Returns whether this key's tombstone must be kept past its delete horizon.
 using TombstoneGuard = std::function<bool(std::string_view key)>;
 
 struct RewriteRules {
-  int64_t batch_bytes = 64 << 10;  // neighbouring batches are merged up to this size
-  CompressionType compression_type = CompressionType::kNone;  // of the batches that are made anew
-  int64_t now_ms = 0;                                         // in the log's time
-  // How long tombstones stay after the first compaction that has met them.
+  int64_t batch_bytes = 64 << 10;  // adjacent batches are merged up to this size
+  CompressionType compression_type = CompressionType::kNone;  // for re-encoded batches
+  int64_t now_ms = 0;                                         // in log time
+  // How long tombstones are retained after the first compaction that encounters them.
   int64_t delete_retention_ms = 0;
-  // Whether tombstones may be dropped after that time. Only when no segment below the sources has
-  // an older record of a key that has a tombstone here: it would come back to life.
+  // Whether expired tombstones may be removed. Set it only if no older segment contains a value for
+  // their keys, because that value would reappear.
   bool drop_tombstones = false;
-  TombstoneGuard keeps_tombstone = {};  // null: none is kept
+  TombstoneGuard keeps_tombstone = {};  // if null, no expired tombstone is kept
 };
 
-struct RewriteFigures {
-  int64_t records = 0;  // in the sources
-  int64_t dropped = 0;  // of them
+struct RewriteStats {
+  int64_t records = 0;  // records in the sources
+  int64_t dropped = 0;  // how many of those were dropped
 };
 
-// One caller at a time.
+// Not thread-safe.
 class SegmentRewriter {
  public:
-  // `sources` are neighbours, oldest first. They take no more batches.
+  // `sources` must be adjacent rolled segments, oldest first.
   SegmentRewriter(FileCache* files, std::vector<RewriteSource> sources, const RewriteRules& rules);
   // Removes the new file, unless Finish has returned it.
   ~SegmentRewriter();
   SegmentRewriter(const SegmentRewriter&) = delete;
   SegmentRewriter& operator=(const SegmentRewriter&) = delete;
 
-  // Copies about this many bytes more. True: everything is copied. After an error the rewriter can
-  // only be destroyed. ResourceExhausted; NotFound: a source was removed meanwhile; DataLoss
-  // (kCorruptData): a source is damaged; Unimplemented (kNewerFormat).
+  // Copies about `max_bytes` more. Returns true when everything is copied. After an error, the
+  // rewriter can only be destroyed. ResourceExhausted; NotFound: a source was removed concurrently;
+  // DataLoss (kCorruptData): a source is corrupt; Unimplemented (kNewerFormat).
   absl::StatusOr<bool> Copy(int64_t max_bytes);
-  // Syncs the new segment, after everything was copied. Its file gets its name from
-  // Partition::ReplaceSegments. Errors as Copy.
+  // Syncs the new segment and returns it. Call it after Copy has returned true. The file keeps its
+  // temporary name until Partition::ReplaceSegments. Returns the same errors as Copy.
   absl::StatusOr<std::shared_ptr<Segment>> Finish();
-  const RewriteFigures& figures() const { return figures_; }
-  // The number of the source that Copy is reading, for its errors.
+  const RewriteStats& stats() const { return stats_; }
+  // Returns the index of the source segment that Copy is reading, which identifies the segment that
+  // caused an error.
   std::size_t reading() const { return current_; }
 
  private:
-  // What a batch has left, with deltas against its base offset and base timestamp.
+  // The records of a batch that compaction keeps. Their offset and timestamp deltas are still
+  // relative to the original batch.
   struct Remains {
     std::string_view records = {};
     int32_t count = 0;
     int64_t max_timestamp_ms = 0;
     int64_t delete_horizon_ms = -1;
-    bool unchanged = false;  // nothing was dropped, and the horizon is the same
+    bool unchanged = false;  // no record was removed, and the delete horizon is the same
   };
-  // A batch that takes the records of small neighbours, and offsets without a record. It ends where
-  // the next batch begins.
+  // An output batch under construction. It combines the records of small adjacent batches, and also
+  // covers the offsets of removed records. Its offset range extends to the start of the next batch.
   struct Merged {
     BatchHeader header = {};
     std::string records = {};
@@ -116,7 +118,7 @@ class SegmentRewriter {
   bool CanExtend(const BatchHeader& header) const;
   bool CanMerge(const BatchHeader& header, const Remains& remains) const;
   absl::Status Merge(const BatchHeader& header, const Remains& remains);
-  // Leaves the offsets of this batch without records.
+  // Removes all records of this batch. Its offsets become part of the merged output batch.
   absl::Status Skip(const BatchHeader& header);
   absl::StatusOr<bool> IsLastOfWriter(const BatchHeader& header);
   absl::Status FindLastOfWriters();
@@ -127,22 +129,24 @@ class SegmentRewriter {
   FileCache* const files_;
   const std::vector<RewriteSource> sources_;
   const RewriteRules rules_;
-  const Segment::Place place_;  // of the new segment
+  const Segment::Place place_;  // location and name of the new segment
   const uint64_t seed_;
   SegmentDraft draft_;
   SegmentIndex index_;
   bool started_ = false;
   bool finished_ = false;
-  RewriteFigures figures_;
+  RewriteStats stats_;
 
   std::size_t current_ = 0;          // the source that is being read
-  std::size_t next_superseded_ = 0;  // the first of its dropped offsets that was not met yet
-  int64_t next_offset_;              // where the next batch begins, in the sources and in the draft
-  int64_t next_position_;            // of that batch in the source
-  std::string selected_;             // what Remains::records may refer to
+  std::size_t next_superseded_ = 0;  // index into that source's `superseded` list
+  int64_t next_offset_;              // base offset of the next batch to copy
+  int64_t next_position_;            // file position of that batch in the source
+  std::string selected_;             // storage for Remains::records
   std::optional<Merged> merged_;
-  std::map<int64_t, int64_t> last_of_writers_;  // producer id, base offset; empty: not known yet
-  std::set<int64_t> idle_writers_;  // producer ids: the new segment has nothing behind their marker
+  // Maps each producer ID to the base offset of its last batch. Loaded on first use.
+  std::map<int64_t, int64_t> last_of_writers_;
+  // IDs of the producers that have no surviving batch after their last transaction marker.
+  std::set<int64_t> idle_writers_;
 };
 
 }  // namespace eventlog::inline v1::internal

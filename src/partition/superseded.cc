@@ -11,12 +11,12 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kBufferedPages = 1600;      // of all indexes together, 16 MB
-constexpr std::size_t kMostPagesAtOnce = 64;      // of one index
-constexpr int64_t kScannedAtOnceBytes = 4 << 20;  // of a segment at once
+constexpr std::size_t kBufferedPages = 1600;  // total for all key indexes; 16 MB
+constexpr std::size_t kMaxPagesPerRead = 64;  // maximum size of one key index read
+constexpr int64_t kScanStepBytes = 4 << 20;   // bytes scanned per FindAborted call
 
-// Sorts different numbers. They are usually so close to each other that a bit for each place is
-// quicker than comparing them.
+// Sorts distinct numbers. They are usually dense enough that a bitmap is faster than a comparison
+// sort.
 void SortOffsets(std::vector<uint32_t>* offsets) {
   constexpr uint32_t kBits = 64;
   if (offsets->empty()) return;
@@ -46,7 +46,7 @@ SupersededRecords::SupersededRecords(const std::vector<std::shared_ptr<Segment>>
 absl::StatusOr<bool> SupersededRecords::FindAborted(Source* source) const {
   Segment* const segment = source->segment.get();
   if (source->scanned_to < 0) {
-    // The compaction that has written a segment has left out what was aborted.
+    // A segment written by compaction contains no aborted records.
     const bool has_any =
         !segment->name().is_replacement() &&
         !transactions_->AbortedIn(segment->base_offset(), segment->next_offset()).empty();
@@ -56,8 +56,8 @@ absl::StatusOr<bool> SupersededRecords::FindAborted(Source* source) const {
   if (source->scanned_to >= segment->next_offset()) return true;
   std::vector<StoredBatch> batches;
   EVENTLOG_RETURN_IF_ERROR(
-      segment->Read(source->scanned_to, source->scanned_position, kScannedAtOnceBytes, &batches));
-  if (batches.empty()) return true;  // the rewriter reports what is missing
+      segment->Read(source->scanned_to, source->scanned_position, kScanStepBytes, &batches));
+  if (batches.empty()) return true;  // SegmentRewriter reports the missing records
   for (const StoredBatch& batch : batches) {
     if (!transactions_->IsAborted(batch.header)) continue;
     source->aborted.emplace_back(batch.header.base_offset - segment->base_offset(),
@@ -75,8 +75,9 @@ bool SupersededRecords::IsAborted(const Source& source, uint32_t offset_delta) {
   return next != source.aborted.begin() && offset_delta < std::prev(next)->second;
 }
 
-// False: it has built an index instead, or read a part of the segment, which takes long enough for
-// one call.
+// Opens the key index of the next segment. Returns false if it first had to build that index or
+// scan part of the segment. That is enough work for one step, so the caller returns and calls again
+// later.
 absl::StatusOr<bool> SupersededRecords::OpenNext() {
   Source& source = sources_[opened_];
   EVENTLOG_ASSIGN_OR_RETURN(const bool built, source.index->Prepare());
@@ -86,7 +87,7 @@ absl::StatusOr<bool> SupersededRecords::OpenNext() {
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t entries, source.index->CountEntries());
   source.is_superseded.resize(static_cast<std::size_t>(entries));
   source.cursor.emplace(
-      source.index, std::clamp<std::size_t>(kBufferedPages / sources_.size(), 1, kMostPagesAtOnce));
+      source.index, std::clamp<std::size_t>(kBufferedPages / sources_.size(), 1, kMaxPagesPerRead));
   EVENTLOG_ASSIGN_OR_RETURN(source.entries, source.cursor->Next());
   if (!source.entries.empty()) {
     heads_.push_back({source.entries.front().key(), opened_});
@@ -105,14 +106,14 @@ absl::Status SupersededRecords::Advance() {
   }
   Head moved = heads_[0];
   if (source.entries.empty()) {
-    source.cursor.reset();  // and its memory
+    source.cursor.reset();  // frees its buffer
     moved = heads_.back();
     heads_.pop_back();
     if (heads_.empty()) return absl::OkStatus();
   } else {
     moved.key = source.entries.front().key();
   }
-  // Sinks to its place. The library's functions would move it to the end of the heap and back.
+  // Sift the entry down by hand, which is cheaper than std::pop_heap followed by std::push_heap.
   std::size_t at = 0;
   for (std::size_t child = 1; child < heads_.size(); child = 2 * at + 1) {
     if (child + 1 < heads_.size() && heads_[child + 1] < heads_[child]) ++child;
@@ -155,7 +156,7 @@ absl::StatusOr<std::vector<uint32_t>> SupersededRecords::OffsetsOf(std::size_t s
   const Source& source = sources_[segment];
   std::vector<uint32_t> offsets;
   offsets.reserve(static_cast<std::size_t>(source.superseded));
-  KeyIndex::Cursor cursor(source.index, kMostPagesAtOnce);
+  KeyIndex::Cursor cursor(source.index, kMaxPagesPerRead);
   for (std::size_t number = 0; std::ssize(offsets) < source.superseded;) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto entries, cursor.Next());
     if (entries.empty()) break;

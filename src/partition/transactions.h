@@ -1,5 +1,5 @@
-// The transactions of a partition, for its writer and its readers. They follow what is written to
-// the segments, so a checkpoint that names a position there has what belongs to it.
+// The transaction state of a partition, shared by its writer and readers. It tracks the batches
+// written to the segments, so it always matches the segment position that a checkpoint records.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,8 @@ class Transactions {
     state_ = std::move(state);
     Publish();
   }
-  // Call it when a segment has these batches, before readers see them.
+  // Updates the transaction state from these batches. Call it after writing them to a segment,
+  // before readers can see them.
   void Note(absl::Span<const SealedBatch> batches) {
     for (const SealedBatch& batch : batches) {
       if ((batch.header.attributes & (kTransactional | kControlBatch)) == 0) continue;
@@ -40,7 +41,7 @@ class Transactions {
     MutexLock lock(&mutex_);
     return state_;
   }
-  // Where the oldest open one begins. Those with records below have ended.
+  // Returns the first offset of the oldest open transaction. All earlier transactions have ended.
   int64_t first_open() const { return first_open_.load(std::memory_order_acquire); }
   std::vector<AbortedTransaction> AbortedIn(int64_t begin, int64_t end) const {
     MutexLock lock(&mutex_);

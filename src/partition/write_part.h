@@ -1,4 +1,4 @@
-// The records of one call that go to one partition.
+// The records of one append or atomic write that go to the same partition.
 #pragma once
 
 #include <cstddef>
@@ -15,15 +15,15 @@ namespace eventlog::inline v1::internal {
 
 struct WritePart {
   std::shared_ptr<Partition> partition;
-  absl::Span<const ProducerRecord> records;  // checked; valid during the call, with their bytes
-  int64_t first_offset = -1;                 // set when the records are appended
-  std::shared_ptr<const TakenBack> taken_back = {};  // set by Partition::AppendTogether
-  int32_t leader_epoch = -1;   // of another replica, which has sent them; -1: none
-  Receipt* receipt = nullptr;  // of the guest that has sent them, for AppendTogether; null: none
+  absl::Span<const ProducerRecord> records;             // already validated; not owned
+  int64_t first_offset = -1;                            // set when the records are appended
+  std::shared_ptr<const AppendRollback> rollback = {};  // set by Partition::AppendTogether
+  int32_t leader_epoch = -1;   // the leader replica's epoch on a follower; otherwise -1
+  Receipt* receipt = nullptr;  // set if a guest sent the records; for AppendTogether
 
-  // What to wait for after Partition::AppendTogether.
+  // Returns the handle to wait on after Partition::AppendTogether.
   Appended appended() const {
-    return {first_offset, first_offset + static_cast<int64_t>(records.size()), taken_back};
+    return {first_offset, first_offset + static_cast<int64_t>(records.size()), rollback};
   }
 
   RecordMetadata MetadataOfRecord(std::size_t index, const LogMoment& now) const {

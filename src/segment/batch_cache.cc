@@ -10,11 +10,13 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// At this number of requests a run's records are decoded for later readers.
-constexpr int kOften = 3;
-constexpr uint64_t kEver = UINT64_MAX;
+// Once cached batches have been requested this many times, their records are decoded into views
+// that later readers share.
+constexpr int kRequestsBeforeViews = 3;
+constexpr uint64_t kAnyTime = UINT64_MAX;
 
-// The size of a run: its bytes in the file, their decompressed contents, and the list of batches.
+// Returns the memory that the batches use: their stored bytes, their decompressed contents, and the
+// StoredBatch objects.
 int64_t BytesOf(const std::vector<StoredBatch>& run) {
   int64_t bytes = 0;
   for (const StoredBatch& batch : run) {
@@ -26,8 +28,8 @@ int64_t BytesOf(const std::vector<StoredBatch>& run) {
   return bytes;
 }
 
-// The record count from the header. The records may not agree with it, so it is limited to the most
-// that can fit.
+// Returns the header's record count, capped at the number of records that can fit, because the
+// header may disagree with the records.
 std::size_t RecordCount(const StoredBatch& batch) {
   return std::min(static_cast<std::size_t>(std::max(batch.header.record_count, 0)),
                   batch.records.size() / kMinRecordBytes);
@@ -41,8 +43,8 @@ int64_t ViewsBytesOf(const std::vector<StoredBatch>& run) {
   return static_cast<int64_t>(bytes);
 }
 
-// Views of all records of the batch. Empty when the records do not match the header or their
-// offsets do not rise.
+// Returns views of all records of the batch, or none if the records do not match the header or
+// their offsets do not increase.
 std::vector<RecordView> ViewsOf(const StoredBatch& batch) {
   const std::size_t count = RecordCount(batch);
   std::vector<RecordView> views(count);
@@ -99,12 +101,13 @@ BatchCache::Hit BatchCache::LookUp(const Place& place) {
   if (found->first.first != place.first || entry.run->batches.back().position < place.second) {
     return {};
   }
-  again_.splice(again_.begin(), entry.again() ? again_ : once_, entry.turn);
+  again_.splice(again_.begin(), entry.again() ? again_ : once_, entry.lru_position);
   if (!entry.again()) once_bytes_ -= entry.bytes;
-  ++entry.asked;
-  entry.used = ++asks_;
+  ++entry.requests;
+  entry.used = ++request_clock_;
   const BatchViews& views = entry.run->views;
-  const bool wants_views = entry.asked >= kOften && views.empty() && HasRoomForViews(entry);
+  const bool wants_views =
+      entry.requests >= kRequestsBeforeViews && views.empty() && HasRoomForViews(entry);
   return {found->first, entry.run, views.empty() ? nullptr : &views, wants_views};
 }
 
@@ -126,7 +129,7 @@ const BatchCache::BatchViews* BatchCache::KeepViews(const Hit& hit, BatchViews v
   MutexLock lock(&mutex_);
   const auto entry = entries_.find(hit.place);
   if (entry == entries_.end() || entry->second.run != hit.run) return nullptr;
-  if (!hit.run->views.empty()) return &hit.run->views;  // another thread was faster
+  if (!hit.run->views.empty()) return &hit.run->views;  // another thread built them first
   if (!HasRoomForViews(entry->second)) return nullptr;
   const uint64_t added = entry->second.added;
   while (bytes_ + bytes > capacity_bytes_) {
@@ -154,23 +157,25 @@ void BatchCache::Add(uint64_t segment, std::vector<StoredBatch> run,
 void BatchCache::Keep(const Place& place, const std::shared_ptr<Run>& run, int64_t bytes,
                       Runs* dropped) {
   if (const auto present = entries_.find(place); present != entries_.end()) {
-    // Two threads read it at the same time, or the new run is longer because the segment has grown.
+    // This position is already cached: another thread read it concurrently, or the segment has
+    // grown since. Keep whichever entry has more batches.
     if (present->second.run->batches.size() >= run->batches.size()) return;
     Drop(present, dropped);
   }
-  if (!MakeRoom(bytes, dropped)) return;
+  if (!EvictFor(bytes, dropped)) return;
   once_.push_front(place);
-  ++asks_;
-  entries_[place] = {run, bytes, 1, asks_, asks_, once_.begin()};
+  ++request_clock_;
+  entries_[place] = {run, bytes, 1, request_clock_, request_clock_, once_.begin()};
   bytes_ += bytes;
   once_bytes_ += bytes;
 }
 
-bool BatchCache::MakeRoom(int64_t bytes, Runs* dropped) {
+bool BatchCache::EvictFor(int64_t bytes, Runs* dropped) {
   if (bytes > capacity_bytes_) return false;
   while (bytes_ + bytes > capacity_bytes_) {
     const bool again = once_bytes_ <= capacity_bytes_ / 4;
-    if (!DropOldest(again, kEver, dropped) && !DropOldest(!again, kEver, dropped)) return false;
+    if (!DropOldest(again, kAnyTime, dropped) && !DropOldest(!again, kAnyTime, dropped))
+      return false;
   }
   return true;
 }
@@ -179,8 +184,10 @@ bool BatchCache::DropOldest(bool again, uint64_t used_before, Runs* dropped) {
   const std::list<Place>& list = again ? again_ : once_;
   for (auto place = list.rbegin(); place != list.rend(); ++place) {
     const auto entry = entries_.find(*place);
-    if (entry->second.used >= used_before) return false;  // so were all that follow
-    // With a use count of 1 only this cache holds the run, so no other thread can copy it now.
+    // The remaining runs in the list were used even more recently.
+    if (entry->second.used >= used_before) return false;
+    // Skip runs that a reader holds. A use count of 1 is reliable here, because new references are
+    // created only under the lock.
     if (entry->second.run.use_count() > 1) continue;
     Drop(entry, dropped);
     return true;
@@ -191,7 +198,7 @@ bool BatchCache::DropOldest(bool again, uint64_t used_before, Runs* dropped) {
 void BatchCache::Drop(Entries::iterator entry, Runs* dropped) {
   bytes_ -= entry->second.bytes;
   if (!entry->second.again()) once_bytes_ -= entry->second.bytes;
-  (entry->second.again() ? again_ : once_).erase(entry->second.turn);
+  (entry->second.again() ? again_ : once_).erase(entry->second.lru_position);
   dropped->push_back(std::move(entry->second.run));
   entries_.erase(entry);
 }

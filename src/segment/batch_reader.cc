@@ -12,11 +12,13 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// How much FindNextBatch reads at once.
+// Size of each read in FindNextBatch.
 constexpr int64_t kSearchBytes = 1 << 20;
-// Extra room in the buffer for the rest of the last batch, if it has the usual size.
+// Extra buffer space, so that a batch of the default size that straddles the end of a read can be
+// completed without reallocating.
 constexpr int64_t kRoomBytes = (64 << 10) + static_cast<int64_t>(kBatchHeaderBytes);
-// Reading this many bytes takes longer than one more system call.
+// Number of bytes whose copying costs about as much as one system call. Rereading more than this is
+// worse than an extra call.
 constexpr int64_t kCallBytes = 8 << 10;
 constexpr int64_t kHeaderBytes = static_cast<int64_t>(kBatchHeaderBytes);
 
@@ -51,7 +53,7 @@ class BatchFill {
         status = Fetch(at + batch.header.batch_bytes());
         if (status.ok()) status = Parse(at, &batch, &more_bytes_needed);
       }
-      // An error after good batches is left to the next call.
+      // If valid batches precede the error, return them now. The next call reports the error.
       if (at > 0 && !status.ok()) break;
       if (!status.ok()) {
         return Annotate(status, fmt::format("{}: batch at position {}", path_, position_));
@@ -64,8 +66,9 @@ class BatchFill {
   }
 
  private:
-  // Whether to fetch the rest of a batch that the first fetch cut off. The buffer must have room
-  // for it, and reading the part that is here a second time must cost more than another call.
+  // Whether to complete a batch that the first read covered only partly, instead of leaving it for
+  // the next call. That pays off if the buffer has room, and if rereading the part already fetched
+  // would cost more than another system call.
   bool IsWorthFetching(int64_t at, const BatchHeader& header) const {
     return at + header.batch_bytes() <= capacity_bytes_ && fetched_bytes_ - at >= kCallBytes;
   }
@@ -79,7 +82,8 @@ class BatchFill {
         file_->ReadAt(position_ + fetched_bytes_,
                       absl::MakeSpan(buffer_.get() + fetched_bytes_, wanted_bytes)));
     fetched_bytes_ += static_cast<int64_t>(read_bytes);
-    // If the file ends early, its last batch appears as cut off, after the good ones.
+    // The file is shorter than expected. Return its complete batches first; the partial one is then
+    // reported as truncated.
     if (read_bytes < wanted_bytes) available_bytes_ = fetched_bytes_;
     return absl::OkStatus();
   }
@@ -100,12 +104,14 @@ class BatchFill {
     if (header.batch_bytes() > available_bytes_ - at) {
       return MakeError(
           ErrorReason::kCorruptData,
-          fmt::format("its {} bytes end beyond the file's valid bytes", header.batch_bytes()));
+          fmt::format("the batch's {} bytes extend past the end of the file's valid data",
+                      header.batch_bytes()));
     }
     if (header.base_offset < next_offset_) {
-      return MakeError(ErrorReason::kCorruptData,
-                       fmt::format("its base offset {} is below {}, where the batch before it ends",
-                                   header.base_offset, next_offset_));
+      return MakeError(
+          ErrorReason::kCorruptData,
+          fmt::format("the batch's base offset {} is below the previous batch's end offset {}",
+                      header.base_offset, next_offset_));
     }
     if (header.batch_bytes() > fetched_bytes_ - at) {
       *more_bytes_needed = true;
@@ -146,7 +152,7 @@ class BatchFill {
   int64_t next_offset_ = INT64_MIN;
 };
 
-// Whether there is a whole batch at `position` that verifies.
+// Whether a complete, valid batch starts at `position`.
 absl::StatusOr<bool> IsBatch(File* file, uint64_t identity_seed, int64_t position, int64_t limit,
                              int64_t batch_bytes) {
   std::vector<StoredBatch> batches;
@@ -173,8 +179,7 @@ absl::StatusOr<int64_t> FindNextBatch(File* file, uint64_t identity_seed, int64_
   const std::string_view wanted(magic, sizeof magic);
   std::string chunk;
   for (int64_t at = from; at < limit; at += kSearchBytes) {
-    // Read a little more than the chunk, so that each header that begins in it is in memory as a
-    // whole.
+    // Read slightly more than the chunk, so that every header that begins in it is complete.
     const int64_t chunk_bytes = std::min(kSearchBytes + kHeaderBytes - 1, limit - at);
     chunk.resize(static_cast<std::size_t>(chunk_bytes));
     EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read_bytes,

@@ -1,4 +1,4 @@
-// Makes the index of a segment's keys from its data file.
+// Builds the key index of a segment from its data file.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// A segment that takes no more batches, and where its key index is.
+// Identifies a rolled segment and its key index file.
 struct KeyIndexPlace {
   std::string data_path;
   std::string index_path;
@@ -19,13 +19,14 @@ struct KeyIndexPlace {
   int64_t segment_bytes = 0;
 };
 
-// Writes the index, durably, in the place of an older one. Has at most `max_entries` in memory;
-// with more records it reads the data several times. DataLoss (kCorruptData): the data are damaged.
-// NotFound: there is no data file.
+// Durably writes the index, replacing any older one. Holds at most `max_entries` in memory, and
+// makes several passes over the data if there are more records. DataLoss (kCorruptData): the data
+// is corrupt. NotFound: the data file does not exist.
 absl::Status BuildKeyIndex(FileCache* files, const KeyIndexPlace& place,
                            std::size_t max_entries = std::size_t{1} << 19);
 
-// The bytes at `position` of the data file that show whether an index is stale.
+// Returns the 8 bytes at `position` in the segment file. A key index stores this value, so that a
+// change to the segment can be detected.
 absl::StatusOr<uint64_t> ReadMark(File* data, int64_t position);
 
 }  // namespace eventlog::inline v1::internal

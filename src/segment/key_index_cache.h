@@ -14,12 +14,13 @@ namespace eventlog::inline v1::internal {
 // Thread-safe.
 class KeyIndexCache {
  public:
-  // The base class of a cached object. Its index refers to it by a weak pointer.
+  // The base class of a cached object. The key index or summary that loaded it holds only a weak
+  // pointer to it.
   struct Entry {
     void MarkUsed() const { used.store(true, std::memory_order_relaxed); }
 
     int64_t bytes = 0;
-    mutable std::atomic<bool> used{true};  // since eviction last considered it
+    mutable std::atomic<bool> used{true};  // CLOCK reference bit
   };
 
   explicit KeyIndexCache(int64_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}

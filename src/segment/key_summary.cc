@@ -10,7 +10,8 @@ namespace eventlog::inline v1::internal {
 absl::StatusOr<std::shared_ptr<const KeySummary>> KeySummary::Open(FileCache* files,
                                                                    std::string path,
                                                                    uint64_t identity_seed) {
-  // Bypasses the file cache, which would evict a descriptor even if the file does not exist.
+  // Open the file directly. FileCache would evict another descriptor even if this file does not
+  // exist.
   EVENTLOG_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                             files->file_system()->OpenFile(path, FileSystem::Open::kReadOnly));
   const std::shared_ptr<KeySummary> summary(new KeySummary(files, std::move(path)));
@@ -52,9 +53,10 @@ absl::Status KeySummary::LoadFilter(KeyIndexCache* cache) const {
   return absl::OkStatus();
 }
 
-// Loads the filter once the lookups without it have cost about as much as loading it. The first
-// time, this assumes that they read from the device. After an eviction it assumes the page cache,
-// so that filters that do not fit together are seldom reloaded.
+// The filter is loaded once the lookups without it have cost about as much as loading it. Before
+// the first load, each lookup is assumed to cost a device read. After an eviction, each is assumed
+// to cost only a page cache read, so that filters are seldom reloaded when they do not all fit in
+// memory.
 absl::StatusOr<bool> KeySummary::MayHave(const KeyHash& key, KeyIndexCache* cache) const {
   constexpr int64_t kBytesPerDeviceRead = 64 << 10;
   constexpr int64_t kBytesPerCachedRead = 256;
@@ -82,8 +84,9 @@ void KeySummary::DropFilter(KeyIndexCache* cache) const {
   if (const auto filter = filter_.lock()) cache->Drop(filter.get());
 }
 
-// Keys that occur in many segments fill whole pages and displace later entries from their home
-// pages. An exponential search followed by a binary search bounds the reads in that case.
+// An entry is usually on the page that its hash maps to. But a key that occurs in many segments can
+// fill whole pages and push later entries far back. An exponential search followed by a binary
+// search limits the number of reads in that case.
 absl::StatusOr<uint64_t> KeySummary::Seek(uint64_t entry, KeySummaryPage* page) const {
   uint64_t low = header_.HomePage(entry);  // the result is in [low, high]
   uint64_t high = header_.page_count - 1;

@@ -29,23 +29,27 @@ class KeySummary {
 
   const std::string& path() const { return path_; }
   const KeySummaryHeader& header() const { return header_; }
-  // The directory hashes of its segments' key indexes, newest first.
+  // Returns the directory_hash of the key index of each segment that the summary covers, newest
+  // first.
   const std::vector<uint64_t>& table() const { return table_; }
 
-  // False if the filter proves that no segment contains the key. True also if the filter is not in
-  // memory; repeated calls load it if it fits into `cache`, which may be null.
+  // Returns false if the summary's key filter proves that none of its segments contains the key.
+  // Returns true if the filter is not in memory. After enough such calls, the filter is loaded if
+  // it fits into `cache`, which may be null.
   absl::StatusOr<bool> MayHave(const KeyHash& key, KeyIndexCache* cache) const;
-  // Frees the filter, once the summary is superseded.
+  // Frees the in-memory key filter. Call it once a newer summary has replaced this one.
   void DropFilter(KeyIndexCache* cache) const;
-  // Calls `visit` with the age of each segment that may contain the key, newest first, until it
-  // returns false. The caller must check the age against the size of the table.
+  // Calls `visit` for each segment that may contain the key, newest first, until it returns false.
+  // `age` identifies the segment: 0 is the newest one that the summary covers. The caller must
+  // check that `age` is below table().size().
   absl::Status Find(const KeyHash& key, absl::FunctionRef<bool(std::size_t age)> visit) const;
   // Reads and verifies consecutive pages.
   absl::Status ReadPages(uint64_t first, absl::Span<KeySummaryPage> pages) const;
 
  private:
   struct Filter : KeyIndexCache::Entry {
-    static constexpr uint64_t kChunkPages = 128;  // small allocations do not fragment the heap
+    // The filter is split into small allocations, to avoid fragmenting the heap.
+    static constexpr uint64_t kChunkPages = 128;
     std::vector<std::vector<KeySummaryPage>> chunks;
   };
 
@@ -55,7 +59,8 @@ class KeySummary {
     return static_cast<int64_t>(header_.filter_pages() * sizeof(KeySummaryPage));
   }
   absl::Status LoadFilter(KeyIndexCache* cache) const;
-  // Reads the page at which the entries from `entry` on begin, and returns its number.
+  // Reads the page that holds the first entry greater than or equal to `entry`, and returns its
+  // page number.
   absl::StatusOr<uint64_t> Seek(uint64_t entry, KeySummaryPage* page) const;
 
   FileCache* const files_;
@@ -64,7 +69,8 @@ class KeySummary {
   std::vector<uint64_t> table_;
   mutable Mutex mutex_;
   mutable std::weak_ptr<const Filter> filter_ ABSL_GUARDED_BY(mutex_);
-  mutable int64_t unfiltered_lookups_ ABSL_GUARDED_BY(mutex_) = 0;  // since the last load
+  // Number of lookups made without the filter since it was last loaded.
+  mutable int64_t unfiltered_lookups_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable bool was_loaded_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

@@ -69,7 +69,8 @@ absl::StatusOr<bool> KeySummaryBuilder::WriteStep(std::size_t max_entries) {
         EVENTLOG_RETURN_IF_ERROR(file->WriteAt(piece.position, {piece.bytes}));
     }
   }
-  // One fsync per step, because a single one for a large file would delay the log's other tasks.
+  // Fsync after every step. A single fsync of a large file at the end would block the log's other
+  // maintenance tasks for too long.
   EVENTLOG_RETURN_IF_ERROR(file->SyncData());
   if (done) EVENTLOG_RETURN_IF_ERROR(DurableRename(file_system, TemporaryPath(), path_));
   return done;
@@ -80,7 +81,8 @@ absl::Status KeySummaryBuilder::Merge(std::size_t max_entries) {
     std::pop_heap(heads_.begin(), heads_.end(), std::greater<>());
     const std::size_t index = heads_.back().second;
     heads_.pop_back();
-    // One input is usually much larger than the others, so copy its entries in runs.
+    // One input is usually much larger than the others. So copy entries from it without heap
+    // operations, until another input has a smaller entry.
     const uint64_t limit = heads_.empty() ? kUnusedSummarySlot : heads_.front().first;
     Input& input = inputs_[index];
     for (; input.next_entry < input.entries.size(); ++input.next_entry, ++merged) {

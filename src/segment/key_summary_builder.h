@@ -32,15 +32,15 @@ struct SegmentRange {
 // finished. Holds no file descriptor between calls.
 class KeySummaryBuilder {
  public:
-  // `ranges`: adjacent ranges of `segments`, newest first, with at most kMaxSummarySegments
-  // segments in total. Errors as KeyIndex.
+  // `ranges` are adjacent ranges of `segments`, newest first, with at most kMaxSummarySegments
+  // segments in total. Fails with the errors of KeyIndex.
   static absl::StatusOr<std::unique_ptr<KeySummaryBuilder>> Create(
       FileCache* files, absl::Span<const std::shared_ptr<Segment>> segments,
       absl::Span<const SegmentRange> ranges);
 
   // Merges about `max_entries` more entries. Returns true when the summary is durable under its
-  // final name. Errors as KeyIndex and KeySummary, and ResourceExhausted (kDiskFull); the temporary
-  // file is then removed, and the builder must not be used again.
+  // final name. Fails with the errors of KeyIndex and KeySummary, or ResourceExhausted (kDiskFull);
+  // the temporary file is then removed, and the builder must not be used again.
   absl::StatusOr<bool> Step(std::size_t max_entries);
 
   const std::string& path() const { return path_; }
@@ -51,9 +51,9 @@ class KeySummaryBuilder {
  private:
   struct Input {
     SegmentRange range;
-    std::size_t age = 0;                          // of its newest segment, in the new summary
-    std::optional<KeyIndex::Cursor> cursor = {};  // if the range has no summary
-    uint64_t next_page = 0;                       // if it has one
+    std::size_t age = 0;                          // age of its newest segment in the new summary
+    std::optional<KeyIndex::Cursor> cursor = {};  // used if the range has no summary
+    uint64_t next_page = 0;                       // used if the range has a summary
     std::vector<uint64_t> entries = {};           // buffered; empty at the end of the input
     std::size_t next_entry = 0;
   };
@@ -67,7 +67,8 @@ class KeySummaryBuilder {
   absl::Status Merge(std::size_t max_entries);
   // Refills the input's buffer if it is exhausted, and adds its next entry to heads_.
   absl::Status PushHead(std::size_t index);
-  // These buffer the next entries. They return false at the end of the input.
+  // ReadIndex and ReadSummary buffer the input's next entries. They return false at the end of the
+  // input.
   static absl::StatusOr<bool> ReadIndex(Input* input);
   absl::StatusOr<bool> ReadSummary(Input* input);
 

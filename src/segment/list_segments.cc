@@ -10,7 +10,7 @@ namespace eventlog::inline v1::internal {
 absl::StatusOr<std::vector<SegmentName>> ListSegments(FileSystem* file_system,
                                                       const std::string& partition_directory) {
   std::vector<SegmentName> segments;
-  for (int i = 0; i < kMostReadings; ++i) {
+  for (int i = 0; i < kMaxReadAttempts; ++i) {
     const auto names = file_system->List(partition_directory);
     if (absl::IsNotFound(names.status())) return std::vector<SegmentName>();
     EVENTLOG_RETURN_IF_ERROR(names);

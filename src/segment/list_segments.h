@@ -1,4 +1,4 @@
-// Lists the segments of a partition that another process, or another thread, may be working on.
+// Lists the segments of a partition that another process or thread may be modifying.
 #pragma once
 
 #include <string>
@@ -10,9 +10,10 @@
 
 namespace eventlog::inline v1::internal {
 
-// A partition's segments in the order of their offsets, without those that compaction has replaced;
-// none when there is no such directory. A listing may miss a file that is created meanwhile, and
-// also those that it replaces. So this lists until two listings agree.
+// Returns a partition's segments in offset order, except those that compaction has replaced.
+// Returns an empty list if the directory does not exist. During a concurrent compaction, a
+// directory listing may miss both the new file and the files that it replaces, so the listing is
+// repeated until two results match.
 absl::StatusOr<std::vector<SegmentName>> ListSegments(FileSystem* file_system,
                                                       const std::string& partition_directory);
 

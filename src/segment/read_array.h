@@ -1,4 +1,4 @@
-// Reads a part of an index file whose layout in the file is its layout in memory.
+// Reads an array from an index file directly into memory, without decoding.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace eventlog::inline v1::internal {
 
-// Fills `items` from `position` on. DataLoss (kCorruptData): the file ends before that.
+// Fills `items` with the bytes at `position`. DataLoss (kCorruptData): the file is too short.
 template <typename T>
 absl::Status ReadArray(File* file, int64_t position, absl::Span<T> items) {
   const absl::Span<char> to(reinterpret_cast<char*>(items.data()), items.size() * sizeof(T));

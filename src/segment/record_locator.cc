@@ -67,8 +67,8 @@ const RecordLocator::Batch* RecordLocator::BatchOf(int64_t offset) const {
   return offset - batch.base_offset < batch.record_count ? &batch : nullptr;
 }
 
-// The records are far apart in memory. The first pass prefetches a group of them, so that their
-// cache misses overlap.
+// The entries of records_ that are needed are far apart in memory. They are prefetched in groups,
+// so that their CPU cache misses overlap.
 void RecordLocator::Find(absl::Span<const int64_t> offsets, absl::Span<RecordPlace> places) const {
   std::array<const Batch*, 64> batches;
   for (std::size_t first = 0; first < offsets.size(); first += batches.size()) {

@@ -1,5 +1,6 @@
-// The positions and checksums of records in a segment that has no key index yet. A batch is added
-// after it was read and verified once, so later lookups can read and verify single records of it.
+// Remembers the positions and checksums of records in a segment that has no key index yet. A batch
+// is added after it has been read and verified once. Later key lookups can then read and verify a
+// single record without its batch.
 #pragma once
 
 #include <cstdint>
@@ -14,17 +15,19 @@
 
 namespace eventlog::inline v1::internal {
 
-// The location of `record`, which is a part of batch.records. Empty if the record cannot be read
-// without the rest of its batch.
+// Returns the location of `record`, which points into batch.records. The result is empty if the
+// record cannot be read without the rest of its batch.
 RecordPlace PlaceOfRecord(const StoredBatch& batch, std::string_view record,
                           uint64_t identity_seed);
 
 // Thread-safe. Uses 8 bytes per record and 32 per batch.
 class RecordLocator {
  public:
-  // Ignores a batch that was added before, has offset gaps, or whose records cannot be read singly.
+  // Adds the records of a batch. Ignores a batch that was added before, has offset gaps, or whose
+  // records cannot be read individually.
   void Add(const StoredBatch& batch, uint64_t identity_seed);
-  // Sets one place for each offset. It is empty if the record's batch was not added.
+  // Stores the location of each of `offsets` in `places`. A location is empty if the record's batch
+  // was not added.
   void Find(absl::Span<const int64_t> offsets, absl::Span<RecordPlace> places) const;
 
  private:
@@ -32,7 +35,7 @@ class RecordLocator {
     int64_t base_offset = 0;
     int64_t base_timestamp_ms = 0;
     int32_t leader_epoch = 0;
-    uint32_t position = 0;      // of its first record in the data file
+    uint32_t position = 0;      // position of its first record in the segment file
     uint32_t first_record = 0;  // an index into records_
     uint32_t record_count = 0;
 

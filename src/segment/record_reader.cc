@@ -7,7 +7,9 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kMaxGapBytes = 4 << 10;  // copying this much costs about as much as a system call
+// Records are read together if the gap between them is at most this size. Copying that many extra
+// bytes costs about as much as another system call.
+constexpr int64_t kMaxGapBytes = 4 << 10;
 constexpr int64_t kMaxCoalescedBytes = 64 << 10;
 
 int64_t EndOfRecord(const RecordPlace& place) { return int64_t{place.position} + place.bytes; }

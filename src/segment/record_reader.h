@@ -17,14 +17,15 @@ namespace eventlog::inline v1::internal {
 // Not thread-safe. Keeps the data file open.
 class RecordReader {
  public:
-  // `file`: null if it could not be opened, in which case every Read fails.
+  // `file` is null if it could not be opened, in which case every Read fails.
   RecordReader(std::shared_ptr<File> file, int64_t end_position, uint64_t identity_seed)
       : file_(std::move(file)), end_position_(end_position), seed_(identity_seed) {}
 
-  // Reads the record at places.front(); the other places are those that the caller reads next.
-  // batch->records is then this record, and batch->header has the fields that the place stores.
-  // False: the place is empty, or the record is unreadable or corrupt. Reading its batch then
-  // returns the record or the error.
+  // Reads the record at places.front(). The remaining `places` are those that the caller will read
+  // next, and may be fetched in the same system call. Sets batch->records to the record, and fills
+  // batch->header from its location. Returns false if the location is empty, or the record is
+  // unreadable or corrupt. The caller should then read the whole batch, which yields either the
+  // record or the error.
   bool Read(absl::Span<const RecordPlace> places, StoredBatch* batch);
 
  private:
@@ -36,7 +37,7 @@ class RecordReader {
   const uint64_t seed_;
   std::shared_ptr<char[]> buffer_;  // shared with the batches that were returned
   std::size_t capacity_ = 0;
-  int64_t buffered_begin_ = 0;  // the file positions of its contents
+  int64_t buffered_begin_ = 0;  // the file range that buffer_ holds
   int64_t buffered_end_ = 0;
 };
 

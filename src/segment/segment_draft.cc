@@ -9,7 +9,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kWriteBytes = 256 << 10;  // written at once
+constexpr std::size_t kWriteBytes = 256 << 10;  // size of the write buffer
 
 }  // namespace
 

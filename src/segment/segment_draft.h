@@ -1,5 +1,5 @@
-// A new segment file that is written from front to back, under a temporary name. When it is synced,
-// a rename can put it in the place of older files.
+// A new segment file that is written sequentially under a temporary name. Once it is synced, it can
+// be renamed to replace older files.
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,25 @@
 
 namespace eventlog::inline v1::internal {
 
-// Errors of every method are those of the file system. After one the draft cannot be continued.
+// Every method returns the errors of the file system. After an error the draft cannot be continued.
 class SegmentDraft {
  public:
   // `path` is the final name.
   SegmentDraft(FileSystem* file_system, std::string path);
 
-  // Creates the file, also when an earlier process has left one.
+  // Creates the file, replacing any that an earlier process left behind.
   absl::Status Start(const SegmentHeader& header);
-  // Keeps small writes in memory until they are worth a call.
+  // Appends to the file. Small writes are buffered to save system calls.
   absl::Status Write(std::string_view bytes);
   absl::Status Write(const SealedBatch& batch);
   // Makes everything durable and closes the file, which keeps its temporary name.
   absl::Status Finish();
-  // Removes the file, at any time before the rename.
+  // Removes the file. May be called at any time before the rename.
   absl::Status Discard();
 
   const std::string& path() const { return path_; }
   const std::string& temporary_path() const { return temporary_path_; }
-  // The size so far, and the place of the next batch.
+  // The current size, which is also the position of the next batch.
   int64_t position() const { return position_; }
 
  private:
@@ -42,7 +42,7 @@ class SegmentDraft {
   const std::string path_;
   const std::string temporary_path_;
   std::unique_ptr<File> file_;
-  std::string unwritten_;  // the last bytes before position_
+  std::string unwritten_;  // buffered bytes, which end at position_
   int64_t position_ = 0;
 };
 

@@ -8,7 +8,8 @@
 
 namespace eventlog::inline v1::internal {
 
-// Reads two fields instead of the whole index, because recovery calls this for every segment.
+// Reads only the index's segment size and last entry instead of the whole file, because recovery
+// calls this for every segment.
 std::optional<int64_t> LastIndexedPosition(FileSystem* file_system,
                                            const std::string& partition_directory,
                                            const SegmentName& segment, int64_t segment_bytes) {

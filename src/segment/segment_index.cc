@@ -13,20 +13,21 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kRebuildBytes = 1 << 20;  // read at once
+constexpr int64_t kRebuildBytes = 1 << 20;  // size of each read
 
 absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
                                                     const std::string& path,
                                                     const HeaderFormat& format, uint64_t seed,
                                                     int64_t base_offset, int64_t segment_bytes) {
-  // A batch is larger than an index entry, so an index is never larger than its data.
+  // Limit the size of the file to read. A valid index is never larger than its segment, because an
+  // index entry is smaller than a batch.
   const int64_t max_bytes = static_cast<int64_t>(kIndexHeaderBytes) + segment_bytes;
   EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(file_system, path, max_bytes));
   EVENTLOG_ASSIGN_OR_RETURN(IndexFile index, DecodeIndexFile(bytes, format, seed));
   if (index.base_offset != base_offset || index.segment_bytes != segment_bytes) {
     return MakeError(
         ErrorReason::kCorruptData,
-        fmt::format("{}: belongs to another segment, or is older than its data", path));
+        fmt::format("{}: the index belongs to another segment, or is older than its data", path));
   }
   return std::move(index.entries);
 }
@@ -36,14 +37,14 @@ absl::StatusOr<std::vector<IndexEntry>> LoadEntries(FileSystem* file_system,
 void SegmentIndex::Add(const BatchHeader& header, int64_t position) {
   max_timestamp_ms_ = std::max(max_timestamp_ms_, header.max_timestamp_ms);
   newest_offset_ = header.base_offset;
-  if (indexed_to_ < 0) indexed_to_ = position;  // the first batch is found without an entry
+  if (indexed_to_ < 0) indexed_to_ = position;  // the first batch needs no index entry
   if (position - indexed_to_ < kIntervalBytes) return;
   indexed_to_ = position;
   offsets_.push_back({header.base_offset, position});
   if (times_.empty() || times_.back().key < max_timestamp_ms_) {
     times_.push_back({max_timestamp_ms_, newest_offset_});
   } else {
-    // The largest timestamp is the same, so the last entry covers this batch too.
+    // The maximum timestamp has not increased, so extend the last time index entry to this batch.
     times_.back().value = newest_offset_;
   }
 }
@@ -71,7 +72,8 @@ int64_t SegmentIndex::FindTimestamp(int64_t timestamp_ms) const {
 
 absl::Status SegmentIndex::Save(FileSystem* file_system, const std::string& partition_directory,
                                 int64_t segment_bytes, uint64_t identity_seed) const {
-  // The last entry covers the whole segment, so that Load knows the largest timestamp.
+  // Make the last time index entry cover the whole segment, so that Load can restore the maximum
+  // timestamp from it.
   std::vector<IndexEntry> times = times_;
   if (indexed_to_ >= 0) {
     if (times.empty() || times.back().key < max_timestamp_ms_) times.emplace_back();
@@ -120,10 +122,10 @@ absl::StatusOr<SegmentIndex> SegmentIndex::Rebuild(File* file, const std::string
     batches.clear();
     const absl::Status status =
         ReadBatches(file, path, identity_seed, {position, limit, kRebuildBytes, false}, &batches);
-    // Batches out of order are damage as well: entries must rise.
+    // Out-of-order batches count as corruption too, because index entries must increase.
     if (IsDamage(status) || (status.ok() && batches.front().header.base_offset < next_offset)) {
-      // Damaged records may have any timestamp; a search by time must reach the damage and report
-      // it.
+      // Corrupt records may have any timestamp. Use the maximum, so that a search by timestamp does
+      // not skip this segment and reports the corruption.
       index.max_timestamp_ms_ = INT64_MAX;
       EVENTLOG_ASSIGN_OR_RETURN(
           position, FindNextBatch(file, identity_seed, position + 1, limit, next_offset));

@@ -1,7 +1,7 @@
-// The sparse index of one segment, by offset and by time. It is kept in memory while the segment is
-// active and written to two files when the segment is sealed. It is rebuilt from the data when the
-// files are missing, outdated or damaged. A lookup gives a lower bound only; the caller verifies it
-// and scans from there.
+// The sparse offset and time index of one segment. It is kept in memory while the segment is
+// active, and written to two files after the segment is rolled. It is rebuilt from the data if the
+// files are missing, outdated or corrupt. A lookup returns only a lower bound; the caller verifies
+// it and scans forward.
 #pragma once
 
 #include <cstdint>
@@ -26,13 +26,14 @@ class SegmentIndex {
   // Adds the batch at `position`. Must be called in file order.
   void Add(const BatchHeader& header, int64_t position);
 
-  // The largest indexed position whose batch starts at or below `offset`. `fallback`, the position
-  // of the first batch, when there is none.
+  // Returns the position of the last indexed batch whose base offset is at most `offset`. If there
+  // is none, returns `fallback`, the position of the first batch.
   int64_t FindOffset(int64_t offset, int64_t fallback) const;
-  // The newest indexed offset whose batch starts at or before `position`, else that of the segment.
+  // Returns the base offset of the last indexed batch that starts at or before `position`, or the
+  // segment's base offset if there is none.
   int64_t OffsetAt(int64_t position) const;
-  // Where to start scanning for a timestamp: no record below the returned offset has this timestamp
-  // or a later one.
+  // Returns the offset at which to start scanning for a timestamp. All records below it have
+  // earlier timestamps.
   int64_t FindTimestamp(int64_t timestamp_ms) const;
   int64_t max_timestamp_ms() const { return max_timestamp_ms_; }
 
@@ -44,19 +45,21 @@ class SegmentIndex {
                                            const std::string& partition_directory,
                                            const SegmentName& segment, int64_t segment_bytes,
                                            uint64_t identity_seed);
-  // Builds the index by scanning the data file's batches up to `limit`. Skips damage without an
-  // error. Because damaged records may have any timestamp, max_timestamp_ms() is then INT64_MAX.
+  // Builds the index by scanning the data file's batches up to `limit`. Skips corrupt ranges
+  // without an error. Corrupt records may have any timestamp, so max_timestamp_ms() is then
+  // INT64_MAX.
   static absl::StatusOr<SegmentIndex> Rebuild(File* file, const std::string& path,
                                               uint64_t identity_seed, const SegmentName& segment,
                                               int64_t limit);
 
  private:
   SegmentName segment_;
-  int64_t indexed_to_ = -1;    // position of the newest entry or of the first batch
+  int64_t indexed_to_ = -1;    // position of the last indexed batch, or of the first batch
   int64_t newest_offset_ = 0;  // the newest batch's base offset
   int64_t max_timestamp_ms_ = INT64_MIN;
   std::vector<IndexEntry> offsets_;
-  // An entry (T, O) means: no record up to and including the batch at offset O is later than T.
+  // An entry (T, O) means that all records up to and including the batch at offset O have
+  // timestamps of at most T.
   std::vector<IndexEntry> times_;
 };
 

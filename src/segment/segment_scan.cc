@@ -11,9 +11,9 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr int64_t kScanBytes = 1 << 20;  // read at once
+constexpr int64_t kScanBytes = 1 << 20;  // size of each read
 
-// Whether the place of the next batch header has only zeros, so nothing was ever written there.
+// Whether the header-sized range at `position` is all zeros, meaning that it was never written.
 absl::StatusOr<bool> IsUnwritten(File* file, int64_t position) {
   char bytes[kBatchHeaderBytes];
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read_bytes,
@@ -21,17 +21,19 @@ absl::StatusOr<bool> IsUnwritten(File* file, int64_t position) {
   return std::all_of(bytes, bytes + read_bytes, [](char byte) { return byte == 0; });
 }
 
-// Checks that the batch continues the ones before it.
+// Checks that the batch starts at the expected offset, and that its leader epoch is at most
+// `max_epoch`.
 absl::Status CheckOrder(const BatchHeader& header, int64_t next_offset, int32_t max_epoch,
                         bool allow_gaps) {
   if (header.base_offset < next_offset || (header.base_offset > next_offset && !allow_gaps)) {
-    return MakeError(ErrorReason::kCorruptData, fmt::format("base offset {}, but {} was expected",
-                                                            header.base_offset, next_offset));
-  }
-  if (header.leader_epoch > max_epoch) {
     return MakeError(
         ErrorReason::kCorruptData,
-        fmt::format("leader epoch {} is above the newest one, {}", header.leader_epoch, max_epoch));
+        fmt::format("the batch has base offset {}, expected {}", header.base_offset, next_offset));
+  }
+  if (header.leader_epoch > max_epoch) {
+    return MakeError(ErrorReason::kCorruptData,
+                     fmt::format("leader epoch {} is above the checkpoint's leader epoch {}",
+                                 header.leader_epoch, max_epoch));
   }
   return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// Scans a whole segment file, including damaged parts. Used by recovery, `verify` and `dump`.
+// Scans a whole segment file, including corrupt parts. Used by recovery, `verify` and `dump`.
 #pragma once
 
 #include <cstdint>
@@ -15,25 +15,29 @@
 
 namespace eventlog::inline v1::internal {
 
-// Reads the file's header. Checks it only in itself, not against the file's name or place.
+// Reads and verifies the file's header, but does not compare it with the file's name or directory.
 absl::StatusOr<SegmentHeader> ReadSegmentHeader(File* file);
 
 struct ScanResult {
-  int64_t end_position = 0;  // where the first hole begins; everything before it is whole
-  int64_t next_offset = 0;   // the offset that should follow there
-  absl::Status stopped = absl::OkStatus();  // the problem at end_position; OK: zeros or end of file
-  bool newer_format = false;                // is a batch of a newer version
-  bool newer_epoch = false;                 // is a whole batch with an epoch above `max_epoch`
+  int64_t end_position = 0;  // where the scan stopped; all earlier bytes are valid
+  int64_t next_offset = 0;   // the offset expected at end_position
+  // The error that stopped the scan. OK if the scan reached zeros or the end of the file.
+  absl::Status stopped = absl::OkStatus();
+  bool newer_format = false;  // stopped at a batch of a newer version
+  bool newer_epoch = false;   // stopped at a valid batch with an epoch above `max_epoch`
 };
 
 inline constexpr int32_t kAnyEpoch = std::numeric_limits<int32_t>::max();  // no limit for max_epoch
 
-// Scans verified batches from `position`, where the batch with `next_offset` should start, up to
-// the first hole. A hole is the end of the file, zeros, damage, or a batch that does not continue
-// the last one: its base offset is below next_offset or, unless `allow_gaps`, above it, or its
-// leader epoch is above `max_epoch`. Calls `visit`, if given, for each batch. An error from `visit`
-// or from reading ends the scan and is returned. `needs_records`: whether `visit` does, so that a
-// batch whose codec this program lacks ends the scan.
+// Scans and verifies batches from `position`, where the batch with base offset `next_offset` should
+// start. Stops at the first "hole", which is one of:
+// - the end of the file, zeros or corrupt bytes;
+// - a batch whose base offset is below the expected one or, unless `allow_gaps` is set, above it;
+// - a batch whose leader epoch is above `max_epoch`.
+//
+// Calls `visit`, if given, for each batch. An error from `visit` or from a read ends the scan and
+// is returned. Set `needs_records` if `visit` reads the records; a batch whose codec is not in this
+// build then ends the scan.
 absl::StatusOr<ScanResult> ScanSegment(
     File* file, const std::string& path, uint64_t identity_seed, int64_t position,
     int64_t next_offset, int32_t max_epoch, bool allow_gaps,

@@ -32,8 +32,8 @@ inline std::map<std::string, std::string> AllFiles(FileSystem* files,
   return all;
 }
 
-// The log "log" has the topic "t" with kRecords records. Its backup "copy" is on another disk: no
-// file of the log can be linked there.
+// The log in "log" has a topic "t" with kRecords records. Its backup, "copy", behaves as if it were
+// on another disk: the log's files cannot be hard-linked into it.
 class BackedUpLog {
  public:
   static constexpr int kRecords = 40;

@@ -1,5 +1,5 @@
-// Backups of logs that have stopped at any call: their writer was killed there, or the power was
-// cut, or it is just slow.
+// Backups of logs whose writer stopped at an arbitrary file system call, because it was killed,
+// lost power or is merely slow.
 #include <string>
 
 #include "backup/backup.h"
@@ -15,20 +15,21 @@ using test::Application;
 using test::Crash;
 using test::SimulatedDisk;
 
-constexpr int64_t kStride = 11;  // of the calls, one in so many
+constexpr int64_t kStride = 11;  // one in this many calls is tested
 
-// What is wrong with a backup of the log that a crash has left, according to what was known.
-std::string JudgeBackup(SimulatedDisk* left, test::Oracle oracle, Crash crash, ManualClock* clock) {
+// Backs up a crashed log and checks the backup against the oracle. Returns the problem, or "".
+std::string CheckBackup(SimulatedDisk* left, test::Oracle oracle, Crash crash, ManualClock* clock) {
   const absl::Status copied =
       BackUp({.file_system = left, .log_directory = Application::kDirectory, .directory = "copy"});
-  if (!copied.ok()) return "no backup: " + copied.ToString();
+  if (!copied.ok()) return "the backup failed: " + copied.ToString();
   Application application(clock, /*seed=*/1, [](const test::Fact&) {});
   const absl::Status opened = application.Open(application.Options(left, "copy"));
-  return opened.ok() ? oracle.Judge(application.log(), crash, clock->Monotonic())
+  return opened.ok() ? oracle.Verify(application.log(), crash, clock->Monotonic())
                      : "the backup cannot be opened: " + opened.ToString();
 }
 
-TEST_CASE("a backup has what a crash at any call has left", "[backup][promise:backup]") {
+TEST_CASE("a backup taken after a crash at any file system call has all acknowledged records",
+          "[backup][promise:backup]") {
   int64_t backups = 0;
   for (const test::Scenario& scenario : test::Scenarios()) {
     SimulatedDisk disk;
@@ -45,9 +46,9 @@ TEST_CASE("a backup has what a crash at any call has left", "[backup][promise:ba
       INFO(scenario.name << ", before call " << call.number << ", " << call.name << " of "
                          << call.path);
       const auto seed = static_cast<uint64_t>(call.number);
-      const auto cut = disk.AfterPowerCut(SimulatedDisk::Survival::kSome, seed);
-      REQUIRE(JudgeBackup(disk.AfterKill().get(), oracle, Crash::kKill, &clock) == "");
-      REQUIRE(JudgeBackup(cut.get(), oracle, Crash::kPowerCut, &clock) == "");
+      const auto cut = disk.AfterPowerLoss(SimulatedDisk::Survival::kSome, seed);
+      REQUIRE(CheckBackup(disk.AfterKill().get(), oracle, Crash::kKill, &clock) == "");
+      REQUIRE(CheckBackup(cut.get(), oracle, Crash::kPowerLoss, &clock) == "");
       backups += 2;
       return absl::OkStatus();
     });

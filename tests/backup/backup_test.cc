@@ -1,4 +1,4 @@
-// What a backup has, what it costs, and which directories it refuses.
+// Tests the contents and cost of a backup, and which target directories it rejects.
 #include "backup/backup.h"
 
 #include <algorithm>
@@ -26,7 +26,7 @@ using test::AllFiles;
 using test::CopiedLog;
 using test::TempDir;
 
-// A disk on which files of the log cannot get a second name elsewhere, as if they were on another.
+// A file system that rejects hard links to the log's files, as if the backup were on another disk.
 class OtherDisk {
  public:
   OtherDisk() {
@@ -39,7 +39,7 @@ class OtherDisk {
   }
 
   FaultFileSystem* files() { return &files_; }
-  // How many pieces of segments were copied since the last call.
+  // Returns the number of segment writes since the last call.
   int64_t TakeCopied() { return std::exchange(copied_, 0); }
 
  private:
@@ -48,7 +48,7 @@ class OtherDisk {
   int64_t copied_ = 0;
 };
 
-TEST_CASE("a backup has everything and later ones take its place", "[backup]") {
+TEST_CASE("a backup contains the whole log, and later backups replace it", "[backup]") {
   const bool in_memory = GENERATE(true, false);
   const TempDir place;
   MemoryFileSystem memory;
@@ -57,18 +57,18 @@ TEST_CASE("a backup has everything and later ones take its place", "[backup]") {
   CopiedLog log(files, root + "log");
   const std::string copy = root + "backups/monday";
   for (int round = 0; round < 3; ++round) {
-    log.AppendMuch();
+    log.AppendBulk();
     log.Compact();
     REQUIRE(log.log().Backup(copy + "/").ok());
     CHECK(files->List(root + "backups")->size() == 1);
-    // To open it would make it a log of its own, so this opens a copy.
+    // Opening the backup would turn it into an independent log, so open a copy.
     const std::string opened = root + "opened" + std::to_string(round);
     REQUIRE(BackUp({.file_system = files, .log_directory = copy, .directory = opened}).ok());
-    CopiedLog::Judge(files, opened, log.acknowledged());
+    CopiedLog::Verify(files, opened, log.acknowledged());
   }
 }
 
-TEST_CASE("a link to the place of the backup stays one", "[backup]") {
+TEST_CASE("a symlink to the backup directory is preserved", "[backup]") {
   const TempDir place;
   Log log = test::OpenLog({.directory = place / "log"});
   REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
@@ -80,10 +80,10 @@ TEST_CASE("a link to the place of the backup stays one", "[backup]") {
   CHECK(test::ReadTopic(&copy, "t") == std::vector<std::string>{"v"});
 }
 
-TEST_CASE("on another disk only new segments are copied", "[backup]") {
+TEST_CASE("an incremental backup to another disk copies only new segments", "[backup]") {
   OtherDisk disk;
   CopiedLog log(disk.files(), "log");
-  for (int i = 0; i < 5; ++i) log.AppendMuch();
+  for (int i = 0; i < 5; ++i) log.AppendBulk();
   log.Checkpoint();
   disk.TakeCopied();
   REQUIRE(log.log().Backup("copy").ok());
@@ -92,12 +92,13 @@ TEST_CASE("on another disk only new segments are copied", "[backup]") {
   disk.TakeCopied();
   REQUIRE(log.log().Backup("copy").ok());
   CHECK(disk.TakeCopied() <= 10);  // the last segment of each partition
-  CopiedLog::Judge(disk.files(), "copy", log.acknowledged());
+  CopiedLog::Verify(disk.files(), "copy", log.acknowledged());
 }
 
-TEST_CASE("segments of another history are not taken from an older backup", "[backup]") {
+TEST_CASE("a backup copies segments again if they differ from those in the previous backup",
+          "[backup]") {
   OtherDisk disk;
-  ManualClock clock;  // the segments were created at the same time
+  ManualClock clock;  // gives all segments the same creation time
   const auto open = [&](const std::string& directory) {
     return test::OpenLog({.directory = directory, .clock = &clock, .file_system = disk.files()});
   };
@@ -109,7 +110,7 @@ TEST_CASE("segments of another history are not taken from an older backup", "[ba
   };
   append('a');
   REQUIRE(log.Backup("copy").ok());
-  // The log goes on from the early backup, with records of the same size at the same offsets.
+  // Resume from the early backup, and write records of the same size at the same offsets.
   log = open("early");
   topic = *log.OpenTopic("t");
   append('b');
@@ -121,13 +122,14 @@ TEST_CASE("segments of another history are not taken from an older backup", "[ba
                     [](const std::string& value) { return value.starts_with('b'); }));
 }
 
-TEST_CASE("who keeps offsets elsewhere notices that a backup has taken the place of the log",
+TEST_CASE("a consumer with external offsets detects that the log was restored from a backup",
           "[backup][promise:restored-backup]") {
   MemoryFileSystem files;
   Log log = test::OpenLog({.directory = "log", .file_system = &files});
   REQUIRE(log.OpenTopic("t")->Append({.value = "both"}).ok());
   REQUIRE(log.Backup("copy").ok());
-  // A relay reads what only the log has. That was opened as often as the copy will be.
+  // A relay reads a record that the backup lacks. The log has been opened as often as the backup
+  // will have been.
   REQUIRE(log.Close().ok());
   log = test::OpenLog({.directory = "log", .file_system = &files});
   REQUIRE(log.OpenTopic("t")->Append({.value = "lost"}).ok());
@@ -153,7 +155,8 @@ TEST_CASE("who keeps offsets elsewhere notices that a backup has taken the place
   CHECK(ActualOffset(told) == 1);
 }
 
-TEST_CASE("a directory with something else is refused and left as it is", "[backup]") {
+TEST_CASE("Backup rejects a directory with unrelated contents and leaves it unchanged",
+          "[backup]") {
   MemoryFileSystem files;
   const auto open = [&files](const std::string& directory) {
     return test::OpenLog({.directory = directory, .file_system = &files});
@@ -183,7 +186,7 @@ TEST_CASE("a directory with something else is refused and left as it is", "[back
   CHECK(AllFiles(&files, "busy.eventlog-new.tmp").size() == 1);
 }
 
-TEST_CASE("what is no log or belongs to a replica is not copied", "[backup]") {
+TEST_CASE("Backup rejects a source that is not a log or that belongs to a replica", "[backup]") {
   MemoryFileSystem files;
   const auto back_up = [&files](const std::string& directory) {
     return BackUp({.file_system = &files, .log_directory = directory, .directory = "copy"});
@@ -195,16 +198,16 @@ TEST_CASE("what is no log or belongs to a replica is not copied", "[backup]") {
   CHECK(absl::IsNotFound(files.List("copy").status()));
 }
 
-TEST_CASE("a repair leaves the segments that a backup shares as they are", "[backup]") {
+TEST_CASE("a repair does not modify segments that are hard-linked into a backup", "[backup]") {
   const TempDir place;
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  // The log loses its last segments, so that it goes on in one that the copy has too.
+  // The log loses its last segments, so it resumes in a segment that the backup shares.
   const auto lost = GENERATE(std::size_t{1}, std::size_t{2});
   FileSystem* const files = FileSystem::Posix();
   const std::string copy = place / "copy";
   {
     CopiedLog log(files, place / "log");
-    for (int i = 0; i < 3; ++i) log.AppendMuch();
+    for (int i = 0; i < 3; ++i) log.AppendBulk();
     REQUIRE(log.log().Backup(copy).ok());
   }
   const auto before = AllFiles(files, copy);
@@ -221,20 +224,20 @@ TEST_CASE("a repair leaves the segments that a backup shares as they are", "[bac
   for (int i = 0; i < 100; ++i) REQUIRE(log.OpenTopic("process")->Append({.value = "more"}).ok());
   REQUIRE(log.Close().ok());
   CHECK(AllFiles(files, copy) == before);
-  // The log may go on in the last segment that is left.
+  // The log may append to its last remaining segment, so that must no longer be shared.
   CHECK(std::filesystem::hard_link_count(partition + "/" + names[names.size() - lost - 1]) == 1);
 }
 
-TEST_CASE("appends go on while a backup holds checkpoints back", "[backup]") {
+TEST_CASE("appends succeed while a running backup is holding off checkpoints", "[backup]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   CopiedLog log(&files, "log");
   const Acknowledged before = log.acknowledged();
-  bool reads = false;  // the journal, during which no checkpoint is made
+  bool reads = false;  // the backup is reading the journal, which delays checkpoints
   int64_t appends = 0;
   files.Intercept([&](const FaultFileSystem::Call& call) {
     reads = reads || (call.name == "List" && call.path == "log/journal");
-    if (std::exchange(reads, false)) {  // not at the calls of this append
+    if (std::exchange(reads, false)) {  // ignore the calls of this append itself
       log.Append("disk", 1);
       ++appends;
       reads = !call.path.starts_with("copy");
@@ -244,10 +247,10 @@ TEST_CASE("appends go on while a backup holds checkpoints back", "[backup]") {
   REQUIRE(log.log().Backup("copy").ok());
   files.Heal();
   CHECK(appends > 20);
-  CopiedLog::Judge(&files, "copy", before);
+  CopiedLog::Verify(&files, "copy", before);
 }
 
-TEST_CASE("closing the log ends a backup", "[backup]") {
+TEST_CASE("closing the log aborts a running backup", "[backup]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   CopiedLog log(&files, "log");

@@ -1,5 +1,5 @@
-// The writer runs one step before each file system call of a backup in turn. Whatever the backup
-// has of that step must include everything that was acknowledged before it.
+// The writer runs one step before each file system call of a backup in turn. If the backup contains
+// any part of that step, it must contain everything that was acknowledged before that part.
 // [promise:backup] [rule:R22]
 #include <stdlib.h>
 #include <unistd.h>
@@ -54,7 +54,7 @@ int64_t CommittedBy(const Log& log, const std::string& group) {
   return offsets.empty() ? 0 : offsets[0].offset;
 }
 
-// On a real file system, because `process` appends use the arena only there.
+// Uses a real file system, because `process` appends use the arena only on one.
 class InterleavedBackups {
  public:
   InterleavedBackups()
@@ -62,12 +62,12 @@ class InterleavedBackups {
 
   Log& log() { return log_; }
 
-  // `check` gets each backup, and the number of steps that were complete when it began.
+  // `check` receives each backup, and the number of steps that were complete when it began.
   void Run(const std::function<void()>& step, const std::function<void(Log*, int64_t)>& check) {
     FaultFileSystem files(FileSystem::Posix());
     const std::string copy = *place_ / "copy";
     step();
-    // Calls on the target come after the cut is found.
+    // Calls on the target directory happen after the backup has chosen its end offsets.
     for (int64_t steps = 1, call = 1; steps == call; ++call) {
       const int64_t before = steps;
       int64_t reads = 0;
@@ -101,7 +101,8 @@ class InterleavedBackups {
   Log log_;
 };
 
-TEST_CASE("a backup has no offset commit without the output acknowledged before it", "[backup]") {
+TEST_CASE("if a backup contains an offset commit, it contains the records appended before it",
+          "[backup]") {
   const auto route = GENERATE(Route::kAppend, Route::kBulk, Route::kKafkaBatch);
   const auto durability = GENERATE(Durability::kDisk, Durability::kProcess);
   InterleavedBackups backups;
@@ -120,7 +121,8 @@ TEST_CASE("a backup has no offset commit without the output acknowledged before 
       });
 }
 
-TEST_CASE("a backup keeps the order of bulk writes to different partitions", "[backup]") {
+TEST_CASE("if a backup contains a bulk write, it contains earlier ones to other partitions",
+          "[backup]") {
   const auto route = GENERATE(Route::kBulk, Route::kKafkaBatch);
   const auto durability = GENERATE(Durability::kDisk, Durability::kProcess);
   InterleavedBackups backups;
@@ -137,7 +139,8 @@ TEST_CASE("a backup keeps the order of bulk writes to different partitions", "[b
       });
 }
 
-TEST_CASE("a backup has no accepted job without the output acknowledged before it", "[backup]") {
+TEST_CASE("if a backup contains a job's acceptance, it contains the records appended before it",
+          "[backup]") {
   const auto route = GENERATE(Route::kAppend, Route::kKafkaBatch);
   const bool checkpoints = GENERATE(false, true);
   InterleavedBackups backups;
@@ -160,7 +163,8 @@ TEST_CASE("a backup has no accepted job without the output acknowledged before i
       });
 }
 
-TEST_CASE("a checkpoint notes the output of the jobs that it seals", "[backup]") {
+TEST_CASE("a backup includes the output of a job that is accepted during a checkpoint",
+          "[backup]") {
   const test::TempDir place;
   FaultFileSystem log_files(FileSystem::Posix());
   Log log = test::OpenLog(
@@ -201,8 +205,9 @@ TEST_CASE("a checkpoint notes the output of the jobs that it seals", "[backup]")
   CHECK(EndOf(&copy, "output") == 2);
 }
 
-// As a released writer leaves it: the journal has a commit, and a segment has the records.
-TEST_CASE("without watermark notes a backup has the records that a group has read", "[backup]") {
+// Reproduces what a released version writes: a commit in the journal, and the records in a segment.
+TEST_CASE("a backup includes the records below a committed offset even without watermark notes",
+          "[backup]") {
   MemoryFileSystem files;
   Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &files});
   const Topic topic = *log.CreateTopic("t");
@@ -221,7 +226,8 @@ TEST_CASE("without watermark notes a backup has the records that a group has rea
   CHECK(EndOf(&copy, "t") == 1);
 }
 
-TEST_CASE("a commit beyond the end of a partition pulls no later write into a backup", "[backup]") {
+TEST_CASE("a committed offset beyond the log end does not make a backup split an atomic write",
+          "[backup]") {
   InterleavedBackups backups;
   Log& log = backups.log();
   const Topic small = *log.CreateTopic("small");
@@ -240,7 +246,7 @@ TEST_CASE("a commit beyond the end of a partition pulls no later write into a ba
       });
 }
 
-TEST_CASE("a topic that is created during a backup does not restart it", "[backup]") {
+TEST_CASE("creating a topic during a backup does not restart the backup", "[backup]") {
   MemoryFileSystem memory;
   Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
   REQUIRE(log.CreateTopic("kept")->Append({.value = "v"}).ok());
@@ -257,7 +263,8 @@ TEST_CASE("a topic that is created during a backup does not restart it", "[backu
   CHECK(EndOf(&copy, "kept") == 1);
 }
 
-TEST_CASE("records that move to a new topic during a backup are in one of the two", "[backup]") {
+TEST_CASE("a backup keeps records that are moved to a new topic while the backup runs",
+          "[backup]") {
   for (int64_t call = 1, moved = 1; moved == call; ++call) {
     MemoryFileSystem memory;
     Log log =
@@ -279,7 +286,7 @@ TEST_CASE("records that move to a new topic during a backup are in one of the tw
   }
 }
 
-TEST_CASE("a compaction during a backup removes no key from it", "[backup]") {
+TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[backup]") {
   for (int64_t call = 1, compacted = 1; compacted == call; ++call) {
     MemoryFileSystem memory;
     Log log =
@@ -307,7 +314,7 @@ TEST_CASE("a compaction during a backup removes no key from it", "[backup]") {
   }
 }
 
-TEST_CASE("a backup finishes although old segments are deleted whenever it copies", "[backup]") {
+TEST_CASE("a backup finishes even if old segments are deleted during every copy", "[backup]") {
   MemoryFileSystem memory;
   Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &memory});
   const Topic trimmed = *log.CreateTopic("trimmed", {.segment_bytes = 64 << 10});
@@ -329,7 +336,8 @@ TEST_CASE("a backup finishes although old segments are deleted whenever it copie
   CHECK(deletions == 2);
 }
 
-TEST_CASE("a producer that writes one partition adds nothing to the journal", "[backup]") {
+TEST_CASE("Kafka batches to a single partition write no watermark notes to the journal",
+          "[backup]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = test::OpenLog({.directory = "log", .background_thread = false, .file_system = &files});

@@ -1,5 +1,5 @@
-// A log with records of every kind, whose backups can be judged. The value of each record is its
-// offset, and what is written together has the same number of records everywhere.
+// A log with every kind of record, whose backups can be verified. Each record's value is its
+// offset, and topics that are written atomically always have the same number of records.
 #pragma once
 
 #include <algorithm>
@@ -16,10 +16,10 @@
 
 namespace eventlog::test {
 
-// What was acknowledged.
+// The state that the log has acknowledged.
 struct Acknowledged {
-  std::map<std::string, int64_t> ends = {};  // of the topics
-  int64_t done = 0;                          // a queue has done all jobs below
+  std::map<std::string, int64_t> ends = {};  // end offset of each topic
+  int64_t done = 0;                          // the queue has accepted all jobs below this offset
 };
 
 class CopiedLog {
@@ -44,11 +44,11 @@ class CopiedLog {
     const std::vector<ProducerRecord> views(records.begin(), records.end());
     REQUIRE(topics_.at(topic).AppendAll(views).ok());
     end += count;
-    // A group follows, and commits what it has read.
+    // A consumer group commits the new end offset.
     const TopicPartitionOffset read = {topic, 0, end};
     REQUIRE(log_.Write(WriteBatch().CommitOffsets({.group = "follows"}, {&read, 1})).ok());
   }
-  // To all three or none, with the place where they end.
+  // Atomically appends to topics a, b and c, and commits their end offset.
   void WriteTogether() {
     int64_t& end = acknowledged_.ends["a"];
     const std::string offset = std::to_string(end);
@@ -71,13 +71,13 @@ class CopiedLog {
     acknowledged_.done = jobs[0].offset() + 1;
   }
   void Checkpoint() { Maintain(absl::Minutes(2)); }
-  // Deletes all records of "disk" that are in finished segments.
+  // Lets retention delete the rolled segments of "disk".
   void Expire() {
-    AppendMuch();
+    AppendBulk();
     Maintain(absl::Hours(3));
   }
-  // Writes directly to segments, and begins new ones.
-  void AppendMuch() {
+  // Appends enough to cause bulk writes and to roll segments.
+  void AppendBulk() {
     for (const char* topic : {"disk", "process", "compacted"}) Append(topic, 30, 10'000);
     AppendEverywhere();
   }
@@ -87,12 +87,12 @@ class CopiedLog {
     }
   }
   void DeleteRecords() {
-    AppendMuch();
+    AppendBulk();
     DeleteOldRecords();
   }
   void Compact() {
     Checkpoint();
-    AppendMuch();
+    AppendBulk();
     Checkpoint();
     REQUIRE(topics_.at("compacted").Compact().ok());
   }
@@ -102,7 +102,7 @@ class CopiedLog {
     Open();
     AppendEverywhere();
   }
-  // The next process finds what the last one has written.
+  // Simulates a kill and reopens the log, which recovers the previous process's writes.
   void Kill() {
     AppendEverywhere();
     calls_->Intercept(
@@ -118,8 +118,8 @@ class CopiedLog {
     AppendEverywhere();
   }
 
-  // Opens a copy, and REQUIREs that it is whole and has what was acknowledged.
-  static void Judge(FileSystem* files, const std::string& copy, const Acknowledged& acknowledged) {
+  // Opens a backup, and REQUIREs that it is consistent and contains everything acknowledged.
+  static void Verify(FileSystem* files, const std::string& copy, const Acknowledged& acknowledged) {
     ManualClock clock;
     auto log = Log::Open(OptionsOf(files, copy, &clock));
     INFO(copy << ": " << log.status().ToString());
@@ -146,7 +146,7 @@ class CopiedLog {
     ConsumerRecords jobs;
     REQUIRE(queue->Poll(absl::ZeroDuration(), &jobs).ok());
     REQUIRE((jobs.empty() || jobs[0].offset() >= acknowledged.done));
-    // It goes on like any log.
+    // The backup accepts appends like any other log.
     REQUIRE(log->OpenTopic("disk")->Append({.value = "more"})->offset == found["disk"]);
     REQUIRE(log->Close().ok());
   }
@@ -188,7 +188,7 @@ class CopiedLog {
     AppendEverywhere();
   }
 
-  // Where the topic ends, whose records must be those that were appended.
+  // Verifies all records of the topic, and returns its end offset.
   static int64_t ReadToEnd(Log* log, const std::string& topic) {
     INFO(topic);
     const auto marks = log->OpenTopic(topic)->GetWatermarks(0);
@@ -217,7 +217,7 @@ class CopiedLog {
   FileSystem* const files_;
   const std::string directory_;
   ManualClock clock_;
-  std::unique_ptr<FaultFileSystem> calls_;  // of the present process
+  std::unique_ptr<FaultFileSystem> calls_;  // of the current simulated process
   Log log_;
   std::map<std::string, Topic> topics_;
   ShareConsumer queue_;

@@ -1,4 +1,4 @@
-// Backups that a power cut, a kill or an error interrupts at any call.
+// Backups that are interrupted at any file system call by a power loss, a kill or an error.
 #include <memory>
 #include <string>
 
@@ -14,7 +14,7 @@ using test::CopiedLog;
 using test::SimulatedDisk;
 using Survival = SimulatedDisk::Survival;
 
-constexpr int64_t kStride = 7;  // of the calls that fail, one in so many
+constexpr int64_t kStride = 7;  // one in this many calls is made to fail
 
 // A log, and an older backup of it.
 struct BackedUp {
@@ -31,13 +31,14 @@ struct BackedUp {
   Acknowledged older;
 };
 
-// The older backup is there, or the new one, which has all of it. This disk cannot exchange two
-// names in one step: between two renames the older one is aside, where the next backup finds it.
-void JudgeLeft(FileSystem* left, const Acknowledged& older) {
-  CopiedLog::Judge(left, left->List("copy").ok() ? "copy" : "copy.eventlog-old.tmp", older);
+// Checks that the older backup or the new one, a superset of it, survives. This disk cannot
+// exchange two names atomically: between the two renames, the older backup has a temporary name,
+// where the next run finds it.
+void VerifySurvivingBackup(FileSystem* left, const Acknowledged& older) {
+  CopiedLog::Verify(left, left->List("copy").ok() ? "copy" : "copy.eventlog-old.tmp", older);
 }
 
-TEST_CASE("a crash at any call leaves the older backup or the new one",
+TEST_CASE("a crash at any point of a backup leaves either the previous or the new backup intact",
           "[backup][promise:older-backup]") {
   BackedUp made;
   made.calls.ResetCounts();
@@ -45,18 +46,18 @@ TEST_CASE("a crash at any call leaves the older backup or the new one",
     INFO("before call " << next.number << ", " << next.name << " of " << next.path);
     const auto seed = static_cast<uint64_t>(next.number);
     const auto survival = seed % 3 == 0 ? Survival::kNothing : Survival::kSome;
-    JudgeLeft(made.disk.AfterPowerCut(survival, seed).get(), made.older);
-    if (seed % 4 == 0) JudgeLeft(made.disk.AfterKill().get(), made.older);
+    VerifySurvivingBackup(made.disk.AfterPowerLoss(survival, seed).get(), made.older);
+    if (seed % 4 == 0) VerifySurvivingBackup(made.disk.AfterKill().get(), made.older);
     return absl::OkStatus();
   });
   REQUIRE(made.log.log().Backup("copy").ok());
   made.calls.Heal();
   CHECK(made.calls.Count() > 100);
-  CopiedLog::Judge(made.disk.AfterPowerCut(Survival::kNothing, 1).get(), "copy",
-                   made.log.acknowledged());
+  CopiedLog::Verify(made.disk.AfterPowerLoss(Survival::kNothing, 1).get(), "copy",
+                    made.log.acknowledged());
 }
 
-TEST_CASE("an error of any call leaves the older backup and the next one succeeds",
+TEST_CASE("an I/O error during a backup keeps the previous backup, and the next run succeeds",
           "[backup][promise:older-backup]") {
   BackedUp made;
   bool failed = true;
@@ -64,7 +65,7 @@ TEST_CASE("an error of any call leaves the older backup and the next one succeed
     failed = false;
     made.calls.ResetCounts();
     made.calls.Intercept([&](const FaultFileSystem::Call& next) {
-      // The log itself goes on.
+      // Only calls on the backup fail; the log itself keeps working.
       const bool fails = !failed && next.number >= call && next.path.starts_with("copy");
       failed = failed || fails;
       return fails ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kDiskFull, next)
@@ -74,7 +75,7 @@ TEST_CASE("an error of any call leaves the older backup and the next one succeed
     made.calls.Heal();
     INFO("call " << call << ": " << copied.ToString());
     if (copied.ok()) made.older = made.log.acknowledged();
-    CopiedLog::Judge(made.disk.AfterKill().get(), "copy", made.older);
+    CopiedLog::Verify(made.disk.AfterKill().get(), "copy", made.older);
   }
   CHECK(made.disk.List(".")->size() == 2);  // nothing is left over
 }

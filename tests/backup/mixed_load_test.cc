@@ -1,4 +1,4 @@
-// A bounded share of `./dev torture --only cuts`.
+// A short run of `./dev torture --only cuts`.
 #include <unistd.h>
 
 #include <string>
@@ -10,15 +10,15 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("backups under Kafka clients and library writers are consistent cuts",
+TEST_CASE("backups are consistent while Kafka clients and library writers append",
           "[backup][promise:backup][rule:R22]") {
   const std::string parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
-  MixedBackupFigures figures;
+  MixedBackupStats stats;
   const std::string violation = RunMixedBackups(
-      {.directory = fmt::format("{}/eventlog-cuts-{}", parent, getpid()), .backups = 24}, &figures);
+      {.directory = fmt::format("{}/eventlog-cuts-{}", parent, getpid()), .backups = 24}, &stats);
   if (!violation.empty()) FAIL(violation);
-  CHECK(figures.beside_stopped_writer == 6);
-  CHECK(figures.fewest_steps > 0);
+  CHECK(stats.beside_stopped_writer == 6);
+  CHECK(stats.fewest_steps > 0);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Log::Restore, and how readers notice that a log was restored.
+// Tests Log::Restore, and how readers detect that a log was restored.
 #include <unistd.h>
 
 #include <filesystem>
@@ -59,33 +59,33 @@ TEST_CASE("backup and restore reject a dangling symbolic link as the target", "[
 }
 
 TEST_CASE("a restore rejects a directory that is not empty", "[backup][promise:restore]") {
-  BackedUpLog shop;
-  REQUIRE(shop.files()->CreateDirectory("notes").ok());
-  shop.Touch("notes/mine");
-  const auto before = AllFiles(shop.files(), ".");
+  BackedUpLog fixture;
+  REQUIRE(fixture.files()->CreateDirectory("notes").ok());
+  fixture.Touch("notes/mine");
+  const auto before = AllFiles(fixture.files(), ".");
   for (const char* target : {"log", "copy", "copy/inner", "notes", "notes/mine"}) {
     CAPTURE(target);
-    CHECK(absl::IsAlreadyExists(Log::Restore("copy", target, shop.files())));
-    CHECK((AllFiles(shop.files(), ".") == before));
+    CHECK(absl::IsAlreadyExists(Log::Restore("copy", target, fixture.files())));
+    CHECK((AllFiles(fixture.files(), ".") == before));
   }
 }
 
-TEST_CASE("a restore keeps a backup whose name resembles the target's", "[backup]") {
-  BackedUpLog shop;
-  REQUIRE(shop.BackUp({}, "restored.tmp").ok());
-  const auto before = AllFiles(shop.files(), "restored.tmp");
-  REQUIRE(Log::Restore("copy", "restored/.", shop.files()).ok());
-  CHECK((AllFiles(shop.files(), "restored.tmp") == before));
-  CHECK(shop.Open("restored").DescribeTopic("t").ok());
+TEST_CASE("restoring to directory X does not modify an unrelated backup in X.tmp", "[backup]") {
+  BackedUpLog fixture;
+  REQUIRE(fixture.BackUp({}, "restored.tmp").ok());
+  const auto before = AllFiles(fixture.files(), "restored.tmp");
+  REQUIRE(Log::Restore("copy", "restored/.", fixture.files()).ok());
+  CHECK((AllFiles(fixture.files(), "restored.tmp") == before));
+  CHECK(fixture.Open("restored").DescribeTopic("t").ok());
 }
 
-TEST_CASE("a restore of a corrupt backup leaves nothing behind", "[backup][promise:restore]") {
-  BackedUpLog shop;
+TEST_CASE("restoring a corrupt backup fails and leaves no files", "[backup][promise:restore]") {
+  BackedUpLog fixture;
   const std::string file = GENERATE("catalog", "checkpoint", "journal/00000000.journal", "");
-  shop.Overwrite(file.empty() ? shop.SegmentOf("copy", 3) : "copy/" + file,
-                 file.empty() ? 500 : 20);
-  CHECK(ReasonOf(Log::Restore("copy", "restored", shop.files())) == ErrorReason::kCorruptData);
-  CHECK(shop.files()->List(".")->size() == 2);
+  fixture.Overwrite(file.empty() ? fixture.SegmentOf("copy", 3) : "copy/" + file,
+                    file.empty() ? 500 : 20);
+  CHECK(ReasonOf(Log::Restore("copy", "restored", fixture.files())) == ErrorReason::kCorruptData);
+  CHECK(fixture.files()->List(".")->size() == 2);
 }
 
 TEST_CASE("a crash during a restore leaves the whole log or none and a retry succeeds",
@@ -109,7 +109,7 @@ TEST_CASE("a crash during a restore leaves the whole log or none and a retry suc
     INFO("before call " << next.number << ", " << next.name << " of " << next.path);
     const auto seed = static_cast<uint64_t>(next.number);
     for (const auto& left :
-         {disk.AfterKill(), disk.AfterPowerCut(SimulatedDisk::Survival::kSome, seed)}) {
+         {disk.AfterKill(), disk.AfterPowerLoss(SimulatedDisk::Survival::kSome, seed)}) {
       auto log = open(left.get());
       if (!log.ok()) {
         const absl::Status retried = Log::Restore("copy", "restored", left.get());
@@ -123,7 +123,7 @@ TEST_CASE("a crash during a restore leaves the whole log or none and a retry suc
     return absl::OkStatus();
   });
   REQUIRE(Log::Restore("copy", "restored", &calls).ok());
-  CHECK(open(disk.AfterPowerCut(SimulatedDisk::Survival::kNothing, 1).get()).ok());
+  CHECK(open(disk.AfterPowerLoss(SimulatedDisk::Survival::kNothing, 1).get()).ok());
 }
 
 class SeededRandom final : public Random {
@@ -157,7 +157,7 @@ absl::Status Resume(Log* log, Relay* relay) {
   return status;
 }
 
-TEST_CASE("a reader gets an error exactly if a restore has removed records that it has read",
+TEST_CASE("a reader gets an error if and only if a restore removed records that it had read",
           "[backup][promise:restored-backup][rule:R17]") {
   const bool uses_plain_copies = GENERATE(false, true);
   MemoryFileSystem files;
@@ -207,46 +207,46 @@ TEST_CASE("a reader gets an error exactly if a restore has removed records that 
   CHECK(truncations > 50);
 }
 
-TEST_CASE("a second restore of a backup reports where that backup ends",
+TEST_CASE("a reader of records lost by a second restore is told the end offset of the backup",
           "[backup][promise:restored-backup]") {
-  BackedUpLog shop;
+  BackedUpLog fixture;
   for (int round = 0; round < 8; ++round) {
-    shop.ReplaceLogBy("copy");
-    shop.Append(2);
+    fixture.ReplaceLogBy("copy");
+    fixture.Append(2);
     Relay relay;
     {
-      Log log = shop.Open();
+      Log log = fixture.Open();
       REQUIRE(Resume(&log, &relay).ok());
     }
-    shop.ReplaceLogBy("copy");
-    shop.Append(round % 4);
+    fixture.ReplaceLogBy("copy");
+    fixture.Append(round % 4);
     const bool is_read_only = round >= 4;
     Log log = is_read_only ? OpenLog({.directory = "log",
                                       .open_mode = OpenMode::kReadOnly,
                                       .background_thread = false,
-                                      .file_system = shop.files()})
-                           : shop.Open();
+                                      .file_system = fixture.files()})
+                           : fixture.Open();
     CHECK(ActualOffset(Resume(&log, &relay)) == BackedUpLog::kRecords);
   }
 }
 
-TEST_CASE("the position of a consumer stays valid when a restored log is reopened or restored",
+TEST_CASE("a group's committed offset stays valid across repeated reopens and restores of a log",
           "[backup][promise:restored-backup]") {
-  BackedUpLog shop;
-  shop.ReplaceLogBy("copy");
+  BackedUpLog fixture;
+  fixture.ReplaceLogBy("copy");
   {
     // The commit has the log's epoch, which no record has.
-    Log log = shop.Open();
+    Log log = fixture.Open();
     Consumer consumer = *log.NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 1});
     ConsumerRecords records;
     REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
     REQUIRE(consumer.Commit().ok());
   }
   const bool appends = GENERATE(false, true);
-  shop.Append(appends ? 1 : 0);
+  fixture.Append(appends ? 1 : 0);
   for (int round = 0; round < 6; ++round) {
     {
-      Log log = shop.Open();
+      Log log = fixture.Open();
       Consumer consumer = *log.NewConsumer({.group = "g", .topics = {"t"}});
       ConsumerRecords records;
       REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
@@ -256,8 +256,8 @@ TEST_CASE("the position of a consumer stays valid when a restored log is reopene
       CHECK(Resume(&log, &relay).ok() == (round < 3 || appends));
     }
     if (round % 3 != 2) continue;
-    REQUIRE(shop.BackUp().ok());
-    shop.ReplaceLogBy("copy");
+    REQUIRE(fixture.BackUp().ok());
+    fixture.ReplaceLogBy("copy");
   }
 }
 

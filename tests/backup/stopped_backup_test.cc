@@ -1,4 +1,4 @@
-// A backup from outside that is stopped before each of its calls in turn, while the log goes on.
+// Pauses an external backup before each of its file system calls in turn, and modifies the log.
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -22,7 +22,7 @@ struct Step {
   void (CopiedLog::*run)();
 };
 constexpr Step kSteps[] = {{"append", &CopiedLog::AppendEverywhere},
-                           {"append much", &CopiedLog::AppendMuch},
+                           {"append much", &CopiedLog::AppendBulk},
                            {"checkpoint", &CopiedLog::Checkpoint},
                            {"delete records", &CopiedLog::DeleteRecords},
                            {"expire", &CopiedLog::Expire},
@@ -31,10 +31,10 @@ constexpr Step kSteps[] = {{"append", &CopiedLog::AppendEverywhere},
                            {"kill", &CopiedLog::Kill},
                            {"make topics", &CopiedLog::MakeOtherTopics}};
 
-TEST_CASE("a backup from outside is whole whatever the log does meanwhile",
+TEST_CASE("a backup taken from outside the writer is consistent whatever the writer is doing",
           "[backup][promise:backup]") {
-  const bool in_memory = GENERATE(true, false);  // a directory in memory has no arena
-  // Thousands of syncs cost nothing there.
+  const bool in_memory = GENERATE(true, false);  // an in-memory directory has no arena
+  // Use tmpfs, where thousands of fsyncs are free.
   if (access("/dev/shm", W_OK) == 0) setenv("TMPDIR", "/dev/shm", /*overwrite=*/0);
   const test::TempDir place;
   MemoryFileSystem memory;
@@ -44,10 +44,10 @@ TEST_CASE("a backup from outside is whole whatever the log does meanwhile",
     const std::string root = (in_memory ? "" : place.path() + "/") + step.name;
     CopiedLog log(files, root);
     bool stopped = true;
-    const int64_t stride = in_memory ? 3 : 17;  // of the calls, one in so many
+    const int64_t stride = in_memory ? 3 : 17;  // pause at one in this many calls
     for (int64_t call = 1 + (&step - kSteps) % stride; stopped; call += stride) {
       stopped = false;
-      log.DeleteOldRecords();  // or each copy would take longer than the one before
+      log.DeleteOldRecords();  // otherwise each backup would take longer than the last
       const Acknowledged before = log.acknowledged();
       stopping.ResetCounts();
       stopping.Intercept([&](const FaultFileSystem::Call& next) {
@@ -63,7 +63,7 @@ TEST_CASE("a backup from outside is whole whatever the log does meanwhile",
           BackUp({.file_system = &stopping, .log_directory = log.directory(), .directory = copy});
       INFO(copied.ToString());
       REQUIRE(copied.ok());
-      CopiedLog::Judge(files, copy, before);
+      CopiedLog::Verify(files, copy, before);
       REQUIRE(RemoveTree(files, copy, /*depth=*/2).ok());
     }
   }

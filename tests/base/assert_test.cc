@@ -8,10 +8,10 @@
 
 namespace eventlog::test {
 
-TEST_CASE("a false assertion aborts and a true one does not", "[base]") {
+TEST_CASE("EVENTLOG_ASSERT aborts only if its condition is false", "[base]") {
   const auto run = [](int value) {
     return RunInChild([value] {
-      signal(SIGABRT, SIG_DFL);  // Catch2 would report it as a failure of its own
+      signal(SIGABRT, SIG_DFL);  // otherwise Catch2 would report the abort as a failure
       close(STDERR_FILENO);
       EVENTLOG_ASSERT(value == 1);
       return 7;

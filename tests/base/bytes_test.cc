@@ -23,7 +23,7 @@ bool VarintFails(std::string_view bytes) {
 
 }  // namespace
 
-TEST_CASE("rounding up keeps multiples and the type", "[base]") {
+TEST_CASE("RoundUp rounds to the next multiple and leaves multiples unchanged", "[base]") {
   CHECK(RoundUp(int64_t{0}, 8) == 0);
   CHECK(RoundUp(std::size_t{1}, 8) == 8);
   CHECK(RoundUp(int64_t{4096}, 4096) == 4096);
@@ -40,7 +40,7 @@ TEST_CASE("integers are little-endian", "[base]") {
   CHECK(bytes == "\xcd\xab\x02\x01\xfe\xff");
 }
 
-TEST_CASE("varints have Kafka's bytes", "[base]") {
+TEST_CASE("varints are encoded as in Kafka", "[base]") {
   CHECK(Varint(0) == "\0"s);
   CHECK(Varint(-1) == "\x01");
   CHECK(Varint(1) == "\x02");
@@ -51,7 +51,7 @@ TEST_CASE("varints have Kafka's bytes", "[base]") {
   CHECK(Varint(std::numeric_limits<int64_t>::min()) == "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01");
 }
 
-TEST_CASE("a varint reads back as what was stored", "[base]") {
+TEST_CASE("varints round-trip, and truncated ones are rejected", "[base]") {
   std::vector<int64_t> values = {std::numeric_limits<int64_t>::min(),
                                  std::numeric_limits<int64_t>::max()};
   for (int bit = 0; bit < 63; ++bit) {
@@ -74,15 +74,15 @@ TEST_CASE("a varint reads back as what was stored", "[base]") {
   }
 }
 
-TEST_CASE("over-long and over-wide varints fail", "[base]") {
+TEST_CASE("non-minimal varints and those wider than 64 bits are rejected", "[base]") {
   CHECK(VarintFails("\x80\0"s));                                       // zero in two bytes
-  CHECK(VarintFails("\xff\x80\0"s));                                   // a last byte of nothing
+  CHECK(VarintFails("\xff\x80\0"s));                                   // a final zero byte
   CHECK(VarintFails("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"));      // bit 64
   CHECK(VarintFails("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x81\x01"));  // an eleventh byte
   CHECK(VarintFails("\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80"));
 }
 
-TEST_CASE("a short varint is the same as any or is left to be read as one", "[base]") {
+TEST_CASE("LoadShortVarint agrees with ReadVarint on inputs of up to three bytes", "[base]") {
   for (uint32_t bits = 0; bits < 1u << 24; bits += bits < 1u << 17 ? 1 : 61) {
     const char bytes[] = {static_cast<char>(bits), static_cast<char>(bits >> 8),
                           static_cast<char>(bits >> 16)};
@@ -99,7 +99,7 @@ TEST_CASE("a short varint is the same as any or is left to be read as one", "[ba
   }
 }
 
-TEST_CASE("a 32-bit varint fails outside its range", "[base]") {
+TEST_CASE("ReadVarint32 rejects values outside the int32 range", "[base]") {
   for (const int64_t value : {int64_t{std::numeric_limits<int32_t>::min()},
                               int64_t{std::numeric_limits<int32_t>::max()}}) {
     const std::string inside = Varint(value);
@@ -113,18 +113,18 @@ TEST_CASE("a 32-bit varint fails outside its range", "[base]") {
   }
 }
 
-TEST_CASE("every read after a failed one fails", "[base]") {
+TEST_CASE("ByteReader fails every read after a failed one", "[base]") {
   ByteReader reader("\x01\x02\x03");
   CHECK(reader.Read<uint16_t>() == 0x0201);
   CHECK(reader.Read<uint16_t>() == 0);
   CHECK_FALSE(reader.ok());
-  CHECK(reader.Read<uint8_t>() == 0);  // the third byte is there, and not given any more
+  CHECK(reader.Read<uint8_t>() == 0);  // the third byte exists, but is no longer returned
   CHECK(reader.ReadBytes(0).empty());
   CHECK(reader.ReadVarint() == 0);
   CHECK_FALSE(reader.ok());
 }
 
-TEST_CASE("a string reads back and one longer than its bytes fails", "[base]") {
+TEST_CASE("strings round-trip, and a length beyond the input is rejected", "[base]") {
   std::string bytes;
   AppendString(&bytes, "orders");
   AppendString(&bytes, "");
@@ -145,7 +145,7 @@ TEST_CASE("a string reads back and one longer than its bytes fails", "[base]") {
   CHECK_FALSE(huge.ok());
 }
 
-TEST_CASE("position and remaining follow the reads", "[base]") {
+TEST_CASE("ByteReader updates position and remaining after a read", "[base]") {
   const std::string bytes = "abcdef";
   ByteReader reader(bytes);
   CHECK(reader.ReadBytes(2) == "ab");

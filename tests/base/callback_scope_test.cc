@@ -8,7 +8,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("a thread is in a callback until the outermost one has returned", "[base]") {
+TEST_CASE("CallbackScope stays active until the outermost scope ends", "[base]") {
   CHECK_FALSE(CallbackScope::Active());
   {
     const CallbackScope outer;
@@ -21,7 +21,7 @@ TEST_CASE("a thread is in a callback until the outermost one has returned", "[ba
   CHECK_FALSE(CallbackScope::Active());
 }
 
-TEST_CASE("one thread in a callback does not make another be in one", "[base]") {
+TEST_CASE("CallbackScope affects only its own thread", "[base]") {
   const CallbackScope here;
   bool there = true;
   std::thread other([&] { there = CallbackScope::Active(); });
@@ -29,7 +29,7 @@ TEST_CASE("one thread in a callback does not make another be in one", "[base]") 
   CHECK_FALSE(there);
 }
 
-TEST_CASE("what may not be called in a callback is refused there only", "[base]") {
+TEST_CASE("CheckNotInCallback fails only inside a callback", "[base]") {
   CHECK(CheckNotInCallback("Log::Close").ok());
   const CallbackScope scope;
   const absl::Status refused = CheckNotInCallback("Log::Close");

@@ -9,7 +9,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("every way to the hash is the same hash", "[base]") {
+TEST_CASE("the AVX2 and portable implementations compute the same hash", "[base]") {
   const bool has_avx2 = __builtin_cpu_supports("avx2") != 0;
   std::string bytes;
   for (int i = 0; i < 5000; ++i) bytes.push_back(static_cast<char>(i * 7919 % 251));

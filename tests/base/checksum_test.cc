@@ -6,7 +6,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("the hash is XXH3-64 as published", "[base]") {
+TEST_CASE("Hash64 matches the published XXH3-64 test vector", "[base]") {
   CHECK(Hash64("") == 0x2d06800538d394c2);  // xxHash's own test vector for no bytes, seed 0
 }
 

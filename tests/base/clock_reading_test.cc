@@ -19,7 +19,7 @@ bool IsBehind(const ClockReading& reading, const ClockReading& other) {
   return reading.wall_ms < other.wall_ms || reading.monotonic_ms < other.monotonic_ms;
 }
 
-// Calls `check` over and over while some twenty milliseconds go by, in each of several threads.
+// Calls `check` repeatedly for about 20 ms on each of several threads, and counts the failures.
 template <typename Check>
 int64_t CountFailures(Check check) {
   std::atomic<int64_t> failures{0};
@@ -38,7 +38,7 @@ int64_t CountFailures(Check check) {
   return failures.load();
 }
 
-TEST_CASE("a reading is what the clock said before it and after it", "[base]") {
+TEST_CASE("ReadClock returns a time between direct clock readings before and after it", "[base]") {
   Clock* const clock = Clock::System();
   CHECK(CountFailures([clock] {
           const ClockReading before = Plain(clock);
@@ -47,7 +47,7 @@ TEST_CASE("a reading is what the clock said before it and after it", "[base]") {
         }) == 0);
 }
 
-TEST_CASE("a reading is not behind the clock that another thread has read before it", "[base]") {
+TEST_CASE("ReadClock is never behind a time that another thread has already read", "[base]") {
   Clock* const clock = Clock::System();
   std::atomic<int64_t> newest_ms{0};
   CHECK(CountFailures([&] {
@@ -60,7 +60,8 @@ TEST_CASE("a reading is not behind the clock that another thread has read before
         }) == 0);
 }
 
-TEST_CASE("readings follow the clock while nothing else does", "[base]") {
+TEST_CASE("ReadClock advances and never goes backwards when called in a loop on one thread",
+          "[base]") {
   Clock* const clock = Clock::System();
   const ClockReading start = ReadClock(clock);
   ClockReading last = start;
@@ -72,7 +73,7 @@ TEST_CASE("readings follow the clock while nothing else does", "[base]") {
   CHECK_FALSE(IsBehind(last, start));
 }
 
-TEST_CASE("a clock moved by hand is read each time", "[base]") {
+TEST_CASE("ReadClock does not cache readings of a manual clock", "[base]") {
   ManualClock clock;
   const ClockReading start = ReadClock(&clock);
   for (int i = 1; i <= 100; ++i) {
@@ -85,7 +86,7 @@ TEST_CASE("a clock moved by hand is read each time", "[base]") {
   CHECK(ReadClock(&clock).wall_ms == 1234);
 }
 
-TEST_CASE("two clocks that are read in turn keep apart", "[base]") {
+TEST_CASE("ReadClock does not mix up two clocks that are read alternately", "[base]") {
   ManualClock manual;
   manual.SetWall(absl::FromUnixMillis(1234));
   for (int i = 0; i < 100; ++i) {
@@ -94,7 +95,7 @@ TEST_CASE("two clocks that are read in turn keep apart", "[base]") {
   }
 }
 
-TEST_CASE("a reading rounds down", "[base]") {
+TEST_CASE("ReadClock rounds down to milliseconds", "[base]") {
   ManualClock clock;
   clock.SetWall(absl::FromUnixMillis(1000) + absl::Nanoseconds(999'999));
   CHECK(ReadClock(&clock).wall_ms == 1000);

@@ -5,12 +5,12 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("equal words are no edit apart", "[base]") {
+TEST_CASE("the edit distance of equal strings is 0", "[base]") {
   CHECK(EditDistance("", "") == 0);
   CHECK(EditDistance("segment.bytes", "segment.bytes") == 0);
 }
 
-TEST_CASE("each insertion deletion and replacement counts one", "[base]") {
+TEST_CASE("each insertion, deletion and replacement adds 1 to the edit distance", "[base]") {
   CHECK(EditDistance("", "abc") == 3);
   CHECK(EditDistance("abc", "") == 3);
   CHECK(EditDistance("abc", "abd") == 1);
@@ -19,7 +19,7 @@ TEST_CASE("each insertion deletion and replacement counts one", "[base]") {
   CHECK(EditDistance("sitting", "kitten") == 3);
 }
 
-TEST_CASE("the name that is most like another one is meant", "[base]") {
+TEST_CASE("DidYouMean suggests the closest name, or nothing if none is close", "[base]") {
   const std::vector<std::string> names = {"order-events", "orders", "borders", "a"};
   CHECK(DidYouMean("order", names) == "; did you mean orders?");
   CHECK(DidYouMean("Orders", names) == "; did you mean orders?");

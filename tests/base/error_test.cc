@@ -9,7 +9,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("an error carries its reason and the code that goes with it", "[base]") {
+TEST_CASE("MakeError sets the reason and its matching status code", "[base]") {
   const absl::Status status = MakeError(ErrorReason::kBelowLogStart, "offset 3 is gone");
   CHECK(status.code() == absl::StatusCode::kOutOfRange);
   CHECK(ReasonOf(status) == ErrorReason::kBelowLogStart);
@@ -17,13 +17,13 @@ TEST_CASE("an error carries its reason and the code that goes with it", "[base]"
   CHECK(status.ToString().find("BELOW_LOG_START") != std::string::npos);
 }
 
-TEST_CASE("damage says what is damaged and how", "[base]") {
-  const absl::Status status = Corrupt("record batch", "body cut short");
+TEST_CASE("Corrupt names the corrupt object and the problem", "[base]") {
+  const absl::Status status = Corrupt("record batch", "body is truncated");
   CHECK(ReasonOf(status) == ErrorReason::kCorruptData);
-  CHECK(ToStd(status.message()) == "record batch: body cut short");
+  CHECK(ToStd(status.message()) == "record batch: body is truncated");
 }
 
-TEST_CASE("a status from elsewhere has no reason", "[base]") {
+TEST_CASE("ReasonOf returns kNone for a status without a known reason", "[base]") {
   CHECK(ReasonOf(absl::OkStatus()) == ErrorReason::kNone);
   CHECK(ReasonOf(absl::InternalError("x")) == ErrorReason::kNone);
   CHECK(ReasonOf(MakeError(absl::StatusCode::kInternal, "x")) == ErrorReason::kNone);
@@ -32,7 +32,7 @@ TEST_CASE("a status from elsewhere has no reason", "[base]") {
   CHECK(ReasonOf(newer) == ErrorReason::kNone);
 }
 
-TEST_CASE("every reason has a name of its own and makes an error that has it back", "[base]") {
+TEST_CASE("every error reason has a unique name and round-trips through MakeError", "[base]") {
   std::set<std::string_view> names;
   int known = 0;
   for (int value = 1; value < 1000; ++value) {
@@ -50,7 +50,7 @@ TEST_CASE("every reason has a name of its own and makes an error that has it bac
   CHECK(ErrorReasonName(ErrorReason::kNone) == "NONE");
 }
 
-TEST_CASE("codes are grouped as errors.h says", "[base]") {
+TEST_CASE("error reasons map to the status codes documented in errors.h", "[base]") {
   CHECK(CodeOf(ErrorReason::kInvalidOption) == absl::StatusCode::kInvalidArgument);
   CHECK(CodeOf(ErrorReason::kUnknownTopic) == absl::StatusCode::kNotFound);
   CHECK(CodeOf(ErrorReason::kTopicExists) == absl::StatusCode::kAlreadyExists);
@@ -64,7 +64,8 @@ TEST_CASE("codes are grouped as errors.h says", "[base]") {
   CHECK(CodeOf(ErrorReason::kReadOnly) == absl::StatusCode::kPermissionDenied);
 }
 
-TEST_CASE("an offset and an index ride along", "[base]") {
+TEST_CASE("a status can carry the actual offset and the index of the failed record as payloads",
+          "[base]") {
   absl::Status status = MakeError(ErrorReason::kLogTruncated, "cut");
   CHECK_FALSE(ActualOffset(status).has_value());
   CHECK_FALSE(FailedIndex(status).has_value());
@@ -76,7 +77,7 @@ TEST_CASE("an offset and an index ride along", "[base]") {
   CHECK(WithActualOffset(absl::OkStatus(), 5) == absl::OkStatus());
 }
 
-TEST_CASE("an annotation keeps code and payloads", "[base]") {
+TEST_CASE("Annotate keeps the code and the payloads", "[base]") {
   const absl::Status status =
       Annotate(WithActualOffset(MakeError(ErrorReason::kCorruptData, "bad hash"), 7), "a.log");
   CHECK(status.code() == absl::StatusCode::kDataLoss);
@@ -86,7 +87,7 @@ TEST_CASE("an annotation keeps code and payloads", "[base]") {
   CHECK(Annotate(absl::OkStatus(), "x").ok());
 }
 
-TEST_CASE("a failed system call gets a code and names call and path and cause", "[base]") {
+TEST_CASE("ErrnoError maps errno to a status code and names the call, path and cause", "[base]") {
   const auto code = [](int error) { return ErrnoError(error, "write", "/x").code(); };
   for (const int full : {ENOSPC, EDQUOT, EFBIG}) CHECK(IsDiskFull(ErrnoError(full, "write", "/x")));
   CHECK_FALSE(IsDiskFull(ErrnoError(ENOMEM, "write", "/x")));
@@ -103,7 +104,7 @@ TEST_CASE("a failed system call gets a code and names call and path and cause", 
   CHECK(ToStd(ErrnoError(EIO, "write", "/x").message()) == "write /x: Input/output error");
 }
 
-TEST_CASE("only what time heals is retriable", "[base]") {
+TEST_CASE("IsRetriable is true only for transient errors", "[base]") {
   CHECK(IsRetriable(absl::UnavailableError("")));
   CHECK(IsRetriable(MakeError(ErrorReason::kDiskFull, "")));
   CHECK_FALSE(IsRetriable(absl::OkStatus()));
@@ -111,7 +112,7 @@ TEST_CASE("only what time heals is retriable", "[base]") {
   CHECK_FALSE(IsRetriable(MakeError(ErrorReason::kTimedOut, "")));
 }
 
-TEST_CASE("an error of its own memory says all that the other said", "[base]") {
+TEST_CASE("OwnCopy preserves the code, message and payloads", "[base]") {
   const absl::Status status =
       WithFailedIndex(WithActualOffset(MakeError(ErrorReason::kLogTruncated, "cut"), 7), 2);
   const absl::Status copy = OwnCopy(status);

@@ -10,7 +10,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("events are told when they are delivered and in their order", "[base]") {
+TEST_CASE("the observer receives events only on Deliver, in push order", "[base]") {
   std::vector<std::string> told;
   EventQueue queue([&](const LogEvent& event) { told.emplace_back(event.message); });
   queue.Push({.message = "one"});
@@ -22,7 +22,7 @@ TEST_CASE("events are told when they are delivered and in their order", "[base]"
   CHECK(told.size() == 2);
 }
 
-TEST_CASE("an event carries every field", "[base]") {
+TEST_CASE("the observer receives every field of an event", "[base]") {
   LogEvent::Kind kind = LogEvent::Kind::kRecovered;
   std::string topic;
   int32_t partition = 0;
@@ -44,7 +44,7 @@ TEST_CASE("an event carries every field", "[base]") {
   CHECK(duration == absl::Seconds(2));
 }
 
-TEST_CASE("an event from inside the observer comes after it and not within it", "[base]") {
+TEST_CASE("an event pushed by the observer is delivered afterwards, not recursively", "[base]") {
   EventQueue* pushed_to = nullptr;
   int depth = 0;
   int deepest = 0;
@@ -68,7 +68,7 @@ TEST_CASE("an event from inside the observer comes after it and not within it", 
   CHECK(deepest == 1);
 }
 
-TEST_CASE("without an observer nothing is kept or called", "[base]") {
+TEST_CASE("EventQueue discards events if there is no observer", "[base]") {
   EventQueue queue(nullptr);
   queue.Push({.message = "to nobody"});
   CHECK_NOTHROW(queue.Deliver());

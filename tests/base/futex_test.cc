@@ -10,13 +10,13 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("nobody sleeps on a word that has changed", "[base]") {
+TEST_CASE("FutexWait returns immediately if the word has a different value", "[base]") {
   std::atomic<uint32_t> word{7};
   FutexWait(&word, 6, absl::InfiniteDuration());
   CHECK(word.load() == 7);
 }
 
-TEST_CASE("who sleeps on a word wakes after its time", "[base]") {
+TEST_CASE("FutexWait returns when its timeout expires", "[base]") {
   std::atomic<uint32_t> word{7};
   const absl::Time before = absl::Now();
   FutexWait(&word, 7, absl::ZeroDuration());
@@ -29,7 +29,7 @@ TEST_CASE("who sleeps on a word wakes after its time", "[base]") {
   CHECK(word.load() == 7);
 }
 
-TEST_CASE("all who sleep on a word are woken", "[base]") {
+TEST_CASE("FutexWakeAll wakes every waiting thread", "[base]") {
   std::atomic<uint32_t> word{0};
   std::atomic<int> through{0};
   std::vector<std::thread> sleepers;
@@ -44,7 +44,7 @@ TEST_CASE("all who sleep on a word are woken", "[base]") {
   word.store(1);
   FutexWakeAll(&word);
   for (std::thread& sleeper : sleepers) sleeper.join();
-  FutexWakeOne(&word);  // nobody
+  FutexWakeOne(&word);  // no waiter is left
   CHECK(through.load() == 4);
 }
 

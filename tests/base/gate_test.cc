@@ -13,7 +13,7 @@ namespace {
 
 const absl::Status kShutStatus = MakeError(ErrorReason::kClosed, "shut");
 
-TEST_CASE("an open gate lets everybody in", "[base]") {
+TEST_CASE("an open gate admits every caller", "[base]") {
   Gate gate;
   CHECK(gate.is_open());
   CHECK(gate.Enter().ok());
@@ -22,23 +22,23 @@ TEST_CASE("an open gate lets everybody in", "[base]") {
   gate.Leave();
 }
 
-TEST_CASE("a shut gate answers what it was shut with until it is opened", "[base]") {
+TEST_CASE("a shut gate returns the error passed to Shut until it is reopened", "[base]") {
   Gate gate;
   REQUIRE(gate.Shut(kShutStatus, absl::ZeroDuration()));
   CHECK_FALSE(gate.is_open());
   CHECK(gate.Enter() == kShutStatus);
-  CHECK(gate.Enter() == kShutStatus);  // a call that was refused is not counted
+  CHECK(gate.Enter() == kShutStatus);  // a rejected call is not counted
   CHECK(gate.Shut(kShutStatus, absl::ZeroDuration()));
   gate.Open();
   CHECK(gate.Enter().ok());
   gate.Leave();
 }
 
-TEST_CASE("shutting waits for those inside", "[base]") {
+TEST_CASE("Gate::Shut waits for the calls in progress", "[base]") {
   Gate gate;
   REQUIRE(gate.Enter().ok());
   CHECK_FALSE(gate.Shut(kShutStatus, absl::Milliseconds(5)));
-  CHECK_FALSE(gate.Enter().ok());  // it stays shut
+  CHECK_FALSE(gate.Enter().ok());  // still shut after the timeout
   std::atomic<bool> shut{false};
   std::thread closer([&] { shut = gate.Shut(kShutStatus, absl::InfiniteDuration()); });
   std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -49,7 +49,7 @@ TEST_CASE("shutting waits for those inside", "[base]") {
   CHECK(shut);
 }
 
-TEST_CASE("nobody is inside a gate that is shut while many come and go", "[base]") {
+TEST_CASE("no call is in progress after Gate::Shut returns, even under contention", "[base]") {
   Gate gate;
   std::atomic<bool> stop{false};
   std::atomic<int> inside{0};

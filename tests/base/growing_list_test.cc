@@ -10,7 +10,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("a growing list keeps each entry in its place", "[base]") {
+TEST_CASE("GrowingList never moves its entries", "[base]") {
   GrowingList<std::shared_ptr<std::size_t>> list;
   CHECK(list.size() == 0);
   CHECK_FALSE(list.begin() != list.end());
@@ -30,7 +30,7 @@ TEST_CASE("a growing list keeps each entry in its place", "[base]") {
   CHECK(walked == 300);
 }
 
-TEST_CASE("a growing list has room for what cannot be moved", "[base]") {
+TEST_CASE("GrowingList supports non-movable entries", "[base]") {
   struct Once {
     std::once_flag flag;
     int calls = 0;
@@ -44,7 +44,7 @@ TEST_CASE("a growing list has room for what cannot be moved", "[base]") {
   }
 }
 
-TEST_CASE("a growing list can be read while it grows", "[base]") {
+TEST_CASE("GrowingList can be read concurrently with appends", "[base]") {
   GrowingList<std::shared_ptr<int>> list;
   list.Append(std::make_shared<int>(0));
   std::atomic<bool> done{false};

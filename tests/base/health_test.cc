@@ -9,14 +9,14 @@ namespace {
 const absl::Status kFirst = MakeError(absl::StatusCode::kInternal, "fdatasync: first cause");
 const absl::Status kSecond = MakeError(absl::StatusCode::kInternal, "pwrite: second cause");
 
-TEST_CASE("a log is healthy at first", "[base]") {
+TEST_CASE("a log is initially not poisoned", "[base]") {
   Health health;
   CHECK(health.Check().ok());
   CHECK_FALSE(health.poisoned());
   CHECK(health.failure() == Health::Failure::kNone);
 }
 
-TEST_CASE("the first cause of a poisoning is kept and told to everybody", "[base]") {
+TEST_CASE("a poisoned log reports the first cause to every caller", "[base]") {
   Health health;
   const absl::Status told = health.Poison(Health::Failure::kJournal, kFirst);
   CHECK(ReasonOf(told) == ErrorReason::kPoisoned);
@@ -26,7 +26,7 @@ TEST_CASE("the first cause of a poisoning is kept and told to everybody", "[base
   CHECK(health.poisoned());
 }
 
-TEST_CASE("the gravest failure of a poisoned log is kept", "[base]") {
+TEST_CASE("a poisoned log keeps its most severe failure", "[base]") {
   Health health;
   static_cast<void>(health.Poison(Health::Failure::kJournal, kFirst));
   CHECK(health.failure() == Health::Failure::kJournal);
@@ -36,7 +36,7 @@ TEST_CASE("the gravest failure of a poisoned log is kept", "[base]") {
   CHECK(health.failure() == Health::Failure::kSegment);
 }
 
-TEST_CASE("a log that was cleared is healthy and can be poisoned again", "[base]") {
+TEST_CASE("Health::Clear resets the poisoned state and its cause", "[base]") {
   Health health;
   static_cast<void>(health.Poison(Health::Failure::kSegment, kFirst));
   health.Clear();

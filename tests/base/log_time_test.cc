@@ -6,7 +6,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("the log's time goes on from the wall time of its opening", "[base]") {
+TEST_CASE("log time starts at the wall-clock time of opening and then advances", "[base]") {
   ManualClock clock;
   clock.SetWall(absl::FromUnixMillis(1'000'000));
   clock.Advance(absl::Seconds(5));
@@ -16,7 +16,7 @@ TEST_CASE("the log's time goes on from the wall time of its opening", "[base]") 
   CHECK(time.NowMs() == 1'006'234);
 }
 
-TEST_CASE("a wall clock that jumps does not move the log's time", "[base]") {
+TEST_CASE("stepping the wall clock does not change log time", "[base]") {
   ManualClock clock;
   const LogTime time(&clock);
   const int64_t before_ms = time.NowMs();

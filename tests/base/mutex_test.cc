@@ -17,7 +17,7 @@ struct Counter {
 
 }  // namespace
 
-TEST_CASE("a mutex lets one thread in at a time", "[base]") {
+TEST_CASE("Mutex provides mutual exclusion", "[base]") {
   Counter counter;
   const auto count = [&] {
     for (int i = 0; i < 10000; ++i) {
@@ -32,7 +32,7 @@ TEST_CASE("a mutex lets one thread in at a time", "[base]") {
   CHECK(counter.value == 20000);
 }
 
-TEST_CASE("a held mutex is not taken by TryLock", "[base]") {
+TEST_CASE("TryLock fails while the mutex is held", "[base]") {
   Mutex mutex;
   const auto try_lock = [&] {
     if (!mutex.TryLock()) return false;
@@ -48,7 +48,7 @@ TEST_CASE("a held mutex is not taken by TryLock", "[base]") {
   CHECK(try_lock());
 }
 
-TEST_CASE("a waiter is woken and has the mutex again", "[base]") {
+TEST_CASE("a notified waiter wakes up holding the mutex", "[base]") {
   Counter counter;
   std::thread other([&] {
     MutexLock lock(&counter.mutex);
@@ -65,7 +65,7 @@ TEST_CASE("a waiter is woken and has the mutex again", "[base]") {
   CHECK(counter.value == 2);
 }
 
-TEST_CASE("a wait ends when its time is over", "[base]") {
+TEST_CASE("CondVar::WaitFor returns when its timeout expires", "[base]") {
   Counter counter;
   MutexLock lock(&counter.mutex);
   counter.changed.WaitFor(&counter.mutex, absl::Milliseconds(1));
@@ -73,7 +73,7 @@ TEST_CASE("a wait ends when its time is over", "[base]") {
   CHECK(counter.value == 0);
 }
 
-TEST_CASE("all who sleep for a held mutex come in one after the other", "[base]") {
+TEST_CASE("all threads blocked on a mutex acquire it one at a time", "[base]") {
   Counter counter;
   std::vector<std::thread> others;
   {
@@ -94,7 +94,7 @@ TEST_CASE("all who sleep for a held mutex come in one after the other", "[base]"
   CHECK(counter.value == 4);
 }
 
-TEST_CASE("no notification is lost between two who wait for each other", "[base]") {
+TEST_CASE("no notification is lost when two threads wait for each other", "[base]") {
   constexpr int kTurns = 20000;
   Counter counter;
   const auto take_turns = [&](int mine) {
@@ -114,8 +114,8 @@ TEST_CASE("no notification is lost between two who wait for each other", "[base]
   CHECK(counter.value == 2 * kTurns);
 }
 
-TEST_CASE("each notification of one lets a waiter go on", "[base]") {
-  Counter counter;  // of tokens
+TEST_CASE("each NotifyOne releases a waiter", "[base]") {
+  Counter counter;  // counts tokens
   std::vector<std::thread> waiters;
   for (int i = 0; i < 4; ++i) {
     waiters.emplace_back([&] {

@@ -13,8 +13,7 @@ bool IsBlocked(int signal) {
   return sigismember(&blocked, signal) == 1;
 }
 
-TEST_CASE("signals are held back while a block lives and as they were before afterwards",
-          "[base]") {
+TEST_CASE("SignalBlock blocks asynchronous signals and then restores the previous mask", "[base]") {
   sigset_t hangup;
   sigemptyset(&hangup);
   sigaddset(&hangup, SIGHUP);
@@ -30,7 +29,7 @@ TEST_CASE("signals are held back while a block lives and as they were before aft
   pthread_sigmask(SIG_UNBLOCK, &hangup, nullptr);
 }
 
-TEST_CASE("a thread that is started under a block keeps it", "[base]") {
+TEST_CASE("a thread started under a SignalBlock keeps its signals blocked", "[base]") {
   bool blocked = false;
   std::thread thread;
   {

@@ -6,7 +6,7 @@
 
 namespace eventlog {
 
-TEST_CASE("the system's clock runs by itself and tells the time of day", "[base]") {
+TEST_CASE("the system clock reports the current time and advances in real time", "[base]") {
   Clock* const clock = Clock::System();
   CHECK(clock == Clock::System());
   CHECK_FALSE(clock->IsManual());

@@ -6,8 +6,8 @@
 
 namespace eventlog {
 
-TEST_CASE("the system's randomness fills all of what it is given and nothing beyond", "[base]") {
-  // More than getrandom(2) gives in one call, whatever interrupts it.
+TEST_CASE("Random::System fills exactly the given buffer", "[base]") {
+  // More than getrandom(2) returns in one call, even without interruption.
   std::vector<char> bytes((std::size_t{33} << 20) + 1, 0);
   bytes.back() = 'e';
   Random::System()->Fill(absl::MakeSpan(bytes.data(), bytes.size() - 1));

@@ -6,7 +6,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("a view crosses to Abseil and back with its zeros", "[base]") {
+TEST_CASE("ToAbsl and ToStd preserve embedded null bytes", "[base]") {
   const std::string_view text("a\0b", 3);
   const absl::string_view there = ToAbsl(text);
   CHECK(there.data() == text.data());

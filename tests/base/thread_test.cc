@@ -8,7 +8,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("a thread runs once and is waited for", "[base]") {
+TEST_CASE("Thread runs its function once per Start, and Join waits for it", "[base]") {
   Thread thread;
   std::atomic<int> runs = 0;
   for (int times = 1; times <= 2; ++times) {
@@ -20,7 +20,7 @@ TEST_CASE("a thread runs once and is waited for", "[base]") {
   }
 }
 
-TEST_CASE("a thread that the system refuses is an error", "[base]") {
+TEST_CASE("Thread::Start returns ResourceExhausted at the thread limit", "[base]") {
   CHECK(test::ReportOfChild([] {
           test::AllowNoFurtherThread();
           Thread thread;

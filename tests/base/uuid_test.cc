@@ -17,7 +17,7 @@ class CountingRandom final : public Random {
 
 }  // namespace
 
-TEST_CASE("a uuid takes its bits from the given randomness and prints as uuids do", "[base]") {
+TEST_CASE("a UUID uses the given random source and prints in the standard format", "[base]") {
   CountingRandom random;
   const Uuid uuid = Uuid::Generate(&random);
   CHECK(uuid.ToString() == "f0f1f2f3-f4f5-f6f7-f8f9-fafbfcfdfeff");
@@ -27,7 +27,7 @@ TEST_CASE("a uuid takes its bits from the given randomness and prints as uuids d
   CHECK(Uuid{}.ToString() == "00000000-0000-0000-0000-000000000000");
 }
 
-TEST_CASE("two uuids of the system differ", "[base]") {
+TEST_CASE("two randomly generated UUIDs differ", "[base]") {
   CHECK_FALSE(Uuid::Generate(Random::System()) == Uuid::Generate(Random::System()));
 }
 

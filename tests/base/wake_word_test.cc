@@ -11,7 +11,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("a word that was left is taken once", "[base]") {
+TEST_CASE("WakeWord::Take returns the latest stored word once", "[base]") {
   WakeWord word;
   CHECK(word.Take(absl::ZeroDuration()) == WakeWord::kNothing);
   word.Leave(7);
@@ -22,7 +22,7 @@ TEST_CASE("a word that was left is taken once", "[base]") {
   CHECK(word.Take(absl::Seconds(100)) == 8);
 }
 
-TEST_CASE("who waits for a word gives up after its time", "[base]") {
+TEST_CASE("WakeWord::Take returns kNothing after its timeout", "[base]") {
   WakeWord word;
   const absl::Duration before = Clock::System()->Monotonic();
   CHECK(word.Take(absl::Milliseconds(20)) == WakeWord::kNothing);
@@ -32,7 +32,8 @@ TEST_CASE("who waits for a word gives up after its time", "[base]") {
   CHECK(word.Take(-absl::Seconds(1)) == 2);
 }
 
-TEST_CASE("who sleeps is woken by every word and may end it then", "[base]") {
+TEST_CASE("WakeWord wakes its receiver for every value and may be destroyed right after Take",
+          "[base]") {
   auto word = std::make_unique<WakeWord>();
   WakeWord answered;
   std::thread other([&] {
@@ -53,7 +54,7 @@ TEST_CASE("who sleeps is woken by every word and may end it then", "[base]") {
   CHECK(wrong == 0);
 }
 
-TEST_CASE("all who were left a word quietly are woken at the end", "[base]") {
+TEST_CASE("the Wakeups destructor wakes all threads signaled by LeaveQuietly", "[base]") {
   constexpr std::size_t kSleepers = 20;
   std::vector<WakeWord> words(kSleepers);
   std::atomic<std::size_t> awake{0};
@@ -63,7 +64,7 @@ TEST_CASE("all who were left a word quietly are woken at the end", "[base]") {
       if (word.Take() == 5) awake.fetch_add(1);
     });
   }
-  absl::SleepFor(absl::Milliseconds(50));  // most sleep by then; for the others a word is enough
+  absl::SleepFor(absl::Milliseconds(50));  // most are asleep by now; the others need no wakeup
   {
     Wakeups wakeups;
     for (WakeWord& word : words) wakeups.Add(word.LeaveQuietly(5));

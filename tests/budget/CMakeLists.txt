@@ -1,13 +1,13 @@
-# Only the build that the budgets are of: others are slower for their own reasons.
+# The budgets apply only to this build configuration. Others execute different instructions.
 if(EVENTLOG_SANITIZE OR EVENTLOG_COVERAGE OR NOT CMAKE_BUILD_TYPE STREQUAL "Release"
    OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\."
    OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-  message(STATUS "Budgets of instructions are for GCC 12 on x86-64: not tested here")
+  message(STATUS "Skipping instruction budget tests: they require GCC 12 on x86-64")
   return()
 endif()
 find_program(EVENTLOG_VALGRIND valgrind)
 if(NOT EVENTLOG_VALGRIND)
-  message(STATUS "No valgrind: budgets of instructions are not tested")
+  message(STATUS "Skipping instruction budget tests: valgrind was not found")
   return()
 endif()
 add_executable(budget_operations operations.cc)

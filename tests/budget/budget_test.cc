@@ -1,4 +1,4 @@
-// What an operation costs in instructions, which no noise moves, against budgets.txt.
+// Compares the instruction count of operations, which is free of timing noise, with budgets.txt.
 #include <stdio.h>
 
 #include <fstream>
@@ -13,9 +13,9 @@
 namespace eventlog::test {
 namespace {
 
-constexpr double kSlack = 1.02;  // processors differ in the memcpy that the C library takes
+constexpr double kSlack = 1.02;  // the C library selects a memcpy by CPU
 
-// All that the command says on either stream.
+// Returns the command's stdout and stderr.
 std::string OutputOf(const std::string& command) {
   FILE* const pipe = popen((command + " 2>&1").c_str(), "r");
   REQUIRE(pipe != nullptr);
@@ -46,34 +46,35 @@ double BudgetOf(const std::string& operation) {
   return 0;
 }
 
-// What one more of them adds.
-void HoldToBudget(const std::string& operation, int64_t few, int64_t many) {
+// Checks the marginal cost of one operation: the difference between two runs of different lengths.
+void CheckBudget(const std::string& operation, int64_t few, int64_t many) {
   const double each = (InstructionsOf(operation, many) - InstructionsOf(operation, few)) /
                       static_cast<double>(many - few);
   const double budget = BudgetOf(operation);
   if (!__builtin_cpu_supports("avx2")) {
-    WARN("the budgets are of processors with AVX2; here " << operation << " takes " << each);
+    WARN("the budgets assume a CPU with AVX2; on this one, " << operation << " takes " << each);
     return;
   }
   INFO(operation << " takes " << each << " instructions, the budget is " << budget);
   CHECK(each <= budget * kSlack);
-  if (each < budget * 0.95) WARN(operation << " takes " << each << ": the budget may be lower");
+  if (each < budget * 0.95)
+    WARN(operation << " takes " << each << ": consider lowering the budget");
 }
 
-TEST_CASE("an append to a log in memory keeps to its instructions", "[budget]") {
-  HoldToBudget("append_memory", 2'000, 12'000);
+TEST_CASE("an append to a memory log is within its instruction budget", "[budget]") {
+  CheckBudget("append_memory", 2'000, 12'000);
 }
 
-TEST_CASE("an append of process durability keeps to its instructions", "[budget]") {
-  HoldToBudget("append_process", 2'000, 12'000);
+TEST_CASE("an append with process durability is within its instruction budget", "[budget]") {
+  CheckBudget("append_process", 2'000, 12'000);
 }
 
-TEST_CASE("a durable append keeps to its instructions", "[budget]") {
-  HoldToBudget("append_disk", 200, 1'200);
+TEST_CASE("an append with disk durability is within its instruction budget", "[budget]") {
+  CheckBudget("append_disk", 200, 1'200);
 }
 
-TEST_CASE("a polled record keeps to its instructions", "[budget]") {
-  HoldToBudget("poll", 5'000, 25'000);
+TEST_CASE("polling a record is within its instruction budget", "[budget]") {
+  CheckBudget("poll", 5'000, 25'000);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Does one thing many times, to be counted from outside: budget_operations OPERATION TIMES
-// DIRECTORY. What is not that thing is the same however many times.
+// Repeats one operation, for callgrind to count: budget_operations OPERATION TIMES DIRECTORY. The
+// cost of setup does not depend on TIMES.
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
@@ -12,10 +12,10 @@
 namespace eventlog::test {
 namespace {
 
-constexpr int64_t kPolledRecords = 5000;  // by each poll to the end
+constexpr int64_t kPolledRecords = 5000;  // records read in each pass
 
-// Stands still, so that it does not depend on the speed of the machine how often it is asked.
-class StandingClock final : public Clock {
+// Never advances, so that instruction counts do not depend on the machine's speed.
+class FrozenClock final : public Clock {
  public:
   absl::Time Now() override { return absl::FromUnixSeconds(1'700'000'000); }
   absl::Duration Monotonic() override { return absl::Hours(1); }
@@ -50,9 +50,9 @@ absl::Status Run(std::string_view operation, int64_t times, const std::string& d
   } else {
     options.directory = directory;
   }
-  StandingClock clock;
+  FrozenClock clock;
   options.clock = &clock;
-  options.background_thread = false;  // its share would depend on time
+  options.background_thread = false;  // its work would depend on timing
   EVENTLOG_ASSIGN_OR_RETURN(auto log, Log::Open(options));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto topic,

@@ -1,6 +1,6 @@
-// A catalog that is large enough to get its changes added, on a disk that fails in every way.
+// Tests a catalog that is large enough for changes to be appended, on a disk with injected faults.
 //
-// All tests here hold [promise:whole-checkpoint].
+// All tests here cover [promise:whole-checkpoint].
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ using test::SimulatedDisk;
 using Survival = SimulatedDisk::Survival;
 using Topics = std::vector<CatalogTopic>;
 
-// Their long names fill the room soon.
+// Adds topics with long names, which quickly fill the reserved space.
 absl::Status AddTopics(TopicCatalog* catalog, int count) {
   Topics drafts;
   for (int i = 0; i < count; ++i) {
@@ -37,7 +37,7 @@ absl::Status ChangeSomehow(TopicCatalog* catalog, int step) {
   return catalog->Put({catalog->Altered(id, config).value()});
 }
 
-// What a writer finds, as it recovers.
+// Returns the topics that a writer finds during recovery.
 Topics Recovered(FileSystem* files) {
   TopicCatalog catalog(files, "log");
   REQUIRE(catalog.Load().ToString() == "OK");
@@ -57,7 +57,7 @@ struct LargeCatalog {
   TopicCatalog catalog{&files, "log"};
 };
 
-TEST_CASE("a change of a large catalog is whole or not there, whenever the process ends",
+TEST_CASE("a change to a large catalog is atomic across a crash at any point",
           "[catalog][rule:R14]") {
   LargeCatalog large;
   std::vector<std::unique_ptr<SimulatedDisk>> killed;
@@ -75,38 +75,39 @@ TEST_CASE("a change of a large catalog is whole or not there, whenever the proce
     const Topics after = large.catalog.topics();
     for (const auto& disk : killed) {
       for (int cut = 0; cut < 4; ++cut) {
-        const auto torn = disk->AfterPowerCut(Survival::kSome, ++seed);
+        const auto torn = disk->AfterPowerLoss(Survival::kSome, ++seed);
         TopicCatalog next(torn.get(), "log");
         REQUIRE(next.Load().ToString() == "OK");
         REQUIRE((next.topics() == before || next.topics() == after));
         REQUIRE((next.Settle().ok() && AddTopics(&next, 1).ok()));
-        REQUIRE((Recovered(torn->AfterPowerCut(Survival::kNothing, 0).get()) == next.topics()));
+        REQUIRE((Recovered(torn->AfterPowerLoss(Survival::kNothing, 0).get()) == next.topics()));
       }
-      // What the next process has believed stays.
+      // The state that the next process recovers must survive power loss.
       REQUIRE(disk->SyncDirectory("log").ok());
       const Topics found = Recovered(disk.get());
-      REQUIRE((Recovered(disk->AfterPowerCut(Survival::kNothing, 0).get()) == found));
+      REQUIRE((Recovered(disk->AfterPowerLoss(Survival::kNothing, 0).get()) == found));
     }
-    REQUIRE((Recovered(large.disk.AfterPowerCut(Survival::kNothing, 0).get()) == after));
+    REQUIRE((Recovered(large.disk.AfterPowerLoss(Survival::kNothing, 0).get()) == after));
   }
-  CHECK(renames > 0);  // the room was full
+  CHECK(renames > 0);  // the reserved space filled up
   CHECK(renames < 10);
 }
 
-TEST_CASE("a change whose sync has failed is durable once it is believed", "[catalog]") {
+TEST_CASE("a catalog change that recovery loads is made durable, even if its first fsync failed",
+          "[catalog]") {
   LargeCatalog large;
   large.disk.FailNextSync(Survival::kNothing, 0);
   const absl::Status failed = AddTopics(&large.catalog, 1);
   CHECK_FALSE((failed.ok() || IsRefusal(failed)));
   CHECK(large.catalog.topics().size() == 150);
   CHECK(Recovered(&large.disk).size() == 151);
-  CHECK(Recovered(large.disk.AfterPowerCut(Survival::kNothing, 0).get()).size() == 151);
+  CHECK(Recovered(large.disk.AfterPowerLoss(Survival::kNothing, 0).get()).size() == 151);
 }
 
-TEST_CASE("a change of a large catalog is proven before it is acknowledged", "[catalog]") {
+TEST_CASE("corruption of an acknowledged change to a large catalog is detected", "[catalog]") {
   LargeCatalog large;
   REQUIRE(AddTopics(&large.catalog, 1).ok());
-  const auto disk = large.disk.AfterPowerCut(Survival::kNothing, 0);
+  const auto disk = large.disk.AfterPowerLoss(Survival::kNothing, 0);
   const auto name = static_cast<int64_t>(disk->Contents("/log/catalog").rfind("nnn151"));
   disk->FlipBit("/log/catalog", 8 * name);
   CHECK(ReasonOf(TopicCatalog(disk.get(), "log").Load()) == ErrorReason::kCorruptData);
@@ -126,7 +127,8 @@ TEST_CASE("all topics of a large catalog can be deleted on a full disk", "[catal
   CHECK(Recovered(&large.disk).empty());
 }
 
-TEST_CASE("a change that has no space in its room replaces the file", "[catalog]") {
+TEST_CASE("the catalog file is replaced if appending a change fails with a full disk",
+          "[catalog]") {
   LargeCatalog large;
   large.files.Intercept([](const FaultFileSystem::Call& call) {
     const bool is_in_place = call.name == "WriteAt" && call.path == "log/catalog";
@@ -136,7 +138,8 @@ TEST_CASE("a change that has no space in its room replaces the file", "[catalog]
   CHECK(Recovered(&large.disk).size() == 151);
 }
 
-TEST_CASE("only a large catalog that is in use has the newest version", "[catalog]") {
+TEST_CASE("a catalog uses format version 3 only if it is large and no hand-over has begun",
+          "[catalog]") {
   const auto version = [](const LargeCatalog& of) { return of.disk.Contents("/log/catalog")[4]; };
   CHECK(version(LargeCatalog(10)) == 1);
   LargeCatalog large;

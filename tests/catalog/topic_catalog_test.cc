@@ -27,7 +27,7 @@ absl::StatusOr<CatalogTopic> Add(TopicCatalog* catalog, std::string_view name,
   return drafts[0];
 }
 
-TEST_CASE("a catalog that is loaded again has what was added", "[catalog]") {
+TEST_CASE("a reloaded catalog contains the added topics", "[catalog]") {
   Disk disk;
   const Uuid log_id = Uuid::Generate(Random::System());
   TopicCatalog catalog(&disk.files, "log");
@@ -49,7 +49,7 @@ TEST_CASE("a catalog that is loaded again has what was added", "[catalog]") {
   CHECK(loaded.topics().back().uuid != orders->uuid);
 }
 
-TEST_CASE("the id of a topic is never given again", "[catalog][rule:R13]") {
+TEST_CASE("a topic id is never reused", "[catalog][rule:R13]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
@@ -65,7 +65,7 @@ TEST_CASE("the id of a topic is never given again", "[catalog][rule:R13]") {
   CHECK(second->uuid != first->uuid);
 }
 
-TEST_CASE("an id that is not there is unknown", "[catalog]") {
+TEST_CASE("removing or altering a nonexistent topic id fails with kUnknownTopic", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
@@ -75,7 +75,7 @@ TEST_CASE("an id that is not there is unknown", "[catalog]") {
   CHECK(catalog.topics().size() == 1);
 }
 
-TEST_CASE("a changed config is stored with the partitions that it adds", "[catalog]") {
+TEST_CASE("the catalog stores an altered config with its new partition count", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
@@ -95,14 +95,14 @@ TEST_CASE("a changed config is stored with the partitions that it adds", "[catal
   CHECK(*FromConfigPairs(found.partitions, found.configs) == config);
 }
 
-TEST_CASE("a catalog whose ids are used up takes no more topics", "[catalog]") {
+TEST_CASE("the catalog rejects new topics once its ids are exhausted", "[catalog]") {
   TopicCatalog catalog(nullptr, "log");
   REQUIRE(catalog.SkipIds(INT32_MAX - 1).ok());
   CHECK(Add(&catalog, "last").ok());
   CHECK(absl::IsInvalidArgument(Add(&catalog, "one more").status()));
 }
 
-TEST_CASE("a change that fails has changed nothing", "[catalog]") {
+TEST_CASE("a failed catalog change leaves the catalog unchanged", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   REQUIRE(catalog.Create(Uuid::Generate(Random::System())).ok());
@@ -124,7 +124,7 @@ TEST_CASE("a change that fails has changed nothing", "[catalog]") {
   CHECK(Add(&catalog, "carts").ok());
 }
 
-TEST_CASE("a catalog that is missing or damaged or newer is told apart", "[catalog]") {
+TEST_CASE("TopicCatalog::Load distinguishes a missing catalog from a corrupt one", "[catalog]") {
   Disk disk;
   TopicCatalog catalog(&disk.files, "log");
   CHECK(absl::IsNotFound(catalog.Load()));
@@ -144,7 +144,7 @@ TEST_CASE("a catalog that is missing or damaged or newer is told apart", "[catal
   }
 }
 
-TEST_CASE("a catalog with a config that cannot be is refused with the topic's name", "[catalog]") {
+TEST_CASE("an invalid stored config fails the catalog load and names the topic", "[catalog]") {
   Disk disk;
   CatalogFile file;
   file.next_topic_id = 2;

@@ -44,7 +44,7 @@ TopicConfig Compacted() {
   return config;
 }
 
-TEST_CASE("options that ask for nothing make the default config", "[catalog]") {
+TEST_CASE("empty TopicOptions produce the default config", "[catalog]") {
   const auto config = ConfigFromOptions({});
   REQUIRE(config.ok());
   CHECK(*config == TopicConfig());
@@ -65,7 +65,7 @@ TEST_CASE("options that ask for nothing make the default config", "[catalog]") {
   CHECK(config->min_cleanable_dirty_permille == 500);
 }
 
-TEST_CASE("every option that is set reaches the config", "[catalog]") {
+TEST_CASE("every field set in TopicOptions is copied to the config", "[catalog]") {
   const auto config = ConfigFromOptions({.partitions = 7,
                                          .durability = Durability::kProcess,
                                          .compression_type = CompressionType::kLz4,
@@ -90,7 +90,7 @@ TEST_CASE("every option that is set reaches the config", "[catalog]") {
   CHECK(*compacted == Compacted());
 }
 
-TEST_CASE("all that is wrong with options is said at once", "[catalog]") {
+TEST_CASE("one error lists all invalid topic options", "[catalog]") {
   const auto config = ConfigFromOptions({.partitions = -1,
                                          .durability = static_cast<Durability>(9),
                                          .retention = absl::ZeroDuration(),
@@ -114,7 +114,8 @@ TEST_CASE("all that is wrong with options is said at once", "[catalog]") {
   CHECK_THAT(message, Contains("unknown config \"color\""));
 }
 
-TEST_CASE("the ends of each range are allowed and one beyond is not", "[catalog]") {
+TEST_CASE("topic options accept the bounds of each range and reject values beyond them",
+          "[catalog]") {
   const auto ok = [](const TopicOptions& options) { return ConfigFromOptions(options).ok(); };
   CHECK(ok({.partitions = 10'000}));
   CHECK_FALSE(ok({.partitions = 10'001}));
@@ -145,20 +146,21 @@ TEST_CASE("the ends of each range are allowed and one beyond is not", "[catalog]
   CHECK_FALSE(ok({.linger = absl::InfiniteDuration()}));
 }
 
-TEST_CASE("a duration is whole milliseconds and not negative", "[catalog]") {
+TEST_CASE("a duration option must be a non-negative whole number of milliseconds", "[catalog]") {
   const auto wrong = [](const TopicOptions& options) {
     return Message(ConfigFromOptions(options).status());
   };
-  // -1 ms is no way to say unlimited: in the text form it is.
+  // As a Duration, -1 ms does not mean unlimited, although -1 does in the text form.
   CHECK_THAT(wrong({.retention = absl::Milliseconds(-1)}), Contains("retention.ms is -1ms"));
   CHECK_THAT(wrong({.retention = -absl::InfiniteDuration()}), Contains("retention.ms is -inf"));
   CHECK_THAT(wrong({.retention = absl::Microseconds(1500)}), Contains("retention.ms is 1.5ms"));
-  CHECK_THAT(wrong({.linger = absl::Microseconds(999)}),
-             Contains("linger.ms is 999us; as whole milliseconds it must be 0 to 3600000"));
+  CHECK_THAT(
+      wrong({.linger = absl::Microseconds(999)}),
+      Contains("linger.ms is 999us; it must be a whole number of milliseconds, 0 to 3600000"));
   CHECK_FALSE(wrong({.linger = -absl::Nanoseconds(1)}).empty());
 }
 
-TEST_CASE("a batch that does not fit into a segment is refused with both", "[catalog]") {
+TEST_CASE("batch.bytes above segment.bytes is rejected, and the error names both", "[catalog]") {
   CHECK(ConfigFromOptions({.segment_bytes = 1 << 17, .batch_bytes = 1 << 17}).ok());
   const absl::Status status =
       ConfigFromOptions({.segment_bytes = 1 << 17, .batch_bytes = (1 << 17) + 1}).status();
@@ -166,26 +168,27 @@ TEST_CASE("a batch that does not fit into a segment is refused with both", "[cat
   CHECK(Message(status) == "batch.bytes is 131073, more than segment.bytes, which is 131072");
 }
 
-TEST_CASE("an enum value from nowhere is refused", "[catalog]") {
+TEST_CASE("an out-of-range enum value in TopicOptions is rejected", "[catalog]") {
   CHECK_FALSE(ConfigFromOptions({.durability = static_cast<Durability>(9)}).ok());
   CHECK_FALSE(ConfigFromOptions({.compression_type = static_cast<CompressionType>(-1)}).ok());
 }
 
-TEST_CASE("a config given as field and as text is refused", "[catalog]") {
+TEST_CASE("a topic config that is set both in its option field and in the configs map is rejected",
+          "[catalog]") {
   const auto config =
       ConfigFromOptions({.batch_bytes = 2048, .configs = {{"batch_bytes", "2048"}}});
   CHECK_THAT(Message(config.status()), Contains("batch.bytes is set twice"));
 }
 
-TEST_CASE("what is not asked for is compatible with everything", "[catalog]") {
+TEST_CASE("empty TopicOptions are compatible with any stored config", "[catalog]") {
   CHECK(CheckCompatible(Unusual(), {}).ok());
 }
 
-TEST_CASE("what is asked for and stored is compatible", "[catalog]") {
+TEST_CASE("TopicOptions equal to the stored config are compatible", "[catalog]") {
   CHECK(CheckCompatible(Unusual(), ToOptions(Unusual())).ok());
 }
 
-TEST_CASE("a mismatch names each field with the stored and the given value", "[catalog]") {
+TEST_CASE("a config mismatch names each field with its stored and requested value", "[catalog]") {
   const absl::Status status = CheckCompatible(Unusual(), {.partitions = 4,
                                                           .durability = Durability::kDisk,
                                                           .batch_bytes = 2048,
@@ -193,14 +196,15 @@ TEST_CASE("a mismatch names each field with the stored and the given value", "[c
   CHECK(absl::IsFailedPrecondition(status));
   CHECK(ReasonOf(status) == ErrorReason::kConfigMismatch);
   CHECK(Message(status) ==
-        "partitions is 7, not 4; durability is process, not disk; segment.ms is 1234, not 5");
+        "partitions is 7, but 4 was requested; durability is process, but disk was requested; "
+        "segment.ms is 1234, but 5 was requested");
 }
 
-TEST_CASE("wrong options are wrong before they are compared", "[catalog]") {
+TEST_CASE("CheckCompatible validates the options before comparing them", "[catalog]") {
   CHECK(ReasonOf(CheckCompatible(Unusual(), {.partitions = -4})) == ErrorReason::kInvalidOption);
 }
 
-TEST_CASE("an alteration changes only what it sets", "[catalog]") {
+TEST_CASE("AlteredConfig changes only the fields that are set", "[catalog]") {
   TopicConfig expected = Unusual();
   expected.partitions = 8;
   expected.durability = Durability::kDisk;
@@ -216,7 +220,8 @@ TEST_CASE("an alteration changes only what it sets", "[catalog]") {
   CHECK(*AlteredConfig(Unusual(), {.partitions = 7}) == Unusual());
 }
 
-TEST_CASE("an alteration is judged together with what is stored", "[catalog]") {
+TEST_CASE("AlteredConfig rejects a new config value that conflicts with an unchanged one",
+          "[catalog]") {
   TopicConfig stored = Unusual();
   stored.segment_bytes = 64 << 10;
   const absl::Status status = AlteredConfig(stored, {.batch_bytes = (64 << 10) + 1}).status();
@@ -225,17 +230,19 @@ TEST_CASE("an alteration is judged together with what is stored", "[catalog]") {
   CHECK(AlteredConfig(stored, {.segment_bytes = 1 << 20, .batch_bytes = (64 << 10) + 1}).ok());
 }
 
-TEST_CASE("partitions that would go away are refused with all else that is wrong", "[catalog]") {
+TEST_CASE("the error for reducing the partition count also lists the other invalid options",
+          "[catalog]") {
   const absl::Status status =
       AlteredConfig(Unusual(), {.partitions = 6, .batch_bytes = 5}).status();
   CHECK(ReasonOf(status) == ErrorReason::kInvalidOption);
-  CHECK_THAT(Message(status), Contains("partitions is 6; there are 7, and they cannot be removed"));
+  CHECK_THAT(Message(status), Contains("cannot set the partition count to 6: the topic already has "
+                                       "7; partitions cannot be removed"));
   CHECK_THAT(Message(status), Contains("batch.bytes is 5"));
   CHECK_THAT(Message(AlteredConfig(Unusual(), {.partitions = -6}).status()),
              Equals("partitions is -6; it must be 1 to 10000"));
 }
 
-TEST_CASE("a config survives its text form", "[catalog]") {
+TEST_CASE("a topic config round-trips through its text form", "[catalog]") {
   for (const TopicConfig& config : {TopicConfig(), Unusual(), Compacted()}) {
     const auto read = FromConfigPairs(config.partitions, ToConfigPairs(config));
     REQUIRE(read.ok());
@@ -243,7 +250,7 @@ TEST_CASE("a config survives its text form", "[catalog]") {
   }
 }
 
-TEST_CASE("the text form uses Kafka's names", "[catalog]") {
+TEST_CASE("the text form of a config uses Kafka's names", "[catalog]") {
   CHECK(ToConfigPairs(Unusual()) == ConfigPairs{{"durability", "process"},
                                                 {"compression.type", "lz4"},
                                                 {"segment.bytes", "1048576"},
@@ -257,7 +264,7 @@ TEST_CASE("the text form uses Kafka's names", "[catalog]") {
                   std::pair<std::string, std::string>("retention.ms", "-1")) != defaults.end());
 }
 
-TEST_CASE("configs of compaction are stored only where they are used", "[catalog]") {
+TEST_CASE("compaction configs are stored only if they differ from their defaults", "[catalog]") {
   CHECK(ToConfigPairs(TopicConfig()).size() == 8);
   const ConfigPairs pairs = ToConfigPairs(Compacted());
   CHECK(ConfigPairs(pairs.begin() + 8, pairs.end()) ==
@@ -271,7 +278,7 @@ TEST_CASE("configs of compaction are stored only where they are used", "[catalog
                     {"retain.for.groups", "relay,sink"}});
 }
 
-TEST_CASE("a stored config that is missing has its default", "[catalog]") {
+TEST_CASE("a config that is not stored gets its default value", "[catalog]") {
   const auto read = FromConfigPairs(3, {});
   REQUIRE(read.ok());
   CHECK(read->partitions == 3);
@@ -281,7 +288,7 @@ TEST_CASE("a stored config that is missing has its default", "[catalog]") {
   CHECK(read->linger_ms == 0);
 }
 
-TEST_CASE("a stored key or word of a newer version is refused as newer",
+TEST_CASE("an unknown stored config key or enum value fails with kNewerFormat",
           "[catalog][promise:newer-format]") {
   CHECK(ReasonOf(FromConfigPairs(1, {{"color", "red"}}).status()) == ErrorReason::kNewerFormat);
   CHECK(ReasonOf(FromConfigPairs(1, {{"segment_ms", "5"}}).status()) == ErrorReason::kNewerFormat);
@@ -290,7 +297,7 @@ TEST_CASE("a stored key or word of a newer version is refused as newer",
   CHECK(ReasonOf(FromConfigPairs(1, {{"partitions", "2"}}).status()) == ErrorReason::kNewerFormat);
 }
 
-TEST_CASE("stored numbers that cannot be are damage", "[catalog]") {
+TEST_CASE("invalid numbers in a stored config are reported as corruption", "[catalog]") {
   for (const char* text : {"", "x", "12x", " 12", "0", "-5", "99999999999999999999"}) {
     CAPTURE(text);
     CHECK(ReasonOf(FromConfigPairs(1, {{"segment.bytes", text}}).status()) ==
@@ -302,7 +309,7 @@ TEST_CASE("stored numbers that cannot be are damage", "[catalog]") {
         ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a description sets every field and makes the same config again", "[catalog]") {
+TEST_CASE("ToOptions sets every field and round-trips to the same config", "[catalog]") {
   const TopicOptions options = ToOptions(Unusual());
   CHECK(options.partitions == 7);
   CHECK(options.durability == Durability::kProcess);
@@ -319,7 +326,7 @@ TEST_CASE("a description sets every field and makes the same config again", "[ca
   CHECK(*ConfigFromOptions(ToOptions(TopicConfig())) == TopicConfig());
 }
 
-TEST_CASE("a config is set from text with dots or underscores", "[catalog]") {
+TEST_CASE("SetConfig accepts keys with dots or underscores", "[catalog]") {
   TopicOptions options;
   CHECK(SetConfig(&options, "durability", "process").ok());
   CHECK(SetConfig(&options, "compression_type", "lz4").ok());
@@ -333,7 +340,7 @@ TEST_CASE("a config is set from text with dots or underscores", "[catalog]") {
   CHECK(*ConfigFromOptions(options) == Unusual());
 }
 
-TEST_CASE("the policy is set from text in Kafka's words", "[catalog]") {
+TEST_CASE("SetConfig accepts Kafka's values for cleanup.policy", "[catalog]") {
   for (const auto& [text, policy] :
        {std::pair<std::string, CleanupPolicy>("delete", CleanupPolicy::kDelete),
         {"compact", CleanupPolicy::kCompact},
@@ -350,7 +357,7 @@ TEST_CASE("the policy is set from text in Kafka's words", "[catalog]") {
   CHECK(options.key_index == true);
 }
 
-TEST_CASE("a ratio is a decimal from 0 to 1", "[catalog]") {
+TEST_CASE("min.cleanable.dirty.ratio must be a decimal from 0 to 1", "[catalog]") {
   const auto ratio = [](std::string text) -> int64_t {
     const auto config =
         ConfigFromOptions({.configs = {{"min.cleanable.dirty.ratio", std::move(text)}}});
@@ -367,27 +374,28 @@ TEST_CASE("a ratio is a decimal from 0 to 1", "[catalog]") {
         "min.cleanable.dirty.ratio is 1.5; it must be 0 to 1");
 }
 
-TEST_CASE("policies that contradict each other are refused", "[catalog]") {
+TEST_CASE("contradictory retention and compaction configs are rejected", "[catalog]") {
   const auto wrong = [](const TopicOptions& options) {
     return Message(ConfigFromOptions(options).status());
   };
   CHECK_THAT(wrong({.retention = absl::Hours(1), .cleanup_policy = CleanupPolicy::kCompact}),
-             Contains("but cleanup.policy is compact"));
+             Contains("but cleanup.policy is 'compact'"));
   CHECK_THAT(wrong({.retention_bytes = 5, .cleanup_policy = CleanupPolicy::kCompact}),
-             Contains("but cleanup.policy is compact"));
+             Contains("but cleanup.policy is 'compact'"));
   CHECK(wrong({.retention_bytes = 5, .cleanup_policy = CleanupPolicy::kCompactAndDelete}).empty());
   CHECK_THAT(wrong({.configs = {{"min.compaction.lag.ms", "9"}, {"max.compaction.lag.ms", "8"}}}),
              Contains("max.compaction.lag.ms is 8, less than min.compaction.lag.ms, which is 9"));
 }
 
-TEST_CASE("a topic that indexes its keys keeps its partitions", "[catalog]") {
+TEST_CASE("adding partitions with key.index on, or enabling it on a multi-partition topic, fails",
+          "[catalog]") {
   TopicConfig stored;
   stored.partitions = 3;
   CHECK_THAT(Message(AlteredConfig(stored, {.key_index = true}).status()),
-             Contains("key.index is true; it can be set for a new topic"));
+             Contains("key.index can be enabled only for a new topic"));
   stored.key_index = true;
   CHECK_THAT(Message(AlteredConfig(stored, {.partitions = 4}).status()),
-             Contains("key.index allows no more"));
+             Contains("partitions cannot be added with key.index"));
   CHECK(AlteredConfig(stored, {.partitions = 3}).ok());
   CHECK(AlteredConfig(stored, {.partitions = 4, .key_index = false}).ok());
   stored.partitions = 1;
@@ -395,21 +403,21 @@ TEST_CASE("a topic that indexes its keys keeps its partitions", "[catalog]") {
   CHECK(AlteredConfig(stored, {.key_index = true}).ok());
 }
 
-TEST_CASE("groups that retention waits for are set and taken back from text", "[catalog]") {
+TEST_CASE("retain.for.groups can be set and cleared from text", "[catalog]") {
   TopicOptions options;
   CHECK(SetConfig(&options, "retain_for_groups", "relay,audit").ok());
   CHECK(options.retain_for_groups == std::vector<std::string>{"audit", "relay"});
   const TopicConfig stored = *ConfigFromOptions(options);
   CHECK(*AlteredConfig(stored, {}) == stored);
   CHECK(Message(CheckCompatible(stored, {.retain_for_groups = {"relay"}})) ==
-        "retain.for.groups is \"audit,relay\", not \"relay\"");
+        "retain.for.groups is \"audit,relay\", but \"relay\" was requested");
   CHECK(SetConfig(&options, "retain.for.groups", "").ok());
   CHECK(AlteredConfig(stored, options)->retain_for_groups.empty());
   CHECK_FALSE(SetConfig(&options, "retain.for.groups", "relay,").ok());
   CHECK_FALSE(ConfigFromOptions({.retain_for_groups = {"a,b"}}).ok());
 }
 
-TEST_CASE("configs for Kafka's clients are kept as they are", "[catalog]") {
+TEST_CASE("configs with the kafka. prefix are stored verbatim", "[catalog]") {
   TopicOptions options;
   CHECK(SetConfig(&options, "kafka.flush.ms", "5").ok());
   CHECK(SetConfig(&options, "kafka.flush.ms", "7").ok());
@@ -420,12 +428,12 @@ TEST_CASE("configs for Kafka's clients are kept as they are", "[catalog]") {
   CHECK(*ConfigFromOptions(ToOptions(stored)) == stored);
   CHECK(CheckCompatible(stored, options).ok());
   CHECK(Message(CheckCompatible(stored, {.configs = {{"kafka.any", "other"}}})) ==
-        "kafka.any is \"text\", not \"other\"");
+        "kafka.any is \"text\", but \"other\" was requested");
   const TopicConfig altered = *AlteredConfig(stored, {.configs = {{"kafka.any", ""}}});
   CHECK(altered.kafka == ConfigPairs{{"kafka.flush.ms", "7"}});
 }
 
-TEST_CASE("unlimited is -1 in text", "[catalog]") {
+TEST_CASE("SetConfig treats -1 as unlimited for the retention configs only", "[catalog]") {
   TopicOptions options;
   REQUIRE(SetConfig(&options, "retention.ms", "-1").ok());
   REQUIRE(SetConfig(&options, "retention.bytes", "-1").ok());
@@ -435,7 +443,7 @@ TEST_CASE("unlimited is -1 in text", "[catalog]") {
   CHECK_FALSE(SetConfig(&options, "retention.ms", "-2").ok());
 }
 
-TEST_CASE("a config that is set again is overwritten", "[catalog]") {
+TEST_CASE("setting a config again overwrites the earlier value", "[catalog]") {
   TopicOptions options;
   options.configs = {{"batch_bytes", "4096"}};
   CHECK(SetConfig(&options, "segment.ms", "5").ok());
@@ -445,7 +453,7 @@ TEST_CASE("a config that is set again is overwritten", "[catalog]") {
   CHECK(options.batch_bytes == 2048);
 }
 
-TEST_CASE("an unknown key is answered with the nearest one", "[catalog]") {
+TEST_CASE("the error for an unknown config key suggests the closest key", "[catalog]") {
   TopicOptions options;
   const absl::Status status = SetConfig(&options, "segment_byte", "1048576");
   CHECK(ReasonOf(status) == ErrorReason::kInvalidOption);
@@ -455,7 +463,7 @@ TEST_CASE("an unknown key is answered with the nearest one", "[catalog]") {
   CHECK_THAT(Message(SetConfig(&options, "partitions", "4")), Contains("unknown config"));
 }
 
-TEST_CASE("text that is no value leaves the options alone", "[catalog]") {
+TEST_CASE("SetConfig leaves the options unchanged if the value is invalid", "[catalog]") {
   TopicOptions options;
   CHECK_THAT(Message(SetConfig(&options, "durability", "disc")),
              Contains("durability is \"disc\"; it must be disk, process or replicated"));
@@ -480,7 +488,7 @@ TEST_CASE("topic names follow Kafka's rule", "[catalog]") {
   }
 }
 
-TEST_CASE("names that begin with two underscores are the log's own", "[catalog]") {
+TEST_CASE("topic names that begin with two underscores are reserved", "[catalog]") {
   CHECK(CheckNotReserved("_orders").ok());
   CHECK(CheckNotReserved("").ok());
   const absl::Status status = CheckNotReserved("__consumer_offsets");
@@ -488,7 +496,7 @@ TEST_CASE("names that begin with two underscores are the log's own", "[catalog]"
   CHECK(ReasonOf(status) == ErrorReason::kReservedTopic);
 }
 
-TEST_CASE("Kafka's other words for no compression are taken", "[catalog]") {
+TEST_CASE("compression.type accepts Kafka's synonyms for none", "[catalog]") {
   for (const std::string text : {"none", "uncompressed", "producer"}) {
     const auto config = ConfigFromOptions({.configs = {{"compression.type", text}}});
     REQUIRE(config.ok());

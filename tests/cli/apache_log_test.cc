@@ -1,4 +1,4 @@
-// A real web server's log through the tool and back, its client addresses as keys.
+// Round-trips a real web server access log through the CLI, keyed by client address.
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr int32_t kPartitions = 4;
 
-// MurmurHash2 with Kafka's seed, written from its description and not from the library's code.
+// MurmurHash2 with Kafka's seed, implemented from its specification, independently of the library.
 uint32_t ReferenceMurmur2(const std::string& key) {
   constexpr uint32_t kMultiplier = 0x5bd1e995;
   const auto size = static_cast<uint32_t>(key.size());
@@ -36,16 +36,16 @@ uint32_t ReferenceMurmur2(const std::string& key) {
 
 std::string KeyOf(const std::string& line) { return line.substr(0, line.find(' ')); }
 
-TEST_CASE("the reference hash is Kafka's", "[cli]") {
+TEST_CASE("the test's reference murmur2 matches Kafka's test vectors", "[cli]") {
   CHECK(ReferenceMurmur2("21") == static_cast<uint32_t>(-973932308));
   CHECK(ReferenceMurmur2("foobar") == static_cast<uint32_t>(-790332482));
   CHECK(ReferenceMurmur2("abc") == 479470107U);
 }
 
-TEST_CASE("a web server's log comes back whole and in order for each client", "[cli]") {
+TEST_CASE("an access log round-trips completely and in order per client address", "[cli]") {
   const std::string file = SourcePath("../shared/data/apache_access.log");
   if (!std::filesystem::exists(file)) {
-    WARN("skipped: there is no " << file);
+    WARN("skipped: missing file " << file);
     return;
   }
   std::vector<std::string> lines = LinesOf(ReadFileText(file));
@@ -83,10 +83,10 @@ TEST_CASE("a web server's log comes back whole and in order for each client", "[
   CHECK((found == by_client));
 }
 
-TEST_CASE("a compacted web log keeps the last line of each client", "[cli]") {
+TEST_CASE("compacting an access log keeps the last line of each client", "[cli]") {
   const std::string file = SourcePath("../shared/data/apache_access.log");
   if (!std::filesystem::exists(file)) {
-    WARN("skipped: there is no " << file);
+    WARN("skipped: missing file " << file);
     return;
   }
   const TempDir directory;
@@ -98,7 +98,7 @@ TEST_CASE("a compacted web log keeps the last line of each client", "[cli]") {
               .exit_code == 0);
   const std::string text = ReadFileText(file);
   REQUIRE(RunTool(produce, text).exit_code == 0);
-  std::map<std::string, std::size_t> last;  // line of each client
+  std::map<std::string, std::size_t> last;  // last line index of each client
   const std::vector<std::string> lines = LinesOf(text);
   for (std::size_t i = 0; i < lines.size(); ++i) last[KeyOf(lines[i])] = i;
   std::string expected;

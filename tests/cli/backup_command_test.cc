@@ -9,7 +9,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("a backup brings back a log with its groups", "[cli]") {
+TEST_CASE("a backup made by the CLI restores the records and the group offsets", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string copy = directory / "backups/log";
@@ -22,14 +22,14 @@ TEST_CASE("a backup brings back a log with its groups", "[cli]") {
     CHECK(copied.out.starts_with(copy + " has a backup of "));
     const bool is_first = line == "second\n";
     CHECK(copied.out.ends_with(", new records since the last one: 1\n") == !is_first);
-    CHECK(copied.err.empty());  // no bar without a terminal
+    CHECK(copied.err.empty());  // no progress bar without a terminal
   }
   std::filesystem::remove_all(log);
   std::filesystem::rename(copy, log);
   CHECK(RunTool({"consume", log, "t", "--group", "g"}).out == "second\nthird\n");
 }
 
-TEST_CASE("a backup into something else is refused with what is there", "[cli]") {
+TEST_CASE("backup rejects a target that is not a backup directory and names it", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "first\n").exit_code == 0);
@@ -47,7 +47,7 @@ TEST_CASE("a backup into something else is refused with what is there", "[cli]")
   CHECK(mistyped.err.find("bakcup/shops: no such directory") != std::string::npos);
 }
 
-TEST_CASE("restore recreates a log and rejects a directory that has one", "[cli]") {
+TEST_CASE("restore recreates a log and rejects a directory that already contains one", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string copy = directory / "copy";
@@ -102,7 +102,8 @@ TEST_CASE("backup-status exits with 1 unless there is a recent backup", "[cli]")
   CHECK_THAT(RunTool({"backup-status", copy}).out, Catch::Contains("age 30h"));
   CHECK_THAT(RunTool({"backup-status", copy, "--max-age", "1h", "--json"}).out,
              Catch::Contains(R"("ok": false)"));
-  // A copy of a backup is as old as its records. A new backup of an idle log is new.
+  // A backup of a backup keeps the original's time. A new backup of an idle log has the current
+  // time.
   REQUIRE(RunTool({"backup", copy, directory / "offsite"}).exit_code == 0);
   CHECK(exit_code(directory / "offsite", "26h") == 1);
   REQUIRE(RunTool({"backup", log, copy}).exit_code == 0);

@@ -7,7 +7,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("the bench measures everything and leaves nothing behind", "[cli]") {
+TEST_CASE("bench reports every measurement and deletes its temporary files", "[cli]") {
   const TempDir directory;
   const ToolResult result = RunTool({"bench", directory.path(), "--seconds", "0.5", "--json"});
   REQUIRE(result.exit_code == 0);
@@ -25,7 +25,7 @@ TEST_CASE("the bench measures everything and leaves nothing behind", "[cli]") {
   CHECK(std::filesystem::is_empty(directory.path()));
 }
 
-TEST_CASE("a bench that is interrupted cleans up", "[cli]") {
+TEST_CASE("bench deletes its temporary files when it is interrupted", "[cli]") {
   const TempDir directory;
   const int null = OpenForTool("/dev/null", O_RDWR);
   const pid_t tool = StartTool({"bench", directory.path(), "--seconds", "600"}, null, null, null);
@@ -37,7 +37,7 @@ TEST_CASE("a bench that is interrupted cleans up", "[cli]") {
   CHECK(std::filesystem::is_empty(directory.path()));
 }
 
-TEST_CASE("a bench in a directory that is not there fails", "[cli]") {
+TEST_CASE("bench fails if the directory does not exist", "[cli]") {
   const TempDir directory;
   CHECK(RunTool({"bench", directory / "none"}).exit_code == 1);
 }

@@ -1,4 +1,4 @@
-// What every command says about itself.
+// Tests of --help, the man page, bash completion and option parsing.
 #include <string>
 
 #include "absl/strings/str_join.h"
@@ -13,7 +13,7 @@ bool Has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-// How often `part` is in `text`.
+// Returns the number of occurrences of `part` in `text`.
 int Count(const std::string& text, const std::string& part) {
   int count = 0;
   for (std::size_t at = text.find(part); at != std::string::npos; at = text.find(part, at + 1)) {
@@ -56,7 +56,7 @@ const std::vector<Arguments> kCommands = {
     {"replica"},
 };
 
-TEST_CASE("help exits with 0 and shows an example for every command", "[cli]") {
+TEST_CASE("every command's help exits with 0 and shows an example", "[cli]") {
   for (Arguments words : kCommands) {
     std::string name = "  eventlog";
     for (const std::string& word : words) name += " " + word;
@@ -66,18 +66,18 @@ TEST_CASE("help exits with 0 and shows an example for every command", "[cli]") {
     CHECK(result.exit_code == 0);
     CHECK(Has(result.out, "Example"));
     CHECK(Has(result.out, name));
-    CHECK_FALSE(Has(result.out, "->"));  // how the tool stores a word
+    CHECK_FALSE(Has(result.out, "->"));  // CLI11's display of enum values
   }
 }
 
-TEST_CASE("the program's own help names every command", "[cli]") {
+TEST_CASE("the top-level help lists every command", "[cli]") {
   const ToolResult help = RunTool({"--help"});
   CHECK(help.exit_code == 0);
   for (const Arguments& words : kCommands) CHECK(Has(help.out, "\n  " + words[0] + " "));
   CHECK(Count(help.out, "\n  bench ") == 1);
 }
 
-TEST_CASE("the manual and the completion of bash know every command", "[cli]") {
+TEST_CASE("the man page and bash completion cover every command", "[cli]") {
   const std::string manual = RunTool({"generate", "man"}).out;
   const std::string completion = RunTool({"generate", "bash"}).out;
   for (const Arguments& words : kCommands) {
@@ -91,23 +91,23 @@ TEST_CASE("the manual and the completion of bash know every command", "[cli]") {
   CHECK(Has(completion, "['eventlog recover --mode']='refuse truncate skip'\n"));
 }
 
-TEST_CASE("the version is told", "[cli]") {
+TEST_CASE("the CLI prints its version with --version", "[cli]") {
   const ToolResult version = RunTool({"--version"});
   CHECK(version.exit_code == 0);
   CHECK(version.out == "eventlog " EVENTLOG_VERSION "\n");
 }
 
-TEST_CASE("a command that there is not is named", "[cli]") {
+TEST_CASE("an unknown command is rejected and named in the error", "[cli]") {
   const ToolResult result = RunTool({"tail", "log"});
   CHECK(result.exit_code == 2);
-  CHECK(Has(result.err, "there is no command tail"));
+  CHECK(Has(result.err, "unknown command tail"));
 }
 
-TEST_CASE("every config that a topic can have is in the help", "[cli]") {
+TEST_CASE("the help lists every topic config", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   Arguments create = {"topic", "create", log, "t"};
-  for (const char* config :  // `topic describe` leaves out their defaults
+  for (const char* config :  // `topic describe` omits these at their defaults
        {"cleanup.policy=compact,delete", "key.index=true", "delete.retention.ms=1",
         "min.compaction.lag.ms=1", "max.compaction.lag.ms=1", "min.cleanable.dirty.ratio=0.1",
         "retain.for.groups=g", "retain.for.groups.bytes=1"}) {
@@ -130,16 +130,16 @@ TEST_CASE("every config that a topic can have is in the help", "[cli]") {
   CHECK(configs >= 16);
 }
 
-TEST_CASE("an option that takes a word shows all words", "[cli]") {
+TEST_CASE("the help and the error of an enum option list all its values", "[cli]") {
   CHECK(Has(RunTool({"consume", "--help"}).out,
             "--isolation-level read_uncommitted|read_committed\n"));
   CHECK(Has(RunTool({"recover", "--help"}).out, "--mode refuse|truncate|skip REQUIRED\n"));
   const ToolResult wrong = RunTool({"recover", "log", "--mode", "pray"});
   CHECK(wrong.exit_code == 2);
-  CHECK(Has(wrong.err, "pray is none of refuse|truncate|skip"));
+  CHECK(Has(wrong.err, "pray is invalid: expected one of refuse|truncate|skip"));
 }
 
-TEST_CASE("an option with an empty value takes no other word for it", "[cli]") {
+TEST_CASE("an option with an empty value does not consume the next argument", "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   REQUIRE(RunTool({"produce", place, "t"}, "a\n").exit_code == 0);

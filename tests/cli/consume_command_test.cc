@@ -15,7 +15,7 @@ std::string MakeLog(const TempDir& directory, const std::string& lines) {
   return log;
 }
 
-TEST_CASE("consuming begins where it is told to", "[cli]") {
+TEST_CASE("consume starts at the --from position", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\nb\nc\n");
   CHECK(RunTool({"consume", log, "t"}).out == "a\nb\nc\n");
@@ -29,7 +29,7 @@ TEST_CASE("consuming begins where it is told to", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--max", "0"}).out.empty());
 }
 
-TEST_CASE("consuming ends where it is told to", "[cli]") {
+TEST_CASE("consume stops at the --until position", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   for (const char* time : {"1000", "2000", "3000", "4000"}) {
@@ -48,7 +48,7 @@ TEST_CASE("consuming ends where it is told to", "[cli]") {
   CHECK(consumed("3", "1").empty());
 }
 
-TEST_CASE("only records with the key and the headers that are asked for are printed", "[cli]") {
+TEST_CASE("consume prints only records that match --key and --header", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--key-delimiter", ":", "--header", "host=a"},
@@ -61,14 +61,14 @@ TEST_CASE("only records with the key and the headers that are asked for are prin
   CHECK(RunTool({"consume", log, "t", "--key", "k", "--header", "host=b"}).out == "4\n");
   CHECK(RunTool({"consume", log, "t", "--header", "host"}).out == "1\n2\n3\n4\n");
   CHECK(RunTool({"consume", log, "t", "--header", "zone"}).out.empty());
-  // What a group is not shown it has passed all the same.
+  // A group also commits the records that the filter omits.
   CHECK(RunTool({"consume", log, "t", "--group", "g", "--key", "l"}).out == "2\n");
   CHECK(RunTool({"consume", log, "t", "--group", "g"}).out.empty());
   CHECK(RunTool({"consume", log, "t", "--group", "h", "--key", "k", "--max", "2"}).out == "1\n3\n");
   CHECK(RunTool({"consume", log, "t", "--group", "h"}).out == "4\n");
 }
 
-TEST_CASE("what others have stored cannot control a terminal", "[cli]") {
+TEST_CASE("the CLI escapes control characters in stored data when writing to a terminal", "[cli]") {
   const TempDir directory;
   const std::string clear = "\x1b[2J";
   const std::string log = MakeLog(directory, clear + "gr\xc3\xbc\xc3\x9f\xc2\x9b\x7f\tx\r\n");
@@ -79,12 +79,12 @@ TEST_CASE("what others have stored cannot control a terminal", "[cli]") {
   const std::string shown = "\\u001b[2Jgr\xc3\xbc\xc3\x9f\\u009b\\u007f\tx\\r";
   CHECK(on_terminal({"consume", log, "t"}, STDOUT_FILENO) == shown + "\r\n");
   CHECK(RunTool({"consume", log, "t"}).out == clear + "gr\xc3\xbc\xc3\x9f\xc2\x9b\x7f\tx\r\n");
-  // It stays JSON, and what the user's own format has stays as it is.
+  // JSON output remains valid JSON, and literal text in --format is not escaped.
   const std::string json = on_terminal({"consume", log, "t", "--json"}, STDOUT_FILENO);
   CHECK(json.find("\\u009b\\u007f\\tx\\r\"") != std::string::npos);
   CHECK(on_terminal({"consume", log, "t", "--format", "\x1b[1m%p\x1b[m"}, STDOUT_FILENO) ==
         "\x1b[1m0\x1b[m");
-  // So it is with names and messages.
+  // Names and error messages are escaped too.
   REQUIRE(RunTool({"consume", log, "t", "--group", clear}).exit_code == 0);
   CHECK(on_terminal({"group", "list", log}, STDOUT_FILENO) == "\\u001b[2J\r\n");
   CHECK(on_terminal({"group", "describe", log}, STDOUT_FILENO).find('\x1b') == std::string::npos);
@@ -93,7 +93,7 @@ TEST_CASE("what others have stored cannot control a terminal", "[cli]") {
   CHECK(message.find('\x1b') == std::string::npos);
 }
 
-TEST_CASE("the format json is the one of JSON", "[cli]") {
+TEST_CASE("consume --format json is equivalent to --json", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\nb\n");
   const std::string json = RunTool({"consume", log, "t", "--json"}).out;
@@ -101,7 +101,7 @@ TEST_CASE("the format json is the one of JSON", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--format", "json"}).out == json);
 }
 
-TEST_CASE("a record in JSON keeps a time that looks like seconds, and that is told of", "[cli]") {
+TEST_CASE("produce --json keeps a timestamp that looks like seconds and warns once", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   for (const char* const line : {"1700000000", "1700000000000", "\"1970-01-20T16:13:20Z\""}) {
@@ -114,7 +114,7 @@ TEST_CASE("a record in JSON keeps a time that looks like seconds, and that is to
         "1700000000 1700000000 1700000000000 1700000000000 1700000000 1700000000 ");
 }
 
-TEST_CASE("several topics are consumed together", "[cli]") {
+TEST_CASE("consume reads several topics in one run", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\n");
   REQUIRE(RunTool({"produce", log, "u"}, "b\n").exit_code == 0);
@@ -131,7 +131,7 @@ TEST_CASE("several topics are consumed together", "[cli]") {
   }
 }
 
-TEST_CASE("an offset outside of the log is an error", "[cli]") {
+TEST_CASE("consume fails if --from is beyond the end of the log", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\n");
   const ToolResult result = RunTool({"consume", log, "t", "--from", "2"});
@@ -139,7 +139,7 @@ TEST_CASE("an offset outside of the log is an error", "[cli]") {
   CHECK(result.err.find("BEYOND_HIGH_WATERMARK") != std::string::npos);
 }
 
-TEST_CASE("a group goes on behind what it has printed", "[cli]") {
+TEST_CASE("consume --group resumes after the last printed record", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\nb\nc\nd\n");
   const Arguments next = {"consume", log, "t", "--group", "g", "--max", "1"};
@@ -152,7 +152,7 @@ TEST_CASE("a group goes on behind what it has printed", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--group", "g"}).out == "c\nd\n");
 }
 
-TEST_CASE("one partition alone can be consumed", "[cli]") {
+TEST_CASE("consume --partition reads only that partition", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "2"}).exit_code == 0);
@@ -162,7 +162,8 @@ TEST_CASE("one partition alone can be consumed", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--partition", "2"}).exit_code == 1);
 }
 
-TEST_CASE("signals end following cleanly with everything printed and committed", "[cli]") {
+TEST_CASE("a signal stops consume --follow cleanly with all records printed and committed",
+          "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\nb\n");
   for (const int signal_number : {SIGINT, SIGTERM}) {
@@ -185,7 +186,7 @@ TEST_CASE("signals end following cleanly with everything printed and committed",
   }
 }
 
-TEST_CASE("a signal before the end of what was asked for is a failure", "[cli]") {
+TEST_CASE("consume without --follow fails if a signal interrupts it", "[cli]") {
   const TempDir directory;
   std::string lines;
   for (int i = 0; i < 50000; ++i) lines += "line " + std::to_string(i) + "\n";
@@ -208,7 +209,7 @@ TEST_CASE("a signal before the end of what was asked for is a failure", "[cli]")
   }
 }
 
-TEST_CASE("following ends when its reader has gone", "[cli]") {
+TEST_CASE("consume --follow exits when its output pipe is closed", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\n");
   int out[2];
@@ -223,7 +224,7 @@ TEST_CASE("following ends when its reader has gone", "[cli]") {
   CHECK(WaitFor(tool) == 0);
 }
 
-TEST_CASE("an offset that some partitions do not have means their nearest one", "[cli]") {
+TEST_CASE("consume clamps --from and --until to the offset range of each partition", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "3"}).exit_code == 0);
@@ -244,7 +245,7 @@ TEST_CASE("an offset that some partitions do not have means their nearest one", 
   }
 }
 
-TEST_CASE("more partitions than descriptors are consumed", "[cli]") {
+TEST_CASE("consume reads more partitions than the file descriptor limit", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "200"}).exit_code == 0);
@@ -266,7 +267,7 @@ TEST_CASE("more partitions than descriptors are consumed", "[cli]") {
   CHECK(result.err.empty());
 }
 
-TEST_CASE("a key is looked for only in the segments whose indexes have it", "[cli]") {
+TEST_CASE("consume --key reads only the segments whose key index contains the key", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--config", "key.index=true", "--config",
@@ -279,7 +280,7 @@ TEST_CASE("a key is looked for only in the segments whose indexes have it", "[cl
   }
   REQUIRE(RunTool({"produce", log, "t", "--key-delimiter", " "}, input).exit_code == 0);
   {
-    // A busy machine may have had no time for all indexes. Who asks for a key gets them built.
+    // On a busy machine, some indexes may not be built yet. A key lookup builds them.
     Log opened = *Log::Open({.directory = log});
     ConsumerRecords none;
     REQUIRE(opened.OpenTopic("t")->History("never", 0, &none).ok());
@@ -301,10 +302,10 @@ TEST_CASE("a key is looked for only in the segments whose indexes have it", "[cl
   CHECK(with_key("rare").exit_code == 0);
   CHECK(with_key("never").out.empty());
   CHECK(with_key("never").exit_code == 0);
-  CHECK(with_key("often").exit_code == 1);  // the damaged segment has it
+  CHECK(with_key("often").exit_code == 1);  // the key is in the corrupt segment
 }
 
-TEST_CASE("following prints what other processes append", "[cli]") {
+TEST_CASE("consume --follow prints records that other processes append", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\n");
   int out[2];
@@ -321,19 +322,19 @@ TEST_CASE("following prints what other processes append", "[cli]") {
   CHECK(next_line() == "a\n");
   CHECK(RunTool({"produce", log, "t"}, "b\n").exit_code == 0);
   CHECK(next_line() == "b\n");
-  CHECK(RunTool({"produce", log, "tea"}, "c\n").exit_code == 0);  // a topic that was not there
+  CHECK(RunTool({"produce", log, "tea"}, "c\n").exit_code == 0);  // a new topic
   CHECK(next_line() == "c\n");
   CHECK(WaitFor(tool) == 0);
   close(out[0]);
 }
 
-TEST_CASE("a topic that is given twice is printed once", "[cli]") {
+TEST_CASE("consume prints a topic once even if it is specified twice", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory, "a\nb\n");
   CHECK(RunTool({"consume", log, "t", "t*", "t"}).out == "a\nb\n");
 }
 
-TEST_CASE("reading a log deletes nothing that has expired", "[cli]") {
+TEST_CASE("read-only commands do not delete expired records", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   {

@@ -9,7 +9,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("the files under a directory are added up at every level", "[cli]") {
+TEST_CASE("BytesUnder sums file sizes recursively", "[cli]") {
   const test::TempDir directory;
   test::WriteFileText(directory / "a.log", "12345");
   std::filesystem::create_directory(directory / "below.log");

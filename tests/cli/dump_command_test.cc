@@ -15,7 +15,7 @@ bool Has(const ToolResult& result, std::string_view part) {
   return result.out.find(part) != std::string::npos;
 }
 
-TEST_CASE("every kind of file is recognised", "[cli]") {
+TEST_CASE("dump recognizes every file type of a log", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -42,7 +42,7 @@ TEST_CASE("every kind of file is recognised", "[cli]") {
   CHECK(Has(RunTool({"dump", log + "/journal/00000000.journal"}), "journal: "));
 }
 
-TEST_CASE("a checkpoint is dumped with what share groups have not finished", "[cli]") {
+TEST_CASE("dump of a checkpoint shows the unfinished records of share groups", "[cli]") {
   const TempDir directory;
   {
     Log log = *Log::Open({.directory = directory / "log"});
@@ -59,7 +59,7 @@ TEST_CASE("a checkpoint is dumped with what share groups have not finished", "[c
   CHECK(Has(dumped, "share group: \"g\" in 1-0: has not finished 0-0 (1 deliveries) 2-"));
 }
 
-TEST_CASE("a key index is dumped with its segment", "[cli]") {
+TEST_CASE("dump prints the entries of a key index", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--key-delimiter", ":"}, "a:1\nb:2\na:3\n").exit_code == 0);
@@ -102,7 +102,7 @@ TEST_CASE("dump verifies a key summary and prints its size", "[cli]") {
   CHECK(RunTool({"dump", summary}).exit_code == 1);
 }
 
-TEST_CASE("the groups and frames of a killed writer's journal are dumped", "[cli]") {
+TEST_CASE("dump prints the journal groups and frames left by a killed writer", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   int in[2];
@@ -133,7 +133,7 @@ TEST_CASE("the groups and frames of a killed writer's journal are dumped", "[cli
   CHECK(alone.err.find("checkpoint") != std::string::npos);
 }
 
-TEST_CASE("a segment's batches and records are printed, whole and damaged", "[cli]") {
+TEST_CASE("dump prints the batches and records of intact and corrupt segments", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--json"},
@@ -148,7 +148,7 @@ TEST_CASE("a segment's batches and records are printed, whole and damaged", "[cl
   CHECK(dumped.out.starts_with(segment + "\nsegment: header ok, topic "));
   CHECK(Has(dumped, "batch at 56: offsets 0 to 1, records 2"));
   CHECK(Has(dumped, "timestamps 7 to 8, header ok, body ok\n"));
-  // Nothing in it can control the terminal.
+  // Control characters are escaped.
   CHECK(Has(dumped, R"(  offset 0 timestamp 7 key "k" value "a\n\t\"\\\x1b" header "h"="1")"));
   CHECK(Has(dumped, "  offset 1 timestamp 8 key null value null\n"));
   CHECK(Has(dumped, "1 batches, 2 records, 0 damaged\n"));
@@ -167,7 +167,7 @@ TEST_CASE("a segment's batches and records are printed, whole and damaged", "[cl
   CHECK(Has(RunTool({"dump", segment}), ": not written yet\n"));
 }
 
-TEST_CASE("damage and strange files exit with 1", "[cli]") {
+TEST_CASE("dump exits with 1 for corrupt, unrecognized and missing files", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
@@ -178,7 +178,7 @@ TEST_CASE("damage and strange files exit with 1", "[cli]") {
   WriteFileText(directory / "letter", "Dear reader");
   const ToolResult strange = RunTool({"dump", directory / "letter"});
   CHECK(strange.exit_code == 1);
-  CHECK(strange.err.find("does not begin like a file of a log") != std::string::npos);
+  CHECK(strange.err.find("not an eventlog file") != std::string::npos);
   CHECK(RunTool({"dump", directory / "none"}).exit_code == 1);
 }
 

@@ -1,5 +1,5 @@
-// Runs the transcript of docs/first-session.md and compares what the tool prints with what the page
-// says it prints.
+// Runs the commands in docs/first-session.md and compares their output with the output shown in
+// that document.
 #include <stdlib.h>
 
 #include <regex>
@@ -18,7 +18,7 @@ struct Step {
   std::string output = {};
 };
 
-// The commands in the page's blocks ```console, each a line "$ command", and the lines below it.
+// Parses the document's ```console blocks into "$ command" lines and the output that follows each.
 std::vector<Step> ReadTranscript(const std::string& path) {
   std::vector<Step> steps;
   bool in_console = false;
@@ -35,7 +35,7 @@ std::vector<Step> ReadTranscript(const std::string& path) {
   return steps;
 }
 
-// Without what differs from run to run: times, ids, process ids, sizes, and the width of columns.
+// Masks what differs between runs: times, IDs, process IDs, sizes and column widths.
 std::string Normalized(std::string text, const std::string& home = "/home/you") {
   for (std::size_t at; (at = text.find(home + "/")) != std::string::npos;) {
     text.replace(at, home.size() + 1, "HOME ");
@@ -54,7 +54,8 @@ std::string Normalized(std::string text, const std::string& home = "/home/you") 
   return text;
 }
 
-// One shell for all of it, as a reader would; between two commands it prints a line of its own.
+// Runs all steps in one shell, as a user would, and returns the output of each. The script prints a
+// separator line after each command.
 std::vector<std::string> RunInOneShell(const std::vector<Step>& steps, const TempDir& directory) {
   constexpr char kBetween[] = "--- next ---\n";
   std::string script =
@@ -74,7 +75,7 @@ std::vector<std::string> RunInOneShell(const std::vector<Step>& steps, const Tem
   return outputs;
 }
 
-TEST_CASE("the first session goes as its page says", "[cli]") {
+TEST_CASE("the commands in first-session.md print the documented output", "[cli]") {
   const std::vector<Step> steps = ReadTranscript(SourcePath("docs/first-session.md"));
   REQUIRE(steps.size() > 15);
   const TempDir directory;

@@ -10,8 +10,8 @@
 namespace eventlog::test {
 namespace {
 
-// A topic of two partitions with three records in the first and one in the second, of which the
-// group "billing" has read two and one.
+// Creates a topic whose two partitions have three records and one record. The group "billing" has
+// consumed two and one of them.
 std::string MakeLog(const TempDir& directory) {
   std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "2"}).exit_code == 0);
@@ -29,7 +29,7 @@ std::string MakeLog(const TempDir& directory) {
   return log;
 }
 
-// The columns of a described group's rows but epoch and metadata.
+// Returns the rows of `group describe`, without the epoch and metadata columns.
 std::vector<std::string> Rows(const ToolResult& described) {
   std::vector<std::string> rows;
   for (const std::string& line : LinesOf(described.out)) {
@@ -48,7 +48,7 @@ std::vector<std::string> Rows(const ToolResult& described) {
 using Lines = std::vector<std::string>;
 const std::string kHeading = "topic partition committed end lag";
 
-TEST_CASE("groups are listed and described with their lag", "[cli]") {
+TEST_CASE("group list and group describe print the groups and their lag", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   REQUIRE(RunTool({"consume", log, "t", "--partition", "1", "--group", "audit"}).exit_code == 0);
@@ -62,7 +62,7 @@ TEST_CASE("groups are listed and described with their lag", "[cli]") {
   CHECK(unknown.err.find("UNKNOWN_GROUP") != std::string::npos);
 }
 
-TEST_CASE("groups are reported as JSON", "[cli]") {
+TEST_CASE("group commands support --json", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   {
@@ -86,7 +86,7 @@ TEST_CASE("groups are reported as JSON", "[cli]") {
         nlohmann::json::parse(R"([{"topic":"t","partition":0,"old_offset":null,"new_offset":3}])"));
 }
 
-TEST_CASE("a group is reset to any place and a dry run changes nothing", "[cli]") {
+TEST_CASE("group reset accepts every kind of position and --dry-run changes nothing", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   const auto reset = [&](const Arguments& more) {
@@ -117,19 +117,20 @@ TEST_CASE("a group is reset to any place and a dry run changes nothing", "[cli]"
         std::string::npos);
 }
 
-TEST_CASE("an offset that a shorter partition does not have means its end", "[cli]") {
+TEST_CASE("group reset and delete-records clamp an offset to the end of a shorter partition",
+          "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   const ToolResult reset = RunTool({"group", "reset", log, "billing", "--topic", "t", "--to", "3"});
   CHECK(reset.exit_code == 0);
   CHECK(Rows(reset) == Lines{"topic partition was is", "t 0 2 3", "t 1 1 1"});
-  CHECK(reset.err == "eventlog: t-1 has no offset 3: 1 is the nearest\n");
+  CHECK(reset.err == "eventlog: t-1 has no offset 3; using the nearest offset, 1\n");
   const ToolResult deleted = RunTool({"topic", "delete-records", log, "t", "--before", "2"});
   CHECK(deleted.out == "t-0: the log starts at 2\nt-1: the log starts at 1\n");
-  CHECK(deleted.err == "eventlog: t-1 has no offset 2: 1 is the nearest\n");
+  CHECK(deleted.err == "eventlog: t-1 has no offset 2; using the nearest offset, 1\n");
 }
 
-TEST_CASE("groups are described from a damaged segment as long as they can go on", "[cli]") {
+TEST_CASE("group commands work despite a corrupt segment of the internal offsets topic", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   FlipByte(internal::SegmentPath(log + "/segments/2-0", 0), 10);
@@ -141,7 +142,7 @@ TEST_CASE("groups are described from a damaged segment as long as they can go on
   CHECK(RunTool({"consume", log, "t", "--group", "billing"}).out == "c\n");
 }
 
-TEST_CASE("a reset makes a group that was not there", "[cli]") {
+TEST_CASE("group reset creates a group that does not exist", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   const ToolResult made =
@@ -150,7 +151,7 @@ TEST_CASE("a reset makes a group that was not there", "[cli]") {
   CHECK(RunTool({"group", "list", log}).out == "billing\nnew\n");
 }
 
-TEST_CASE("a deleted group begins anew", "[cli]") {
+TEST_CASE("a group deleted with the CLI consumes from the beginning again", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   CHECK(RunTool({"group", "delete", log, "billing"}).exit_code == 0);
@@ -161,7 +162,7 @@ TEST_CASE("a deleted group begins anew", "[cli]") {
         "a\nb\nc\n");
 }
 
-TEST_CASE("a reset of a group leaves a queue alone", "[cli]") {
+TEST_CASE("group reset rejects a work queue and suggests queue reset", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   {

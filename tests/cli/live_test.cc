@@ -1,5 +1,5 @@
-// Commands that read show a log as it is at this moment: beside a program that has it open, and
-// after one that was killed.
+// Tests that read-only commands show the current state of a log, both while another process has it
+// open and after that process was killed.
 #include <poll.h>
 
 #include <map>
@@ -15,7 +15,7 @@
 namespace eventlog::test {
 namespace {
 
-// Two records in each of two topics, a group that has read one, and a queue that has done one.
+// Writes two records to each of two topics. A group commits one record, and a queue accepts one.
 int WriteSomeOfAll(Log* log) {
   const auto disk = log->OpenTopic("disk");
   const auto process = log->OpenTopic("process", {.durability = Durability::kProcess});
@@ -33,9 +33,9 @@ int WriteSomeOfAll(Log* log) {
   return records.empty() || !queue->Accept(records[0]).ok() ? 5 : 0;
 }
 
-// What the commands say of that.
+// Checks that the CLI commands report the state that WriteSomeOfAll wrote.
 void CheckAll(const std::string& log) {
-  const auto says = [&log](Arguments arguments, const std::string& expected) {
+  const auto check_output = [&log](Arguments arguments, const std::string& expected) {
     arguments.insert(
         arguments.begin() + (arguments[0] == "group" || arguments[0] == "queue" ? 2 : 1), log);
     const ToolResult result = RunTool(arguments);
@@ -44,11 +44,11 @@ void CheckAll(const std::string& log) {
     CHECK(result.err.empty());
     CHECK(result.out.find(expected) != std::string::npos);
   };
-  says({"consume", "disk", "process"}, "a\nb\na\nb\n");
-  says({"consume", "process", "--from", "-1"}, "b\n");
-  says({"stats"}, "2 topics, 2 partitions, 4 records");
-  says({"group", "describe", "billing"}, "disk           0          1    2    1");
-  says({"queue", "describe", "mailer"}, "process          0        1     0       0");
+  check_output({"consume", "disk", "process"}, "a\nb\na\nb\n");
+  check_output({"consume", "process", "--from", "-1"}, "b\n");
+  check_output({"stats"}, "2 topics, 2 partitions, 4 records");
+  check_output({"group", "describe", "billing"}, "disk           0          1    2    1");
+  check_output({"queue", "describe", "mailer"}, "process          0        1     0       0");
 }
 
 std::map<std::string, std::string> FilesIn(const std::string& directory) {
@@ -59,7 +59,7 @@ std::map<std::string, std::string> FilesIn(const std::string& directory) {
   return files;
 }
 
-TEST_CASE("a running program's log is shown as it is", "[cli]") {
+TEST_CASE("the CLI shows the current state of a log that another process has open", "[cli]") {
   const TempDir directory;
   auto log = Log::Open({.directory = directory / "log"});
   REQUIRE(log.ok());
@@ -67,7 +67,7 @@ TEST_CASE("a running program's log is shown as it is", "[cli]") {
   CheckAll(directory / "log");
 }
 
-TEST_CASE("what a killed program has left is shown and not changed",
+TEST_CASE("the CLI shows all data of a killed process without modifying the files",
           "[cli][promise:tool-shows-all]") {
   const TempDir directory;
   const std::string path = directory / "log";
@@ -82,7 +82,7 @@ TEST_CASE("what a killed program has left is shown and not changed",
   CHECK(FilesIn(path) == before);
 }
 
-TEST_CASE("a damaged journal is an error and not a shorter log", "[cli]") {
+TEST_CASE("consume reports a corrupt journal instead of showing fewer records", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(RunInChild([&path] {
@@ -102,7 +102,7 @@ TEST_CASE("a damaged journal is an error and not a shorter log", "[cli]") {
   CHECK(result.err.find("CORRUPT_DATA") != std::string::npos);
 }
 
-TEST_CASE("a checkpoint that is older than its log is an error and not an older log", "[cli]") {
+TEST_CASE("the CLI fails if the checkpoint file was replaced with an older copy", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(RunTool({"produce", path, "t"}, "a\n").exit_code == 0);
@@ -119,7 +119,7 @@ TEST_CASE("a checkpoint that is older than its log is an error and not an older 
   }
 }
 
-TEST_CASE("a log on a network file system is read and never opened", "[cli]") {
+TEST_CASE("a log on a network file system can be read but not opened for writing", "[cli]") {
   const TempDir directory;
   const std::string mount = directory / "mount";
   REQUIRE(std::filesystem::create_directories(directory / "files"));
@@ -129,7 +129,7 @@ TEST_CASE("a log on a network file system is read and never opened", "[cli]") {
   REQUIRE(log->Close().ok());
   const std::string bind = "bindfs -o subtype=sshfs '" + directory / "files" + "' '" + mount + "'";
   if (system((bind + " 2>/dev/null").c_str()) != 0) {
-    WARN("skipped: " << bind << " needs bindfs and the right to mount");
+    WARN("skipped: " << bind << " requires bindfs and permission to mount");
     return;
   }
   const absl::Status refused = Log::Open({.directory = mount + "/log"}).status();
@@ -140,7 +140,7 @@ TEST_CASE("a log on a network file system is read and never opened", "[cli]") {
   CHECK(read.out == "v\n");
 }
 
-// Appends to both topics, each time the offset, until it is killed.
+// Appends to both topics until it is killed. Each record's value is its offset.
 [[noreturn]] void AppendForEver(const std::string& path) {
   auto log = Log::Open({.directory = path,
                         .max_write_bytes = 1 << 20,
@@ -181,7 +181,7 @@ class FollowingTool {
   FollowingTool& operator=(const FollowingTool&) = delete;
 
   pid_t pid() const { return pid_; }
-  // The next line; empty: none within half a minute, or it has ended.
+  // Returns the next line, or "" after 30 seconds or if the process has exited.
   std::string NextLine() {
     for (std::size_t end; (end = text_.find('\n')) == std::string::npos;) {
       pollfd readable = {.fd = out_, .events = POLLIN, .revents = 0};
@@ -201,7 +201,8 @@ class FollowingTool {
   std::string text_;
 };
 
-TEST_CASE("following shows each record once while its writer is killed and starts again", "[cli]") {
+TEST_CASE("consume --follow prints each record once across kills and restarts of the writer",
+          "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   {
@@ -228,7 +229,7 @@ TEST_CASE("following shows each record once while its writer is killed and start
   }
 }
 
-TEST_CASE("following goes on behind what was deleted and compacted while it was stopped", "[cli]") {
+TEST_CASE("consume --follow skips records deleted or compacted while it was suspended", "[cli]") {
   const TempDir directory;
   auto log = Log::Open({.directory = directory / "log"});
   const auto topic = log->OpenTopic(
@@ -257,12 +258,12 @@ TEST_CASE("following goes on behind what was deleted and compacted while it was 
     REQUIRE(!line.empty());
     const int64_t offset = std::stoll(line);
     REQUIRE(offset >= next);
-    REQUIRE((offset == next || offset - 1 + kKeys < end));  // the others were superseded
+    REQUIRE((offset == next || offset - 1 + kKeys < end));  // only superseded records are skipped
     next = offset + 1;
   }
 }
 
-TEST_CASE("following ends when its log is deleted", "[cli]") {
+TEST_CASE("consume --follow exits when the log is deleted", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(Log::Open({.directory = path})->OpenTopic("t")->Append({.value = "a"}).ok());
@@ -272,7 +273,7 @@ TEST_CASE("following ends when its log is deleted", "[cli]") {
   CHECK(tool.NextLine().empty());
 }
 
-TEST_CASE("following goes on when its topic is deleted and made again", "[cli]") {
+TEST_CASE("consume --follow continues when its topic is deleted and recreated", "[cli]") {
   const TempDir directory;
   auto log = Log::Open({.directory = directory / "log"});
   REQUIRE(log->OpenTopic("t")->Append({.value = "a"}).ok());
@@ -281,7 +282,7 @@ TEST_CASE("following goes on when its topic is deleted and made again", "[cli]")
   REQUIRE(log->OpenTopic("t")->Append({.value = "b"}).ok());
   CHECK(tool.NextLine() == "b");
   REQUIRE(log->DeleteTopic("t").ok());
-  usleep(50'000);  // it may see that there is none
+  usleep(50'000);  // lets the CLI notice that the topic is missing
   REQUIRE(log->OpenTopic("t")->Append({.value = "c"}).ok());
   CHECK(tool.NextLine() == "c");
 }

@@ -1,4 +1,4 @@
-// A log with 10,000 topics, whose process is killed while it makes more.
+// Tests a log with 10,000 topics whose writer is killed while it creates more.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,7 +19,8 @@ namespace {
 
 std::string NameOfTopic(int number) { return "topic-" + std::to_string(100'000 + number); }
 
-// Goes on behind the last topic until it is killed. Every hundredth topic gets a record.
+// Creates topics, resuming after the last one, until it is killed. Appends a record to every
+// hundredth topic.
 [[noreturn]] void MakeTopics(const std::string& path, std::atomic<int>* made) {
   auto log = Log::Open({.directory = path});
   for (int number = *made; log.ok(); *made = ++number) {
@@ -31,7 +32,8 @@ std::string NameOfTopic(int number) { return "topic-" + std::to_string(100'000 +
   _exit(1);
 }
 
-// Each that was acknowledged is there with its config and its record, and at most one more.
+// Checks that every acknowledged topic exists with its config and record, and that at most one
+// other topic exists.
 void CheckTopics(const LogOptions& options, int made) {
   auto log = Log::Open(options);
   REQUIRE(log.status().ToString() == "OK");
@@ -48,8 +50,7 @@ void CheckTopics(const LogOptions& options, int made) {
   CHECK(whole == std::ssize(names));
 }
 
-TEST_CASE("none of 10,000 topics is half there after kills, for the tool and in a backup",
-          "[cli]") {
+TEST_CASE("killing a process that creates 10,000 topics leaves no topic partly created", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string copy = directory / "copy";
@@ -62,9 +63,9 @@ TEST_CASE("none of 10,000 topics is half there after kills, for the tool and in 
       REQUIRE(waitpid(maker, nullptr, WNOHANG) == 0);
       absl::SleepFor(absl::Milliseconds(1));
     }
-    if (wanted == 10'000) {  // beside the writer
+    if (wanted == 10'000) {  // while the writer is running
       CHECK(RunTool({"consume", log, NameOfTopic(9900)}).out == NameOfTopic(9900) + "\n");
-      kill(maker, SIGSTOP);  // a backup needs a moment in which no topic is made
+      kill(maker, SIGSTOP);  // a backup needs a pause in topic creation
       CHECK(RunTool({"backup", log, copy}).err == "");
       CHECK(RunTool({"verify", copy}).exit_code == 0);
     }

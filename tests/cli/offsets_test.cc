@@ -18,26 +18,26 @@ Log MakeLog(const std::string& path) {
   return *std::move(log);
 }
 
-TEST_CASE("a place is looked up in one partition or in all", "[cli]") {
+TEST_CASE("LookUpOffsets resolves a position in one partition or in all", "[cli]") {
   const test::TempDir directory;
   Log log = MakeLog(directory / "log");
-  const auto all = LookUpOffsets(&log, "t", {}, {Place::Kind::kEnd});
+  const auto all = LookUpOffsets(&log, "t", {}, {OffsetArg::Kind::kEnd});
   REQUIRE(all.ok());
   REQUIRE(all->size() == 2);
   CHECK((*all)[0].offset == 0);
   CHECK((*all)[1].offset == 5);
-  const auto one = LookUpOffsets(&log, "t", 1, {Place::Kind::kOffset, 3});
+  const auto one = LookUpOffsets(&log, "t", 1, {OffsetArg::Kind::kOffset, 3});
   REQUIRE(one.ok());
   REQUIRE(one->size() == 1);
   CHECK((*one)[0].partition == 1);
   CHECK((*one)[0].offset == 3);
-  const auto nearest = LookUpOffsets(&log, "t", {}, {Place::Kind::kOffset, 3});
+  const auto nearest = LookUpOffsets(&log, "t", {}, {OffsetArg::Kind::kOffset, 3});
   REQUIRE(nearest.ok());
   REQUIRE(nearest->size() == 2);
   CHECK((*nearest)[0].offset == 0);
   CHECK((*nearest)[1].offset == 3);
   for (const std::optional<int32_t> partition : {std::optional(0), std::optional<int32_t>()}) {
-    CHECK(ReasonOf(LookUpOffsets(&log, "t", partition, {Place::Kind::kOffset, 6}).status()) ==
+    CHECK(ReasonOf(LookUpOffsets(&log, "t", partition, {OffsetArg::Kind::kOffset, 6}).status()) ==
           ErrorReason::kBeyondHighWatermark);
   }
   CHECK(ReasonOf(LookUpOffsets(&log, "u", {}, {}).status()) == ErrorReason::kUnknownTopic);

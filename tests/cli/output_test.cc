@@ -12,7 +12,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("output arrives at the flush or when much has come together", "[cli]") {
+TEST_CASE("Output writes on Flush or when its buffer is full", "[cli]") {
   const test::TempDir directory;
   const int fd = test::OpenForTool(directory / "out", O_WRONLY | O_CREAT);
   Output output(fd);
@@ -25,7 +25,7 @@ TEST_CASE("output arrives at the flush or when much has come together", "[cli]")
   close(fd);
 }
 
-TEST_CASE("a reader that has gone cancels the output for good", "[cli]") {
+TEST_CASE("Output returns Cancelled permanently after the reader closes the pipe", "[cli]") {
   auto* const before = signal(SIGPIPE, SIG_IGN);
   int ends[2];
   REQUIRE(pipe(ends) == 0);
@@ -38,13 +38,13 @@ TEST_CASE("a reader that has gone cancels the output for good", "[cli]") {
   signal(SIGPIPE, before);
 }
 
-TEST_CASE("output that cannot be written is an error", "[cli]") {
+TEST_CASE("Output returns Internal if a write fails", "[cli]") {
   Output output(-1);
   REQUIRE(output.Append("a").ok());
   CHECK(absl::IsInternal(output.Flush()));
 }
 
-TEST_CASE("output that takes no more for now is waited for", "[cli]") {
+TEST_CASE("Output waits until a full non-blocking pipe is writable", "[cli]") {
   int ends[2];
   REQUIRE(pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0);
   const std::string text(4 << 20, 'a');

@@ -19,7 +19,7 @@ TEST_CASE("produce --from-archive restores the whitespace of JSON values", "[cli
   CHECK(RunTool({"consume", log, "t", "--format", "%s|"}).out == "{\"a\": 1}\n|{\"a\":1}|");
 }
 
-TEST_CASE("each line becomes a record with the key before the first delimiter", "[cli]") {
+TEST_CASE("produce splits each line into key and value at the first delimiter", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const ToolResult produced =
@@ -32,14 +32,14 @@ TEST_CASE("each line becomes a record with the key before the first delimiter", 
         "0 4 [] 0 [empty key]\n0 5 [] -1 [last]\n");
 }
 
-TEST_CASE("without a delimiter a line is all value", "[cli]") {
+TEST_CASE("produce without --key-delimiter stores the whole line as the value", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a:1\r\n").exit_code == 0);
   CHECK(RunTool({"consume", log, "t", "--format", kAll}).out == "0 0 [] -1 [a:1\r]\n");
 }
 
-TEST_CASE("no input makes the topic and no record", "[cli]") {
+TEST_CASE("produce with empty input creates the topic and appends nothing", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--config", "durability=process"}).exit_code == 0);
@@ -48,7 +48,7 @@ TEST_CASE("no input makes the topic and no record", "[cli]") {
   CHECK(RunTool({"consume", log, "t"}).out.empty());
 }
 
-TEST_CASE("a chosen partition gets every record and one that is not there none", "[cli]") {
+TEST_CASE("produce --partition appends to that partition and rejects an unknown one", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "3"}).exit_code == 0);
@@ -59,7 +59,7 @@ TEST_CASE("a chosen partition gets every record and one that is not there none",
   CHECK(wrong.err.find("UNKNOWN_PARTITION") != std::string::npos);
 }
 
-TEST_CASE("a line that is too large is named and those before it are kept", "[cli]") {
+TEST_CASE("produce reports the number of an oversized line and keeps the earlier lines", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string large(65 << 20, 'x');
@@ -69,7 +69,7 @@ TEST_CASE("a line that is too large is named and those before it are kept", "[cl
   CHECK(RunTool({"consume", log, "t"}).out == "a\nb\n");
 }
 
-TEST_CASE("records as large as any program may write are copied", "[cli]") {
+TEST_CASE("the CLI copies records up to the largest size that an application can write", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string line = std::string(60 << 20, 'x') + "\n";
@@ -79,7 +79,7 @@ TEST_CASE("records as large as any program may write are copied", "[cli]") {
   CHECK(RunTool({"consume", log, "copy"}).out == "a\n" + line + "b\n");
 }
 
-TEST_CASE("files are read one after another and wrong lines named by them", "[cli]") {
+TEST_CASE("produce reads files in order and reports errors with file name and line", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   WriteFileText(directory / "one", "a\nb");
@@ -91,12 +91,12 @@ TEST_CASE("files are read one after another and wrong lines named by them", "[cl
       RunTool({"produce", log, "t", "--file", directory / "one", "--file", directory / "two"},
               "not read\n");
   CHECK(result.exit_code == 1);
-  CHECK(result.err.find("RECORD_TOO_LARGE: " + directory / "two" + ":2 (all before") !=
+  CHECK(result.err.find("RECORD_TOO_LARGE: " + directory / "two" + ":2 (earlier lines") !=
         std::string::npos);
   CHECK(RunTool({"consume", log, "t"}).out == "a\nb\nc\n");
 }
 
-TEST_CASE("headers and a time are given to every record and empty values to none", "[cli]") {
+TEST_CASE("produce applies --header, --timestamp and --null to every record", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--header", "a=1", "--header", "b=2=3", "--timestamp",
@@ -107,7 +107,7 @@ TEST_CASE("headers and a time are given to every record and empty values to none
         "k -1 2026-11-21T16:08:00.000Z [a=1,b=2=3];l 1 2026-11-21T16:08:00.000Z [a=1,b=2=3];");
 }
 
-TEST_CASE("what is consumed as JSON is produced from it again", "[cli]") {
+TEST_CASE("the output of consume --json round-trips through produce --json", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "3"}).exit_code == 0);
@@ -127,7 +127,8 @@ TEST_CASE("what is consumed as JSON is produced from it again", "[cli]") {
   CHECK(copy == original.out);
 }
 
-TEST_CASE("a line that is no record is named and those before it are kept", "[cli]") {
+TEST_CASE("produce reports the line of an invalid JSON record and keeps the earlier lines",
+          "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const ToolResult result =
@@ -137,12 +138,12 @@ TEST_CASE("a line that is no record is named and those before it are kept", "[cl
               "{\"value\":\"d\"}\n");
   CHECK(result.exit_code == 1);
   CHECK(result.out == "0 0\n0 1\n");
-  CHECK(result.err.find("line 3 (all before it is appended, nothing behind): there is no "
-                        "\"vlaue\"") != std::string::npos);
+  CHECK(result.err.find("line 3 (earlier lines were appended, later lines were not): unknown "
+                        "record field \"vlaue\"") != std::string::npos);
   CHECK(RunTool({"consume", log, "t", "--format", "%s %T %h;"}).out == "a 5 h=1;b 6 h=1;");
 }
 
-TEST_CASE("lines are appended though nobody reads their offsets any more", "[cli]") {
+TEST_CASE("produce keeps appending after the reader of --print-offsets exits", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -159,7 +160,7 @@ TEST_CASE("lines are appended though nobody reads their offsets any more", "[cli
   CHECK(RunTool({"consume", log, "t"}).out == input);
 }
 
-TEST_CASE("lines are appended though their offsets cannot be printed", "[cli]") {
+TEST_CASE("produce keeps appending when --print-offsets cannot write its output", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -172,7 +173,7 @@ TEST_CASE("lines are appended though their offsets cannot be printed", "[cli]") 
   CHECK(RunTool({"consume", log, "t"}).out == input);
 }
 
-TEST_CASE("many lines keep their order", "[cli]") {
+TEST_CASE("produce preserves the order of many lines", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -182,7 +183,7 @@ TEST_CASE("many lines keep their order", "[cli]") {
   CHECK(RunTool({"verify", log}).exit_code == 0);
 }
 
-TEST_CASE("a line is acknowledged before the next one is there", "[cli]") {
+TEST_CASE("produce acknowledges a line without waiting for the next one", "[cli]") {
   const TempDir directory;
   int in[2];
   int out[2];
@@ -203,7 +204,7 @@ TEST_CASE("a line is acknowledged before the next one is there", "[cli]") {
   close(out[0]);
 }
 
-TEST_CASE("a delimiter is written with the escapes of a format", "[cli]") {
+TEST_CASE("produce --key-delimiter accepts the same escapes as --format", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::vector<std::array<std::string, 3>> cases = {
@@ -216,7 +217,7 @@ TEST_CASE("a delimiter is written with the escapes of a format", "[cli]") {
   }
 }
 
-TEST_CASE("a mark of the encoding is no part of the first record", "[cli]") {
+TEST_CASE("produce strips a byte-order mark from the first record", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t", "--key-delimiter", ":"}, "\xef\xbb\xbfk:v\n").exit_code ==
@@ -226,7 +227,8 @@ TEST_CASE("a mark of the encoding is no part of the first record", "[cli]") {
   CHECK(RunTool({"consume", log, "t", "--format", "%k=%s;"}).out == "k=v;j=w;");
 }
 
-TEST_CASE("what Windows programs save is understood or told of", "[cli]") {
+TEST_CASE("produce converts UTF-16 and warns about unmarked UTF-16 and CRLF line endings",
+          "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const auto utf_16 = [](std::string_view text) {
@@ -239,7 +241,7 @@ TEST_CASE("what Windows programs save is understood or told of", "[cli]") {
   CHECK(RunTool({"consume", log, "t"}).out == "a\nb\nc\n");
   const ToolResult torn = RunTool({"produce", log, "t"}, utf_16("a\nb\n") + "c");
   CHECK(torn.exit_code == 1);
-  CHECK(torn.err.find("the input: it is UTF-16") != std::string::npos);
+  CHECK(torn.err.find("the input: invalid UTF-16") != std::string::npos);
 
   const ToolResult unmarked = RunTool({"produce", log, "wide"}, utf_16("a\nb\n").substr(2));
   CHECK(unmarked.exit_code == 0);
@@ -253,7 +255,7 @@ TEST_CASE("what Windows programs save is understood or told of", "[cli]") {
   CHECK(RunTool({"consume", log, "lines"}).out == "a\r\nb\r\n");
 }
 
-TEST_CASE("JSON records come on lines and in arrays", "[cli]") {
+TEST_CASE("produce --json accepts both one record per line and arrays of records", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(
@@ -265,16 +267,16 @@ TEST_CASE("JSON records come on lines and in arrays", "[cli]") {
   CHECK(RunTool({"consume", log, "t"}).out == "a\n],b\"\nc\nd\n{\"x y\":[1.10]}\ne\n");
 }
 
-TEST_CASE("wrong JSON is told with its line and its cause", "[cli]") {
+TEST_CASE("produce --json reports the line and cause of invalid input", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::vector<std::array<std::string, 3>> wrong = {
       {"\n{\"value\":\"a\",}\n", "line 2 ", "at byte 14: unexpected '}'"},
       {"{\"value\":\"a\xff\"}\n", "line 1 ", "at byte 12: invalid string: ill-formed UTF-8"},
-      {"[{\"value\":\"a\"},\n\n]", "line 3 ", "a comma too many"},
-      {"[{\"value\":\"a\"},\n\n{\"value\":\"b\"", "line 3 ", "has no end"},
+      {"[{\"value\":\"a\"},\n\n]", "line 3 ", "an extra comma"},
+      {"[{\"value\":\"a\"},\n\n{\"value\":\"b\"", "line 3 ", "has no closing bracket"},
       {"[\n{\"value\":\"a\"},\n{\n\"vlaue\":\"b\"}]", "line 3 ", "\"vlaue\""},
-      {"\n\n{\"value\":\"a\",\"value\":\"b\"}\n", "line 3 ", "\"value\" is there twice"},
+      {"\n\n{\"value\":\"a\",\"value\":\"b\"}\n", "line 3 ", "duplicate record field \"value\""},
       {"{\"value\":\"a\",\"timestamp\":5,\"timestamp_ms\":6}\n", "line 1 ", "different times"},
       {"\n\n{\"value\":\"a\",\"partition\":7}\n", "line 3 ", "UNKNOWN_PARTITION"},
   };
@@ -287,7 +289,7 @@ TEST_CASE("wrong JSON is told with its line and its cause", "[cli]") {
   }
 }
 
-TEST_CASE("a topic is copied within its log", "[cli]") {
+TEST_CASE("consume can be piped into produce on the same log", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\nb\n").exit_code == 0);

@@ -1,5 +1,5 @@
-// Kills `produce --print-offsets` at random moments: what it printed is there, and nothing else
-// than what it was given.
+// Kills `produce --print-offsets` at random times. Every printed offset must be stored, and every
+// stored record must come from the input.
 #include <stdlib.h>
 
 #include <charconv>
@@ -18,14 +18,14 @@ namespace {
 
 constexpr int kPartitions = 3;
 
-using Place = std::pair<int32_t, int64_t>;  // partition and offset
+using PartitionOffset = std::pair<int32_t, int64_t>;  // partition and offset
 
 struct Stored {
   std::string key = {};
   std::string value = {};
   friend bool operator==(const Stored&, const Stored&) = default;
 };
-using Contents = std::map<Place, Stored>;
+using Contents = std::map<PartitionOffset, Stored>;
 
 uint64_t FromEnvironment(const char* name, uint64_t otherwise) {
   const char* text = getenv(name);
@@ -38,7 +38,7 @@ Stored LineOf(int round, int64_t number) {
               std::string(static_cast<std::size_t>(number % 200), 'x')};
 }
 
-// Writes lines for ever, one at a time; a closed pipe ends it.
+// Writes lines one at a time until the pipe is closed.
 [[noreturn]] void Feed(int fd, int round) {
   signal(SIGPIPE, SIG_DFL);
   for (int64_t number = 0;; ++number) {
@@ -53,8 +53,8 @@ void WaitForOutput(const std::string& path) {
   for (int i = 0; i < 20000 && std::filesystem::file_size(path, ignored) == 0; ++i) usleep(500);
 }
 
-// Runs the tool until it is killed, and returns what it printed. In every other round it is killed
-// while it appends, in the others perhaps while it opens and recovers the log.
+// Runs `produce`, kills it, and returns its output. In even rounds it is killed while appending; in
+// odd rounds possibly while opening and recovering the log.
 std::string ProduceUntilKilled(const std::string& log, const std::string& printed, int round,
                                int milliseconds) {
   std::filesystem::remove(printed);
@@ -80,7 +80,7 @@ std::string ProduceUntilKilled(const std::string& log, const std::string& printe
   return ReadFileText(printed);
 }
 
-// Opens the log, which recovers it, and reads it from the offsets on.
+// Opens and recovers the log, and reads all records from the given offsets on.
 Contents ReadFrom(const std::string& directory, const std::map<int32_t, int64_t>& offsets) {
   auto log = Log::Open({.directory = directory});
   REQUIRE(log.ok());
@@ -106,11 +106,12 @@ Contents ReadFrom(const std::string& directory, const std::map<int32_t, int64_t>
   return contents;
 }
 
-// Every record that was printed is there as given, and every other one is a line of the input.
+// Checks that every printed record is stored unchanged, and that every other stored record is an
+// input line.
 void CheckRound(int round, const std::string& printed, const Contents& found) {
   const std::vector<std::string> lines = LinesOf(printed);
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    Place place;
+    PartitionOffset place;
     const std::size_t space = lines[i].find(' ');
     REQUIRE(space != std::string::npos);
     place.first = std::stoi(lines[i].substr(0, space));
@@ -153,7 +154,7 @@ void KillAndCheck(const std::string& durability) {
     CheckRound(round, printed, found);
     acknowledged += LinesOf(printed).size();
     for (const auto& [place, stored] : found) {
-      REQUIRE(place.second == ends[place.first]);  // offsets are dense
+      REQUIRE(place.second == ends[place.first]);  // offsets have no gaps
       ends[place.first] = place.second + 1;
       all[place] = stored;
     }
@@ -166,11 +167,13 @@ void KillAndCheck(const std::string& durability) {
   }
 }
 
-TEST_CASE("records printed before a kill are there on a disk topic", "[cli][promise:kill]") {
+TEST_CASE("records that produce acknowledged survive a kill on a disk topic",
+          "[cli][promise:kill]") {
   KillAndCheck("disk");
 }
 
-TEST_CASE("records printed before a kill are there on a process topic", "[cli][promise:kill]") {
+TEST_CASE("records that produce acknowledged survive a kill on a process topic",
+          "[cli][promise:kill]") {
   KillAndCheck("process");
 }
 

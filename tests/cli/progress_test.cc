@@ -13,14 +13,14 @@ namespace {
 using test::Arguments;
 using test::TempDir;
 
-// What the tool writes to a terminal that is its standard error.
+// Runs the CLI with a terminal as its standard error, and returns that output.
 std::string OnTerminal(const Arguments& arguments) {
   const test::ToolResult result = test::RunToolOnTerminal(arguments, STDERR_FILENO);
   CHECK(result.exit_code == 0);
   return result.err;
 }
 
-TEST_CASE("the line tells part and whole and how long it will take", "[cli]") {
+TEST_CASE("the progress bar shows the percentage, the total and the remaining time", "[cli]") {
   const Progress::Work work{.what = "verifying shop", .total = 1 << 20};
   CHECK(Progress::Line(work, 0, absl::ZeroDuration()) ==
         "verifying shop [........................]   0% of 1.0 MiB");
@@ -34,7 +34,7 @@ TEST_CASE("the line tells part and whole and how long it will take", "[cli]") {
         "recovering shop: 2.0 KiB, 4 s so far");
 }
 
-TEST_CASE("progress is drawn for a large log on a terminal only", "[cli]") {
+TEST_CASE("the progress bar is drawn only for a large log and only on a terminal", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string megabyte;

@@ -7,8 +7,8 @@
 namespace eventlog::test {
 namespace {
 
-// Five jobs: one is done, one is rejected, one has failed, one was held when the process ended, and
-// one waits.
+// Creates a queue with five jobs: one accepted, one rejected, one released, one still held when the
+// log was closed, and one never delivered.
 std::string MakeQueue(const TempDir& directory) {
   std::string place = directory / "log";
   Log log = *Log::Open({.directory = place});
@@ -32,7 +32,7 @@ std::string MakeQueue(const TempDir& directory) {
   return place;
 }
 
-TEST_CASE("queues are listed and described", "[cli]") {
+TEST_CASE("queue list and queue describe print the queues and their job counts", "[cli]") {
   const TempDir directory;
   const std::string log = MakeQueue(directory);
   REQUIRE(RunTool({"consume", log, "jobs", "--group", "billing", "--max", "1"}).exit_code == 0);
@@ -54,7 +54,7 @@ TEST_CASE("queues are listed and described", "[cli]") {
   }
 }
 
-TEST_CASE("dead letters go back to where they were, once", "[cli]") {
+TEST_CASE("queue redrive appends each dead letter to its original partition once", "[cli]") {
   const TempDir directory;
   const std::string log = MakeQueue(directory);
   CHECK(RunTool({"queue", "redrive", log, "mailer"}).out == "1 put back\n");
@@ -80,7 +80,8 @@ std::string LastOf(const std::string& log, const std::string& topic) {
   return RunTool({"consume", log, topic, "--from", "-1", "--format", "%s %h"}).out;
 }
 
-TEST_CASE("a redrive takes back the last death and nothing else", "[cli]") {
+TEST_CASE("queue redrive removes only the error headers that the last dead-lettering added",
+          "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   const std::string own = "__dlq.errors.topic=of another system,__dlq.errors.x=1";
@@ -106,7 +107,7 @@ TEST_CASE("a redrive takes back the last death and nothing else", "[cli]") {
   CHECK(LastOf(place, "jobs") == "job " + own);
 }
 
-TEST_CASE("a dead letter that has nowhere to go stays and holds up no other", "[cli]") {
+TEST_CASE("queue redrive keeps dead letters that it cannot append and redrives the rest", "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   {
@@ -128,7 +129,7 @@ TEST_CASE("a dead letter that has nowhere to go stays and holds up no other", "[
     CHECK(LinesOf(result.err).size() == 4);
     CHECK(result.err.find("mailer.dead-letters-0: the record at offset ") != std::string::npos);
     for (const char* const why :
-         {"UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "needs a key", "no dead letter"}) {
+         {"UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "needs a key", "not a dead letter"}) {
       CHECK(result.err.find(why) != std::string::npos);
     }
     CHECK(RunTool({"consume", place, "jobs"}).out == "jobs\njobs\n");
@@ -140,7 +141,7 @@ TEST_CASE("a dead letter that has nowhere to go stays and holds up no other", "[
   CHECK(RunTool({"consume", place, "gone"}).out == "gone\n");
 }
 
-TEST_CASE("a dead letter goes where its key belongs now", "[cli]") {
+TEST_CASE("queue redrive partitions by key if the topic was recreated with a key index", "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   {
@@ -154,7 +155,7 @@ TEST_CASE("a dead letter goes where its key belongs now", "[cli]") {
   CHECK(RunTool({"consume", place, "jobs", "--format", "%p %s"}).out == "24 b");
 }
 
-TEST_CASE("a queue is reset, and nothing else becomes one", "[cli]") {
+TEST_CASE("queue reset moves an existing queue and does not create an unknown one", "[cli]") {
   const TempDir directory;
   const std::string log = MakeQueue(directory);
   const auto reset = [&log](const std::string& queue, const std::string& to) {
@@ -172,7 +173,7 @@ TEST_CASE("a queue is reset, and nothing else becomes one", "[cli]") {
   CHECK(RunTool({"group", "list", log}).out.empty());
 }
 
-TEST_CASE("a topic with the dead letters of two queues is left alone", "[cli]") {
+TEST_CASE("queue redrive rejects a topic that contains dead letters of another queue", "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   {
@@ -193,7 +194,7 @@ TEST_CASE("a topic with the dead letters of two queues is left alone", "[cli]") 
   CHECK(RunTool({"consume", place, "letters"}).out == "job\njob\n");
 }
 
-TEST_CASE("a topic without dead letters is left alone by a redrive", "[cli]") {
+TEST_CASE("queue redrive rejects a topic that contains no dead letters", "[cli]") {
   const TempDir directory;
   const std::string place = directory / "log";
   REQUIRE(RunTool({"produce", place, "jobs"}, "a\nb\n").exit_code == 0);

@@ -7,7 +7,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("a filter wants the key and every header that it was given", "[cli]") {
+TEST_CASE("RecordFilter requires the key and all given headers to match", "[cli]") {
   const std::vector<Header> headers = {{"host", "web-1"}, {"host", "web-2"}, {"empty", nullptr}};
   const text::RecordFields record = {.key = "k", .headers = headers};
   CHECK(RecordFilter({}, {}).Matches(record));
@@ -21,7 +21,7 @@ TEST_CASE("a filter wants the key and every header that it was given", "[cli]") 
   CHECK_FALSE(RecordFilter("k", {"zone"}).Matches(record));
 }
 
-TEST_CASE("an empty key is not the same as none", "[cli]") {
+TEST_CASE("RecordFilter distinguishes an empty key from a null key", "[cli]") {
   CHECK(RecordFilter("", {}).Matches({.key = ""}));
   CHECK_FALSE(RecordFilter("", {}).Matches({}));
 }

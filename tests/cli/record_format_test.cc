@@ -9,7 +9,7 @@
 namespace eventlog::cli {
 namespace {
 
-// What `format` makes of a record that went through a log in memory.
+// Appends the record to a memory log, reads it back, and formats it with `format`.
 std::string Printed(std::string_view format, const ProducerRecord& record) {
   auto log = Log::Open({.memory = true});
   REQUIRE(log.ok());
@@ -28,7 +28,7 @@ std::string Printed(std::string_view format, const ProducerRecord& record) {
   return text + ">";
 }
 
-TEST_CASE("every field of the format prints its part of a record", "[cli]") {
+TEST_CASE("each format specifier prints the corresponding record field", "[cli]") {
   const std::vector<Header> headers = {{"a", "1"}, {"b", nullptr}};
   const ProducerRecord record = {.key = "key",
                                  .value = "value",
@@ -49,17 +49,17 @@ TEST_CASE("every field of the format prints its part of a record", "[cli]") {
   CHECK(Printed("100%%\\t\\n\\\\%s%k", record) == "<100%\t\n\\valuekey>");
 }
 
-TEST_CASE("null keys and values print nothing and have size -1", "[cli]") {
+TEST_CASE("RecordFormat prints null keys and values as empty, with size -1", "[cli]") {
   CHECK(Printed("[%k][%s] %K %S", {}) == "<[][] -1 -1>");
   CHECK(Printed("%K %S", {.key = "", .value = ""}) == "<0 0>");
 }
 
-TEST_CASE("bytes of any value pass through unchanged", "[cli]") {
+TEST_CASE("RecordFormat prints arbitrary value bytes unchanged", "[cli]") {
   const std::string bytes("a\0b\n%s", 6);
   CHECK(Printed("%s", {.value = bytes}) == "<" + bytes + ">");
 }
 
-TEST_CASE("an escape that there is not is refused by name", "[cli]") {
+TEST_CASE("an unknown format escape is rejected and named in the error", "[cli]") {
   for (const char* wrong : {"%x", "a%", "\\q", "a\\"}) {
     const auto parsed = RecordFormat::Parse(wrong);
     CHECK(absl::IsInvalidArgument(parsed.status()));

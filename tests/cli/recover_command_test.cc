@@ -6,7 +6,7 @@
 namespace eventlog::test {
 namespace {
 
-// A log of one partition, its records in three batches, the second of which is damaged.
+// Creates a log with one partition and three batches, and corrupts the second batch.
 std::string MakeDamagedLog(const TempDir& directory) {
   std::string log = directory / "log";
   std::size_t second = 0;
@@ -20,7 +20,7 @@ std::string MakeDamagedLog(const TempDir& directory) {
   return log;
 }
 
-TEST_CASE("recovery that skips keeps what follows the damage", "[cli]") {
+TEST_CASE("recover --mode skip keeps the records after the corruption", "[cli]") {
   const TempDir directory;
   const std::string log = MakeDamagedLog(directory);
   CHECK(RunTool({"verify", log}).exit_code == 1);
@@ -31,7 +31,7 @@ TEST_CASE("recovery that skips keeps what follows the damage", "[cli]") {
   CHECK(RunTool({"verify", log}).exit_code == 0);
 }
 
-TEST_CASE("recovery that truncates ends the partition at the damage", "[cli]") {
+TEST_CASE("recover --mode truncate truncates the partition at the corruption", "[cli]") {
   const TempDir directory;
   const std::string log = MakeDamagedLog(directory);
   const ToolResult result = RunTool({"recover", log, "--mode", "truncate"});
@@ -41,7 +41,7 @@ TEST_CASE("recovery that truncates ends the partition at the damage", "[cli]") {
   CHECK(RunTool({"verify", log}).exit_code == 0);
 }
 
-TEST_CASE("recovery of a good log says that it is clean", "[cli]") {
+TEST_CASE("recover reports an intact log as clean", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
@@ -49,7 +49,7 @@ TEST_CASE("recovery of a good log says that it is clean", "[cli]") {
         "clean: 0 records replayed, 0 bytes cut\n");
 }
 
-TEST_CASE("recovery that refuses fails when proven data is missing", "[cli]") {
+TEST_CASE("recover --mode refuse fails if durable data is missing", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
@@ -59,7 +59,7 @@ TEST_CASE("recovery that refuses fails when proven data is missing", "[cli]") {
   CHECK(result.err.find("DURABLE_DATA_MISSING") != std::string::npos);
 }
 
-TEST_CASE("what a crash has left of a write is no loss", "[cli]") {
+TEST_CASE("recover does not report a torn write as data loss", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);

@@ -8,7 +8,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("the tool tells how a replica stands", "[cli]") {
+TEST_CASE("replica status and stats print the status of a replica", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   FaultNetwork network(Clock::System());
@@ -17,22 +17,23 @@ TEST_CASE("the tool tells how a replica stands", "[cli]") {
   REQUIRE(replica->AwaitLeadership(absl::Minutes(1)).ok());
   REQUIRE(replica->log().Close().ok());
 
-  const std::string stands = "leads in epoch 2; replicas in sync: 1";
+  const std::string expected_status = "leads in epoch 2; replicas in sync: 1";
   const ToolResult status = RunTool({"replica", "status", log});
   CHECK(status.exit_code == 0);
-  CHECK(status.out.find(stands) == 0);
+  CHECK(status.out.find(expected_status) == 0);
   CHECK(nlohmann::json::parse(RunTool({"replica", "status", log, "--json"}).out)["leader"] == "a");
-  CHECK(RunTool({"stats", log}).out.find("\nA replica that " + stands) != std::string::npos);
+  CHECK(RunTool({"stats", log}).out.find("\nA replica that " + expected_status) !=
+        std::string::npos);
   CHECK(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out)["replica"]["epoch"] == 2);
 }
 
-TEST_CASE("a log without replicas has no status of one", "[cli]") {
+TEST_CASE("replica status fails for a log that is not a replica", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t"}).exit_code == 0);
   const ToolResult status = RunTool({"replica", "status", log});
   CHECK(status.exit_code != 0);
-  CHECK(status.err.find("no replica was opened here") != std::string::npos);
+  CHECK(status.err.find("no replica status found") != std::string::npos);
   CHECK_FALSE(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out).contains("replica"));
 }
 

@@ -6,14 +6,14 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("errors are described by their reason or else their code", "[cli]") {
+TEST_CASE("CLI errors start with the error reason, or the status code if there is none", "[cli]") {
   CHECK(Describe(internal::MakeError(ErrorReason::kCorruptData, "bad")) == "CORRUPT_DATA: bad");
   CHECK(Describe(absl::NotFoundError("gone")) == "NOT_FOUND: gone");
   const std::string locked = Describe(internal::MakeError(ErrorReason::kLocked, "held by 7"));
-  CHECK(locked.find("LOCKED: held by 7; end that process, or use what works beside it: ") == 0);
+  CHECK(locked.find("LOCKED: held by 7; stop that process, or use a read-only command: ") == 0);
 }
 
-TEST_CASE("exit codes tell wrong usage from failure", "[cli]") {
+TEST_CASE("exit codes distinguish usage errors from failures", "[cli]") {
   CHECK(ExitCodeOf(absl::OkStatus()) == 0);
   CHECK(ExitCodeOf(absl::CancelledError("nobody reads")) == 0);
   CHECK(ExitCodeOf(internal::MakeError(ErrorReason::kCorruptData, "")) == 1);

@@ -5,7 +5,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("a name that is too long keeps both ends", "[cli]") {
+TEST_CASE("Shorten keeps both ends of a long name", "[cli]") {
   CHECK(Shorten("orders", 6) == "orders");
   CHECK(Shorten("orders", 5) == "o...s");
   CHECK(Shorten("orders.europe.created.v2", 16) == "orders...ated.v2");
@@ -13,7 +13,7 @@ TEST_CASE("a name that is too long keeps both ends", "[cli]") {
   CHECK(Shorten("", 0).empty());
 }
 
-TEST_CASE("a name is cut between letters", "[cli]") {
+TEST_CASE("Shorten never splits a multi-byte character", "[cli]") {
   const std::string umlauts = "\u00e4\u00f6\u00fc\u00c4\u00d6\u00dc";
   CHECK(Shorten(umlauts, 6) == umlauts);
   CHECK(Shorten(umlauts, 5) == "\u00e4...\u00dc");

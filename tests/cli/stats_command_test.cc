@@ -38,7 +38,7 @@ TEST_CASE("record counts of a log with transactions are labelled as upper bounds
   CHECK(nlohmann::json::accept(RunTool({"topic", "describe", log, "--json"}).out));
 }
 
-TEST_CASE("stats tell topics and groups on one screen", "[cli]") {
+TEST_CASE("stats prints a summary of topics and groups", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   const ToolResult result = RunTool({"stats", log});
@@ -52,7 +52,7 @@ TEST_CASE("stats tell topics and groups on one screen", "[cli]") {
   CHECK(lines[7] == "billing  orders           1    2");
 }
 
-TEST_CASE("stats as JSON say the same", "[cli]") {
+TEST_CASE("stats --json reports the same values as the text output", "[cli]") {
   const TempDir directory;
   const std::string log = MakeLog(directory);
   const ToolResult result = RunTool({"stats", log, "--json"});

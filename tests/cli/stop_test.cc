@@ -8,7 +8,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("SIGINT and SIGTERM are noted and end nothing", "[cli]") {
+TEST_CASE("StopOnSignals records SIGINT and SIGTERM without terminating the process", "[cli]") {
   for (const int signal_number : {SIGINT, SIGTERM}) {
     CHECK(test::RunInChild([&] {
             StopOnSignals();

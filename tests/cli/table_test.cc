@@ -5,7 +5,7 @@
 namespace eventlog::cli {
 namespace {
 
-TEST_CASE("numbers stand right and words left and no line ends in spaces", "[cli]") {
+TEST_CASE("Table right-aligns numbers, left-aligns text and omits trailing spaces", "[cli]") {
   Table table({"topic", "lag", "note"});
   CHECK(table.empty());
   table.Add({"orders", "7", "x"});
@@ -19,7 +19,7 @@ TEST_CASE("numbers stand right and words left and no line ends in spaces", "[cli
         "b          -  long\n");
 }
 
-TEST_CASE("the first cells are shortened where lines would be too long", "[cli]") {
+TEST_CASE("Table shortens the first column when lines would be too wide", "[cli]") {
   Table table({"topic", "lag"});
   table.Add({"orders.europe.created", "7"});
   table.Add({"a", "12"});
@@ -34,7 +34,7 @@ TEST_CASE("the first cells are shortened where lines would be too long", "[cli]"
         "a            12\n");
 }
 
-TEST_CASE("sizes are told in the unit that fits", "[cli]") {
+TEST_CASE("HumanBytes chooses a suitable unit", "[cli]") {
   CHECK(HumanBytes(0) == "0 bytes");
   CHECK(HumanBytes(1023) == "1023 bytes");
   CHECK(HumanBytes(1536) == "1.5 KiB");

@@ -1,4 +1,4 @@
-// Runs the built tool, as a user would.
+// Helpers that run the built CLI as a child process.
 #pragma once
 
 #include <fcntl.h>
@@ -32,8 +32,8 @@ inline std::vector<std::string> LinesOf(const std::string& text) {
   return lines;
 }
 
-// Starts the tool on these descriptors and returns its process id. With -1 it starts without that
-// stream.
+// Starts the CLI with the given file descriptors as its standard streams, and returns its process
+// ID. A descriptor of -1 leaves that stream closed.
 inline pid_t StartTool(const Arguments& arguments, int in, int out, int err) {
   std::string tool = BuiltPath("bin/eventlog");
   std::vector<char*> words = {tool.data()};
@@ -50,7 +50,8 @@ inline pid_t StartTool(const Arguments& arguments, int in, int out, int err) {
   return child;
 }
 
-// The exit code; minus the signal when one ended it.
+// Waits for the child to exit. Returns its exit code, or the negated number of the signal that
+// killed it.
 inline int WaitFor(pid_t child) {
   int status = 0;
   EVENTLOG_ASSERT(waitpid(child, &status, 0) == child);
@@ -69,7 +70,7 @@ struct ToolResult {
   std::string err = {};
 };
 
-// Runs the tool to its end with `input` on its standard input.
+// Runs the CLI to completion with `input` as its standard input.
 inline ToolResult RunTool(const Arguments& arguments, std::string_view input = "") {
   const TempDir scratch;
   WriteFileText(scratch / "in", input);
@@ -86,8 +87,8 @@ inline ToolResult RunTool(const Arguments& arguments, std::string_view input = "
   return result;
 }
 
-// The same with a terminal as its standard output or error, `stream`, and nothing as the other. The
-// terminal ends lines with \r\n.
+// Runs the CLI with a terminal as `stream` (standard output or standard error) and /dev/null as the
+// other streams. The terminal ends lines with \r\n.
 inline ToolResult RunToolOnTerminal(const Arguments& arguments, int stream) {
   const int ours = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
   EVENTLOG_ASSERT(ours >= 0 && grantpt(ours) == 0 && unlockpt(ours) == 0);

@@ -1,4 +1,4 @@
-// The tool as a whole: what every command has in common.
+// Tests of the behavior that all CLI commands share.
 #include "cli/tool.h"
 
 #include <string>
@@ -8,7 +8,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("wrong usage exits with 2 and says why", "[cli]") {
+TEST_CASE("a usage error exits with 2 and prints a message to standard error", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::vector<Arguments> wrong = {
@@ -64,7 +64,7 @@ TEST_CASE("wrong usage exits with 2 and says why", "[cli]") {
   }
 }
 
-TEST_CASE("failures exit with 1 and name their reason", "[cli]") {
+TEST_CASE("a failed command exits with 1 and prints the error reason", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   CHECK(RunTool({"verify", log}).exit_code == 1);
@@ -77,7 +77,7 @@ TEST_CASE("failures exit with 1 and name their reason", "[cli]") {
   CHECK(unknown.err.find("UNKNOWN_TOPIC") != std::string::npos);
 }
 
-TEST_CASE("a reader that closes early ends the tool quietly", "[cli]") {
+TEST_CASE("the CLI exits silently with 0 when its output pipe is closed early", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -99,7 +99,7 @@ TEST_CASE("a reader that closes early ends the tool quietly", "[cli]") {
   close(err);
 }
 
-TEST_CASE("without a standard stream the tool fails and the log stays whole", "[cli]") {
+TEST_CASE("the CLI fails without corrupting the log if a standard stream is closed", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string errors = directory / "errors";
@@ -121,7 +121,7 @@ TEST_CASE("without a standard stream the tool fails and the log stays whole", "[
   CHECK(RunTool({"consume", log, "t"}).out == "a\nb\n");
 }
 
-TEST_CASE("a name that there is not is answered with the one that may be meant", "[cli]") {
+TEST_CASE("the error for a misspelled topic or group suggests the nearest name", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "orders"}, "a\n").exit_code == 0);
@@ -146,7 +146,7 @@ TEST_CASE("a name that there is not is answered with the one that may be meant",
   CHECK(RunTool({"consume", log, "invoices"}).err.find("did you mean") == std::string::npos);
 }
 
-TEST_CASE("numbers are decimal also with zeros in front", "[cli]") {
+TEST_CASE("numeric options are decimal even with leading zeros", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "011"}).exit_code == 0);
@@ -161,7 +161,7 @@ TEST_CASE("numbers are decimal also with zeros in front", "[cli]") {
         "1 2 3 4 5 6 7 8 9 10 ");
 }
 
-TEST_CASE("what a script has left empty or wrong is refused", "[cli]") {
+TEST_CASE("the CLI rejects empty and invalid option values", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);

@@ -8,7 +8,8 @@
 namespace eventlog::test {
 namespace {
 
-// Two topics. Of the ten records in one of them a group has six, and a queue has done one.
+// Creates two topics. One has ten records, of which a group has committed six and a queue has
+// accepted one.
 Log MakeLog(const std::string& path) {
   Log log = *Log::Open({.directory = path});
   const Topic orders = *log.CreateTopic("orders", {.partitions = 2});
@@ -22,7 +23,7 @@ Log MakeLog(const std::string& path) {
   return log;
 }
 
-// `top` without a terminal.
+// Runs `top` with its output on a pipe.
 class RunningTop {
  public:
   explicit RunningTop(const std::string& log) {
@@ -42,7 +43,7 @@ class RunningTop {
   RunningTop(const RunningTop&) = delete;
   RunningTop& operator=(const RunningTop&) = delete;
 
-  // Waits until it prints this. False: it ends before.
+  // Waits until the output contains `part`. Returns false if the process exits first.
   bool Prints(const std::string& part) {
     std::string text;
     char chunk[4096];
@@ -56,7 +57,7 @@ class RunningTop {
   void Signal(int signal) const {
     if (pid_ > 0) EVENTLOG_ASSERT(kill(pid_, signal) == 0);
   }
-  // Waits for its end.
+  // Waits for the process to exit and returns its exit code.
   int ExitCode() {
     if (pid_ > 0) exit_code_ = WaitFor(std::exchange(pid_, 0));
     return exit_code_;
@@ -84,7 +85,7 @@ TEST_CASE("top labels the counts of a compacted topic as upper bounds", "[cli]")
              Catch::Contains(" 1 records") && !Catch::Contains("upper bounds"));
 }
 
-TEST_CASE("top shows a running program's topics, groups and queues", "[cli]") {
+TEST_CASE("top shows the topics, groups and queues of a log that is open elsewhere", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   const Log log = MakeLog(path);
@@ -104,7 +105,7 @@ TEST_CASE("top shows a running program's topics, groups and queues", "[cli]") {
   CHECK(result.out == table + "\n" + table);
 }
 
-TEST_CASE("on a terminal each table is written over the one before", "[cli]") {
+TEST_CASE("top redraws its tables in place on a terminal", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   const Log log = MakeLog(path);
@@ -119,7 +120,7 @@ TEST_CASE("on a terminal each table is written over the one before", "[cli]") {
   CHECK(out.ends_with("never\033[K\r\n\033[J"));
 }
 
-TEST_CASE("top sees what is appended and read, and a signal ends it", "[cli]") {
+TEST_CASE("top reflects new appends and commits, and exits on SIGINT", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   Log log = MakeLog(path);
@@ -135,7 +136,7 @@ TEST_CASE("top sees what is appended and read, and a signal ends it", "[cli]") {
   CHECK(top.ExitCode() == 0);
 }
 
-TEST_CASE("top ends when its log is deleted", "[cli]") {
+TEST_CASE("top exits when the log is deleted", "[cli]") {
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(MakeLog(path).Close().ok());

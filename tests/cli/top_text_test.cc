@@ -22,14 +22,14 @@ LogRates ManyRates(int topics, int groups) {
   return rates;
 }
 
-// How many lines begin like this.
+// Returns the number of lines that start with `begin`.
 int Count(const std::vector<std::string>& lines, const std::string& begin) {
   return static_cast<int>(std::count_if(lines.begin(), lines.end(), [&](const std::string& line) {
     return line.starts_with(begin);
   }));
 }
 
-TEST_CASE("the screen tells rates and when groups have caught up", "[cli]") {
+TEST_CASE("TopText shows rates and estimated catch-up times", "[cli]") {
   const LogRates rates = {
       .topics = {{"orders", 4, 1397, 120.4}, {"uploads", 1, 18, 0.25}, {"access", 12, 4000, 0}},
       .groups = {{"shipping", 60'000, 10, absl::Hours(3)},
@@ -52,10 +52,10 @@ TEST_CASE("the screen tells rates and when groups have caught up", "[cli]") {
   CHECK(TopText("shop", {}, Window()) == "shop: 0 topics, 0 groups, 0 records, 0 a second\n");
 }
 
-TEST_CASE("the screen has the first rows of both tables and no more than the window", "[cli]") {
+TEST_CASE("TopText truncates both tables to the window height", "[cli]") {
   const auto shown = [](int topics, int groups, int rows) {
     const auto lines = LinesOf(TopText("shop", ManyRates(topics, groups), Window{.rows = rows}));
-    CHECK(static_cast<int>(lines.size()) < rows);  // the cursor is below
+    CHECK(static_cast<int>(lines.size()) < rows);  // one row for the cursor
     return std::pair(Count(lines, "topic-"), Count(lines, "group-"));
   };
   CHECK(shown(5000, 3000, 24) == std::pair(9, 8));
@@ -69,7 +69,7 @@ TEST_CASE("the screen has the first rows of both tables and no more than the win
   CHECK(LinesOf(TopText("shop", ManyRates(5000, 3000), std::nullopt)).size() == 8005);
 }
 
-TEST_CASE("no line is longer than the window", "[cli]") {
+TEST_CASE("TopText limits every line to the window width", "[cli]") {
   LogRates rates = ManyRates(3, 3);
   rates.topics[1].name = std::string(200, 'x') + ".created";
   rates.groups[1].name = "say\n\t\x1b[2J\xff" + std::string(300, 'y');

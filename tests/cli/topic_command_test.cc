@@ -8,7 +8,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("topics are created and listed and described and deleted", "[cli]") {
+TEST_CASE("the CLI creates, lists, describes and deletes topics", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "orders", "--partitions", "3", "--config",
@@ -28,7 +28,7 @@ TEST_CASE("topics are created and listed and described and deleted", "[cli]") {
   CHECK(RunTool({"topic", "delete", log, "orders"}).exit_code == 1);
 }
 
-TEST_CASE("topics are reported as JSON", "[cli]") {
+TEST_CASE("topic list and topic describe support --json", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "bills"}).exit_code == 0);
@@ -53,7 +53,7 @@ TEST_CASE("topics are reported as JSON", "[cli]") {
   CHECK(orders["partitions"][0]["bytes"] > 100);
 }
 
-TEST_CASE("a topic is altered and its partitions grow", "[cli]") {
+TEST_CASE("topic alter changes configs and adds partitions", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "orders", "--config", "retention.ms=1000"}).exit_code ==
@@ -72,7 +72,7 @@ TEST_CASE("a topic is altered and its partitions grow", "[cli]") {
         std::string::npos);
 }
 
-TEST_CASE("records are deleted before an offset or a time or the end", "[cli]") {
+TEST_CASE("topic delete-records accepts an offset, a time or the end", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "2"}).exit_code == 0);
@@ -101,7 +101,7 @@ TEST_CASE("records are deleted before an offset or a time or the end", "[cli]") 
   CHECK(RunTool({"topic", "list", log}).out == "t\n");
 }
 
-TEST_CASE("a config without an equals sign is refused", "[cli]") {
+TEST_CASE("SetConfigs rejects a config without an equals sign", "[cli]") {
   TopicOptions options;
   CHECK(cli::SetConfigs({"batch.bytes=2048", "segment_bytes=65536"}, &options).ok());
   CHECK(options.batch_bytes == 2048);
@@ -109,7 +109,7 @@ TEST_CASE("a config without an equals sign is refused", "[cli]") {
   CHECK(absl::IsInvalidArgument(cli::SetConfigs({"batch.bytes"}, &options)));
 }
 
-TEST_CASE("maintain deletes what is due and says how much that was", "[cli]") {
+TEST_CASE("maintain applies retention and prints the bytes freed", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "orders", "--config", "segment.bytes=65536", "--config",
@@ -130,7 +130,8 @@ TEST_CASE("maintain deletes what is due and says how much that was", "[cli]") {
   CHECK(RunTool({"maintain", directory / "none"}).exit_code == 1);
 }
 
-TEST_CASE("space that the hard links of a backup hold is not reported as freed", "[cli]") {
+TEST_CASE("the CLI does not count segments that a backup still hard-links as freed space",
+          "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string command = GENERATE("retention", "compaction", "delete-records", "delete");
@@ -152,7 +153,7 @@ TEST_CASE("space that the hard links of a backup hold is not reported as freed",
     CHECK(result.out == "orders-0: 0 bytes freed\n0 bytes freed\n");
   } else if (command == "compaction") {
     result = RunTool({"maintain", log, "--compact"});
-    // The backup has copied the active segment, so that one is freed.
+    // The backup copied the active segment instead of linking it, so its space is freed.
     CHECK(std::stoi(LinesOf(result.out).back()) <= 70'000);
   } else if (command == "delete-records") {
     result = RunTool({"topic", "delete-records", log, "orders", "--before", "2000"});

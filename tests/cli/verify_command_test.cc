@@ -9,7 +9,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-TEST_CASE("a flipped byte anywhere in a segment is found and never consumed", "[cli]") {
+TEST_CASE("verify detects a flipped byte anywhere in a segment, and consume never prints it",
+          "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string copy = directory / "copy";
@@ -46,7 +47,7 @@ TEST_CASE("a flipped byte anywhere in a segment is found and never consumed", "[
   }
 }
 
-TEST_CASE("the report as JSON says the same", "[cli]") {
+TEST_CASE("verify --json reports the result and the location of corruption", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\nb\n").exit_code == 0);
@@ -62,7 +63,8 @@ TEST_CASE("the report as JSON says the same", "[cli]") {
   CHECK(bad.out.find("\"end_offset\": 2") != std::string::npos);
 }
 
-TEST_CASE("an unproven tail is told and is no failure", "[cli]") {
+TEST_CASE("verify reports trailing bytes after a segment's durable end, but exits with 0",
+          "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"produce", log, "t"}, "a\n").exit_code == 0);
@@ -72,7 +74,7 @@ TEST_CASE("an unproven tail is told and is no failure", "[cli]") {
   CHECK(result.out.find("unproven tail: " + FirstSegment(log)) != std::string::npos);
 }
 
-TEST_CASE("a damaged index is told and is no failure", "[cli]") {
+TEST_CASE("verify reports a corrupt index without failing", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   std::string input;
@@ -89,7 +91,7 @@ TEST_CASE("a damaged index is told and is no failure", "[cli]") {
         std::string::npos);
 }
 
-TEST_CASE("an older checkpoint or catalog is damage, as the log itself says", "[cli]") {
+TEST_CASE("verify and recover both treat a stale checkpoint or catalog as corruption", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   const std::string file = log + GENERATE("/checkpoint", "/catalog");
@@ -105,7 +107,7 @@ TEST_CASE("an older checkpoint or catalog is damage, as the log itself says", "[
   CHECK(RunTool({"recover", log, "--mode", "refuse"}).exit_code == 1);
 }
 
-TEST_CASE("damage is told by the exit code also to who does not read all", "[cli]") {
+TEST_CASE("verify exits with 1 on corruption even if its output pipe is closed", "[cli]") {
   const TempDir directory;
   const std::string log = directory / "log";
   REQUIRE(RunTool({"topic", "create", log, "t", "--partitions", "800"}).exit_code == 0);

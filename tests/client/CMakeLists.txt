@@ -4,10 +4,10 @@ eventlog_test(client
   offset_spec_test.cc partition_offsets_test.cc producer_state_test.cc producer_test.cc
   record_test.cc topic_test.cc write_batch_test.cc)
 
-# What the public headers promise to compilers. Each header compiles alone, and each program in
-# misuse/ compiles or is refused as its first line says:
+# Compile-time checks of the public headers. Each header must compile alone. The first line of each
+# program in misuse/ states whether it must compile or fail:
 #   // compiles              // error: <regex>               // error (clang): <regex>
-# (what only clang refuses compiles silently elsewhere and is not tested there).
+# (A clang-only error is not tested with other compilers, which accept the program.)
 find_program(EVENTLOG_GCC g++)
 find_program(EVENTLOG_CLANG NAMES clang++-14 clang++)
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
@@ -63,11 +63,11 @@ foreach(compiler EVENTLOG_GCC EVENTLOG_CLANG)
     elseif(expected MATCHES "^// error: (.*)$" OR
            (short STREQUAL "CLANG" AND expected MATCHES "^// error .clang.: (.*)$"))
       string(REPLACE "|" "|error: [^\n]*" reasons "error: [^\n]*${CMAKE_MATCH_1}")
-      eventlog_compile_test("${program_name} is refused by ${short}" ${command})
-      set_tests_properties("client: ${program_name} is refused by ${short}" PROPERTIES
+      eventlog_compile_test("${program_name} is rejected by ${short}" ${command})
+      set_tests_properties("client: ${program_name} is rejected by ${short}" PROPERTIES
         PASS_REGULAR_EXPRESSION "${reasons}")
     elseif(NOT expected MATCHES "^// error .clang.: ")
-      message(FATAL_ERROR "${program}: the first line says neither `compiles` nor `error: <regex>`")
+      message(FATAL_ERROR "${program}: the first line must be `compiles` or `error: <regex>`")
     endif()
   endforeach()
 endforeach()

@@ -1,4 +1,4 @@
-// The topic of a cluster is a handle like any other, but of no use to a log in a directory.
+// A Kafka cluster's topic uses the normal Topic handle, but a local log must reject it.
 #include <memory>
 
 #include "client/handle_access.h"
@@ -10,8 +10,8 @@
 namespace eventlog {
 namespace {
 
-// Notes what is appended.
-class NotingTopic final : public internal::ClusterTopic {
+// Counts the appended records.
+class CountingTopic final : public internal::ClusterTopic {
  public:
   int32_t partitions() const override { return 7; }
   absl::StatusOr<RecordMetadata> Append(const ProducerRecord& /*record*/) override {
@@ -44,8 +44,8 @@ class NotingTopic final : public internal::ClusterTopic {
   static absl::Status Refusal() { return absl::UnimplementedError("not there"); }
 };
 
-TEST_CASE("a topic of a cluster forwards its calls", "[client]") {
-  const auto cluster = std::make_shared<NotingTopic>();
+TEST_CASE("a Topic handle of a Kafka cluster forwards its calls to the cluster", "[client]") {
+  const auto cluster = std::make_shared<CountingTopic>();
   const auto topic = internal::HandleAccess::Make<Topic>(
       std::make_shared<internal::TopicState>("orders", cluster));
   CHECK(topic.name() == "orders");
@@ -58,8 +58,8 @@ TEST_CASE("a topic of a cluster forwards its calls", "[client]") {
   CHECK(absl::IsUnimplemented(topic.Compact()));
 }
 
-TEST_CASE("a log takes no record for a topic of a cluster", "[client]") {
-  const auto cluster = std::make_shared<NotingTopic>();
+TEST_CASE("a local log rejects records for a Kafka cluster's topic", "[client]") {
+  const auto cluster = std::make_shared<CountingTopic>();
   const auto topic = internal::HandleAccess::Make<Topic>(
       std::make_shared<internal::TopicState>("orders", cluster));
   Log log = *Log::Open({.memory = true});

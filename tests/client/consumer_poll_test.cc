@@ -11,7 +11,7 @@
 namespace eventlog {
 namespace {
 
-TEST_CASE("every partition gets its turn although the first is never empty", "[client]") {
+TEST_CASE("Poll reads partitions round-robin, even if the first always has records", "[client]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t", {.partitions = 3});
   for (int32_t partition = 0; partition < 3; ++partition) {
@@ -31,7 +31,7 @@ TEST_CASE("every partition gets its turn although the first is never empty", "[c
   CHECK(seen.size() == 3);
 }
 
-TEST_CASE("the records of one partition are next to each other in a poll", "[client]") {
+TEST_CASE("Poll returns the records of each partition contiguously", "[client]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t", {.partitions = 3});
   for (int32_t i = 0; i < 30; ++i) {
@@ -47,7 +47,7 @@ TEST_CASE("the records of one partition are next to each other in a poll", "[cli
   for (const TopicPartitionOffset& next : records.NextOffsets()) CHECK(next.offset == 10);
 }
 
-TEST_CASE("what a poll before held is gone after a poll that failed", "[client]") {
+TEST_CASE("a failed Poll clears the records of the previous Poll", "[client]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
@@ -61,7 +61,7 @@ TEST_CASE("what a poll before held is gone after a poll that failed", "[client]"
   CHECK_FALSE(records.caught_up());
 }
 
-TEST_CASE("a negative timeout is none", "[client]") {
+TEST_CASE("Poll with a negative timeout does not block", "[client]") {
   auto log = Log::Open({.memory = true});
   REQUIRE(log->OpenTopic("t").ok());
   auto consumer = log->NewConsumer({.topics = {"t"}});
@@ -71,7 +71,7 @@ TEST_CASE("a negative timeout is none", "[client]") {
   CHECK(records.caught_up());
 }
 
-TEST_CASE("a poll on a manual clock does what falls due meanwhile", "[client]") {
+TEST_CASE("Poll with a manual clock runs the maintenance tasks that become due", "[client]") {
   ManualClock clock;
   MemoryFileSystem memory;
   auto log = Log::Open({.directory = "log", .clock = &clock, .file_system = &memory});
@@ -87,7 +87,8 @@ TEST_CASE("a poll on a manual clock does what falls due meanwhile", "[client]") 
   CHECK(log->DescribeTopic("t")->partitions[0].bytes > 0);  // the batch was sealed in time
 }
 
-TEST_CASE("a poll that deletion overtakes twice is reset twice", "[client]") {
+TEST_CASE("Poll repeats the offset reset if more records are deleted while it is resetting",
+          "[client]") {
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   const LogOptions options = {.directory = "log", .background_thread = false, .file_system = &disk};
@@ -95,7 +96,7 @@ TEST_CASE("a poll that deletion overtakes twice is reset twice", "[client]") {
   auto topic = log->OpenTopic("t", {.segment_bytes = 64 << 10, .batch_bytes = 1024});
   for (int i = 0; i < 100; ++i) REQUIRE(topic->Append({.value = std::string(1000, 'v')}).ok());
   REQUIRE(log->Close().ok());
-  log = Log::Open(options);  // nothing of the segments is in memory
+  log = Log::Open(options);  // so that no segment data is cached
   topic = log->OpenTopic("t");
   auto consumer = log->NewConsumer({.topics = {"t"}});
   REQUIRE(topic->DeleteRecords(0, 10).ok());

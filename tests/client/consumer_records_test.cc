@@ -16,7 +16,7 @@ using internal::ConsumerRecordsAccess;
 using test::AddRecord;
 using test::AddSource;
 
-// Two batches of orders-0, one of orders-1, one of payments-1: 2 + 1, 1, 2 records.
+// Adds two batches of orders-0 (2 + 1 records), one of orders-1 (1) and one of payments-1 (2).
 void Fill(ConsumerRecords* records) {
   const auto* first = AddSource(records, "orders", 0, 1);
   AddRecord(records, first, 10, {.value = "a"});
@@ -35,7 +35,7 @@ std::string Values(absl::Span<const RecordView> records) {
   return values;
 }
 
-TEST_CASE("fresh records are empty and caught up with nothing", "[client]") {
+TEST_CASE("a new ConsumerRecords is empty and not caught up", "[client]") {
   ConsumerRecords records;
   CHECK(records.empty());
   CHECK(records.size() == 0);
@@ -45,7 +45,7 @@ TEST_CASE("fresh records are empty and caught up with nothing", "[client]") {
   CHECK_FALSE(records.caught_up());
 }
 
-TEST_CASE("records are split by partition not by batch", "[client]") {
+TEST_CASE("ConsumerRecords groups records by partition, not by batch", "[client]") {
   ConsumerRecords records;
   Fill(&records);
   REQUIRE(records.partitions().size() == 3);
@@ -57,7 +57,7 @@ TEST_CASE("records are split by partition not by batch", "[client]") {
   CHECK(records.caught_up());
 }
 
-TEST_CASE("the next offsets are one after the last record of each partition", "[client]") {
+TEST_CASE("NextOffsets returns the offset after the last record of each partition", "[client]") {
   ConsumerRecords records;
   Fill(&records);
   const std::vector<TopicPartitionOffset> expected = {
@@ -68,7 +68,7 @@ TEST_CASE("the next offsets are one after the last record of each partition", "[
   CHECK(records.NextOffsets() == expected);
 }
 
-TEST_CASE("views stay valid when their container is moved", "[client]") {
+TEST_CASE("record views stay valid when their ConsumerRecords is moved", "[client]") {
   ConsumerRecords first;
   Fill(&first);
   const RecordView view = first[2];
@@ -84,7 +84,7 @@ TEST_CASE("views stay valid when their container is moved", "[client]") {
   CHECK(third.caught_up());
 }
 
-TEST_CASE("records that were moved from are empty and can be filled again", "[client]") {
+TEST_CASE("a moved-from ConsumerRecords is empty and can be reused", "[client]") {
   ConsumerRecords first;
   Fill(&first);
   const ConsumerRecords second = std::move(first);
@@ -97,7 +97,8 @@ TEST_CASE("records that were moved from are empty and can be filled again", "[cl
   CHECK(second.size() == 6);
 }
 
-TEST_CASE("bytes live until their container is cleared or overwritten or gone", "[client]") {
+TEST_CASE("record bytes stay valid until ConsumerRecords is cleared, assigned or destroyed",
+          "[client]") {
   std::weak_ptr<const void> bytes;
   const auto fill = [&bytes](ConsumerRecords* records) {
     bytes = AddRecord(records, AddSource(records, "orders", 0), 0, {.value = "a"});
@@ -120,7 +121,7 @@ TEST_CASE("bytes live until their container is cleared or overwritten or gone", 
   CHECK(bytes.expired());
 }
 
-TEST_CASE("a source stays in place while others are added", "[client]") {
+TEST_CASE("a BatchSource keeps its address when more sources are added", "[client]") {
   internal::RecordPins pins;
   const auto* first = pins.AddSource({std::make_shared<const std::string>("orders"), 0, 0});
   for (int32_t i = 1; i < 1000; ++i) pins.AddSource({first->topic, i, 0});

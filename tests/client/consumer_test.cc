@@ -28,7 +28,7 @@ struct Member {
   ConsumerRecords records;
 };
 
-TEST_CASE("a commit names the positions and their epochs", "[client]") {
+TEST_CASE("Commit stores the consumer's positions and their leader epochs", "[client]") {
   Member member;
   REQUIRE(member.consumer.Commit().ok());
   const auto committed = member.consumer.Committed();
@@ -39,7 +39,7 @@ TEST_CASE("a commit names the positions and their epochs", "[client]") {
   CHECK(member.consumer.GroupMetadata().group == "g");
 }
 
-TEST_CASE("a commit of one record covers its partition up to it", "[client]") {
+TEST_CASE("committing a record commits the next offset of its partition only", "[client]") {
   Member member;
   REQUIRE(member.consumer.Commit(member.records[1]).ok());
   const auto committed = member.consumer.Committed();
@@ -48,18 +48,18 @@ TEST_CASE("a commit of one record covers its partition up to it", "[client]") {
   CHECK(committed->front().offset == member.records[1].offset() + 1);
 }
 
-TEST_CASE("a list of offsets is committed with the words of the committer", "[client]") {
+TEST_CASE("Commit stores explicit offsets with their metadata, atomically", "[client]") {
   Member member;
   const std::vector<TopicPartitionOffset> offsets = {{"t", 0, 3, 0, "three"},
                                                      {"t", 1, 4, 0, "four"}};
   REQUIRE(member.consumer.Commit(offsets).ok());
   CHECK(*member.consumer.Committed() == offsets);
-  // All or nothing.
+  // One invalid offset fails the whole commit.
   CHECK_FALSE(member.consumer.Commit({{"t", 0, 5, 0, ""}, {"t", 9, 5, 0, ""}}).ok());
   CHECK(*member.consumer.Committed() == offsets);
 }
 
-TEST_CASE("a consumer that moved goes on where it stood", "[client]") {
+TEST_CASE("a moved Consumer keeps its positions", "[client]") {
   Member member;
   Consumer moved = std::move(member.consumer);
   CHECK(*moved.Position({"t", 0}) == 5);
@@ -67,7 +67,7 @@ TEST_CASE("a consumer that moved goes on where it stood", "[client]") {
   CHECK(member.consumer.Commit().ok());
 }
 
-TEST_CASE("moving onto a consumer closes it", "[client]") {
+TEST_CASE("move-assigning to a Consumer closes the old consumer", "[client]") {
   Member member;
   member.consumer = Consumer();
   CHECK(member.log.NewConsumer({.group = "g", .topics = {"t"}}).ok());
@@ -76,7 +76,7 @@ TEST_CASE("moving onto a consumer closes it", "[client]") {
   CHECK(member.records.empty());
 }
 
-// Of the compacted offsets the first 500 have no record left, and of the others one in a hundred.
+// A compacted topic that keeps no records below offset 500, and every 100th compacted record above.
 struct Compacted {
   Compacted() {
     Open();
@@ -100,12 +100,12 @@ struct Compacted {
   }
   static constexpr int64_t kRecords = 2000;
   MemoryFileSystem disk;
-  int64_t end = 0;  // of the compacted offsets
+  int64_t end = 0;  // end of the compacted range
   Log log;
   Topic topic;
 };
 
-TEST_CASE("a consumer passes over offsets that compaction has emptied", "[client]") {
+TEST_CASE("a consumer skips the offset gaps left by compaction", "[client]") {
   Compacted compacted;
   REQUIRE(compacted.end > 1000);
   const TopicPartition place = {"t", 0};
@@ -122,7 +122,7 @@ TEST_CASE("a consumer passes over offsets that compaction has emptied", "[client
   }
   CHECK(offsets == expected);
   CHECK(consumer.Position(place).value() == Compacted::kRecords);
-  // An offset without a record is a position as any other.
+  // An offset without a record is still a valid position.
   REQUIRE(consumer.Seek(OffsetSpec::At(701)).ok());
   REQUIRE(consumer.Commit().ok());
   REQUIRE(consumer.Seek(OffsetSpec::Committed()).ok());

@@ -12,7 +12,7 @@ namespace eventlog::internal {
 namespace {
 
 struct Fetched {
-  // What others have read so many times before is decoded once for all.
+  // Reads the records `read_before` times first, so that their decoded views are cached and shared.
   explicit Fetched(int records, int read_before = 0) {
     log = *Log::Open({.memory = true});
     topic = *log.OpenTopic("t", {.batch_bytes = 1024});
@@ -29,7 +29,7 @@ struct Fetched {
     }
     fetcher = std::make_unique<PartitionFetcher>(HandleAccess::State(topic), 0);
   }
-  // The offsets of one fetch.
+  // Fetches once and returns the offsets.
   std::vector<int64_t> Fetch(std::size_t max_records, int64_t fetch_bytes = 1 << 20,
                              const std::function<bool(const RecordView&)>* filter = nullptr) {
     ConsumerRecords records;
@@ -55,7 +55,7 @@ struct Fetched {
   std::unique_ptr<PartitionFetcher> fetcher;
 };
 
-TEST_CASE("fetches hand out everything once and stop at the end", "[client]") {
+TEST_CASE("Fetch delivers every record once and stops at the end", "[client]") {
   Fetched fetched(100, GENERATE(0, 3));
   const std::size_t most = GENERATE(1u, 7u, 100u, 1000u);
   fetched.fetcher->SetPosition(0);
@@ -74,7 +74,7 @@ TEST_CASE("fetches hand out everything once and stop at the end", "[client]") {
   CHECK(fetched.Fetch(most) == std::vector<int64_t>{100});
 }
 
-TEST_CASE("a fetch begins exactly at its position whatever batch that is in", "[client]") {
+TEST_CASE("Fetch starts exactly at the position, also in the middle of a batch", "[client]") {
   Fetched fetched(60, GENERATE(0, 3));
   for (int64_t offset = 59; offset >= 0; --offset) {
     fetched.fetcher->SetPosition(offset);
@@ -84,7 +84,7 @@ TEST_CASE("a fetch begins exactly at its position whatever batch that is in", "[
   }
 }
 
-TEST_CASE("a position beyond the end is a log that was cut", "[client]") {
+TEST_CASE("Fetch fails with kLogTruncated if the position is beyond the log end", "[client]") {
   Fetched fetched(5);
   fetched.fetcher->SetPosition(9);
   ConsumerRecords records;
@@ -95,7 +95,8 @@ TEST_CASE("a position beyond the end is a log that was cut", "[client]") {
   CHECK(fetched.fetcher->position() == 9);
 }
 
-TEST_CASE("a fetch moves over what the filter refuses and keeps nothing of it", "[client]") {
+TEST_CASE("Fetch skips records that the filter rejects and keeps no reference to their batches",
+          "[client]") {
   Fetched fetched(100, GENERATE(0, 3));
   const std::function<bool(const RecordView&)> every_tenth = [](const RecordView& record) {
     return record.offset() % 10 == 9;
@@ -117,7 +118,7 @@ TEST_CASE("a fetch moves over what the filter refuses and keeps nothing of it", 
   CHECK(pins->empty());
 }
 
-TEST_CASE("a filter may not wait for its own call to end", "[client]") {
+TEST_CASE("Log::Close inside a consumer filter fails with kInCallback", "[client]") {
   Fetched fetched(1);
   absl::Status closed;
   const std::function<bool(const RecordView&)> closing = [&](const RecordView&) {
@@ -129,7 +130,8 @@ TEST_CASE("a filter may not wait for its own call to end", "[client]") {
   CHECK(ReasonOf(closed) == ErrorReason::kInCallback);
 }
 
-TEST_CASE("a fetch reads once however little it hands out", "[client]") {
+TEST_CASE("Fetch returns after one partition read even if the filter rejects all its records",
+          "[client]") {
   Fetched fetched(100);
   const std::function<bool(const RecordView&)> none = [](const RecordView&) { return false; };
   fetched.fetcher->SetPosition(0);
@@ -138,7 +140,7 @@ TEST_CASE("a fetch reads once however little it hands out", "[client]") {
   CHECK(*fetched.fetcher->position() < 50);
 }
 
-TEST_CASE("a fetch ends where it is told to", "[client]") {
+TEST_CASE("Fetch stops at the offset set by SetUntil", "[client]") {
   Fetched fetched(60, GENERATE(0, 3));
   const int64_t until = GENERATE(0, 1, 7, 30, 59, 60);
   fetched.fetcher->SetUntil(until);
@@ -152,38 +154,39 @@ TEST_CASE("a fetch ends where it is told to", "[client]") {
   CHECK(expected == until);
   CHECK(fetched.fetcher->position() == until);
   CHECK(fetched.Fetch(4).empty());
-  CHECK_FALSE(fetched.fetcher->has_news());
-  fetched.fetcher->SetPosition(60);  // beyond
+  CHECK_FALSE(fetched.fetcher->has_updates());
+  fetched.fetcher->SetPosition(60);  // at or beyond `until`
   CHECK(fetched.fetcher->caught_up());
   CHECK(fetched.Fetch(4).empty());
 }
 
-TEST_CASE("there is news when a fetch would do something", "[client]") {
+TEST_CASE("has_updates is true exactly when Fetch would return records, move its position or fail",
+          "[client]") {
   Fetched fetched(5);
   PartitionFetcher* const fetcher = fetched.fetcher.get();
-  CHECK(fetcher->has_news());  // the position is to be found
+  CHECK(fetcher->has_updates());  // the position is not resolved yet
   fetcher->SetPosition(4);
-  CHECK(fetcher->has_news());
+  CHECK(fetcher->has_updates());
   fetcher->SetPosition(5);
-  CHECK_FALSE(fetcher->has_news());
+  CHECK_FALSE(fetcher->has_updates());
   REQUIRE(fetched.topic.Append({.value = "5."}).ok());
-  CHECK(fetcher->has_news());
-  fetcher->SetPosition(7);  // the log was cut
-  CHECK(fetcher->has_news());
+  CHECK(fetcher->has_updates());
+  fetcher->SetPosition(7);  // as after a truncation
+  CHECK(fetcher->has_updates());
   fetcher->SetPosition(6);
-  CHECK_FALSE(fetcher->has_news());
+  CHECK_FALSE(fetcher->has_updates());
   REQUIRE(fetched.log.DeleteTopic("t").ok());
-  CHECK(fetcher->has_news());
+  CHECK(fetcher->has_updates());
 }
 
-TEST_CASE("a position is checked when the epoch has changed", "[client]") {
+TEST_CASE("Fetch checks for truncation when the leader epoch has changed", "[client]") {
   Fetched fetched(10);
   PartitionFetcher* const fetcher = fetched.fetcher.get();
   fetcher->SetPosition(0);
   const std::size_t in_hand = fetched.Fetch(4).size();
   const auto position = static_cast<int64_t>(in_hand);
   REQUIRE(in_hand == 4);
-  // A recovery that kept nothing from offset 2 on, and forgot what was before.
+  // Simulate a recovery that truncates at offset 2 and deletes the earlier records.
   const int32_t epoch = fetcher->position_epoch();
   fetcher->partition()->Adopt({{}, 2, 2}, epoch + 1);
   const int added = GENERATE(0, 2, 5);
@@ -193,7 +196,7 @@ TEST_CASE("a position is checked when the epoch has changed", "[client]") {
                          .timestamp = absl::FromUnixMillis(1000 + i)})
                 .ok());
   }
-  CHECK(fetcher->has_news());
+  CHECK(fetcher->has_updates());
   for (int times = 0; times < 2; ++times) {
     ConsumerRecords records;
     const absl::Status cut = fetcher
@@ -205,7 +208,7 @@ TEST_CASE("a position is checked when the epoch has changed", "[client]") {
     CHECK(fetcher->position() == position);
     CHECK(fetcher->position_epoch() == epoch);
   }
-  if (position <= 2 + added) {  // whoever insists on the offset has it
+  if (position <= 2 + added) {  // an explicit seek to the same offset clears the error
     fetcher->SetPosition(position);
     CHECK(fetched.Fetch(10).size() == static_cast<std::size_t>(2 + added - position));
   }
@@ -213,12 +216,12 @@ TEST_CASE("a position is checked when the epoch has changed", "[client]") {
   CHECK(fetched.Fetch(10).size() == static_cast<std::size_t>(added));
 }
 
-TEST_CASE("what a fetcher has in hand of before a cut is not handed out", "[client]") {
+TEST_CASE("Fetch discards batches that it buffered before a truncation", "[client]") {
   Fetched fetched(10);
   PartitionFetcher* const fetcher = fetched.fetcher.get();
   fetcher->SetPosition(0);
   REQUIRE(fetched.Fetch(4).size() == 4);
-  // A recovery that cut just where the fetcher stands.
+  // Simulate a recovery that truncates exactly at the fetcher's position.
   fetcher->partition()->Adopt({{}, 4, 4}, fetcher->position_epoch() + 1);
   REQUIRE(fetched.topic.Append({.value = "4.new", .timestamp = absl::FromUnixMillis(1004)}).ok());
   CHECK(fetched.Fetch(10) == std::vector<int64_t>{4});

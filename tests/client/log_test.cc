@@ -15,7 +15,7 @@
 namespace eventlog {
 namespace {
 
-// Holds every sync of the journal up while `slow` is set.
+// Blocks every journal fsync while `slow` is set.
 struct SlowDisk {
   explicit SlowDisk(FileSystem* base = nullptr) : files(base == nullptr ? &memory : base) {
     files.Intercept([this](const FaultFileSystem::Call& call) {
@@ -28,7 +28,7 @@ struct SlowDisk {
       return absl::OkStatus();
     });
   }
-  // Until somebody is in such a sync.
+  // Waits until a thread is blocked in a journal fsync.
   void AwaitSync() const {
     while (!holding) std::this_thread::yield();
   }
@@ -38,8 +38,8 @@ struct SlowDisk {
   FaultFileSystem files;
 };
 
-// Who appends at once, without going through the gate, meets it all the same.
-TEST_CASE("nothing is appended to a log whose close has begun", "[client]") {
+// This includes the fast append path, which does not enter the gate.
+TEST_CASE("appends fail once Close has started", "[client]") {
   const test::TempDir temp;
   SlowDisk disk(FileSystem::Posix());
   auto log = Log::Open({.directory = temp / "log", .file_system = &disk.files});
@@ -62,7 +62,7 @@ TEST_CASE("nothing is appended to a log whose close has begun", "[client]") {
   CHECK(appended.ok());
   CHECK(ReasonOf(closed) == ErrorReason::kTimedOut);
   CHECK(ReasonOf(late) == ErrorReason::kClosed);
-  REQUIRE(partition->TryAppend({&record, 1}, &now) == 2);  // as one that looked before the close
+  REQUIRE(partition->TryAppend({&record, 1}, &now) == 2);  // as if it had checked the gate earlier
   CHECK(log->Close().ok());
   CHECK(partition->TryAppend({&record, 1}, &now) == -1);
   auto again = Log::Open({.directory = temp / "log"});
@@ -70,7 +70,7 @@ TEST_CASE("nothing is appended to a log whose close has begun", "[client]") {
   CHECK(again->OpenTopic("quick")->GetWatermarks(0)->high_watermark == 3);
 }
 
-TEST_CASE("nothing is appended to a log in memory that is closed", "[client]") {
+TEST_CASE("TryAppend fails on a closed memory log", "[client]") {
   auto log = Log::Open({.memory = true});
   REQUIRE(log.ok());
   const auto topic = log->OpenTopic("t");
@@ -83,7 +83,7 @@ TEST_CASE("nothing is appended to a log in memory that is closed", "[client]") {
   CHECK(partition->TryAppend({&record, 1}, &now) == -1);
 }
 
-TEST_CASE("a close that ran out of time lets nobody in and is finished by the next", "[client]") {
+TEST_CASE("after Close times out, calls are rejected and a second Close completes", "[client]") {
   SlowDisk disk;
   auto log = Log::Open({.directory = "log", .file_system = &disk.files});
   REQUIRE(log.ok());
@@ -110,7 +110,7 @@ TEST_CASE("a close that ran out of time lets nobody in and is finished by the ne
   CHECK(again->OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
 }
 
-TEST_CASE("moving onto a log closes it", "[client]") {
+TEST_CASE("move-assigning to a Log closes the old log", "[client]") {
   MemoryFileSystem files;
   auto log = Log::Open({.directory = "log", .file_system = &files});
   REQUIRE(log.ok());
@@ -120,7 +120,8 @@ TEST_CASE("moving onto a log closes it", "[client]") {
   CHECK(Log::Open({.directory = "log", .file_system = &files}).ok());
 }
 
-TEST_CASE("a log that lost its last handle gives its directory back", "[client]") {
+TEST_CASE("destroying a Log unlocks its directory while Topic and Consumer handles remain",
+          "[client]") {
   MemoryFileSystem files;
   Topic topic;
   Consumer consumer;

@@ -20,7 +20,7 @@ void AppendMany(Log* log, const std::string& topic, int32_t partition, int count
   }
 }
 
-// How many samples there are of a metric.
+// Returns the number of samples of a metric.
 std::size_t CountOf(const Samples& samples, const std::string& metric) {
   return static_cast<std::size_t>(
       std::count_if(samples.begin(), samples.end(),
@@ -29,7 +29,7 @@ std::size_t CountOf(const Samples& samples, const std::string& metric) {
 
 }  // namespace
 
-TEST_CASE("metrics say what was appended, read and deleted", "[client]") {
+TEST_CASE("metrics report appended records, deleted records and group lag", "[client]") {
   const World world = AnyWorld();
   INFO(NameOf(world));
   Place place(world);
@@ -53,7 +53,7 @@ TEST_CASE("metrics say what was appended, read and deleted", "[client]") {
   CHECK(samples.at(R"(eventlog_group_lag_records{group="billing",topic="orders",partition="2"})") ==
         0);
   CHECK(samples.at("eventlog_poisoned") == 0);
-  // Nothing of the partition without records, nor of __consumer_offsets.
+  // There are no samples for the empty partition or for __consumer_offsets.
   CHECK(CountOf(samples, "eventlog_records_appended_total") == 2);
   CHECK(CountOf(samples, "eventlog_group_lag_records") == 2);
 
@@ -62,7 +62,7 @@ TEST_CASE("metrics say what was appended, read and deleted", "[client]") {
   CHECK(PrometheusText(Log()).empty());
 }
 
-TEST_CASE("metrics say how many jobs are left", "[client]") {
+TEST_CASE("metrics report the unfinished jobs of a work queue", "[client]") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.CreateTopic("jobs", {.partitions = 2}).ok());
   AppendMany(&log, "jobs", 0, 5);
@@ -75,14 +75,14 @@ TEST_CASE("metrics say how many jobs are left", "[client]") {
     REQUIRE(worker.Accept(records[1]).ok());
     records = {};
   }
-  AppendMany(&log, "jobs", 1, 6);  // where the group has done nothing yet
+  AppendMany(&log, "jobs", 1, 6);  // the group has no progress in this partition yet
   const Samples samples = SamplesOf(log);
   const std::string lag = R"(eventlog_group_lag_records{group="workers",topic="jobs",partition=")";
   CHECK(samples.at(lag + "0\"}") == 4);
   CHECK(samples.at(lag + "1\"}") == 6);
 }
 
-TEST_CASE("the name of a group cannot spoil the metrics", "[client]") {
+TEST_CASE("group names are escaped in metric labels", "[client]") {
   Log log = OpenLog({.memory = true});
   AppendMany(&log, "t", 0, 3);
   const std::vector<std::string> names = {"say \"hi\"\n\\", "\xc3\xa4\xff\xc3", "}} 1"};
@@ -99,7 +99,7 @@ TEST_CASE("the name of a group cannot spoil the metrics", "[client]") {
   CHECK(lag_of(names[2]) == 1);
 }
 
-TEST_CASE("each sync for which an append waits is in the metrics", "[client]") {
+TEST_CASE("the sync histogram counts every fsync that an append waits for", "[client]") {
   const TempDir directory;
   Log log = OpenLog({.directory = directory / "log", .background_thread = false});
   const Topic topic = *log.OpenTopic("t");
@@ -118,14 +118,14 @@ TEST_CASE("each sync for which an append waits is in the metrics", "[client]") {
   const double before = count();
   AppendMany(&log, "t", 0, 20);
   CHECK(count() == before + 20);
-  // This goes directly to its segment.
+  // A bulk write, which goes directly to its segment.
   REQUIRE(topic.Append({.value = std::string(std::size_t{512} << 10, 'x')}).ok());
   CHECK(count() == before + 21);
   REQUIRE(log.OpenTopic("p", {.durability = Durability::kProcess})->Append({.value = "v"}).ok());
   CHECK(count() == before + 21);
 }
 
-TEST_CASE("metrics tell that the log takes no appends", "[client]") {
+TEST_CASE("metrics report a poisoned log, also during Reopen", "[client]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog({.directory = "log", .file_system = &files});
@@ -137,18 +137,18 @@ TEST_CASE("metrics tell that the log takes no appends", "[client]") {
   CHECK(samples.at("eventlog_poisoned") == 1);
   CHECK(samples.at(R"(eventlog_records_appended_total{topic="t",partition="0"})") == 1);
 
-  std::string meanwhile;
+  std::string during_reopen;
   files.Intercept([&](const FaultFileSystem::Call& /*call*/) {
-    if (meanwhile.empty()) meanwhile = PrometheusText(log);
+    if (during_reopen.empty()) during_reopen = PrometheusText(log);
     return absl::OkStatus();
   });
   REQUIRE(log.Reopen().ok());
   files.Heal();
-  CHECK(PrometheusReader::Read(meanwhile) == Samples{{"eventlog_poisoned", 1}});
+  CHECK(PrometheusReader::Read(during_reopen) == Samples{{"eventlog_poisoned", 1}});
   CHECK(SamplesOf(log).at("eventlog_poisoned") == 0);
 }
 
-TEST_CASE("partitions without records take no place in the metrics", "[client]") {
+TEST_CASE("empty partitions are omitted from the metrics", "[client]") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.CreateTopic("t", {.partitions = 10'000}).ok());
   AppendMany(&log, "t", 9'999, 1);
@@ -158,7 +158,7 @@ TEST_CASE("partitions without records take no place in the metrics", "[client]")
   CHECK(samples.size() < 50);
 }
 
-TEST_CASE("a log with thousands of partitions has its metrics in sums", "[client]") {
+TEST_CASE("metrics are aggregated when a log has thousands of partitions", "[client]") {
   Log log = OpenLog({.memory = true});
   const std::string metric = "eventlog_records_appended_total";
   const Topic wide = *log.CreateTopic("wide", {.partitions = 1'999});

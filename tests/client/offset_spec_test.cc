@@ -12,7 +12,7 @@ using Kind = OffsetSpecAccess::Kind;
 Kind KindOf(const OffsetSpec& spec) { return OffsetSpecAccess::kind(spec); }
 int64_t ValueOf(const OffsetSpec& spec) { return OffsetSpecAccess::value(spec); }
 
-TEST_CASE("each place says what it is", "[client]") {
+TEST_CASE("each OffsetSpec factory sets its kind and value", "[client]") {
   CHECK(KindOf(OffsetSpec()) == Kind::kEarliest);
   CHECK(KindOf(OffsetSpec::Earliest()) == Kind::kEarliest);
   CHECK(KindOf(OffsetSpec::Latest()) == Kind::kLatest);
@@ -22,14 +22,13 @@ TEST_CASE("each place says what it is", "[client]") {
   CHECK(ValueOf(OffsetSpec::At(-1)) == -1);
 }
 
-TEST_CASE("a negative count of last records is none", "[client]") {
+TEST_CASE("OffsetSpec::Last treats a negative count as zero", "[client]") {
   CHECK(KindOf(OffsetSpec::Last(3)) == Kind::kLast);
   CHECK(ValueOf(OffsetSpec::Last(3)) == 3);
   CHECK(ValueOf(OffsetSpec::Last(-3)) == 0);
 }
 
-TEST_CASE("a time between two milliseconds is rounded down, like the timestamp of a record",
-          "[client]") {
+TEST_CASE("ForTimestamp rounds down to milliseconds, like a record timestamp", "[client]") {
   const auto value = [](absl::Time time) { return ValueOf(OffsetSpec::ForTimestamp(time)); };
   CHECK(KindOf(OffsetSpec::ForTimestamp(absl::UnixEpoch())) == Kind::kForTimestamp);
   CHECK(value(absl::FromUnixMillis(1700000000123)) == 1700000000123);
@@ -38,7 +37,7 @@ TEST_CASE("a time between two milliseconds is rounded down, like the timestamp o
   CHECK(value(absl::FromUnixMillis(-7) + absl::Microseconds(1)) == -7);
 }
 
-TEST_CASE("the infinite times are the ends of the range", "[client]") {
+TEST_CASE("ForTimestamp maps infinite times to the limits of int64", "[client]") {
   CHECK(ValueOf(OffsetSpec::ForTimestamp(absl::InfiniteFuture())) == INT64_MAX);
   CHECK(ValueOf(OffsetSpec::ForTimestamp(absl::InfinitePast())) <= INT64_MIN + 1);
 }

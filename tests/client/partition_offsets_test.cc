@@ -26,11 +26,11 @@ struct OneTopic {
   PartitionOffsets offsets{HandleAccess::State(topic), 0};
 };
 
-// Offsets 0 to 4 under one epoch, 5 to 9 under the next, 10 to 14 under the one after that.
+// A topic with offsets 0 to 4, 5 to 9 and 10 to 14 in three consecutive leader epochs.
 struct ThreeEpochs {
   ThreeEpochs() {
     for (int epoch = 0; epoch < 3; ++epoch) {
-      log = Log();  // closed before it is opened again
+      log = Log();  // close it before reopening
       log = *Log::Open({.directory = "log", .file_system = &file_system});
       topic = *log.OpenTopic("t");
       for (int i = 0; i < 5; ++i) REQUIRE(topic.Append({.value = "v"}).ok());
@@ -43,7 +43,8 @@ struct ThreeEpochs {
   int32_t epochs[3] = {};
 };
 
-TEST_CASE("what was read under an epoch is there or the cut is named", "[client]") {
+TEST_CASE("CheckNotTruncated accepts valid positions and reports the truncation offset",
+          "[client]") {
   ThreeEpochs three;
   const auto [first, second, third] = three.epochs;
   REQUIRE(first < second);
@@ -62,14 +63,14 @@ TEST_CASE("what was read under an epoch is there or the cut is named", "[client]
   };
   CHECK(cut_at(6, first) == 5);
   CHECK(cut_at(15, first) == 5);
-  CHECK(cut_at(99, first) == 5);  // beyond the end, and what is there now came later
+  CHECK(cut_at(99, first) == 5);  // beyond the end, and the later records have newer epochs
   CHECK(cut_at(13, second) == 10);
   CHECK(cut_at(16, third) == 15);
   CHECK(cut_at(16, -1) == 15);
   CHECK(cut_at(4, first - 1) == 0);
 }
 
-TEST_CASE("places are looked up within the log", "[client]") {
+TEST_CASE("Resolve maps each OffsetSpec to an offset within the partition", "[client]") {
   OneTopic one(10);
   const auto resolve = [&](OffsetSpec spec) { return *one.offsets.Resolve(spec); };
   CHECK(resolve(OffsetSpec::Earliest()) == 0);
@@ -81,7 +82,8 @@ TEST_CASE("places are looked up within the log", "[client]") {
   CHECK(ActualOffset(one.offsets.Resolve(OffsetSpec::At(-1)).status()) == 0);
 }
 
-TEST_CASE("an offset is told with the epoch of the record before it", "[client]") {
+TEST_CASE("WithEpoch pairs an offset with the leader epoch of the record before that offset",
+          "[client]") {
   ThreeEpochs three;
   const PartitionOffsets offsets(HandleAccess::State(three.topic), 0);
   const auto with_epoch = [&](int64_t offset) { return *offsets.WithEpoch(offset); };

@@ -32,7 +32,7 @@ struct ProducerFixture {
     state = HandleAccess::State(producer).get();
   }
 
-  std::vector<int> told;
+  std::vector<int> reported;
   ManualClock clock;
   Log log;
   Topic topic;
@@ -40,7 +40,7 @@ struct ProducerFixture {
   internal::ProducerState* state = nullptr;
 };
 
-TEST_CASE("everything that is wrong with the options of a producer is named", "[client]") {
+TEST_CASE("the error for invalid producer options lists every invalid option", "[client]") {
   auto log = Log::Open({.memory = true});
   const absl::Status both =
       log->NewProducer({.buffer_bytes = 1023, .max_block = absl::Milliseconds(-1)}).status();
@@ -53,7 +53,7 @@ TEST_CASE("everything that is wrong with the options of a producer is named", "[
   CHECK(log->NewProducer({.buffer_bytes = int64_t{1} << 30}).ok());
 }
 
-TEST_CASE("a record counts in the buffer until it is told about", "[client]") {
+TEST_CASE("a record occupies the producer's buffer until its result is reported", "[client]") {
   // Two records of about 400 bytes fit, three do not.
   ProducerFixture fixture({.buffer_bytes = 1100, .max_block = absl::ZeroDuration()});
   const std::string value(300, 'x');
@@ -67,7 +67,7 @@ TEST_CASE("a record counts in the buffer until it is told about", "[client]") {
   CHECK(fixture.producer.Send(fixture.topic, {.value = value}).ok());
 }
 
-TEST_CASE("a record that is refused leaves its space", "[client]") {
+TEST_CASE("a rejected record does not occupy the producer's buffer", "[client]") {
   ProducerFixture fixture({.buffer_bytes = 1100, .max_block = absl::ZeroDuration()});
   const std::string value(800, 'x');
   for (int i = 0; i < 5; ++i) {
@@ -83,27 +83,27 @@ TEST_CASE("a record that is refused leaves its space", "[client]") {
   CHECK(fixture.producer.Send(fixture.topic, {.value = value}).ok());
 }
 
-TEST_CASE("results that come inside a callback are told after it", "[client]") {
+TEST_CASE("results that arrive during a callback are reported after it returns", "[client]") {
   ProducerFixture fixture;
   REQUIRE(fixture.producer
               .Send(fixture.topic, {.value = "1"},
                     [&](const absl::StatusOr<RecordMetadata>&) {
-                      fixture.told.push_back(1);
+                      fixture.reported.push_back(1);
                       REQUIRE(fixture.producer
                                   .Send(fixture.topic, {.value = "2"},
                                         [&](const absl::StatusOr<RecordMetadata>&) {
-                                          fixture.told.push_back(2);
+                                          fixture.reported.push_back(2);
                                         })
                                   .ok());
                       fixture.state->engine()->RunSends();  // as a poll on a manual clock does
-                      fixture.told.push_back(10);
+                      fixture.reported.push_back(10);
                     })
               .ok());
   REQUIRE(fixture.producer.Flush().ok());
-  CHECK(fixture.told == std::vector<int>{1, 10, 2});
+  CHECK(fixture.reported == std::vector<int>{1, 10, 2});
 }
 
-TEST_CASE("a callback and what it holds end inside its scope", "[client]") {
+TEST_CASE("a send callback is run and destroyed inside a CallbackScope", "[client]") {
   struct Witness {
     explicit Witness(bool* in_scope) : in_scope_(in_scope) {}
     ~Witness() { *in_scope_ = internal::CallbackScope::Active(); }
@@ -124,26 +124,27 @@ TEST_CASE("a callback and what it holds end inside its scope", "[client]") {
   CHECK(destroyed_in_scope);
 }
 
-TEST_CASE("a producer that is abandoned tells what it had accepted and goes", "[client]") {
+TEST_CASE("a producer destroyed inside a callback is freed only after its pending callbacks run",
+          "[client]") {
   ProducerFixture fixture;
   std::weak_ptr<internal::ProducerState> weak = HandleAccess::State(fixture.producer);
-  int told = 0;
+  int reported = 0;
   REQUIRE(fixture.producer
               .Send(fixture.topic, {.value = "v"},
-                    [&](const absl::StatusOr<RecordMetadata>&) { ++told; })
+                    [&](const absl::StatusOr<RecordMetadata>&) { ++reported; })
               .ok());
   {
     const internal::CallbackScope scope;
     fixture.producer = Producer();
   }
-  CHECK(told == 0);
+  CHECK(reported == 0);
   CHECK_FALSE(weak.expired());
   REQUIRE(fixture.log.RunMaintenance().ok());
-  CHECK(told == 1);
+  CHECK(reported == 1);
   CHECK(weak.expired());
 }
 
-// A log on disk whose next sync of the journal begins, and ends when it is let go.
+// A log on disk whose journal fsyncs block until `let_go` is set.
 struct SlowSyncFixture {
   SlowSyncFixture(Clock* clock, const TopicOptions& topic_options) {
     LogOptions options;
@@ -171,7 +172,7 @@ struct SlowSyncFixture {
   std::atomic<bool> full{false};
   std::atomic<bool> syncing{false};
   std::atomic<bool> let_go{false};
-  std::atomic<int> told{0};
+  std::atomic<int> reported{0};
   MemoryFileSystem memory;
   FaultFileSystem files{&memory};
   Log log;
@@ -179,9 +180,10 @@ struct SlowSyncFixture {
   Producer producer;
 };
 
-TEST_CASE("what is sent while another thread waits for space does not linger", "[client]") {
+TEST_CASE("a producer ignores linger while another thread is waiting for buffer space",
+          "[client]") {
   SlowSyncFixture fixture(Clock::System(), {.linger = absl::Hours(1)});
-  const auto note = [&](const absl::StatusOr<RecordMetadata>&) { ++fixture.told; };
+  const auto note = [&](const absl::StatusOr<RecordMetadata>&) { ++fixture.reported; };
   Producer small = *fixture.log.NewProducer({.buffer_bytes = 1024});
   const std::string most(700, 'x');
   REQUIRE(small.Send(fixture.topic, {.value = most}, note).ok());
@@ -192,18 +194,19 @@ TEST_CASE("what is sent while another thread waits for space does not linger", "
   fixture.let_go = true;
   other.join();
   CHECK(waited.ok());
-  for (int i = 0; i < 5000 && fixture.told < 2; ++i) {
+  for (int i = 0; i < 5000 && fixture.reported < 2; ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
-  CHECK(fixture.told == 2);
+  CHECK(fixture.reported == 2);
 }
 
-TEST_CASE("a flush without background thread sends what a drop has uncovered", "[client]") {
+TEST_CASE("Flush without a background thread reports a stored record and a later rejected one",
+          "[client]") {
   ManualClock clock;
   SlowSyncFixture fixture(&clock, {});
-  std::vector<ErrorReason> told;
+  std::vector<ErrorReason> reported;
   const auto note = [&](const absl::StatusOr<RecordMetadata>& at) {
-    told.push_back(ReasonOf(at.status()));
+    reported.push_back(ReasonOf(at.status()));
   };
   REQUIRE(fixture.producer.Send(fixture.topic, {.value = "first"}, note).ok());
   std::thread other([&] { static_cast<void>(fixture.topic.Append({.value = "leads"})); });
@@ -219,7 +222,7 @@ TEST_CASE("a flush without background thread sends what a drop has uncovered", "
   other.join();
   later.join();
   CHECK(flushed.ok());
-  CHECK(told == std::vector<ErrorReason>{ErrorReason::kNone, ErrorReason::kDiskFull});
+  CHECK(reported == std::vector<ErrorReason>{ErrorReason::kNone, ErrorReason::kDiskFull});
 }
 
 }  // namespace

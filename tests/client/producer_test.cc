@@ -11,7 +11,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("a producer without a log is closed", "[client]") {
+TEST_CASE("a default-constructed Producer fails with kClosed", "[client]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t");
   Producer producer;
@@ -20,27 +20,28 @@ TEST_CASE("a producer without a log is closed", "[client]") {
   CHECK(producer.Close().ok());
 }
 
-TEST_CASE("a producer that is moved takes its records along", "[client]") {
+TEST_CASE("a moved Producer keeps its pending records", "[client]") {
   auto log = Log::Open({.memory = true, .background_thread = false});
   auto topic = log->OpenTopic("t");
-  std::vector<int> told;
+  std::vector<int> reported;
   const auto note = [&](int number) {
-    return [&told, number](const absl::StatusOr<RecordMetadata>&) { told.push_back(number); };
+    return
+        [&reported, number](const absl::StatusOr<RecordMetadata>&) { reported.push_back(number); };
   };
   Producer first = *log->NewProducer();
   Producer second = *log->NewProducer();
   REQUIRE(first.Send(*topic, {.value = "v"}, note(1)).ok());
   REQUIRE(second.Send(*topic, {.value = "v"}, note(2)).ok());
   Producer moved(std::move(first));
-  CHECK(told.empty());
-  moved = std::move(second);  // the one that is overwritten closes, and all that is due is told
-  CHECK(told == std::vector<int>{1, 2});
+  CHECK(reported.empty());
+  moved = std::move(second);  // closes the overwritten producer, which completes all due records
+  CHECK(reported == std::vector<int>{1, 2});
   REQUIRE(moved.Send(*topic, {.value = "v"}, note(3)).ok());
   REQUIRE(moved.Close().ok());
-  CHECK(told.back() == 3);
+  CHECK(reported.back() == 3);
 }
 
-TEST_CASE("what is sent without a callback is told by the next flush once", "[client]") {
+TEST_CASE("Flush and Close complete records that were sent without a callback", "[client]") {
   auto log = Log::Open({.memory = true, .background_thread = false});
   auto topic = log->OpenTopic("t", {.linger = absl::Hours(1)});
   auto producer = log->NewProducer();
@@ -54,45 +55,47 @@ TEST_CASE("what is sent without a callback is told by the next flush once", "[cl
   CHECK(producer->Close().ok());
 }
 
-TEST_CASE("a forked child sends nothing and runs no callback", "[client]") {
+TEST_CASE("a producer in a forked child sends nothing and runs no callbacks", "[client]") {
   auto log = Log::Open({.memory = true, .background_thread = false});
   auto topic = log->OpenTopic("t");
-  int told = 0;
+  int reported = 0;
   auto producer = std::make_unique<Producer>(*log->NewProducer());
   REQUIRE(
-      producer->Send(*topic, {.value = "v"}, [&](const absl::StatusOr<RecordMetadata>&) { ++told; })
+      producer
+          ->Send(*topic, {.value = "v"}, [&](const absl::StatusOr<RecordMetadata>&) { ++reported; })
           .ok());
   const int in_child = RunInChild([&] {
     const bool refused = ReasonOf(producer->Send(*topic, {.value = "v"})) == ErrorReason::kForked &&
                          ReasonOf(producer->Flush()) == ErrorReason::kForked &&
                          ReasonOf(producer->Close()) == ErrorReason::kForked;
     producer.reset();
-    return refused && told == 0 ? 1 : 0;
+    return refused && reported == 0 ? 1 : 0;
   });
   CHECK(in_child == 1);
   CHECK(producer->Flush().ok());
-  CHECK(told == 1);
+  CHECK(reported == 1);
 }
 
-TEST_CASE("a child that a callback forks runs none of the others", "[client]") {
+TEST_CASE("a child forked inside a send callback does not run the remaining callbacks",
+          "[client]") {
   auto log = Log::Open({.memory = true, .background_thread = false});
   auto topic = log->OpenTopic("t");
   auto producer = log->NewProducer();
-  int told = 0;
+  int reported = 0;
   pid_t child = -1;
   const auto fork_at_first = [&](const absl::StatusOr<RecordMetadata>&) {
-    if (++told == 1) child = fork();
+    if (++reported == 1) child = fork();
   };
   for (int i = 0; i < 3; ++i) REQUIRE(producer->Send(*topic, {.value = "v"}, fork_at_first).ok());
   const absl::Status flushed = producer->Flush(absl::Seconds(10));
-  if (child == 0) _exit(told);  // the child returned from it as well
+  if (child == 0) _exit(reported);  // the child also returns from Flush
   REQUIRE(child > 0);
   int status = 0;
   REQUIRE(waitpid(child, &status, 0) == child);
   CHECK(WIFEXITED(status));
   CHECK(WEXITSTATUS(status) == 1);
   CHECK(flushed.ok());
-  CHECK(told == 3);
+  CHECK(reported == 3);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ namespace {
 static_assert(sizeof(BytesView) == sizeof(std::string_view));
 static_assert(sizeof(RecordView) == 56 && std::is_trivially_copyable_v<RecordView>);
 
-// The headers as pairs, a null value as nullopt.
+// Headers as key-value pairs, with nullopt for a null value.
 using Pairs = std::vector<std::pair<std::string, std::optional<std::string>>>;
 Pairs PairsOf(HeadersView headers) {
   Pairs pairs;
@@ -43,7 +43,7 @@ void WithView(const ProducerRecord& record, Check check) {
   check(records[0]);
 }
 
-TEST_CASE("null bytes are not empty bytes", "[client]") {
+TEST_CASE("BytesView distinguishes null from empty", "[client]") {
   CHECK(BytesView().is_null());
   CHECK(BytesView(nullptr).is_null());
   CHECK(BytesView(static_cast<const char*>(nullptr)).is_null());
@@ -55,7 +55,7 @@ TEST_CASE("null bytes are not empty bytes", "[client]") {
   CHECK_FALSE(BytesView("").is_null());
 }
 
-TEST_CASE("every string of bytes converts to a view of it", "[client]") {
+TEST_CASE("BytesView converts from every byte container type", "[client]") {
   const std::string text = "abc";
   const std::vector<uint8_t> vector = {'a', 'b', 'c'};
   const std::array<std::byte, 3> array = {std::byte{'a'}, std::byte{'b'}, std::byte{'c'}};
@@ -81,7 +81,7 @@ TEST_CASE("headers keep their order and may repeat", "[client]") {
   CHECK(PairsOf({}).empty());
 }
 
-TEST_CASE("the last header of a key is found", "[client]") {
+TEST_CASE("HeadersView::Last returns the last header with the key", "[client]") {
   const std::vector<Header> list = {{"a", "1"}, {"b", nullptr}, {"a", "2"}};
   const Headers owned(list);
   for (const HeadersView& view : {HeadersView(list), owned.view()}) {
@@ -91,7 +91,7 @@ TEST_CASE("the last header of a key is found", "[client]") {
   }
 }
 
-TEST_CASE("headers that own their bytes outlive what they were made from", "[client]") {
+TEST_CASE("Headers owns its bytes and outlives its source", "[client]") {
   Headers headers;
   {
     const std::string key = "type";
@@ -107,7 +107,7 @@ TEST_CASE("headers that own their bytes outlive what they were made from", "[cli
   CHECK(headers.view().size() == 4);
 }
 
-TEST_CASE("a view gives every part of the record", "[client]") {
+TEST_CASE("RecordView exposes every field of the record", "[client]") {
   const absl::Time time = absl::FromUnixMillis(1'700'000'000'123);
   const Headers headers(std::vector<Header>{{"type", "placed"}, {"trace", nullptr}, {"type", ""}});
   WithView({.key = "k", .value = "v", .headers = headers.view(), .timestamp = time},
@@ -125,7 +125,8 @@ TEST_CASE("a view gives every part of the record", "[client]") {
            });
 }
 
-TEST_CASE("a record without key and value reads as empty and says so", "[client]") {
+TEST_CASE("a null key and value read as empty, with has_key false and is_tombstone true",
+          "[client]") {
   WithView({}, [](const RecordView& view) {
     CHECK_FALSE(view.has_key());
     CHECK(view.is_tombstone());
@@ -135,14 +136,14 @@ TEST_CASE("a record without key and value reads as empty and says so", "[client]
   });
 }
 
-TEST_CASE("empty key and value are there", "[client]") {
+TEST_CASE("an empty key and value are not null", "[client]") {
   WithView({.key = "", .value = ""}, [](const RecordView& view) {
     CHECK(view.has_key());
     CHECK_FALSE(view.is_tombstone());
   });
 }
 
-TEST_CASE("many headers are counted by a long varint", "[client]") {
+TEST_CASE("a header count that needs a multi-byte varint is decoded", "[client]") {
   const std::vector<Header> list(1000, Header{"k", "v"});
   WithView({.headers = list}, [](const RecordView& view) {
     CHECK(view.headers().size() == 1000);
@@ -178,7 +179,8 @@ TEST_CASE("null key and value stay null through every conversion", "[client]") {
   });
 }
 
-TEST_CASE("what is relayed keeps key and value and headers and timestamp only", "[client]") {
+TEST_CASE("converting a read record to a ProducerRecord keeps all fields but the partition",
+          "[client]") {
   const std::vector<Header> headers = {{"type", "placed"}, {"trace", nullptr}, {"type", ""}};
   const absl::Time time = absl::FromUnixMillis(1234);
   WithView({.key = "k", .value = "v", .headers = headers, .timestamp = time},
@@ -194,12 +196,12 @@ TEST_CASE("what is relayed keeps key and value and headers and timestamp only", 
            });
 }
 
-TEST_CASE("an owned record without timestamp takes the log's", "[client]") {
+TEST_CASE("a Record without a timestamp converts to a ProducerRecord without one", "[client]") {
   const Record record = {.value = "v"};
   CHECK(ProducerRecord(record).timestamp == std::nullopt);
 }
 
-TEST_CASE("headers may be copies of each other and are gone when they have moved", "[client]") {
+TEST_CASE("Headers::Add accepts its own values, and a moved-from Headers is empty", "[client]") {
   Headers headers;
   headers.Add("id", "0123456789, longer than a short string");
   for (int i = 0; i < 10; ++i) headers.Add("copy", *headers.view().Last("id"));

@@ -13,7 +13,7 @@
 namespace eventlog {
 namespace {
 
-TEST_CASE("an append says where and when its record is", "[client]") {
+TEST_CASE("Append returns the record's partition, offset and timestamp", "[client]") {
   ManualClock clock;
   auto log = Log::Open({.memory = true, .clock = &clock});
   auto topic = log->OpenTopic("t", {.partitions = 2});
@@ -31,7 +31,7 @@ TEST_CASE("an append says where and when its record is", "[client]") {
   CHECK(metadata[0].timestamp == absl::FromUnixMillis(5'000));
 }
 
-TEST_CASE("several records are durable in one sync", "[client]") {
+TEST_CASE("AppendAll to several partitions needs only one fsync", "[client]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   auto log = Log::Open({.directory = "log", .file_system = &files});
@@ -47,7 +47,7 @@ TEST_CASE("several records are durable in one sync", "[client]") {
   }
 }
 
-TEST_CASE("records of process topics are not synced", "[client]") {
+TEST_CASE("appends to a topic with process durability do not fsync", "[client]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   auto log = Log::Open({.directory = "log", .background_thread = false, .file_system = &files});
@@ -59,7 +59,7 @@ TEST_CASE("records of process topics are not synced", "[client]") {
   CHECK(files.Count("WriteAt") == 10);
 }
 
-TEST_CASE("a copy of a handle is the same topic", "[client]") {
+TEST_CASE("a copy of a Topic handle refers to the same topic", "[client]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t");
   const Topic copy = *topic;

@@ -1,4 +1,4 @@
-// ConsumerRecords as a fetcher fills them, out of records written by hand.
+// Builds ConsumerRecords from test records, as a fetcher would.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@
 
 namespace eventlog::test {
 
-// Encodes the record, adds a view of it to `to` and returns a watch on the bytes behind it. Call
-// ConsumerRecordsAccess::Finish when all are in.
+// Encodes the record, adds a view of it to `to`, and returns a weak pointer to its bytes. Call
+// ConsumerRecordsAccess::Finish after adding all records.
 inline std::weak_ptr<const void> AddRecord(ConsumerRecords* to, const internal::BatchSource* source,
                                            int64_t offset, const ProducerRecord& record) {
   auto bytes = std::make_shared<std::string>(internal::EncodedRecordBytes(record, 0, 0), '\0');

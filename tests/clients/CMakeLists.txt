@@ -1,4 +1,4 @@
-# Runs examples/clients with the tool: each example where its language and its client are installed.
+# Runs examples/clients against the CLI. Each example runs if its language and client are installed.
 if(NOT EVENTLOG_BUILD_KAFKA OR NOT EVENTLOG_BUILD_TOOL)
   return()
 endif()
@@ -6,7 +6,7 @@ option(EVENTLOG_TEST_CLIENTS "Test the packages and examples whose tests fetch m
 set(clients ${PROJECT_SOURCE_DIR}/examples/clients)
 set(tool $<TARGET_FILE:eventlog_tool>)
 
-# eventlog_client_test(<fact> <command>...): the examples find the tool in their PATH.
+# eventlog_client_test(<fact> <command>...): adds a test that has the CLI in its PATH.
 function(eventlog_client_test fact)
   add_test(NAME "clients: ${fact}" COMMAND ${ARGN} WORKING_DIRECTORY ${clients})
   set_tests_properties("clients: ${fact}" PROPERTIES
@@ -14,7 +14,7 @@ function(eventlog_client_test fact)
     ENVIRONMENT_MODIFICATION PATH=path_list_prepend:$<TARGET_FILE_DIR:eventlog_tool>)
 endfunction()
 
-# eventlog_runs(<variable> <command>...): whether the command is there and succeeds.
+# eventlog_runs(<variable> <command>...): sets the variable to whether the command succeeds.
 function(eventlog_runs variable)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${clients}
     RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
@@ -41,13 +41,13 @@ if(NOT EVENTLOG_TEST_CLIENTS)
 endif()
 eventlog_runs(has_go go version)
 if(has_go)
-  eventlog_client_test("franz-go bills what it has placed" ${tool} serve --memory -- go run .)
+  eventlog_client_test("franz-go produces and consumes" ${tool} serve --memory -- go run .)
 endif()
 eventlog_client_test("the broker builds as WebAssembly" ${PROJECT_SOURCE_DIR}/dev wasm)
 set_tests_properties("clients: the broker builds as WebAssembly" PROPERTIES
   FIXTURES_SETUP wasm TIMEOUT 1800 RUN_SERIAL ON)
-# eventlog_language_test(<fact> <language>): the package, as a user has it, with the examples. The
-# first time it may have to fetch hundreds of files.
+# eventlog_language_test(<fact> <language>): tests the installed package with the examples. The
+# first run may have to download hundreds of files.
 function(eventlog_language_test fact language)
   eventlog_client_test("${fact}" ${CMAKE_CURRENT_SOURCE_DIR}/${language}.sh
     ${PROJECT_SOURCE_DIR} ${tool} ${PROJECT_VERSION} ${CMAKE_CURRENT_BINARY_DIR}/${language})
@@ -55,7 +55,7 @@ function(eventlog_language_test fact language)
 endfunction()
 eventlog_runs(has_python python3 -c "import venv, ensurepip")
 if(has_python)
-  eventlog_language_test("pytest sees no order lost or doubled" python)
+  eventlog_language_test("the pytest plugin passes its tests and examples" python)
 endif()
 eventlog_runs(has_npm npm --version)
 if(has_npm)
@@ -63,5 +63,5 @@ if(has_npm)
 endif()
 eventlog_runs(has_maven mvn --version)
 if(has_maven)
-  eventlog_language_test("JUnit sees no order lost or doubled" java)
+  eventlog_language_test("the JUnit extension passes its tests and examples" java)
 endif()

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What eventlog-junit promises beyond what the examples show. */
+/** Tests of eventlog-junit beyond what the examples cover. */
 @ExtendWith(KafkaExtension.class)
 class EventlogJunitTest {
   private ExtensionContext context;
@@ -49,7 +49,7 @@ class EventlogJunitTest {
     var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     command.add("-Dos.arch=" + System.getProperty("os.arch"));
     command.addAll(List.of(options));
-    // By a file: Java 17 writes arguments in file.encoding, which a test may have changed.
+    // Use an argument file: Java 17 encodes arguments in file.encoding, which a test may change.
     Path path = Files.createTempFile(Path.of("target"), "path", "");
     Files.writeString(path, "-cp '" + System.getProperty("java.class.path") + "'");
     command.addAll(List.of("@" + path, "EventlogJunitTest"));
@@ -57,7 +57,7 @@ class EventlogJunitTest {
   }
 
   @Test
-  void nothingIsLeftOfAKilledRun(@TempDir Path folder) throws Exception {
+  void aKilledJvmLeavesNoBrokerOrFiles(@TempDir Path folder) throws Exception {
     Process run = start("-Djava.io.tmpdir=" + folder);
     String address = run.inputReader().readLine();
     run.destroyForcibly().waitFor();
@@ -78,7 +78,7 @@ class EventlogJunitTest {
   }
 
   @Test
-  void anotherMachineGetsWebAssembly() throws Exception {
+  void anUnsupportedArchitectureUsesWebAssembly() throws Exception {
     Process run = start("-Dos.arch=riscv64");
     String address = run.inputReader().readLine();
     assertTrue(listens(Integer.parseInt(address.substring("127.0.0.1:".length()))));
@@ -87,19 +87,19 @@ class EventlogJunitTest {
   }
 
   @Test
-  void aWaitReturnsTheRecordsOrSaysWhatHasComeInstead(KafkaBroker broker) {
+  void waitForReturnsTheRecordsOrReportsWhatArrived(KafkaBroker broker) {
     CompletableFuture.runAsync(() -> broker.append(new ProducerRecord<>("bills", "für 5 €")));
     assertEquals("für 5 €", broker.waitFor("bills", 1, Duration.ofMinutes(1)).get(0).value());
     var error =
         assertThrows(AssertionError.class, () -> broker.waitFor("bills", 2, Duration.ofMillis(50)));
     assertEquals(
-        "bills has 1 record after 50 ms, not 2\n"
-            + "  partition 0, offset 0: key null, value \"für 5 €\"\nno other topic has any",
+        "bills has 1 record after 50 ms, expected 2\n"
+            + "  partition 0, offset 0: key null, value \"für 5 €\"\nno other topic has records",
         error.getMessage());
   }
 
   @Test
-  void recordsComeBackFromTheirFile(KafkaBroker broker, @TempDir Path folder) throws Exception {
+  void savedRecordsCanBeLoaded(KafkaBroker broker, @TempDir Path folder) throws Exception {
     Path file = folder.resolve("orders.jsonl");
     broker.append(new ProducerRecord<>("orders", "für 5 € 🎉"));
     broker.append(new ProducerRecord<>("bills", "bill-1"));
@@ -116,21 +116,21 @@ class EventlogJunitTest {
   }
 
   @Test
-  void aBrokerThatCannotStartSaysWhy() {
+  void aStartupFailureIncludesTheReason() {
     var broker = new KafkaBroker().withTopic("my orders", 1);
     var error = assertThrows(IllegalStateException.class, broker::address);
     assertTrue(error.getMessage().contains("topic name \"my orders\""), error.getMessage());
   }
 
   @Test
-  void aRefusedRequestSaysWhy(KafkaBroker broker) {
+  void aRejectedRequestIncludesTheReason(KafkaBroker broker) {
     var fault = KafkaFault.on("Prodduce").error("NOT_LEADER_OR_FOLLOWER");
     var error = assertThrows(IllegalArgumentException.class, () -> broker.inject(fault));
-    assertEquals("no request is called Prodduce", error.getMessage());
+    assertEquals("unknown Kafka API: Prodduce", error.getMessage());
   }
 
   @Test
-  void faultsWaitUntilTheyAreHealed(KafkaBroker broker) {
+  void faultsRemainUntilHealed(KafkaBroker broker) {
     var fault =
         KafkaFault.on("Fetch")
             .topic("orders")
@@ -147,7 +147,7 @@ class EventlogJunitTest {
   }
 
   @Test
-  void recordsAreWhatWasAppended(KafkaBroker broker) {
+  void recordsRoundTripWithAllFields(KafkaBroker broker) {
     String text = "a \"quoted\\\" $1 line\n\t\u0001 – 🎉";
     var headers = new ProducerRecord<>("texts", 0, 1_700_000_000_000L, text, text).headers();
     headers.add("by", text.getBytes(UTF_8)).add("by", new byte[] {-1}).add("to", null);
@@ -186,7 +186,7 @@ class EventlogJunitTest {
     broker.beforeEach(context);
   }
 
-  /** As a Spring application needs it, which runs on over several tests. */
+  /** A Spring application needs this, because it keeps running across tests. */
   @Nested
   @Execution(ExecutionMode.SAME_THREAD)
   class AStaticField {
@@ -221,7 +221,7 @@ class EventlogJunitTest {
   }
 
   @Test
-  void eachTestHasItsOwn(KafkaBroker broker) {
+  void eachTestHasItsOwnBroker(KafkaBroker broker) {
     assertNotEquals(new KafkaBroker().address(), broker.address());
   }
 }

@@ -11,7 +11,7 @@ import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schema
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The Schema Registry with the client that Confluent's serializers use. */
+/** Tests the Schema Registry with the client that Confluent's serializers use. */
 @ExtendWith(KafkaExtension.class)
 class RegistryTest {
   private static AvroSchema order(String type) {
@@ -21,13 +21,13 @@ class RegistryTest {
             .formatted(type));
   }
 
-  /** It has nothing cached. */
+  /** Returns a new client with an empty cache. */
   private static CachedSchemaRegistryClient client(KafkaBroker broker) {
     return new CachedSchemaRegistryClient(broker.schemaRegistryUrl(), 10);
   }
 
   @Test
-  void aSchemaOfAvroIsKeptAndChecked(KafkaBroker broker) throws Exception {
+  void avroSchemasAreStoredAndCheckedForCompatibility(KafkaBroker broker) throws Exception {
     int id = client(broker).register("orders-value", order("int"));
     assertEquals(order("int"), client(broker).getSchemaById(id));
     assertEquals(id, client(broker).getId("orders-value", order("int")));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
-/** Tests of one Spring application, in a suite that runs others at the same time. */
+/** Tests of one Spring application, in a suite that runs other tests concurrently. */
 class SpringApplicationTest {
   static class Application {}
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What python.sh, javascript.sh and java.sh begin with. Each takes SOURCE TOOL VERSION, and needs `./dev wasm`.
+# Common setup of python.sh, javascript.sh and java.sh. Each takes SOURCE TOOL VERSION, and needs `./dev wasm`.
 set -euo pipefail
 source=$1 tool=$2 version=$3
 export LC_ALL=C.UTF-8
@@ -12,12 +12,12 @@ cp "$source"/build-wasm/broker.{wasm,license} "$programs"
 
 fail() { echo "$1" >&2 && exit 1; }
 
-# offline COMMAND...: with no network but this machine's own, where the system lets us make one.
+# offline COMMAND...: runs the command with only a loopback network, if the system allows that.
 offline() {
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
     unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' sh "$@"
   else
-    echo "the network stays on: there is no unshare or ip" >&2
+    echo "cannot disable the network: unshare or ip is unavailable" >&2
     "$@"
   fi
 }

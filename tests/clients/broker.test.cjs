@@ -1,4 +1,4 @@
-// What @eventlog/broker promises beyond what the examples show. By Jest, and by require().
+// Tests of @eventlog/broker beyond what the examples cover, using Jest and require().
 const { spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
 const { cpSync, writeFileSync } = require('node:fs');
@@ -11,7 +11,7 @@ const { Broker, startBroker } = require('@eventlog/broker');
 
 const broker = new Broker();
 
-mocks.setTimeout(60_000); // some start programs, on a busy machine
+mocks.setTimeout(60_000); // some tests start processes, which is slow on a busy machine
 
 test.each([1, 2])('test %i finds an empty broker', async () => {
   await broker.createTopic('orders');
@@ -19,44 +19,44 @@ test.each([1, 2])('test %i finds an empty broker', async () => {
   expect(await broker.records('orders')).toHaveLength(1);
 });
 
-test('a broker that cannot start says why', async () => {
+test('a startup failure includes the reason', async () => {
   await expect(startBroker({ topics: { 'my orders': 1 } })).rejects.toThrow('topic name "my orders"');
 });
 
-test('a broker that has ended by itself says why', async () => {
+test('close reports the error output of a broker that exited unexpectedly', async () => {
   writeFileSync('unwell', '#!/bin/sh\necho 127.0.0.1:9092\necho out of memory >&2', { mode: 0o755 });
   process.env.EVENTLOG_PROGRAM = './unwell';
   const unwell = await startBroker();
   delete process.env.EVENTLOG_PROGRAM;
   await setTimeout(1000);
-  expect(() => unwell.close()).toThrow('the broker has ended by itself: out of memory');
+  expect(() => unwell.close()).toThrow('the broker exited unexpectedly: out of memory');
 });
 
-test('calls go past the agent that Node can give the proxy of the environment', async () => {
+test('calls bypass the global HTTP agent, which may use a proxy', async () => {
   const asked = mocks.spyOn(globalAgent, 'getName');
   await broker.append('orders', 'order-1');
   expect(asked).not.toHaveBeenCalled();
   asked.mockRestore();
 });
 
-test('a refused request says why', async () => {
-  await expect(broker.inject({ api: 'Prodduce', disconnect: true })).rejects.toThrow('no request is called Prodduce');
+test('a rejected request includes the reason', async () => {
+  await expect(broker.inject({ api: 'Prodduce', disconnect: true })).rejects.toThrow('unknown Kafka API: Prodduce');
 });
 
-test('names that do not exist are refused', async () => {
+test('unknown option names are rejected', async () => {
   const fault = { api: 'Produce', disconnect: true, clientid: 'shop' };
-  await expect(broker.inject(fault)).rejects.toThrow('a fault has no field clientid');
-  // @ts-expect-error: a program in JavaScript is not told before it runs.
+  await expect(broker.inject(fault)).rejects.toThrow('unknown fault field: clientid');
+  // @ts-expect-error: plain JavaScript has no compile-time check.
   await expect(broker.append('orders', 'order-1', { partitions: 3 })).rejects.toThrow('"partitions"');
 });
 
-test("a fault can have the broker's own names", async () => {
-  // @ts-expect-error: the types know only the names of this language.
+test("a fault accepts the broker's snake_case field names", async () => {
+  // @ts-expect-error: the types declare only the camelCase names.
   await broker.inject({ api: 'Produce', client_id: 'shop', delay_ms: 500 });
   expect(await broker.faults()).toMatchObject([{ clientId: 'shop', delayMs: 500 }]);
 });
 
-test('faults wait until they are healed', async () => {
+test('faults remain until they are healed', async () => {
   const fault = {
     api: 'Fetch',
     topic: 'orders',
@@ -73,7 +73,7 @@ test('faults wait until they are healed', async () => {
   expect(await broker.faults()).toEqual([]);
 });
 
-test('records are what was appended', async () => {
+test('records round-trip with all fields', async () => {
   const bytes = Buffer.from([0, 255, 34, 92]);
   const text = 'a "quoted\\" $1 line\n\t\u0001 – 🎉';
   await broker.createTopic('a.topic', 4);
@@ -94,12 +94,12 @@ test('records are what was appended', async () => {
   ]);
 });
 
-// A program that starts a broker, and goes on until it is killed.
+// A script that starts a broker, and runs until it is killed.
 const program = `
   require('@eventlog/broker').startBroker().then((broker) => console.log(broker.address));
   setTimeout(() => {}, 60_000);`;
 
-test('nothing is left of a killed run', async () => {
+test('the broker exits when its parent is killed', async () => {
   const run = spawn('node', ['-e', program]);
   const [address] = await once(run.stdout, 'data');
   run.kill('SIGKILL');
@@ -113,7 +113,7 @@ test('nothing is left of a killed run', async () => {
   expect(await listens()).toBe(false);
 });
 
-test('the package works in any folder, and the options of Node are for the tests only', () => {
+test('the package works in any folder, and the broker ignores NODE_OPTIONS', () => {
   cpSync(dirname(require.resolve('@eventlog/broker')), '50% #1', { recursive: true });
   const start = `
     process.env.NODE_OPTIONS = '--require ./missing.js';
@@ -121,7 +121,7 @@ test('the package works in any folder, and the options of Node are for the tests
   expect(String(spawnSync('node', ['-e', start]).stdout)).toMatch(/^127\.0\.0\.1:\d+\n$/);
 });
 
-test('EVENTLOG_PROGRAM can name a script, and a broker ends with its input only where that is asked for', async () => {
+test('EVENTLOG_PROGRAM can name a script, and a broker exits on closed stdin only if asked to', async () => {
   process.env.EVENTLOG_PROGRAM = `${dirname(require.resolve('@eventlog/broker'))}/serve.js`;
   const other = await startBroker({ topics: { orders: 2 } });
   const run = spawn('node', [process.env.EVENTLOG_PROGRAM], { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -133,17 +133,17 @@ test('EVENTLOG_PROGRAM can name a script, and a broker ends with its input only 
   run.kill();
 });
 
-test('a wait returns the records when they have come, also under fake timers', async () => {
+test('waitFor returns the records when they arrive, even with fake timers', async () => {
   mocks.useFakeTimers({ doNotFake: ['nextTick'] });
   const [bills] = await Promise.all([broker.waitFor('bills'), broker.append('bills', 'bill-1')]);
   expect(bills).toMatchObject([{ value: Buffer.from('bill-1') }]);
   await expect(broker.waitFor('bills', 2, { timeoutMs: 50 })).rejects.toThrow(
-    'bills has 1 record after 50 ms, not 2\n  partition 0, offset 0: key null, value "bill-1"',
+    'bills has 1 record after 50 ms, expected 2\n  partition 0, offset 0: key null, value "bill-1"',
   );
   mocks.useRealTimers();
 });
 
-test('records come back from their file', async () => {
+test('saved records can be loaded', async () => {
   await broker.append('orders', 'für 5 € 🎉', { key: Buffer.from([255]) });
   await broker.append('bills', null);
   const orders = await broker.records('orders');

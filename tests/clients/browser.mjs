@@ -1,14 +1,14 @@
-// Drives Chromium by its DevTools protocol, over a pipe: so tests need no package.
+// Drives Chromium through its DevTools protocol over a pipe, so that the tests need no npm package.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const kPatience_ms = 20_000;
+const kTimeout_ms = 20_000;
 
-// Without these it asks its maker's servers for news, and a page that fails a test could reach others.
-const kAlone = [
+// Keep the browser offline: it would contact its vendor's servers, and a faulty page could reach others.
+const kOfflineFlags = [
   '--no-first-run',
   '--disable-background-networking',
   '--disable-component-update',
@@ -19,8 +19,8 @@ const kAlone = [
 ];
 
 export class Page {
-  /** What the page has complained of, and which other servers it has asked for something. */
-  said = /** @type {string[]} */ ([]);
+  /** The page's errors and console messages, and its requests to other servers. */
+  problems = /** @type {string[]} */ ([]);
 
   #last = 0;
   #session = /** @type {string | undefined} */ (undefined);
@@ -35,7 +35,14 @@ export class Page {
     const sandbox = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     this.#browser = spawn(
       program,
-      ['--headless=new', '--remote-debugging-pipe', '--disable-gpu', `--user-data-dir=${this.#profile}`, ...kAlone, ...sandbox],
+      [
+        '--headless=new',
+        '--remote-debugging-pipe',
+        '--disable-gpu',
+        `--user-data-dir=${this.#profile}`,
+        ...kOfflineFlags,
+        ...sandbox,
+      ],
       { stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, TMPDIR: this.#profile } },
     );
     let text = '';
@@ -57,7 +64,7 @@ export class Page {
 
   async close() {
     const ended = new Promise((done) => this.#browser.on('exit', done));
-    void this.#send('Browser.close'); // after a signal its other processes would go on writing there
+    void this.#send('Browser.close'); // after a signal, its other processes would keep writing to the profile
     await ended;
     rmSync(this.#profile, { recursive: true, maxRetries: 10 });
   }
@@ -94,22 +101,22 @@ export class Page {
   }
 
   /**
-   * The same until the result is something, which it returns.
+   * Like run, but repeats until the result is truthy, and returns it.
    * @template T
    * @template {any[]} Arguments
    * @param {(...args: Arguments) => T} what
    * @param {Arguments} args
    */
   async until(what, ...args) {
-    for (const begin = Date.now(); Date.now() - begin < kPatience_ms; await sleep(50)) {
+    for (const begin = Date.now(); Date.now() - begin < kTimeout_ms; await sleep(50)) {
       const result = await this.run(what, ...args);
       if (result) return result;
     }
     const shown = await this.run(() => document.body.innerText);
-    throw new Error(`this did not come true: ${what}\n${JSON.stringify(args)}\n${this.said.join('\n')}\n${shown}`);
+    throw new Error(`timed out waiting for: ${what}\n${JSON.stringify(args)}\n${this.problems.join('\n')}\n${shown}`);
   }
 
-  /** @param {string} selector what is clicked, as soon as it is there */
+  /** @param {string} selector the element to click, as soon as it appears */
   async click(selector) {
     const place = await this.until((wanted) => {
       const node = document.querySelector(wanted);
@@ -122,7 +129,7 @@ export class Page {
     }
   }
 
-  /** @param {string} text goes where the focus is, with the Enter key behind it */
+  /** @param {string} text typed into the focused element, followed by Enter */
   async type(text) {
     await this.#send('Input.insertText', { text });
     await this.press('Enter');
@@ -157,11 +164,11 @@ export class Page {
     this.#answers.delete(id);
     if (error) answer?.reject(new Error(`${answer.method}: ${error.message}`));
     else answer?.resolve(result);
-    if (method === 'Runtime.exceptionThrown') this.said.push(params.exceptionDetails.exception?.description);
-    if (method === 'Runtime.consoleAPICalled') this.said.push(JSON.stringify(params.args));
-    if (method === 'Log.entryAdded') this.said.push(params.entry.text);
-    if (method === 'Page.javascriptDialogOpening') this.said.push('dialog: ' + params.message);
+    if (method === 'Runtime.exceptionThrown') this.problems.push(params.exceptionDetails.exception?.description);
+    if (method === 'Runtime.consoleAPICalled') this.problems.push(JSON.stringify(params.args));
+    if (method === 'Log.entryAdded') this.problems.push(params.entry.text);
+    if (method === 'Page.javascriptDialogOpening') this.problems.push('dialog: ' + params.message);
     const url = method === 'Network.requestWillBeSent' ? params.request.url : this.#url;
-    if (!url.startsWith(this.#url) && !url.startsWith('data:')) this.said.push('request: ' + url);
+    if (!url.startsWith(this.#url) && !url.startsWith('data:')) this.problems.push('request: ' + url);
   }
 }

@@ -1,5 +1,5 @@
-// console.mjs TOOL CHROMIUM KCAT [FOLDER]: uses the console as people do, on a log of a shop. With a
-// folder it leaves pictures there, from which those of docs/ are made.
+// console.mjs TOOL CHROMIUM KCAT [FOLDER]: tests the console in a browser, on a sample shop log. With FOLDER it saves
+// screenshots there, which are the source of those in docs/.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ function run(args, input = '') {
 const produce = (topic, records, ...options) =>
   run(['produce', 'shop', topic, '--json', ...options], records.map((record) => JSON.stringify(record)).join('\n'));
 
-// --- The shop. Its records are of the last hour, and shipping hangs in one partition.
+// --- The sample log. Its records are from the last hour, and shipping is stuck in one partition.
 
 const goods = ['tea', 'coffee', 'cups', 'sugar', 'kettle'];
 const orders = Array.from({ length: 1200 }, (_, i) => {
@@ -75,7 +75,7 @@ const hostile = [
 ];
 produce('uploads', hostile.map((value, i) => ({ key: `<b>${i}</b>`, value, headers: { '<i>name</i>': '<u>value</u>' } })));
 
-// --- What a page shows. These functions run there.
+// --- Functions that run in the page and read what it shows.
 
 const rows = () => [...document.querySelectorAll('tr.row')].map((row) => /** @type {HTMLElement} */ (row).innerText);
 const text = (/** @type {string} */ selector) => /** @type {HTMLElement | null} */ (document.querySelector(selector))?.innerText ?? '';
@@ -94,20 +94,20 @@ const picture = async (name) => pictures && (await page.takePicture(join(picture
 const test = async (fact, check) => {
   console.log(fact);
   await check();
-  assert.deepEqual(page.said, []);
+  assert.deepEqual(page.problems, []);
 };
 
 try {
   await page.start();
 
-  await test('it opens with the newest records of all topics', async () => {
+  await test('the console opens with the newest records of all topics', async () => {
     await page.open('');
     await page.until(() => document.querySelectorAll('tr.row').length >= 50);
     assert.match((await page.run(rows))[0] ?? '', /uploads/);
     assert.match(await page.run(text, '#list'), /Topics 3[\s\S]*orders[\s\S]*1,200[\s\S]*Groups 3[\s\S]*shipping/);
   });
 
-  await test('older records come when somebody scrolls there', async () => {
+  await test('scrolling down loads older records', async () => {
     await page.open('#/topic/orders');
     await page.until(has, 'h1', 'orders');
     await page.until(() => {
@@ -118,7 +118,7 @@ try {
     assert.equal(new Set(offsets).size, 1200);
   });
 
-  await test('new records come by themselves', async () => {
+  await test('new records appear live', async () => {
     await page.open('#/');
     await page.until(has, 'h1', 'Everything');
     await page.until(() => document.querySelectorAll('tr.row').length >= 50);
@@ -127,7 +127,7 @@ try {
     await picture('live');
   });
 
-  await test('what somebody reads does not move', async () => {
+  await test('new records do not move an open record', async () => {
     await page.click('tr.row:nth-child(3)');
     await page.until(has, '.detail', 'Value');
     place('order-live-2');
@@ -137,7 +137,7 @@ try {
     await page.until(has, 'tr.row', 'order-live-2');
   });
 
-  await test('a lost order is found, and who has not read it', async () => {
+  await test('search finds an order and shows which groups have read it', async () => {
     await page.open('#/');
     await page.click('input[name=contains]');
     await page.type('order-1389');
@@ -150,7 +150,7 @@ try {
     await picture('order');
   });
 
-  await test('a record of another day is found by a name with an umlaut', async () => {
+  await test('search finds an older record by a name with an umlaut', async () => {
     await page.open('#/topic/payments');
     await page.until(has, 'h1', 'payments');
     await page.click('input[name=contains]');
@@ -163,7 +163,7 @@ try {
     await picture('found');
   });
 
-  await test('the keyboard goes from the search to the records, and back', async () => {
+  await test('arrow keys move between the search field and the records', async () => {
     await page.press('ArrowDown');
     await page.press('Enter');
     await page.until(has, 'tr.row:focus + .detail', 'Zo\\u00eb');
@@ -171,12 +171,12 @@ try {
     assert.ok(await page.run(() => document.activeElement?.matches('input[name=contains]')));
   });
 
-  await test('a long value has its true size', async () => {
+  await test('a long value shows its full size', async () => {
     await page.open('#/topic/payments?key=receipt');
     await page.until(has, 'tr.row .value', '5,120 bytes');
   });
 
-  await test('a bar shows where each group reads', async () => {
+  await test('a bar shows the position of each group', async () => {
     await page.open('#/topic/orders');
     await page.until(() => document.querySelectorAll('.bar b').length === 12);
     assert.match(await page.run(text, '.groups'), /billing .*shipping \d+ behind.*statistics/s);
@@ -186,7 +186,7 @@ try {
     assert.match(await page.run(() => location.hash), /partition=0&offset=\d+/);
   });
 
-  await test('a group is moved after its effect was shown', async () => {
+  await test('resetting a group previews the effect first', async () => {
     await page.open('#/group/billing');
     await page.until(has, '.title', 'billing');
     await page.click('#main .buttons button');
@@ -197,7 +197,7 @@ try {
     await page.until(has, '.title', '1,202 behind');
   });
 
-  await test('a group shows which client reads what, before it commits', async () => {
+  await test('a group page shows member assignments before any commit', async () => {
     const client = spawn(kcat, ['-b', address, '-G', 'newcomer', '-X', 'enable.auto.commit=false', 'payments'], { stdio: 'ignore' });
     try {
       await page.open('#/group/newcomer');
@@ -210,9 +210,9 @@ try {
     }
   });
 
-  await test('it shows the same beside the program that has the log open', async () => {
-    const beside = spawn(tool, ['console', 'shop'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
-    const other = new Page(chromium, String((await once(beside.stdout, 'data'))[0]).trim());
+  await test('the read-only console works while another process has the log open', async () => {
+    const viewer = spawn(tool, ['console', 'shop'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const other = new Page(chromium, String((await once(viewer.stdout, 'data'))[0]).trim());
     try {
       await other.start();
       await other.open('#/topic/orders');
@@ -222,24 +222,24 @@ try {
       await other.open('#/group/shipping');
       await other.until(has, '#main .buttons', 'Only the program that has the log open');
       assert.equal(await other.run(() => document.querySelectorAll('#main .buttons button:enabled').length), 0);
-      assert.doesNotMatch(await other.run(text, '#main'), /nobody reads/);
-      assert.deepEqual(other.said, []);
+      assert.doesNotMatch(await other.run(text, '#main'), /no active consumers/);
+      assert.deepEqual(other.problems, []);
     } finally {
       await other.close();
-      beside.kill();
-      await once(beside, 'exit');
+      viewer.kill();
+      await once(viewer, 'exit');
     }
   });
 
-  await test('it works behind a proxy, below a path', async () => {
+  await test('the console works behind a reverse proxy with a path prefix', async () => {
     const proxy = createServer((request, response) => {
       const path = request.url?.replace('/shop/', '/') ?? '';
-      const headers = { ...request.headers, host: address }; // as nginx does by itself
+      const headers = { ...request.headers, host: address }; // as nginx does by default
       const passed = ask(`http://${address}${path}`, { method: request.method ?? '', headers }, (answer) => {
         response.writeHead(answer.statusCode ?? 0, answer.headers);
         answer.pipe(response);
       });
-      passed.on('error', () => response.destroy()); // the page is closed, or the server
+      passed.on('error', () => response.destroy()); // the page or the server was closed
       request.pipe(passed);
     });
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
@@ -249,7 +249,7 @@ try {
       await other.start();
       await other.open('#/topic/orders');
       await other.until(has, 'tr.row', 'order-beside');
-      assert.deepEqual(other.said, []);
+      assert.deepEqual(other.problems, []);
     } finally {
       await other.close();
       proxy.closeAllConnections();
@@ -257,7 +257,7 @@ try {
     }
   });
 
-  await test('hostile records stay text', async () => {
+  await test('malicious records are rendered as text', async () => {
     await page.open('#/topic/uploads');
     await page.until(() => document.querySelectorAll('tr.row').length === 16);
     for (let i = 1; i <= 16; ++i) {
@@ -287,7 +287,7 @@ try {
     }
   });
 
-  await test('it fits a phone', async () => {
+  await test('the console fits a phone screen', async () => {
     await page.resize(390, 800);
     for (const hash of ['#/', '#/topic/orders', '#/group/shipping']) {
       await page.open(hash);
@@ -302,7 +302,7 @@ try {
     await picture('phone');
   });
 
-  await test('it is dark where people want that', async () => {
+  await test('the console follows the dark color scheme preference', async () => {
     await page.resize(1280, 800);
     await page.prefer('dark');
     const [red = 255] = (await page.run(() => getComputedStyle(document.body).backgroundColor)).match(/\d+/g)?.map(Number) ?? [];

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# java.sh SOURCE TOOL VERSION REPOSITORY: installs the package for JUnit from its file, as a user
-# does, and runs the suite of examples/clients with it, the programs of its page, and its own tests.
-# REPOSITORY is a folder for what Maven fetches.
+# java.sh SOURCE TOOL VERSION REPOSITORY: installs the JUnit package from its file, as a user does, and runs
+# the suite of examples/clients, the documentation's examples, and the package's own tests. REPOSITORY is a
+# folder for Maven's downloads.
 . "$(dirname "$0")/as_user.sh"
 repository=$4
 
-# What this machine has need not be fetched again.
+# Reuse what this machine has already downloaded.
 mkdir -p "$repository"
 [ ! -d ~/.m2/repository ] || cp -ru ~/.m2/repository/. "$repository"
 rm -rf "$repository/eventlog"
@@ -19,15 +19,15 @@ for library in OpenSSL abseil Chicory; do
   grep -q $library <(unzip -p "$package.jar" 'META-INF/LICENSE*') || fail "the license of $library is missing"
 done
 ! { unzip -l "$package.jar" && cat "$package.pom"; } | grep 'com/dylibso\|<artifactId>wasi' ||
-  fail "Chicory would meet a project's own"
+  fail "Chicory is not shaded, so it could conflict with a project's own copy"
 mkdir suite junit4
 cp "$source"/examples/clients/{pom.xml,*.java} "$source"/tests/clients/*.java suite
 cp "$source/examples/clients/Shop.java" junit4
 sed 's/org.junit.jupiter/junit/; s/junit-jupiter/junit/; s/5\.14\.2/4.13.2/' suite/pom.xml >junit4/pom.xml
-# Maven Central has Confluent's client of the registry only inside of Apache Flink.
+# Maven Central has Confluent's registry client only as part of Apache Flink.
 sed -i 's|</dependencies>|<dependency><groupId>org.apache.flink</groupId><version>2.3.0</version>\
   <artifactId>flink-sql-avro-confluent-registry</artifactId></dependency>&|' suite/pom.xml
-# Each block of the page is a class, or the inside of one.
+# Each documentation block is a class, or the body of one.
 awk '
   /^```java$/ {
     file = "suite/Page" ++count "Test.java"
@@ -46,7 +46,7 @@ awk '
   /^```jsonl$/ { file = "suite/orders.jsonl"; whole = 1; next }
   /^```$/ && file { if (!whole) print "}" > file; file = "" }
   file { print > file }' "$source/docs/howto/testing-java.md" "$source/docs/kafka.md"
-# A proxy for all hosts, where nobody answers.
+# Configure an unreachable proxy for all hosts.
 mvn -B -f suite test "-DargLine=-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=1 -Dhttp.nonProxyHosts=" \
   '-Dtest=*Test*,!RegistryTest'
 mvn -B -f suite surefire:test -Dtest=RegistryTest

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # javascript.sh SOURCE TOOL VERSION: installs the npm package from its file into a new folder, as a user does, and
-# runs there the suite of examples/clients, the programs of the page and the tests of the package.
+# runs the suite of examples/clients, the documentation's examples and the package's own tests.
 . "$(dirname "$0")/as_user.sh"
 
 EVENTLOG_OWNER=$source/tests/clients/owner.conf "$source/packages/javascript/build" "$programs" "$version" "$work"
@@ -13,7 +13,7 @@ cp "$source/examples/clients/package.json" .
 cp "$source"/examples/clients/*.js suite
 cp "$source/examples/clients/orders.js" page
 cp "$source"/tests/clients/*.test.cjs package
-# A block of the page begins with the name of its file, or goes on with the tests.
+# A documentation block starts with its file name, or else is appended to the tests.
 awk '
   /^```js$/ { getline; file = "page/" ($1 == "//" ? $2 : "orders.test.js"); sub(/;$/, "", file) }
   /^```jsonl$/ { file = "page/orders.jsonl"; next }
@@ -33,8 +33,8 @@ echo "test('an order', () => {})" >silent.test.js
 npm install "${quietly[@]}" --save-dev jest@30
 (cd package && offline jest --testRegex 'test.cjs$')
 jest broker.test --setupFilesAfterEnv @eventlog/broker/jest --testNamePattern empty
-jest broker.test --globalSetup @eventlog/broker/global-setup --testNamePattern refused
+jest broker.test --globalSetup @eventlog/broker/global-setup --testNamePattern rejected
 (cd package && EVENTLOG_PROGRAM=$tool jest --testRegex 'environment.test.cjs$')
 (cd suite && offline vitest run --maxWorkers 2)
-# A proxy where nobody answers.
+# Configure an unreachable proxy.
 (cd page && offline env http_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY= vitest run)

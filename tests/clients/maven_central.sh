@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# maven_central.sh SOURCE FOLDER: makes a bundle there, and holds it to the requirements of Maven Central
-# (central.sonatype.org/publish/requirements). The jar has an empty broker, which is quicker.
+# maven_central.sh SOURCE FOLDER: builds a bundle in FOLDER, and checks it against the requirements of Maven Central
+# (central.sonatype.org/publish/requirements). For speed, the jar has an empty broker.
 set -euo pipefail
 source=$1
 mkdir -p "$2" && cd "$2"
 fail() { echo "$1" >&2 && exit 1; }
 
 : >empty.conf
-! EVENTLOG_OWNER=$PWD/empty.conf "$source/packages/java/bundle" 1.0.0 . 2>refused.txt || fail "an owner was invented"
+! EVENTLOG_OWNER=$PWD/empty.conf "$source/packages/java/bundle" 1.0.0 . 2>refused.txt || fail "empty owner accepted"
 grep -q "url, repository, developer, email, maven_group, signing_key" refused.txt
 
 GNUPGHOME=$(mktemp -d)

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# python.sh SOURCE TOOL VERSION: installs each wheel into a new environment, and runs the examples, the programs of
-# the page and the tests of the package there.
+# python.sh SOURCE TOOL VERSION: installs each wheel into a new environment, and runs the examples, the documentation's
+# examples and the package's own tests in it.
 . "$(dirname "$0")/as_user.sh"
 
-EVENTLOG_OWNER=$source/tests/clients/owner.conf "$source/packages/python/build" "$programs" "$version" "$work"
+EVENTLOG_OWNER=$source/tests/clients/owner.conf "$source/packages/pytest/build" "$programs" "$version" "$work"
 cd "$work"
 python3 -m venv environment
 PATH=$work/environment/bin:$PATH
@@ -17,7 +17,7 @@ grep -q OpenSSL environment/lib/*/site-packages/pytest_eventlog-*/licenses/LICEN
 mkdir suite page
 cp "$source"/examples/clients/*.py suite
 cp "$source"/examples/clients/shop.py "$source"/tests/clients/*.py page
-# Each block is a file of its own, and so is one of JSON Lines.
+# Each Python block and each JSON Lines block becomes a file.
 awk '
   /^```python$/ { file = "page/test_" ++count ".py"; next }
   /^```jsonl$/ { file = "page/orders.jsonl"; next }
@@ -27,7 +27,7 @@ awk '
 export PYTEST_ADDOPTS="-p no:cacheprovider -W error::EncodingWarning:pytest_eventlog" PYTHONWARNDEFAULTENCODING=1
 export XDG_CACHE_HOME=$work/caches
 run_suites() {
-  # A proxy where nobody answers.
+  # Configure an unreachable proxy.
   for folder in page suite; do (cd $folder && offline env http_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY= pytest -q -n 2); done
 }
 run_suites

@@ -1,4 +1,4 @@
-"""The Schema Registry with Confluent's client. The page has Avro."""
+"""Tests the Schema Registry with Confluent's client. The documentation's examples cover Avro."""
 
 from typing import Any
 
@@ -17,16 +17,16 @@ ORDERS = SerializationContext("orders", MessageField.VALUE)
 
 
 def client(kafka: Broker) -> SchemaRegistryClient:
-    """It has nothing cached."""
+    """Returns a new client with an empty cache."""
     return SchemaRegistryClient({"url": kafka.schema_registry_url})
 
 
-def test_json_schema_is_kept(kafka: Broker) -> None:
+def test_json_schema_round_trips(kafka: Broker) -> None:
     sent = JSONSerializer('{"title": "Order", "type": "object"}', client(kafka))({"id": 1}, ORDERS)
     assert JSONDeserializer(None, schema_registry_client=client(kafka))(sent, ORDERS) == {"id": 1}
 
 
-def test_protobuf_is_kept_with_the_files_that_it_imports(kafka: Broker) -> None:
+def test_protobuf_schema_is_registered_with_its_imports(kafka: Broker) -> None:
     pool = DescriptorPool()
     pool.Add(FileDescriptorProto(name="shop/price.proto", message_type=[DescriptorProto(name="Price")]))
     price = FieldDescriptorProto(name="price", number=1, type_name=".Price")
@@ -38,7 +38,7 @@ def test_protobuf_is_kept_with_the_files_that_it_imports(kafka: Broker) -> None:
     assert ProtobufDeserializer(message, {}, client(kafka))(sent, ORDERS) == message(price={})
 
 
-def test_a_suite_checks_its_schemas_and_cleans_up(kafka: Broker) -> None:
+def test_registry_checks_compatibility_and_deletes_subjects(kafka: Broker) -> None:
     registry = client(kafka)
     narrow, wide = (Schema.from_dict({"schema": f'"{kind}"'}) for kind in ("int", "long"))
     schema_id = registry.register_schema("a", narrow)

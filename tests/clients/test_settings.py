@@ -1,4 +1,4 @@
-"""A program that reads its settings when it is imported finds the broker of the tests."""
+"""An application that reads its settings on import finds the test broker."""
 
 import os
 
@@ -7,5 +7,5 @@ from pytest_eventlog import Broker
 ADDRESS = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
 
 
-def test_the_address_was_there_before_the_broker(kafka: Broker) -> None:
+def test_address_is_set_before_the_broker_starts(kafka: Broker) -> None:
     assert kafka.address == ADDRESS

@@ -1,4 +1,4 @@
-"""Where compiled WebAssembly is kept, and when it is not."""
+"""Tests of the cache for compiled WebAssembly."""
 
 import os
 import sys
@@ -22,7 +22,7 @@ def load(name: str = "run") -> None:
     assert [export.name for export in module.exports] == [name]
 
 
-def test_it_is_compiled_once(folder: Path) -> None:
+def test_module_is_compiled_once(folder: Path) -> None:
     load()
     [file] = folder.iterdir()
     os.utime(file, (1e9, 1e9))
@@ -30,7 +30,7 @@ def test_it_is_compiled_once(folder: Path) -> None:
     assert file.stat().st_mtime == 1e9
 
 
-def test_each_version_has_a_file_of_its_own(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_version_has_its_own_cache_file(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     load()
     load("walk")
     monkeypatch.setattr(wasm_cache, "version", lambda _: "1000")
@@ -38,7 +38,7 @@ def test_each_version_has_a_file_of_its_own(folder: Path, monkeypatch: pytest.Mo
     assert len(list(folder.iterdir())) == 3
 
 
-def test_a_damaged_file_is_made_again(folder: Path) -> None:
+def test_corrupt_cache_file_is_rebuilt(folder: Path) -> None:
     load()
     [file] = folder.iterdir()
     whole = file.read_bytes()
@@ -47,18 +47,18 @@ def test_a_damaged_file_is_made_again(folder: Path) -> None:
     assert file.read_bytes() == whole
 
 
-def test_several_can_start_at_once(folder: Path) -> None:
+def test_concurrent_loads_share_one_cache_file(folder: Path) -> None:
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(load, ["run"] * 8))
     assert len(list(folder.iterdir())) == 1
 
 
-def test_it_works_without_a_folder(folder: Path) -> None:
+def test_module_loads_without_a_cache_folder(folder: Path) -> None:
     folder.parent.touch()
     load()
 
 
-def test_a_file_that_cannot_be_replaced_leaves_nothing_beside_it(folder: Path) -> None:
+def test_failed_cache_replace_leaves_no_temporary_file(folder: Path) -> None:
     load()
     [file] = folder.iterdir()
     file.unlink()
@@ -68,7 +68,7 @@ def test_a_file_that_cannot_be_replaced_leaves_nothing_beside_it(folder: Path) -
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the folder is in the user's profile")
-def test_a_folder_of_others_is_not_used(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cache_folder_that_others_can_write_is_not_used(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder.mkdir(parents=True)
     folder.chmod(0o777)
     load()

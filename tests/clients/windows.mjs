@@ -1,4 +1,5 @@
-// The npm package in Node for Windows: tests/systems/wine.sh runs this beside orders.js of the examples.
+// Tests the npm package in Node for Windows. tests/systems/wine.sh runs this with orders.js from the
+// examples.
 import { Broker, startBroker } from '@eventlog/broker';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -6,7 +7,7 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 
-// kafkajs asks for it, and Wine 8 refuses.
+// kafkajs calls this, and Wine 8 does not support it.
 Socket.prototype.setKeepAlive = function () {
   return this;
 };
@@ -24,7 +25,7 @@ await broker.load('orders.jsonl');
 assert.deepEqual(await broker.records('orders'), orders);
 await assert.rejects(startBroker({ topics: { 'my orders': 1 } }), /topic name "my orders"/);
 
-// A broker ends with whoever has started it.
+// A broker exits with the process that started it.
 const run = spawn(process.execPath, [
   '--input-type=commonjs',
   '-e',
@@ -36,7 +37,7 @@ run.kill();
 broker.close();
 for (const ended of [broker, new Broker(String(address).trim())]) {
   for (let tries = 0; await ended.faults().catch(() => null); ++tries) {
-    assert(tries < 200, 'the broker goes on');
+    assert(tries < 200, 'the broker is still running');
     await setTimeout(50);
   }
 }

@@ -1,4 +1,4 @@
-// Connectors with a thread of their own: beginning, ending, and what happens to their log.
+// Tests of connectors that run on their own thread: starting, closing, and closing their log.
 #include <atomic>
 #include <memory>
 #include <string>
@@ -16,8 +16,8 @@ namespace {
 
 using State = ConnectorDescription::State;
 
-// Waits until somebody wakes it up.
-class Patient : public SourceTask {
+// A source whose Poll blocks until Wakeup.
+class BlockingSource : public SourceTask {
  public:
   absl::Status Start(std::string_view /*position*/) override { return absl::OkStatus(); }
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* /*out*/) override {
@@ -34,16 +34,16 @@ class Patient : public SourceTask {
   std::atomic<bool> woken_ = false;
 };
 
-TEST_CASE("closing ends a call that waits") {
+TEST_CASE("Connector::Close interrupts a blocked source") {
   Log log = *Log::Open({.memory = true});
-  auto connector = Connector::Start(log, std::make_unique<Patient>(), {.name = "patient"});
+  auto connector = Connector::Start(log, std::make_unique<BlockingSource>(), {.name = "patient"});
   REQUIRE(connector->Close() == absl::OkStatus());
   CHECK(connector->Close() == absl::OkStatus());
   CHECK(connector->Describe().state == State::kClosed);
   CHECK(ReasonOf(connector->CatchUp(absl::Seconds(1))) == ErrorReason::kClosed);
 }
 
-// Stores records until it is woken up.
+// A sink whose Put blocks until Wakeup.
 class Uploading : public SinkTask {
  public:
   explicit Uploading(std::atomic<int>* wakeups) : wakeups_(wakeups) {}
@@ -61,7 +61,7 @@ class Uploading : public SinkTask {
   std::atomic<int>* const wakeups_;
 };
 
-TEST_CASE("who waits for a sink does not end what it is storing") {
+TEST_CASE("CatchUp does not interrupt a sink that is storing records") {
   std::atomic<int> faults = 0;
   Log log = *Log::Open({.memory = true, .observer = [&faults](const LogEvent& event) {
                           if (event.kind == LogEvent::Kind::kConnectorError) ++faults;
@@ -79,7 +79,7 @@ TEST_CASE("who waits for a sink does not end what it is storing") {
   CHECK(faults == 0);
 }
 
-TEST_CASE("a connector may outlive its log, and the handle may move") {
+TEST_CASE("a connector may outlive its log, and the log handle may be moved") {
   Target target;
   Connector connector;
   {
@@ -96,7 +96,7 @@ TEST_CASE("a connector may outlive its log, and the handle may move") {
   CHECK(target.Values() == std::vector<std::string>{"1"});
 }
 
-TEST_CASE("a closed log starts no connector") {
+TEST_CASE("a connector cannot be started on a closed log") {
   Target target;
   Log log;
   for (int i = 0; i < 2; ++i) {
@@ -108,7 +108,7 @@ TEST_CASE("a closed log starts no connector") {
   }
 }
 
-TEST_CASE("a task that waits for its own connector gets an error") {
+TEST_CASE("a task that calls Close or CatchUp on its own connector gets an error") {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.OpenTopic("t")->Append({.value = "1"}).ok());
   Connector connector;
@@ -127,9 +127,9 @@ TEST_CASE("a task that waits for its own connector gets an error") {
   CHECK(connector.CatchUp(absl::Seconds(30)) == absl::OkStatus());
 }
 
-TEST_CASE("a connector does nothing in a forked child") {
+TEST_CASE("connector calls fail with kForked in a forked child") {
   Log log = *Log::Open({.memory = true});
-  auto connector = Connector::Start(log, std::make_unique<Patient>(), {.name = "patient"});
+  auto connector = Connector::Start(log, std::make_unique<BlockingSource>(), {.name = "patient"});
   REQUIRE(connector.ok());
   const int result = RunInChild([&] {
     const bool refuses = ReasonOf(connector->CatchUp(absl::Seconds(1))) == ErrorReason::kForked &&
@@ -141,7 +141,7 @@ TEST_CASE("a connector does nothing in a forked child") {
   CHECK(result == 0);
 }
 
-TEST_CASE("a source and a sink run while others append, ask and close") {
+TEST_CASE("a source and a sink tolerate concurrent Describe, CatchUp and Close calls") {
   Log log = *Log::Open({.memory = true});
   Origin origin = {.end = 3000, .most = 7};
   Target target;

@@ -1,5 +1,5 @@
-// A source, a log and a sink, while everything fails at random: calls of both tasks before or after
-// they have taken effect, the connectors, and the power of the log's machine.
+// Runs a source, a log and a sink under random faults: task calls fail before or after taking
+// effect, connectors restart, and the log's machine loses power.
 #include <map>
 #include <random>
 #include <string>
@@ -46,7 +46,7 @@ class RandomHistory {
     REQUIRE(sink_.CatchUp(absl::Hours(1)) == absl::OkStatus());
   }
 
-  // Each number is there once, and those of a key are in order.
+  // Checks that each number arrived once, and in order within its key.
   void Check() const {
     CHECK(target_.rows.size() == static_cast<std::size_t>(origin_.end));
     std::map<std::string, int> last;
@@ -61,7 +61,7 @@ class RandomHistory {
  private:
   int Below(int end) { return std::uniform_int_distribution(0, end - 1)(random_); }
 
-  // Whatever does not run.
+  // Reopens the log and restarts the connectors if they are not running.
   void Open() {
     if (log_.cluster_id().empty()) {
       log_ = *Log::Open({.directory = "log", .clock = &clock_, .file_system = &disk_});
@@ -88,7 +88,7 @@ class RandomHistory {
   Connector sink_;
 };
 
-TEST_CASE("each record arrives once and in order, whatever fails") {
+TEST_CASE("connectors deliver each record once and in order under random faults") {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     INFO("seed " << seed);
     RandomHistory history(seed);

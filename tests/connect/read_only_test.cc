@@ -1,4 +1,4 @@
-// Connectors on a log that is only read, beside the one that is written.
+// Tests of connectors on a read-only log, while a writer has the same log open.
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,7 +27,7 @@ struct Pair {
   Target target;
 };
 
-TEST_CASE("a sink runs on a log that is only read if its target keeps the offsets") {
+TEST_CASE("a sink runs on a read-only log if its target stores the offsets") {
   Pair pair;
   pair.target.offsets.emplace();
   for (int i = 0; i < 2; ++i) {
@@ -41,16 +41,16 @@ TEST_CASE("a sink runs on a log that is only read if its target keeps the offset
   CHECK(pair.writer.ListGroups()->empty());
 }
 
-TEST_CASE("a target without offsets gets nothing from a log that is only read") {
+TEST_CASE("a sink on a read-only log fails if its target stores no offsets") {
   Pair pair;
   Connector sink = *Connector::Start(pair.reader, std::make_unique<TargetTask>(&pair.target),
                                      {.name = "sink", .topics = {"numbers"}});
   const absl::Status late = sink.CatchUp(absl::Seconds(1));
-  CHECK_THAT(late.ToString(), Catch::Contains("the target keeps no offsets"));
+  CHECK_THAT(late.ToString(), Catch::Contains("target system does not store offsets"));
   CHECK(pair.target.rows.empty());
 }
 
-TEST_CASE("a log that is only read takes no source") {
+TEST_CASE("a source cannot be started on a read-only log") {
   Pair pair;
   Origin origin;
   const auto source =

@@ -1,4 +1,4 @@
-// Connectors beside each replica of a log: the one of the leader works.
+// Tests of connectors that run on every replica of a log. Only those of the leader are active.
 #include <string>
 #include <vector>
 
@@ -28,13 +28,13 @@ Connector StartSource(Replica* replica, Origin* origin) {
   return *std::move(source);
 }
 
-TEST_CASE("connectors go on beside the replica that takes over") {
+TEST_CASE("the connectors of a follower resume the work after it is promoted") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
   Origin origin = {.end = 10};
   Target target;
-  int calls = 0;  // of the tasks beside the standby
+  int calls = 0;  // calls of the standby's tasks
   Origin idle_origin = origin;
   Target idle_target;
   idle_origin.fault = idle_target.fault = [&calls](std::string_view, bool) {

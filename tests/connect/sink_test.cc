@@ -1,5 +1,5 @@
-// Sinks on a manual clock, where CatchUp does the work: what they put, where they go on, and what
-// they say when they cannot.
+// Tests of sinks: delivery, resuming and error reporting. The clock is manual, so CatchUp does the
+// work.
 #include <string>
 #include <vector>
 
@@ -32,8 +32,8 @@ struct World {
     REQUIRE(connector.ok());
     return *std::move(connector);
   }
-  // What the connector says when it cannot go on.
-  std::string Complaint(Connector* connector) const {
+  // Returns the error that blocks the connector.
+  std::string BlockingError(Connector* connector) const {
     const absl::Status late = connector->CatchUp(absl::Seconds(1));
     CHECK(ReasonOf(late) == ErrorReason::kTimedOut);
     CHECK(connector->Describe().state == State::kRetrying);
@@ -46,13 +46,13 @@ struct World {
   Target target;
 };
 
-TEST_CASE("a sink gets all records in order") {
+TEST_CASE("a sink receives all records in order") {
   World world;
   Strings all;
   for (int i = 0; i < 1200; ++i) all.push_back(std::to_string(i));
   world.Append(all);
   Connector connector = world.Start();
-  CHECK(connector.Describe().lag == 0);  // it has not looked yet
+  CHECK(connector.Describe().lag == 0);  // the sink has not opened its topics yet
   REQUIRE(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   CHECK(world.target.Values() == all);
   const ConnectorDescription now = connector.Describe();
@@ -63,7 +63,7 @@ TEST_CASE("a sink gets all records in order") {
   CHECK(now.last_record == world.clock.Now());
 }
 
-TEST_CASE("metrics say whether a connector runs, and what it has moved") {
+TEST_CASE("metrics report whether a connector runs and how many records it has moved") {
   World world;
   world.Append({"a", "b"});
   const std::string running = "eventlog_connector_running{connector=\"sink\"}";
@@ -77,14 +77,14 @@ TEST_CASE("metrics say whether a connector runs, and what it has moved") {
 
     world.target.fault = [](std::string_view, bool) { return absl::UnavailableError("away"); };
     world.Append({"c"});
-    world.Complaint(&connector);
+    world.BlockingError(&connector);
     samples = PrometheusReader::Read(PrometheusText(world.log));
     CHECK(samples.at(running) == 0);
   }
   CHECK(!PrometheusReader::Read(PrometheusText(world.log)).contains(running));
 }
 
-TEST_CASE("an error is repeated with growing pauses until it is gone") {
+TEST_CASE("a sink retries an error with exponential backoff until it succeeds") {
   World world;
   world.Append({"a"});
   std::vector<absl::Duration> tries;
@@ -94,7 +94,7 @@ TEST_CASE("an error is repeated with growing pauses until it is gone") {
     return tries.size() < 10 ? absl::UnavailableError("away") : absl::OkStatus();
   };
   Connector connector = world.Start();
-  CHECK_THAT(world.Complaint(&connector), Contains("away"));
+  CHECK_THAT(world.BlockingError(&connector), Contains("away"));
   const ConnectorDescription retrying = connector.Describe();
   CHECK(retrying.error == absl::UnavailableError("away"));
   CHECK(retrying.lag == 1);
@@ -102,13 +102,13 @@ TEST_CASE("an error is repeated with growing pauses until it is gone") {
   CHECK(world.target.Values() == Strings{"a"});
   REQUIRE(tries.size() == 10);
   CHECK(tries[1] - tries[0] == absl::Seconds(1));
-  CHECK(tries[2] == tries[1]);  // CatchUp does not wait for the end of the pause
+  CHECK(tries[2] == tries[1]);  // CatchUp does not wait for the backoff to end
   CHECK(tries[3] - tries[2] == absl::Seconds(4));
   CHECK(tries[8] - tries[7] == absl::Minutes(1));
   CHECK(tries[9] - tries[8] == absl::Minutes(1));
 }
 
-TEST_CASE("a target that has no room yet is asked again soon") {
+TEST_CASE("a sink caps its retry backoff at 8 seconds if the target returns OutOfRange") {
   World world;
   world.Append({"a"});
   std::vector<absl::Duration> tries;
@@ -123,19 +123,19 @@ TEST_CASE("a target that has no room yet is asked again soon") {
   CHECK(tries[9] - tries[8] == absl::Seconds(8));
 }
 
-TEST_CASE("a refused record stops the sink behind all that was before it") {
+TEST_CASE("a rejected record blocks the sink after all earlier records are stored") {
   World world;
   world.Append({"1", "2", "3", "bad", "4"});
   Connector connector = world.Start();
-  CHECK_THAT(world.Complaint(&connector),
-             Contains("the target refuses orders-0 offset 3: no such value"));
+  CHECK_THAT(world.BlockingError(&connector),
+             Contains("the target rejected orders-0 offset 3: no such value"));
   CHECK(world.target.Values() == Strings{"1", "2", "3"});
   world.target.refused = "none";
   CHECK(connector.CatchUp(absl::Seconds(1)) == absl::OkStatus());
   CHECK(world.target.Values() == Strings{"1", "2", "3", "bad", "4"});
 }
 
-TEST_CASE("a refused record becomes a dead letter if there is a topic for them") {
+TEST_CASE("a rejected record goes to the dead-letter topic if one is configured") {
   World world;
   REQUIRE(world.topic
               .Append({.key = "k",
@@ -166,22 +166,24 @@ TEST_CASE("a refused record becomes a dead letter if there is a topic for them")
   CHECK(records[1].headers().Last("__dlq.errors.offset") == "4");
 }
 
-TEST_CASE("a target that refuses record after record does not get them all set aside") {
+TEST_CASE("a sink stops dead-lettering after 1000 consecutive rejections") {
   World world;
   const Topic other = *world.log.OpenTopic("other");
   for (int i = 0; i < 600; ++i) {
     world.Append({"bad", "bad"});
-    REQUIRE(other.Append({.value = "good"}).ok());  // says nothing about the first topic
+    REQUIRE(other.Append({.value = "good"}).ok());  // does not reset the first topic's count
   }
   const ConnectorOptions options = {.topics = {"orders", "other"}, .dead_letter_topic = "refused"};
   Connector connector = world.Start(options);
-  CHECK_THAT(world.Complaint(&connector),
-             Contains("the target has refused 1000 records of orders one after another, which may "
-                      "be its own fault, and now orders-0 offset 1000: no such value"));
+  CHECK_THAT(
+      world.BlockingError(&connector),
+      Contains(
+          "the target has rejected 1000 consecutive records of topic orders, which suggests a "
+          "problem with the target, so orders-0 offset 1000 is not dead-lettered: no such value"));
   CHECK(connector.Describe().dead_letters == 1000);
-  CHECK_THAT(world.Complaint(&connector), Contains("offset 1000"));  // it stays there
+  CHECK_THAT(world.BlockingError(&connector), Contains("offset 1000"));  // it remains blocked
 
-  SECTION("it goes on when the target is repaired") {
+  SECTION("the sink resumes when the target is repaired") {
     world.target.refused = "worse";
     CHECK(connector.CatchUp(absl::Minutes(2)) == absl::OkStatus());
     CHECK(connector.Describe().dead_letters == 1000);
@@ -189,7 +191,7 @@ TEST_CASE("a target that refuses record after record does not get them all set a
     CHECK(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
     CHECK(connector.Describe().dead_letters == 1001);
   }
-  SECTION("or when somebody starts it again, because the records are at fault") {
+  SECTION("restarting the connector resets the limit") {
     REQUIRE(connector.Close().ok());
     connector = world.Start(options);
     CHECK(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
@@ -197,7 +199,7 @@ TEST_CASE("a target that refuses record after record does not get them all set a
   }
 }
 
-TEST_CASE("an event says once that a connector cannot go on") {
+TEST_CASE("the observer receives one event for each connector outage") {
   ManualClock clock;
   std::vector<std::string> events;
   Connector connector;
@@ -214,7 +216,7 @@ TEST_CASE("an event says once that a connector cannot go on") {
   };
   connector = *Connector::Start(log, std::make_unique<TargetTask>(&target),
                                 {.name = "sink", .topics = {"orders"}});
-  CHECK(!connector.CatchUp(absl::Minutes(1)).ok());  // waits for the topic, which is no fault
+  CHECK(!connector.CatchUp(absl::Minutes(1)).ok());  // a missing topic is not reported as an error
   CHECK(events.empty());
   const Topic topic = *log.OpenTopic("orders");
   for (int i = 1; i <= 2; ++i) {
@@ -227,7 +229,7 @@ TEST_CASE("an event says once that a connector cannot go on") {
   }
 }
 
-TEST_CASE("the largest record can become a dead letter") {
+TEST_CASE("a record of the maximum size can become a dead letter") {
   World world;
   world.target.refused = std::string((1 << 20) - 60, 'x');
   world.Append({world.target.refused});
@@ -257,7 +259,7 @@ TEST_CASE("a transform changes and drops records") {
   CHECK(world.target.offsets->at({"orders", 0}).offset == 5);
 }
 
-TEST_CASE("a sink goes on behind what the target has") {
+TEST_CASE("a restarted sink resumes after the last record that its target has stored") {
   World world;
   const bool keeps_offsets = GENERATE(true, false);
   if (keeps_offsets) world.target.offsets.emplace();
@@ -273,7 +275,7 @@ TEST_CASE("a sink goes on behind what the target has") {
     REQUIRE(world.log.AlterOffsets("sink", {{"orders", 0, 1}}).ok());
     Connector connector = world.Start();
     REQUIRE(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
-    CHECK(connector.Describe().lag == 0);  // the group has a copy again
+    CHECK(connector.Describe().lag == 0);  // the target's offsets were copied to the group again
   }
 
   world.target.rows.clear();  // the target has lost everything
@@ -282,23 +284,23 @@ TEST_CASE("a sink goes on behind what the target has") {
   CHECK(world.target.Values() == (keeps_offsets ? Strings{"1", "2", "3"} : Strings{}));
 }
 
-TEST_CASE("a target that is ahead of a restored log is not overwritten") {
+TEST_CASE("a sink blocks with an error if its target's offset is beyond the end of the log") {
   World world;
   world.target.offsets.emplace();
   world.Append({"1", "2"});
   auto& offset = (*world.target.offsets)[{"orders", 0}];
   offset = {.topic = "orders", .offset = 5};
   Connector connector = world.Start();
-  CHECK_THAT(world.Complaint(&connector),
-             Contains("offset 5 is not between log start 0 and high watermark 2; to go on at "
-                      "offset 2, store that offset in the target"));
+  CHECK_THAT(world.BlockingError(&connector),
+             Contains("offset 5 is not between log start 0 and high watermark 2; to resume at "
+                      "offset 2, store that offset in the sink's target system"));
   world.Append({"3"});
   offset.offset = 2;
   CHECK(connector.CatchUp(absl::Minutes(1)) == absl::OkStatus());
   CHECK(world.target.Values() == Strings{"3"});
 }
 
-TEST_CASE("new records of a restored log are not taken for those that the target has") {
+TEST_CASE("a sink fails instead of skipping new records whose offsets a restored log has reused") {
   const TempDir directory;
   ManualClock clock;
   Target target;
@@ -323,28 +325,29 @@ TEST_CASE("new records of a restored log are not taken for those that the target
   for (const char* const value : {"2", "3"}) REQUIRE(orders.Append({.value = value}).ok());
   Connector connector = start(&log);
   const absl::Status late = connector.CatchUp(absl::Seconds(1));
-  CHECK_THAT(std::string(late.message()), Contains("the log was cut at offset 1"));
+  CHECK_THAT(std::string(late.message()), Contains("the log was truncated at offset 1"));
   target.offsets->at({"orders", 0}) = {.topic = "orders", .offset = 1};
   CHECK(connector.CatchUp(absl::Seconds(1)) == absl::OkStatus());
   CHECK(target.Values() == Strings{"1", "lost", "2", "3"});
 }
 
-TEST_CASE("records that expired before the target had them are not skipped silently") {
+TEST_CASE("records that expired before delivery to a sink are not skipped silently") {
   World world;
   world.Append({"1", "2", "3"});
   REQUIRE(world.log.AlterOffsets("sink", {{"orders", 0, 1}}).ok());
   REQUIRE(world.topic.DeleteRecords(0, 2).ok());
   {
     Connector connector = world.Start();
-    CHECK_THAT(world.Complaint(&connector),
-               Contains("to go on at offset 2, close the connector and move its group there"));
+    CHECK_THAT(
+        world.BlockingError(&connector),
+        Contains("to resume at offset 2, close the connector and reset its group to that offset"));
   }
   REQUIRE(world.log.AlterOffsets("sink", {{"orders", 0, 2}}).ok());
   CHECK(world.Start().CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   CHECK(world.target.Values() == Strings{"3"});
 }
 
-TEST_CASE("a topic that was made again is not taken for the old one") {
+TEST_CASE("a sink detects that its topic was deleted and recreated") {
   World world;
   const bool keeps_offsets = GENERATE(true, false);
   const bool restarts = GENERATE(true, false);
@@ -354,11 +357,11 @@ TEST_CASE("a topic that was made again is not taken for the old one") {
   REQUIRE(connector.CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   if (restarts) REQUIRE(connector.Close().ok());
   REQUIRE(world.log.DeleteTopic("orders").ok());
-  if (!restarts) CHECK_THAT(world.Complaint(&connector), Contains("orders"));
+  if (!restarts) CHECK_THAT(world.BlockingError(&connector), Contains("orders"));
   world.topic = *world.log.OpenTopic("orders");
   world.Append({"new 1", "new 2"});
   if (restarts) connector = world.Start();
-  CHECK_THAT(world.Complaint(&connector), Contains("topic orders was deleted and made again"));
+  CHECK_THAT(world.BlockingError(&connector), Contains("topic orders was deleted and recreated"));
   CHECK(world.target.Values() == Strings{"old"});
   if (keeps_offsets) {
     world.target.offsets->clear();
@@ -371,7 +374,7 @@ TEST_CASE("a topic that was made again is not taken for the old one") {
   CHECK(world.target.Values() == Strings{"old", "new 1", "new 2"});
 }
 
-TEST_CASE("a topic of a pattern that is made again is noticed at once") {
+TEST_CASE("a running sink detects that a topic matching its pattern was recreated") {
   World world;
   if (GENERATE(true, false)) world.target.offsets.emplace();
   world.Append({"old 1", "old 2"});
@@ -380,21 +383,21 @@ TEST_CASE("a topic of a pattern that is made again is noticed at once") {
   REQUIRE(world.log.DeleteTopic("orders").ok());
   world.topic = *world.log.OpenTopic("orders");
   world.Append({"new"});
-  CHECK_THAT(world.Complaint(&connector), Contains("topic orders was deleted and made again"));
+  CHECK_THAT(world.BlockingError(&connector), Contains("topic orders was deleted and recreated"));
   CHECK(world.target.Values() == Strings{"old 1", "old 2"});
 }
 
 TEST_CASE("a sink waits for a topic that does not exist yet") {
   World world;
   Connector connector = world.Start({.topics = {"later"}});
-  CHECK_THAT(world.Complaint(&connector), Contains("later"));
+  CHECK_THAT(world.BlockingError(&connector), Contains("later"));
   REQUIRE(connector.CatchUp(absl::Hours(1)).ok() == false);
   REQUIRE(world.log.OpenTopic("later")->Append({.value = "1"}).ok());
   CHECK(connector.CatchUp(absl::Seconds(2)) == absl::OkStatus());
   CHECK(world.target.Values() == Strings{"1"});
 }
 
-TEST_CASE("a sink reads topics and partitions that are added") {
+TEST_CASE("a sink picks up topics and partitions that are added later") {
   World world;
   world.target.offsets.emplace();
   Connector connector = world.Start({.topics = {"ord*"}});
@@ -407,7 +410,7 @@ TEST_CASE("a sink reads topics and partitions that are added") {
   CHECK(connector.Describe().lag == 0);
 }
 
-// Has only what was flushed, or at least three.
+// A sink that buffers records until it has three or is flushed.
 class Buffering : public TargetTask {
  public:
   explicit Buffering(Target* target) : TargetTask(target), target_(target) {}
@@ -432,7 +435,7 @@ class Buffering : public TargetTask {
   std::vector<Record> buffer_;
 };
 
-TEST_CASE("what a target has not made safe is read again") {
+TEST_CASE("CatchUp flushes a buffering sink and commits its offsets") {
   World world;
   world.Append({"1", "2", "3", "4", "5"});
   const auto start = [&] {
@@ -446,7 +449,7 @@ TEST_CASE("what a target has not made safe is read again") {
   CHECK(connector.Describe().lag == 0);
 }
 
-TEST_CASE("one connector of a name runs at a time") {
+TEST_CASE("only one connector with a given name runs at a time") {
   World world;
   Connector connector = world.Start();
   const auto start = [&] {
@@ -459,7 +462,7 @@ TEST_CASE("one connector of a name runs at a time") {
   CHECK(start() == absl::OkStatus());
 }
 
-TEST_CASE("options of sinks are checked") {
+TEST_CASE("invalid sink options are rejected") {
   World world;
   REQUIRE(world.log.CreateTopic("compact", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
   const auto start = [&](const ConnectorOptions& options) {
@@ -468,16 +471,16 @@ TEST_CASE("options of sinks are checked") {
     CHECK(absl::IsInvalidArgument(started.status()));
     return std::string(started.status().message());
   };
-  CHECK_THAT(start({}), Contains("name must not be empty; topics must not be empty"));
+  CHECK_THAT(start({}), Contains("name must not be empty; the option 'topics' must not be empty"));
   CHECK_THAT(start({.name = "s",
                     .topics = {"orders"},
                     .retry_backoff = absl::ZeroDuration(),
                     .max_poll_records = 0}),
              Contains("retry_backoff must be 1 ms to 1 min; max_poll_records must be"));
   CHECK_THAT(start({.name = "s", .topics = {"orders"}, .dead_letter_topic = "orders"}),
-             Contains("must not be among topics"));
+             Contains("must not be listed in the option 'topics'"));
   CHECK_THAT(start({.name = "s", .topics = {"orders"}, .dead_letter_topic = "compact"}),
-             Contains("is compacted"));
+             Contains("must not be a compacted topic"));
   CHECK_THAT(start({.name = "s", .topics = {"orders"}, .dead_letter_topic = "a/b"}),
              Contains("a/b"));
   CHECK_THAT(start({.name = "s", .topics = {"a/b"}}), Contains("a/b"));

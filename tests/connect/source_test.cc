@@ -1,4 +1,4 @@
-// Sources on a manual clock, where CatchUp does the work.
+// Tests of sources. The clock is manual, so CatchUp does the work.
 #include <string>
 #include <vector>
 
@@ -34,7 +34,7 @@ std::vector<std::string> Numbers(int end) {
   return numbers;
 }
 
-TEST_CASE("a source goes on where the log has its position") {
+TEST_CASE("a restarted source resumes at the position stored in the log") {
   World world;
   for (const int end : {100, 200}) {
     world.origin.end = end;
@@ -45,7 +45,7 @@ TEST_CASE("a source goes on where the log has its position") {
   CHECK(ReadTopic(&world.log, "numbers") == Numbers(200));
 }
 
-TEST_CASE("a source runs in one of the processes that share a log, also over a take-over") {
+TEST_CASE("a source runs in only one process of a shared log and survives owner failover") {
   const TempDir directory;
   Log owner = OpenLog({.directory = directory.path(), .shared = true});
   Log guest = OpenLog({.directory = directory.path(), .shared = true});
@@ -63,7 +63,7 @@ TEST_CASE("a source runs in one of the processes that share a log, also over a t
   CHECK((ReadTopic(&guest, "numbers") == Numbers(5000)));
 }
 
-TEST_CASE("whatever call of a source fails, each record is there once") {
+TEST_CASE("a source connector stores each record exactly once, whichever call to its task fails") {
   World world;
   world.origin.end = 50;
   const std::string failing = GENERATE("Start", "Poll", "Commit");
@@ -76,7 +76,7 @@ TEST_CASE("whatever call of a source fails, each record is there once") {
   CHECK(ReadTopic(&world.log, "numbers") == Numbers(50));
 }
 
-TEST_CASE("the position is stored when the transform drops all records") {
+TEST_CASE("a source connector stores its position even if the transform drops all records") {
   World world;
   world.origin.end = 10;
   {
@@ -88,7 +88,7 @@ TEST_CASE("the position is stored when the transform drops all records") {
   CHECK(world.log.ListTopics()->empty());
 }
 
-TEST_CASE("a record that the log refuses stops the source, which names its topic") {
+TEST_CASE("a record that the log rejects blocks the source, and the error names its topic") {
   World world;
   world.origin.end = 2;
   bool large = true;
@@ -97,15 +97,16 @@ TEST_CASE("a record that the log refuses stops the source, which names its topic
     return true;
   }});
   const absl::Status late = connector.CatchUp(absl::Seconds(1));
-  CHECK_THAT(std::string(late.message()), Contains("topic numbers: record of 20971"));
+  CHECK_THAT(std::string(late.message()),
+             Contains("topic numbers: cannot append a record of 20971"));
   CHECK(ReadTopic(&world.log, "numbers").empty());
   large = false;
   CHECK(connector.CatchUp(absl::Seconds(1)) == absl::OkStatus());
   CHECK(ReadTopic(&world.log, "numbers") == Numbers(2));
 }
 
-// Forgets to say where it is.
-class Lost : public SourceTask {
+// A source that never advances its position.
+class StuckSource : public SourceTask {
  public:
   absl::Status Start(std::string_view /*position*/) override { return absl::OkStatus(); }
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override {
@@ -115,15 +116,15 @@ class Lost : public SourceTask {
   }
 };
 
-TEST_CASE("records without a new position are refused") {
+TEST_CASE("a source connector fails if its task returns records without advancing its position") {
   World world;
-  auto connector = Connector::Start(world.log, std::make_unique<Lost>(), {.name = "lost"});
+  auto connector = Connector::Start(world.log, std::make_unique<StuckSource>(), {.name = "lost"});
   const absl::Status late = connector->CatchUp(absl::Seconds(1));
-  CHECK_THAT(std::string(late.message()), Contains("without a new position"));
+  CHECK_THAT(std::string(late.message()), Contains("without advancing its position"));
   CHECK(ReadTopic(&world.log, "lost").size() == 1);
 }
 
-TEST_CASE("a source writes to a topic that was made again") {
+TEST_CASE("a source continues writing after its topic is deleted and recreated") {
   World world;
   world.origin.end = 2;
   Connector connector = world.Start();
@@ -134,7 +135,7 @@ TEST_CASE("a source writes to a topic that was made again") {
   CHECK(ReadTopic(&world.log, "numbers") == std::vector<std::string>{"2", "3"});
 }
 
-// Never has nothing, but knows how far it has got.
+// A source that always returns a record, but reports when it has caught up.
 class Endless : public SourceTask {
  public:
   absl::Status Start(std::string_view /*position*/) override { return absl::OkStatus(); }
@@ -149,15 +150,15 @@ class Endless : public SourceTask {
   int polls_ = 0;
 };
 
-TEST_CASE("a source that always has more can be caught up with") {
+TEST_CASE("CatchUp returns for a source that always has more records") {
   World world;
   auto connector = Connector::Start(world.log, std::make_unique<Endless>(), {.name = "endless"});
   CHECK(connector->CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   CHECK(ReadTopic(&world.log, "endless").size() == 5);
 }
 
-// Has lost something before its second record.
-class Forgetful : public SourceTask {
+// A source that warns of data loss with its second record.
+class LossySource : public SourceTask {
  public:
   absl::Status Start(std::string_view /*position*/) override { return absl::OkStatus(); }
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override {
@@ -170,7 +171,7 @@ class Forgetful : public SourceTask {
   int polls_ = 0;
 };
 
-TEST_CASE("a source that has lost something says so and goes on") {
+TEST_CASE("a source's warning is reported, and the source continues") {
   std::vector<std::string> events;
   ManualClock clock;
   Log log = *Log::Open({.memory = true, .clock = &clock, .observer = [&](const LogEvent& event) {
@@ -178,7 +179,7 @@ TEST_CASE("a source that has lost something says so and goes on") {
                             events.emplace_back(event.message);
                           }
                         }});
-  auto connector = Connector::Start(log, std::make_unique<Forgetful>(), {.name = "plant"});
+  auto connector = Connector::Start(log, std::make_unique<LossySource>(), {.name = "plant"});
   REQUIRE(connector->CatchUp(absl::ZeroDuration()) == absl::OkStatus());
   const ConnectorDescription now = connector->Describe();
   CHECK(now.state == ConnectorDescription::State::kRunning);
@@ -187,15 +188,15 @@ TEST_CASE("a source that has lost something says so and goes on") {
   CHECK(events == std::vector<std::string>{"connector plant: some are lost"});
 }
 
-TEST_CASE("options of sources are checked") {
+TEST_CASE("invalid source options are rejected") {
   World world;
   const auto started = Connector::Start(
       world.log, std::make_unique<OriginTask>(&world.origin),
       {.topics = {"t"}, .dead_letter_topic = "d", .retry_backoff = absl::Hours(1)});
   CHECK(ReasonOf(started.status()) == ErrorReason::kInvalidOption);
   CHECK_THAT(std::string(started.status().message()),
-             Contains("name must not be empty; retry_backoff must be 1 ms to 1 min; topics are for "
-                      "sinks; dead_letter_topic is for sinks"));
+             Contains("name must not be empty; retry_backoff must be 1 ms to 1 min; the option "
+                      "'topics' applies only to sinks; dead_letter_topic applies only to sinks"));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The outbox of SQLite when the whole application is killed, and when the power fails.
+// Tests of the SQLite outbox when the application is killed or the machine loses power.
 #include <signal.h>
 #include <sqlite3.h>
 #include <unistd.h>
@@ -32,7 +32,7 @@ bool Do(sqlite3* database, const std::string& sql) {
   return sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
 }
 
-// The values of a column, in order.
+// Returns the first column of the query's rows, in order.
 std::vector<std::string> Column(sqlite3* database, const std::string& sql) {
   std::vector<std::string> values;
   const auto add = [](void* to, int, char** row, char**) {
@@ -43,7 +43,8 @@ std::vector<std::string> Column(sqlite3* database, const std::string& sql) {
   return values;
 }
 
-// Each transaction counts, notes what it has counted, and tells the log; some are rolled back.
+// Each transaction increments a counter, records the value, and appends it to the outbox. Some are
+// rolled back.
 void Count(const std::string& path, SqliteOutbox* outbox, unsigned seed) {
   sqlite3* const database = OpenDatabase(path);
   std::minstd_rand random(seed);
@@ -57,7 +58,7 @@ void Count(const std::string& path, SqliteOutbox* outbox, unsigned seed) {
   }
 }
 
-TEST_CASE("whenever the application is killed, each committed event is in the log once") {
+TEST_CASE("each committed SQLite outbox event reaches the log exactly once despite random kills") {
   const TempDir directory;
   const std::string path = directory / "app.db";
   std::minstd_rand random(7);
@@ -91,9 +92,9 @@ TEST_CASE("whenever the application is killed, each committed event is in the lo
   CHECK(ReadTopic(&log, "counted") == counted);
 }
 
-// --- a power cut
+// --- power loss
 
-// How much of each -wal file was synced, through whichever connection.
+// The fsynced size of each -wal file, across all connections.
 std::map<std::string, sqlite3_int64>* synced = nullptr;
 std::map<sqlite3_file*, std::string> names;
 sqlite3_io_methods watched;
@@ -118,7 +119,7 @@ int OpenWatched(sqlite3_vfs* /*vfs*/, const char* name, sqlite3_file* file, int 
   return result;
 }
 
-TEST_CASE("the log has no event of a transaction that a power cut takes back") {
+TEST_CASE("the log has no event of a SQLite transaction that is lost on power loss") {
   std::map<std::string, sqlite3_int64> sizes;
   synced = &sizes;
   sqlite3_vfs vfs = *sqlite3_vfs_find("unix");

@@ -1,4 +1,4 @@
-// The outbox of SQLite beside an application that knows nothing of it.
+// Tests of the SQLite outbox with an application that is unaware of the relay.
 #include "eventlog/sqlite_outbox.h"
 
 #include <sqlite3.h>
@@ -60,7 +60,7 @@ struct World {
   Log log = *Log::Open({.memory = true});
 };
 
-TEST_CASE("events reach the log when their transaction is committed") {
+TEST_CASE("SQLite outbox events reach the log when their transaction commits") {
   World world;
   world.host.Do("CREATE TABLE stock(item PRIMARY KEY, count)");
   SqliteOutbox outbox = world.Open();
@@ -78,7 +78,7 @@ TEST_CASE("events reach the log when their transaction is committed") {
   CHECK(ReadTopic(&world.log, "sales") == Strings{"1", "2"});
 }
 
-TEST_CASE("a record passes the outbox unchanged, and so does a row of SQL") {
+TEST_CASE("the SQLite outbox preserves all fields of appended records and of SQL inserts") {
   World world;
   SqliteOutbox outbox = world.Open();
   const std::string bytes("\0\xff", 2);
@@ -109,7 +109,7 @@ TEST_CASE("a record passes the outbox unchanged, and so does a row of SQL") {
   CHECK(absl::Now() - records[2].timestamp() < absl::Hours(1));
 }
 
-TEST_CASE("what the log would refuse does not get into the outbox") {
+TEST_CASE("the SQLite outbox rejects rows that the log would reject") {
   World world;
   SqliteOutbox outbox = world.Open();
   const auto append = [&](std::string_view topic, const ProducerRecord& record) {
@@ -129,7 +129,7 @@ TEST_CASE("what the log would refuse does not get into the outbox") {
   }
 }
 
-TEST_CASE("rows that the log has are deleted, but for the last") {
+TEST_CASE("DeleteRelayed deletes all relayed rows except the last") {
   World world;
   SqliteOutbox outbox = world.Open();
   for (int i = 0; i < 5; ++i) REQUIRE(outbox.Append(world.host.get(), "t", {.value = "v"}).ok());
@@ -142,7 +142,7 @@ TEST_CASE("rows that the log has are deleted, but for the last") {
   sqlite3_finalize(count);
 }
 
-TEST_CASE("a database that was restored from a backup does not lose new events") {
+TEST_CASE("new events are not lost after the SQLite database is restored from a backup") {
   World world;
   {
     SqliteOutbox outbox = world.Open();
@@ -154,7 +154,7 @@ TEST_CASE("a database that was restored from a backup does not lose new events")
   }
   const std::string path = world.directory / "backup.db";
   const Host host(path);
-  const bool inserts = GENERATE(true, false);  // then the ids have come again
+  const bool inserts = GENERATE(true, false);  // if true, an ID is reused
   if (inserts) host.Do("INSERT INTO eventlog_outbox(topic, value) VALUES('t', '3')");
   const auto refused = SqliteOutbox::Open(world.log, {.database = path});
   CHECK(absl::IsFailedPrecondition(refused.status()));
@@ -168,7 +168,7 @@ TEST_CASE("a database that was restored from a backup does not lose new events")
         (inserts ? Strings{"1", "2", "1", "3"} : Strings{"1", "2", "1"}));
 }
 
-// Waits until the outbox says these words about its error.
+// Waits until the outbox's error contains `words`.
 void AwaitError(SqliteOutbox& outbox, const std::string& words) {
   std::string error;
   for (int i = 0; i < 2'000 && error.find(words) == std::string::npos; ++i) {
@@ -178,7 +178,7 @@ void AwaitError(SqliteOutbox& outbox, const std::string& words) {
   CHECK_THAT(error, Contains(words));
 }
 
-TEST_CASE("an outbox reads the database that its path leads to now") {
+TEST_CASE("the SQLite outbox reads the new database when the file at its path is replaced") {
   const TempDir directory;
   for (const char* const release : {"1", "2"}) {
     std::filesystem::create_directory(directory / release);
@@ -194,18 +194,18 @@ TEST_CASE("an outbox reads the database that its path leads to now") {
     Host(path).Do("INSERT INTO eventlog_outbox(topic, value) VALUES('t', '" + event + "')");
     REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   };
-  // The log has no event yet.
+  // Switch the database while the log has no events yet.
   std::filesystem::remove(current);
   std::filesystem::create_symlink("2", current);
   REQUIRE(outbox->connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   take("a");
-  // A copy with all that the log has takes its place.
+  // Replace the database with a copy that is as new as the log.
   Host(path).Do("VACUUM INTO '" + directory / "copy.db" + "'");
   Host(directory / "copy.db").Do("SELECT 1");
   std::filesystem::rename(directory / "copy.db", path);
   take("b");
   CHECK(ReadTopic(&log, "t") == Strings{"a", "b"});
-  // An empty one does.
+  // Replace it with an empty database.
   const Host empty(directory / "empty.db");
   std::filesystem::rename(directory / "empty.db", path);
   AwaitError(*outbox, "the database is older");
@@ -213,10 +213,11 @@ TEST_CASE("an outbox reads the database that its path leads to now") {
   AwaitError(*outbox, "cannot open the database");
 }
 
-TEST_CASE("an outbox goes on when a backup is copied over its database") {
+TEST_CASE("the SQLite outbox continues after a backup is copied over its database") {
   const TempDir directory;
   const std::string path = directory / "app.db";
-  // In one process SQLite's connections to a file share the other files of the database.
+  // Use a child process, because connections within one process share the database's auxiliary
+  // files.
   std::array<int, 2> told = {};
   REQUIRE(pipe(told.data()) == 0);
   const pid_t other = fork();
@@ -252,7 +253,7 @@ TEST_CASE("an outbox goes on when a backup is copied over its database") {
   CHECK(ReadTopic(&log, "t") == Strings{"a", "b"});
 }
 
-TEST_CASE("an outbox says that its database has gone back while it was open") {
+TEST_CASE("the SQLite outbox reports that its database was restored while it was open") {
   World world;
   SqliteOutbox outbox = world.Open();
   world.host.Do("VACUUM INTO '" + world.directory / "backup.db" + "'");
@@ -261,7 +262,7 @@ TEST_CASE("an outbox says that its database has gone back while it was open") {
     REQUIRE(outbox.connector().CatchUp(absl::Seconds(30)) == absl::OkStatus());
   };
   add();
-  world.host.Do("DELETE FROM eventlog_outbox");  // which the log has
+  world.host.Do("DELETE FROM eventlog_outbox");  // the log already has these rows
   add();
   const Host backup(world.directory / "backup.db");
   sqlite3_backup* const restore =
@@ -271,7 +272,7 @@ TEST_CASE("an outbox says that its database has gone back while it was open") {
   AwaitError(outbox, "the database is older");
 }
 
-TEST_CASE("a time that older tables have as text is understood") {
+TEST_CASE("text timestamps in older SQLite outbox tables are parsed") {
   World world;
   world.host.Do(R"(CREATE TABLE eventlog_outbox(
     id INTEGER PRIMARY KEY AUTOINCREMENT, topic TEXT NOT NULL, key, value, headers,
@@ -296,7 +297,7 @@ TEST_CASE("a time that older tables have as text is understood") {
   }
 }
 
-TEST_CASE("the texts of a database in UTF-16 are UTF-8 in the log") {
+TEST_CASE("text from a UTF-16 database is stored in the log as UTF-8") {
   const TempDir directory;
   const std::string path = directory / "app.db";
   const Host host(path, "PRAGMA encoding='UTF-16'");
@@ -319,7 +320,7 @@ TEST_CASE("the texts of a database in UTF-16 are UTF-8 in the log") {
   CHECK(records[1].value() == "42");
 }
 
-TEST_CASE("a log that was restored from a backup does not skip events silently") {
+TEST_CASE("a log that was restored from a backup does not silently skip SQLite events") {
   World world;
   Log older = *Log::Open({.memory = true});
   {
@@ -339,7 +340,7 @@ TEST_CASE("a log that was restored from a backup does not skip events silently")
   CHECK_THAT(std::string(refused.status().message()), Contains("that row was deleted"));
 }
 
-TEST_CASE("an application without a busy timeout never finds its database busy") {
+TEST_CASE("the relay never causes SQLITE_BUSY in an application without a busy timeout") {
   World world;
   SqliteOutbox outbox = world.Open();
   world.host.Do("CREATE TABLE big(bytes)");
@@ -352,7 +353,7 @@ TEST_CASE("an application without a busy timeout never finds its database busy")
   CHECK(ReadTopic(&world.log, "t").size() == 2000);
 }
 
-TEST_CASE("databases that cannot be an outbox are refused") {
+TEST_CASE("SqliteOutbox::Open rejects unsuitable databases and options") {
   World world;
   const auto open = [&](const SqliteOutboxOptions& options) {
     return SqliteOutbox::Open(world.log, options).status();

@@ -1,4 +1,4 @@
-// The other sides of connectors: a system that is read, and one that is written.
+// Fake external systems for connector tests: one that a source reads, and one that a sink writes.
 #pragma once
 
 #include <functional>
@@ -16,14 +16,14 @@
 
 namespace eventlog::test {
 
-// Decides whether a call of a task fails. `done`: after it has taken effect.
+// Decides whether a task call fails. `done` is true after the call has taken effect.
 using Fault = std::function<absl::Status(std::string_view call, bool done)>;
 
-inline absl::Status Ask(const Fault& fault, std::string_view call, bool done) {
+inline absl::Status InjectFault(const Fault& fault, std::string_view call, bool done) {
   return fault ? fault(call, done) : absl::OkStatus();
 }
 
-// Has transactions, and keeps offsets if `offsets` is set.
+// A transactional target. It stores offsets if `offsets` is set.
 struct Target {
   std::vector<std::string> Values() const {
     std::vector<std::string> values;
@@ -33,7 +33,7 @@ struct Target {
 
   std::vector<Record> rows;
   std::optional<std::map<TopicPartition, TopicPartitionOffset>> offsets;
-  std::string refused = "bad";  // a value that it never takes
+  std::string refused = "bad";  // a value that it always rejects
   Fault fault;
 };
 
@@ -42,7 +42,8 @@ class TargetTask : public SinkTask {
   explicit TargetTask(Target* target) : target_(target) {}
 
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override {
-    if (absl::Status failed = Ask(target_->fault, "Open", false); !failed.ok()) return failed;
+    if (absl::Status failed = InjectFault(target_->fault, "Open", false); !failed.ok())
+      return failed;
     if (!target_->offsets.has_value()) return std::nullopt;
     std::vector<TopicPartitionOffset> offsets;
     for (const auto& [partition, offset] : *target_->offsets) offsets.push_back(offset);
@@ -50,7 +51,8 @@ class TargetTask : public SinkTask {
   }
   absl::Status Put(absl::Span<const Record> records,
                    absl::Span<const TopicPartitionOffset> next) override {
-    if (absl::Status failed = Ask(target_->fault, "Put", false); !failed.ok()) return failed;
+    if (absl::Status failed = InjectFault(target_->fault, "Put", false); !failed.ok())
+      return failed;
     for (const Record& record : records) {
       if (record.value == target_->refused) return absl::InvalidArgumentError("no such value");
     }
@@ -59,17 +61,17 @@ class TargetTask : public SinkTask {
       for (const auto& offset : next)
         (*target_->offsets)[{offset.topic, offset.partition}] = offset;
     }
-    return Ask(target_->fault, "Put", true);
+    return InjectFault(target_->fault, "Put", true);
   }
 
  private:
   Target* const target_;
 };
 
-// Numbers that grow, and go to the topic `numbers` by their last digit as the key.
+// Produces increasing numbers for the topic `numbers`, keyed by their last digit.
 struct Origin {
   int end = 0;
-  int most = 3;  // in one poll
+  int most = 3;  // records per poll
   Fault fault;
 };
 
@@ -80,12 +82,13 @@ class OriginTask : public SourceTask {
   absl::Status Start(std::string_view position) override {
     at_ = 0;
     if (!position.empty() && !absl::SimpleAtoi(std::string(position), &at_)) {
-      return absl::DataLossError("a position that is no number");
+      return absl::DataLossError("the position is not a number");
     }
-    return Ask(origin_->fault, "Start", false);
+    return InjectFault(origin_->fault, "Start", false);
   }
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override {
-    if (absl::Status failed = Ask(origin_->fault, "Poll", false); !failed.ok()) return failed;
+    if (absl::Status failed = InjectFault(origin_->fault, "Poll", false); !failed.ok())
+      return failed;
     for (int i = 0; i < origin_->most && at_ < origin_->end; ++i, ++at_) {
       out->records.push_back(
           {.topic = "numbers", .key = std::to_string(at_ % 10), .value = std::to_string(at_)});
@@ -94,7 +97,7 @@ class OriginTask : public SourceTask {
     return absl::OkStatus();
   }
   absl::Status Commit(std::string_view /*position*/) override {
-    return Ask(origin_->fault, "Commit", false);
+    return InjectFault(origin_->fault, "Commit", false);
   }
 
  private:

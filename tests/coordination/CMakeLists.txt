@@ -1,4 +1,4 @@
-# Coordinators against the real servers. Those that are not installed are left out.
+# Tests the coordinators against real servers. Servers that are not installed are skipped.
 find_program(ETCD etcd)
 find_program(JAVA java)
 find_file(ZOOKEEPER_JAR zookeeper.jar PATHS /usr/share/java NO_DEFAULT_PATH)
@@ -25,8 +25,8 @@ if(ETCD AND TARGET eventlog_coordination_etcd AND TARGET eventlog_replication_tc
   add_executable(order_taker order_taker.cc)
   target_link_libraries(order_taker PRIVATE
     eventlog_coordination_etcd eventlog_replication_tcp eventlog_compile)
-  add_test(NAME "coordination: replicas lose no order when leaders are killed or cut off"
+  add_test(NAME "coordination: replicas lose no order when leaders are killed or isolated"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/network_test.sh $<TARGET_FILE:order_taker> ${ETCD})
-  set_tests_properties("coordination: replicas lose no order when leaders are killed or cut off"
+  set_tests_properties("coordination: replicas lose no order when leaders are killed or isolated"
     PROPERTIES LABELS coordination TIMEOUT 300 SKIP_RETURN_CODE 77)
 endif()

@@ -1,4 +1,4 @@
-// Coordinators against the real servers: etcd and ZooKeeper.
+// Tests the coordinators against real etcd and ZooKeeper servers.
 #include <fstream>
 #include <thread>
 #include <vector>
@@ -14,7 +14,7 @@
 #include "support/temp_dir.h"
 
 #ifdef __SANITIZE_THREAD__
-// ZooKeeper's library writes the texts of its log into one buffer, from all of its threads.
+// The ZooKeeper library formats log messages into one buffer from all of its threads.
 extern "C" const char* __tsan_default_suppressions() { return "race_top:vsprintf\n"; }
 #endif
 
@@ -50,7 +50,7 @@ void CheckCompareAndSet(Coordinator* one, Coordinator* other) {
   CHECK(one->Read()->value == "second");
 }
 
-// Of all who count at the same time, each count is there once.
+// Checks that concurrent compare-and-set increments are each applied exactly once.
 void CheckRace(const std::vector<Coordinator*>& coordinators) {
   constexpr int kEach = 20;
   const std::string before = coordinators.front()->Read()->value;
@@ -69,7 +69,8 @@ void CheckRace(const std::vector<Coordinator*>& coordinators) {
 }
 
 #ifdef EVENTLOG_ETCD
-TEST_CASE("etcd keeps the record of a log", "[coordination]") {
+TEST_CASE("the etcd coordinator supports compare-and-set and survives a server restart",
+          "[coordination]") {
   const TempDir directory;
   const std::string url = "http://127.0.0.1:" + std::to_string(AnyPort());
   const std::string peers = "http://127.0.0.1:" + std::to_string(AnyPort() + 1);
@@ -88,7 +89,8 @@ TEST_CASE("etcd keeps the record of a log", "[coordination]") {
   CHECK(AwaitRead(one->get())->value.starts_with("second"));
 }
 
-TEST_CASE("etcd with authentication lets its user in", "[coordination]") {
+TEST_CASE("the etcd coordinator authenticates with a password and renews an expired token",
+          "[coordination]") {
   const TempDir directory;
   const int port = AnyPort() + 3;
   const std::string url = "http://127.0.0.1:" + std::to_string(port);
@@ -116,11 +118,11 @@ TEST_CASE("etcd with authentication lets its user in", "[coordination]") {
   options.password = "secret";
   const auto user = NewEtcdCoordinator(options);
   CheckCompareAndSet(user->get(), user->get());
-  absl::SleepFor(absl::Seconds(3));  // its login has expired
+  absl::SleepFor(absl::Seconds(3));  // let the token expire
   CHECK((*user)->Read()->value == "second");
 }
 
-TEST_CASE("etcd and replicas prove by certificates who they are", "[coordination]") {
+TEST_CASE("the etcd coordinator authenticates with mutual TLS", "[coordination]") {
   const TempDir directory;
   const std::string url = "https://127.0.0.1:" + std::to_string(AnyPort() + 5);
   const std::string peers = "http://127.0.0.1:" + std::to_string(AnyPort() + 6);
@@ -137,12 +139,13 @@ TEST_CASE("etcd and replicas prove by certificates who they are", "[coordination
   EtcdCoordinatorOptions options = {.endpoints = {url}, .key = "/shop", .tls = client};
   options.tls.ca_file = server.ca_file;
   const auto replica = NewEtcdCoordinator(options);
-  if (!is_for_both) {  // etcd cannot call itself
-    const auto has_words = [&] {
-      return (*replica)->Read().status().message().find(" answers 503: ") != std::string::npos;
+  if (!is_for_both) {  // etcd's HTTP gateway cannot connect to etcd itself
+    const auto has_server_error = [&] {
+      return (*replica)->Read().status().message().find(" returned HTTP 503: ") !=
+             std::string::npos;
     };
-    for (int i = 0; i < 300 && !has_words(); ++i) absl::SleepFor(absl::Milliseconds(100));
-    CHECK(has_words());
+    for (int i = 0; i < 300 && !has_server_error(); ++i) absl::SleepFor(absl::Milliseconds(100));
+    CHECK(has_server_error());
     return;
   }
   CheckCompareAndSet(replica->get(), replica->get());
@@ -153,7 +156,8 @@ TEST_CASE("etcd and replicas prove by certificates who they are", "[coordination
 #endif
 
 #ifdef EVENTLOG_ZOOKEEPER_JAR
-TEST_CASE("ZooKeeper keeps the record of a log", "[coordination]") {
+TEST_CASE("the ZooKeeper coordinator supports compare-and-set, ACLs and a server restart",
+          "[coordination]") {
   const TempDir directory;
   const std::string port = std::to_string(AnyPort() + 2);
   const std::string config = directory / "zoo.cfg";
@@ -168,7 +172,7 @@ TEST_CASE("ZooKeeper keeps the record of a log", "[coordination]") {
   const auto other = NewZooKeeperCoordinator(options);
   CheckCompareAndSet(one->get(), other->get());
   CheckRace({one->get(), other->get()});
-  // This node exists since it is the parent of the other, but nobody has given it a value.
+  // This node exists as the parent of the other one, but has no value yet.
   const auto parent = NewZooKeeperCoordinator({.hosts = options.hosts, .path = "/shops/one"});
   CheckCompareAndSet(parent->get(), parent->get());
   const std::string hosts = " 127.0.0.1:" + port + " , ";
@@ -184,7 +188,7 @@ TEST_CASE("ZooKeeper keeps the record of a log", "[coordination]") {
   CHECK(AwaitRead(one->get())->value.starts_with("second"));
 }
 
-TEST_CASE("options for ZooKeeper are checked", "[coordination]") {
+TEST_CASE("invalid ZooKeeper coordinator options are rejected", "[coordination]") {
   const auto reason = [](const ZooKeeperCoordinatorOptions& options) {
     return ReasonOf(NewZooKeeperCoordinator(options).status());
   };
@@ -198,7 +202,7 @@ TEST_CASE("options for ZooKeeper are checked", "[coordination]") {
   CHECK(NewZooKeeperCoordinator({.hosts = "[::1]:2181,a:2181/root", .path = "/a"}).ok());
 }
 
-TEST_CASE("a silent ZooKeeper blocks a call for three seconds", "[coordination]") {
+TEST_CASE("a call to an unresponsive ZooKeeper times out after three seconds", "[coordination]") {
   const Listener silent;
   const auto coordinator = NewZooKeeperCoordinator({.hosts = silent.address(), .path = "/a"});
   for (int call = 0; call < 2; ++call) {

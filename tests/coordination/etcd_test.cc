@@ -1,4 +1,4 @@
-// What the coordinator makes of an etcd that refuses, is silent, or is configured in another way.
+// Tests how the coordinator handles an etcd that returns errors, hangs or is misconfigured.
 #include <atomic>
 #include <memory>
 #include <mutex>
@@ -27,16 +27,16 @@ bool Says(const absl::Status& status, const std::string& words) {
   return status.message().find(words) != std::string::npos;
 }
 
-TEST_CASE("an answer that etcd would not give is an error", "[coordination]") {
+TEST_CASE("a malformed etcd response is reported as an error", "[coordination]") {
   std::string body;
-  const HttpServer server([&](const std::string&) { return HttpServer::Answer{200, body}; });
+  const HttpServer server([&](const std::string&) { return HttpServer::Response{200, body}; });
   const auto etcd = Etcd({server.url()});
-  const auto read = [&](const char* answer) {
-    body = answer;
+  const auto read = [&](const char* response) {
+    body = response;
     return etcd->Read().status();
   };
-  const auto set = [&](const char* answer) {
-    body = answer;
+  const auto set = [&](const char* response) {
+    body = response;
     return etcd->CompareAndSet(1, "v").status();
   };
   CHECK(read(R"({"kvs":[]})").ok());
@@ -46,14 +46,15 @@ TEST_CASE("an answer that etcd would not give is an error", "[coordination]") {
   CHECK(absl::IsUnavailable(read("[1]")));
 }
 
-TEST_CASE("etcd's own words reach whoever waits for the lead", "[coordination]") {
+TEST_CASE("etcd's error message is reported by AwaitLeadership and to the observer",
+          "[coordination]") {
   struct Refusal {
-    HttpServer::Answer answer;
+    HttpServer::Response response;
     std::string words;
-    bool is_final;  // somebody has to change a setting
+    bool is_final;  // retrying cannot help; the configuration must change
   };
   const auto refusal = GENERATE(values<Refusal>(
-      {{{404, "404 page not found\n"}, "answers 404: 404 page not found", true},
+      {{{404, "404 page not found\n"}, "returned HTTP 404: 404 page not found", true},
        {{400, R"({"error":"etcdserver: user name is empty","code":3})"},
         "user name is empty",
         true},
@@ -62,7 +63,7 @@ TEST_CASE("etcd's own words reach whoever waits for the lead", "[coordination]")
        {{429, R"({"error":"etcdserver: mvcc: database space exceeded"})"},
         "database space exceeded",
         false}}));
-  const HttpServer server([&](const std::string&) { return refusal.answer; });
+  const HttpServer server([&](const std::string&) { return refusal.response; });
   const auto etcd = Etcd({server.url()});
   FaultNetwork network(Clock::System());
   ReplicaOptions options = network.Node("a");
@@ -89,34 +90,36 @@ TEST_CASE("etcd's own words reach whoever waits for the lead", "[coordination]")
   CHECK(is_told());
 }
 
-TEST_CASE("words of a server do not reach a terminal as commands", "[coordination]") {
+TEST_CASE("an etcd error message is truncated and stripped of terminal escape sequences",
+          "[coordination]") {
   const HttpServer server([](const std::string&) {
-    return HttpServer::Answer{500, "\x1b[2J" + std::string(10'000, 'x')};
+    return HttpServer::Response{500, "\x1b[2J" + std::string(10'000, 'x')};
   });
   const absl::Status read = Etcd({server.url()})->Read().status();
-  CHECK(Says(read, "answers 500:  [2Jxxx"));
+  CHECK(Says(read, "returned HTTP 500:  [2Jxxx"));
   CHECK(read.message().size() < 1'000);
 }
 
-TEST_CASE("a silent server of etcd does not keep a replica from the others", "[coordination]") {
+TEST_CASE("the etcd coordinator fails over from an unresponsive endpoint to the next one",
+          "[coordination]") {
   std::atomic<int> changes = 0;
   const HttpServer healthy([&](const std::string& request) {
     changes += request.find("/v3/kv/txn") == std::string::npos ? 0 : 1;
-    return HttpServer::Answer{200, R"({"succeeded":true,"header":{"revision":"7"}})"};
+    return HttpServer::Response{200, R"({"succeeded":true,"header":{"revision":"7"}})"};
   });
   const absl::Time begin = absl::Now();
-  SECTION("it takes connections and does not answer") {
+  SECTION("the endpoint accepts connections but never responds") {
     const Listener silent;
     const auto etcd = Etcd({"http://" + silent.address(), healthy.url()});
     CHECK(etcd->Read().ok());
     CHECK(absl::Now() - begin < absl::Milliseconds(2'500));
-    // A change that it may have got is not made a second time.
+    // A write that the server may have received is not retried.
     const auto other = Etcd({"http://" + silent.address(), healthy.url()});
     CHECK(absl::IsUnavailable(other->CompareAndSet(1, "v").status()));
     CHECK(changes == 0);
     CHECK(*other->CompareAndSet(1, "v") == 7);
   }
-  SECTION("nobody can connect") {
+  SECTION("connecting to the endpoint times out") {
     const Listener full(/*backlog=*/0);
     std::vector<std::unique_ptr<Caller>> callers;
     for (int i = 0; i < 3; ++i)
@@ -128,10 +131,11 @@ TEST_CASE("a silent server of etcd does not keep a replica from the others", "[c
   }
 }
 
-TEST_CASE("an endpoint of etcd works as people write it, or is refused", "[coordination]") {
+TEST_CASE("etcd endpoints may have extra slashes or spaces, and invalid ones are rejected",
+          "[coordination]") {
   const HttpServer server([](const std::string& request) {
     const bool is_path = request.starts_with("POST /v3/kv/range ");
-    return HttpServer::Answer{is_path ? 200 : 301, "{}"};
+    return HttpServer::Response{is_path ? 200 : 301, "{}"};
   });
   for (const std::string& url :
        {server.url() + "/", server.url() + "//", " " + server.url() + " "}) {
@@ -150,7 +154,7 @@ TEST_CASE("an endpoint of etcd works as people write it, or is refused", "[coord
   CHECK(NewEtcdCoordinator({.endpoints = {"https://[fd00::1]:2379"}, .key = "k"}).ok());
 }
 
-TEST_CASE("options for etcd are checked", "[coordination]") {
+TEST_CASE("invalid etcd coordinator options are rejected", "[coordination]") {
   const auto reason = [](const EtcdCoordinatorOptions& options) {
     return ReasonOf(NewEtcdCoordinator(options).status());
   };

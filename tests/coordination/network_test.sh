@@ -1,7 +1,8 @@
 #!/bin/bash
-# Three replicas on machines of their own, as far as the network goes, and an etcd. The one that
-# leads is killed, stopped or cut off, again and again; then no order is missing or there twice.
-# Arguments: order_taker and etcd. EVENTLOG_ROUNDS (3) is how often. Needs root.
+# Runs three replicas in separate network namespaces, with etcd as the coordinator. Repeatedly
+# kills, stops or isolates the leader, then checks that no order was lost or duplicated.
+# Arguments: the order_taker and etcd executables. EVENTLOG_ROUNDS (default 3) sets the number of
+# rounds. Requires root.
 set -euo pipefail
 program=$1 etcd=$2
 rounds=${EVENTLOG_ROUNDS:-3}
@@ -18,7 +19,7 @@ clean_up() {
 trap clean_up EXIT
 cd "$directory"
 
-# A network of its own, 198.18.0.0/15 is for tests. The machine itself has the address 1.
+# Create a private network in 198.18.0.0/15, which is reserved for tests. The host has address 1.
 ip link add "$name" type bridge || exit 77
 ip address add 198.18.7.1/24 dev "$name"
 ip link set "$name" up
@@ -48,7 +49,7 @@ await() { # <number of orders>
     sleep 0.1
   done
   for number in 1 2 3; do tail -n 3 $number.txt >&2; done
-  echo "there are no $1 orders" >&2
+  echo "timed out waiting for $1 orders" >&2
   exit 1
 }
 
@@ -69,7 +70,7 @@ for ((round = 0; round < rounds; ++round)); do
     1) ip link set "$name.$leader" up ;;
     2) kill -CONT "${processes[$leader]}" ;;
   esac
-  sleep 2  # it catches up and is in sync again
+  sleep 2  # let the replica catch up and rejoin the ISR
 done
 if [ -n "$(orders | sort | uniq -d)" ]; then
   echo "an acknowledged order was lost: $(orders | sort -n | uniq -d | head -n 3)" >&2

@@ -1,5 +1,5 @@
-// A service for network_test.sh: one of several replicas. While it leads it takes numbered orders,
-// and prints each when it is acknowledged.
+// One replica of the service for network_test.sh. While it is the leader, it appends numbered
+// orders and prints each one once it is acknowledged.
 //   order_taker ETCD_URL DIRECTORY ADDRESS
 #include <iostream>
 #include <string>

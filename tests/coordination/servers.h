@@ -1,4 +1,4 @@
-// Servers for coordinators, on this machine only: real ones, and one that answers as a test wants.
+// Local servers for the coordinator tests: real server processes and a scripted HTTP server.
 #pragma once
 
 #include <arpa/inet.h>
@@ -19,7 +19,7 @@
 
 namespace eventlog::test {
 
-// A server of its own for one test, on this machine only.
+// A server process that runs on this machine for the duration of one test.
 class Server {
  public:
   explicit Server(std::vector<std::string> command) : command_(std::move(command)) { Start(); }
@@ -51,7 +51,7 @@ class Server {
 
 inline int AnyPort() { return 20'000 + static_cast<int>(getpid() * 7 % 20'000); }
 
-// A socket on 127.0.0.1 that listens. Whoever connects gets no answer.
+// A socket that listens on 127.0.0.1 and never responds.
 class Listener {
  public:
   explicit Listener(int backlog = 64) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -77,7 +77,7 @@ class Listener {
   int port_ = 0;
 };
 
-// A connection, or an attempt at one.
+// A client connection, which may still be connecting.
 class Caller {
  public:
   explicit Caller(int port, int flags = 0)
@@ -92,27 +92,27 @@ class Caller {
   Caller(const Caller&) = delete;
   Caller& operator=(const Caller&) = delete;
 
-  // Sends a request of HTTP and returns all of the answer.
+  // Sends an HTTP POST request and returns the entire response.
   std::string Post(const std::string& path, const std::string& body) const {
     dprintf(fd_, "POST %s HTTP/1.0\r\nHost: a\r\nContent-Length: %zu\r\n\r\n%s", path.c_str(),
             body.size(), body.c_str());
-    std::string answer;
-    for (char next = 0; read(fd_, &next, 1) == 1;) answer += next;
-    return answer;
+    std::string response;
+    for (char next = 0; read(fd_, &next, 1) == 1;) response += next;
+    return response;
   }
 
  private:
   const int fd_;
 };
 
-// Answers each request of HTTP as the test says, until it is destroyed.
+// Responds to each HTTP request with the result of the test's handler, until destroyed.
 class HttpServer {
  public:
-  struct Answer {
+  struct Response {
     int code = 200;
     std::string body = {};
   };
-  using Handler = std::function<Answer(const std::string& request)>;
+  using Handler = std::function<Response(const std::string& request)>;
 
   explicit HttpServer(Handler handler)
       : handler_(std::move(handler)), thread_([this] { Serve(); }) {}
@@ -129,16 +129,16 @@ class HttpServer {
   void Serve() const {
     for (int peer = 0; (peer = accept(listener_.fd(), nullptr, nullptr)) >= 0; close(peer)) {
       std::string request;
-      std::size_t size = std::string::npos;  // known when the head is there
+      std::size_t size = std::string::npos;  // known once the head is complete
       for (char next = 0; request.size() < size && read(peer, &next, 1) == 1;) {
         request += next;
         if (size != std::string::npos || !request.ends_with("\r\n\r\n")) continue;
         const std::size_t length = request.find("Content-Length: ");
         size = request.size() + std::stoul(request.substr(length + 16));
       }
-      const Answer answer = handler_(request);
-      dprintf(peer, "HTTP/1.1 %d Code\r\nContent-Length: %zu\r\n\r\n%s", answer.code,
-              answer.body.size(), answer.body.c_str());
+      const Response response = handler_(request);
+      dprintf(peer, "HTTP/1.1 %d Code\r\nContent-Length: %zu\r\n\r\n%s", response.code,
+              response.body.size(), response.body.c_str());
     }
   }
 

@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
-# report.sh <build>: branch coverage of src/, from the profiles that the programs in <build>/tests
-# and <build>/bin left in <build>/profiles. Prints a table by file, the total, and every branch of
-# recovery and of the decoders that was not taken and that unreached.txt does not explain; fails on
-# those, on an explanation of a branch that was taken, and below 90 %.
+# report.sh <build>: reports the branch coverage of src/, from the profiles that the executables in
+# <build>/tests and <build>/bin wrote to <build>/profiles. Prints a table by file, the total, and every
+# uncovered branch in recovery and the decoders that unreached.txt does not explain. Fails on such a
+# branch, on a stale entry in unreached.txt, and below 90 %.
 #
 # A branch is one outcome, true or false, of one condition. Conditions are numbered within a line as
-# clang does it: those of a macro by their column in the macro. A template's count once for each
-# instance. Left out are assertions, whose failing side stops the program, and what the compiler
-# writes: defaulted comparisons.
+# clang does: those of a macro by their column in the macro. A template's branches count once per
+# instantiation. Assertions, which abort on failure, and defaulted comparisons are excluded.
 set -euo pipefail
 shopt -s nullglob
 readonly build=$1
@@ -34,7 +33,7 @@ awk -F'[:,]' -v root="$PWD/" -v complete="$complete" '
     }
     return source[file, line]
   }
-  FILENAME ~ /unreached.txt$/ {  # the branch as below, and why
+  FILENAME ~ /unreached.txt$/ {  # the branch, formatted as below, and the reason
     split($0, part, "`")
     if (!/^#/) explained[part[1] "`" part[2] "`"] = 1
     next
@@ -59,11 +58,11 @@ awk -F'[:,]' -v root="$PWD/" -v complete="$complete" '
     }
     close("sort -k5")
     for (branch in explained) {
-      if (!(branch in used)) print "taken, or gone: " branch | "sort"
+      if (!(branch in used)) print "stale entry in unreached.txt: " branch | "sort"
       bad += !(branch in used)
     }
     close("sort")
-    printf "branch coverage of src/: %.1f %% of %d (at least 90 %% is asked for)\n",
+    printf "branch coverage of src/: %.1f %% of %d (at least 90 %% is required)\n",
            100 * total_taken / total, total
     exit bad || total_taken < 0.9 * total
   }' tests/coverage/unreached.txt "$build/coverage.lcov"

@@ -1,5 +1,5 @@
-// Clocks and timestamps that jump, between openings and while a log is open: what retention does
-// about them is in tests/scenario/retention_test.cc.
+// Tests clocks and timestamps that jump, both between opens and while a log is open. Their effect
+// on retention is tested in tests/scenario/retention_test.cc.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -15,7 +15,7 @@ namespace {
 
 constexpr absl::Duration kYear = absl::Hours(365 * 24);
 
-// A topic "t" of small segments on a disk that is killed, and a clock that jumps.
+// A log with a topic "t" of small segments, which can be killed, and whose clock can jump.
 struct JumpingLog {
   explicit JumpingLog(TopicOptions options) : topic_options(std::move(options)) { Open(); }
 
@@ -58,7 +58,7 @@ struct JumpingLog {
   int64_t start() { return topic.GetWatermarks(0)->log_start_offset; }
   int64_t end() { return topic.GetWatermarks(0)->high_watermark; }
 
-  // For every timestamp there is, and those beside it.
+  // Checks the offset lookup for every record's timestamp, and for 1 ms before and after it.
   void CheckLookups() {
     std::vector<absl::Time> asked = {absl::FromUnixMillis(INT64_MIN), absl::UnixEpoch(),
                                      absl::FromUnixMillis(INT64_MAX)};
@@ -80,10 +80,11 @@ struct JumpingLog {
   TopicOptions topic_options;
   Log log;
   Topic topic;
-  std::vector<absl::Time> timestamps;  // by offset
+  std::vector<absl::Time> timestamps;  // indexed by offset
 };
 
-TEST_CASE("offsets for timestamps are right whatever clock and timestamps did", "[crash]") {
+TEST_CASE("offset lookup by timestamp is correct after clock jumps and extreme timestamps",
+          "[crash]") {
   JumpingLog log({.segment_bytes = 64 << 10, .batch_bytes = 16 << 10});
   const bool killed = GENERATE(true, false);
   for (const absl::Duration jump : {-kYear, 10 * kYear, -30 * kYear, 12 * kYear, 7000 * kYear}) {
@@ -100,7 +101,7 @@ TEST_CASE("offsets for timestamps are right whatever clock and timestamps did", 
   CHECK(log.start() == 0);
 }
 
-TEST_CASE("a clock that was set back between openings deletes nothing early", "[crash]") {
+TEST_CASE("retention deletes nothing early if the clock is set back between opens", "[crash]") {
   JumpingLog log({.retention = absl::Hours(1), .segment_bytes = 64 << 10});
   const bool killed = GENERATE(true, false);
   log.Append(20);
@@ -108,16 +109,17 @@ TEST_CASE("a clock that was set back between openings deletes nothing early", "[
   log.Jump(-kYear);
   log.Reopen(killed);
   log.Append(20);
-  for (const int minutes : {40, 50, 60, 70, 80}) {  // the age of the first twenty
+  for (const int minutes : {40, 50, 60, 70, 80}) {  // the age of the first 20 records
     log.Maintain(absl::Minutes(10));
     CHECK(log.start() <= (minutes < 60 ? 0 : 20));
   }
   log.Maintain(absl::Minutes(30));
-  CHECK(log.start() == 40);  // and not a year late
+  CHECK(log.start() == 40);  // deleted on time, not a year late
 }
 
-// What docs/guarantees.md admits, and no more: offsets go on, and what is appended is kept.
-TEST_CASE("a log that is opened years ahead deletes what it held and goes on", "[crash]") {
+// docs/guarantees.md allows this deletion and no more: offsets continue, and new records are kept.
+TEST_CASE("a log opened with the clock years ahead deletes old records but keeps working",
+          "[crash]") {
   JumpingLog log({.retention = absl::Hours(1), .segment_bytes = 64 << 10});
   const bool killed = GENERATE(true, false);
   log.Append(20);
@@ -125,7 +127,7 @@ TEST_CASE("a log that is opened years ahead deletes what it held and goes on", "
   log.Jump(10 * kYear);
   killed ? log.Reopen(killed) : log.Open();
   log.Maintain(absl::Minutes(5));
-  // After a kill the newest records are as old as the opening that found them.
+  // After a kill, the age of the newest records counts from the open that recovered them.
   if (!killed) CHECK(log.start() == 20);
   log.Append(3);
   log.Maintain(absl::Minutes(30));
@@ -139,7 +141,7 @@ TEST_CASE("a log that is opened years ahead deletes what it held and goes on", "
   CHECK(log.end() == 23);
 }
 
-TEST_CASE("committed offsets and checkpoints do not mind a clock that jumps", "[crash]") {
+TEST_CASE("committed offsets and checkpoints are unaffected by clock jumps", "[crash]") {
   JumpingLog log({});
   const bool killed = GENERATE(true, false);
   for (const absl::Duration jump : {10 * kYear, -11 * kYear, -40 * kYear, 8000 * kYear}) {

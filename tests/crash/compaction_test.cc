@@ -1,5 +1,5 @@
-// Crashes of random histories in which a topic is compacted. A failure names its seed:
-// EVENTLOG_CRASH_SEED=N begins with it, and EVENTLOG_CRASH_HISTORIES=N runs as many.
+// Crashes random workloads in which a topic is compacted. A failure prints its seed.
+// EVENTLOG_CRASH_SEED=N starts with that seed, and EVENTLOG_CRASH_HISTORIES=N runs N workloads.
 #include <string>
 
 #include "lab/compaction_history.h"
@@ -9,7 +9,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("compaction with crashes at any call loses no newest record and revives none",
+TEST_CASE("a crash during compaction neither loses a key's latest record nor revives an old one",
           "[crash]") {
   const uint64_t first = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
   const uint64_t histories = FromEnvironment("EVENTLOG_CRASH_HISTORIES", 40);
@@ -19,7 +19,7 @@ TEST_CASE("compaction with crashes at any call loses no newest record and revive
     CompactionHistory history(seed);
     const std::string wrong = history.Run(/*crashes=*/6, /*operations=*/60);
     if (!wrong.empty()) FAIL("seed " << seed << ": " << wrong);
-    crashes += history.figures().power_cuts + history.figures().kills;
+    crashes += history.stats().power_losses + history.stats().kills;
     compacted += history.compacted();
   }
   WARN(crashes << " crashes, " << compacted << " records compacted");

@@ -1,6 +1,6 @@
-// Damage to the files of what the scenarios leave. A failure names its seed: EVENTLOG_DAMAGE_SEED=N
-// begins with it, and EVENTLOG_DAMAGE_ROUNDS=N runs as many; EVENTLOG_DAMAGE_BYTES=N flips every
-// bit of so many bytes at both ends of a file.
+// Corrupts the files that the scenarios produce. A failure prints its seed. EVENTLOG_DAMAGE_SEED=N
+// starts with that seed, and EVENTLOG_DAMAGE_ROUNDS=N runs N rounds. EVENTLOG_DAMAGE_BYTES=N flips
+// every bit of the first and last N bytes of a file.
 #include "lab/damage.h"
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 #include "eventlog/testing/fault_file_system.h"
 #include "fmt/format.h"
-#include "lab/damage_judge.h"
+#include "lab/damage_verifier.h"
 #include "lab/damaged_log.h"
 #include "support/catch.h"
 #include "support/environment.h"
@@ -26,25 +26,26 @@ const Scenario& ScenarioNamed(std::string_view name) {
   return *found;
 }
 
-TEST_CASE("damage anywhere in a log is told and nothing wrong is read", "[crash][promise:damage]") {
+TEST_CASE("corruption anywhere in a log is reported, and no wrong data is returned",
+          "[crash][promise:damage]") {
   const uint64_t first = FromEnvironment("EVENTLOG_DAMAGE_SEED", 1);
   const uint64_t rounds = FromEnvironment("EVENTLOG_DAMAGE_ROUNDS", 60);
-  DamageFigures total;
+  DamageStats total;
   for (uint64_t seed = first; seed < first + rounds; ++seed) {
     const std::string wrong = RunDamage({.seed = seed, .opens = 40, .reads = 500}, &total);
     if (!wrong.empty()) FAIL(wrong);
   }
-  WARN(fmt::format("{} corruptions: {} refused, {} reported, {} harmless", total.corruptions,
+  WARN(fmt::format("{} corruptions: {} rejected, {} reported, {} harmless", total.corruptions,
                    total.refused, total.reported, total.harmless));
   CHECK(total.refused > 0);
   CHECK(total.reported > 0);
   CHECK(total.harmless > 0);
 }
 
-TEST_CASE("every bit and length at both ends of every file is told or counts for nothing",
+TEST_CASE("a bit flip or truncation near the start or end of any file is reported or harmless",
           "[crash]") {
   const uint64_t bytes = FromEnvironment("EVENTLOG_DAMAGE_BYTES", 16);
-  DamageFigures total;
+  DamageStats total;
   for (const char* name : {"topic_creation", "offset_commits"}) {
     const std::string wrong = RunDamage({.scenario = &ScenarioNamed(name),
                                          .ending = Ending::kKilled,
@@ -58,7 +59,7 @@ TEST_CASE("every bit and length at both ends of every file is told or counts for
   CHECK(total.corruptions > 2000);
 }
 
-// What came of damage to one file.
+// The result of opening a log with one corrupt file.
 struct Outcome {
   std::string text;
   std::string wrong;
@@ -71,13 +72,13 @@ Outcome OpenDamaged(DamagedLog* log, const FileDamage& change, const std::string
   Apply(damage, disk.get());
   auto opened = log->Open(disk.get(), RecoveryMode::kRefuse);
   Outcome outcome = {text, "", DamageOutcome::kRefused};
-  outcome.wrong = opened.ok() ? JudgeDamagedLog(log->image(), damage, RecoveryMode::kRefuse,
-                                                &*opened, &outcome.what)
-                              : JudgeRefusal(opened.status(), damage);
+  outcome.wrong = opened.ok() ? VerifyDamagedLog(log->image(), damage, RecoveryMode::kRefuse,
+                                                 &*opened, &outcome.what)
+                              : VerifyOpenError(opened.status(), damage);
   return outcome;
 }
 
-// The file gone, empty, garbage, or another log's.
+// Opens the log with the file deleted, emptied, filled with garbage, or taken from another log.
 std::vector<Outcome> Lose(DamagedLog* log, const std::string& path) {
   const FileContents& files = log->sources().files;
   std::vector<Outcome> outcomes;
@@ -94,7 +95,7 @@ std::vector<Outcome> Lose(DamagedLog* log, const std::string& path) {
   return outcomes;
 }
 
-// Of a log that has everything: offsets, checkpoints, indexes, several segments.
+// A log with every kind of data: committed offsets, checkpoints, indexes and several segments.
 struct LostFiles {
   LostFiles() {
     const std::string wrong =
@@ -113,14 +114,14 @@ struct LostFiles {
   DamagedLog log;
 };
 
-TEST_CASE("a log that lost its checkpoint or catalog or journal is refused",
+TEST_CASE("Open fails if the checkpoint, catalog or journal is lost",
           "[crash][promise:lost-file]") {
   LostFiles lost;
   for (const std::string part : {"/log/checkpoint", "/log/catalog", ".journal", "/journal/files"}) {
     for (const std::string& path : lost.Named(part)) {
       if (path.ends_with(".tmp")) continue;
       for (const Outcome& outcome : Lose(&lost.log, path)) {
-        // Contents of a journal file that nothing proves are no loss.
+        // Overwriting a journal file is harmless if none of its contents are proven durable.
         const bool same_size = part == ".journal" &&
                                outcome.text.find("deleted") == std::string::npos &&
                                outcome.text.find("emptied") == std::string::npos;
@@ -132,7 +133,8 @@ TEST_CASE("a log that lost its checkpoint or catalog or journal is refused",
   }
 }
 
-TEST_CASE("a log that lost indexes or spares is whole", "[crash][promise:lost-file]") {
+TEST_CASE("a log is intact after losing its index, temporary, reserve or lock files",
+          "[crash][promise:lost-file]") {
   LostFiles lost;
   int64_t files = 0;
   for (const std::string part : {".index", ".timeindex", ".tmp", "/reserve", "/lock"}) {
@@ -148,8 +150,8 @@ TEST_CASE("a log that lost indexes or spares is whole", "[crash][promise:lost-fi
   CHECK(files > 0);
 }
 
-// The topic of committed offsets among them.
-TEST_CASE("a log that lost a segment is refused or says so when it is read", "[crash]") {
+// This includes the segments of the committed offsets topic.
+TEST_CASE("a lost segment is reported by Open or by the read that needs it", "[crash]") {
   LostFiles lost;
   CHECK_FALSE(lost.Named(".log").empty());
   for (const std::string& path : lost.Named(".log")) {
@@ -160,12 +162,13 @@ TEST_CASE("a log that lost a segment is refused or says so when it is read", "[c
   }
 }
 
-TEST_CASE("a file that cannot be read is an error and costs nothing when it can", "[crash]") {
+TEST_CASE("an unreadable file causes an error, and no data is lost once it is readable again",
+          "[crash]") {
   LostFiles lost;
   for (const auto& [path, bytes] : lost.log.sources().files) {
     const auto disk = lost.log.Copy();
     FaultFileSystem failing(disk.get());
-    const std::string part = path.substr(1);  // calls have the path as it was given
+    const std::string part = path.substr(1);  // calls use the relative path
     failing.Intercept([&](const FaultFileSystem::Call& call) {
       return call.path == part && (call.name == "OpenFile" || call.name == "ReadAt")
                  ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kIoError, call)
@@ -191,12 +194,12 @@ TEST_CASE("a file that cannot be read is an error and costs nothing when it can"
     auto healed = lost.log.Open(&failing, RecoveryMode::kRefuse);
     REQUIRE(healed.ok());
     DamageOutcome outcome = DamageOutcome::kRefused;
-    CHECK(JudgeDamagedLog(lost.log.image(), {}, RecoveryMode::kRefuse, &*healed, &outcome) == "");
+    CHECK(VerifyDamagedLog(lost.log.image(), {}, RecoveryMode::kRefuse, &*healed, &outcome) == "");
     CHECK(outcome == DamageOutcome::kHarmless);
   }
 }
 
-// Two openings on one disk, and a copy of a file from the first.
+// Opens a log twice, and keeps a copy of one file from the first open.
 struct OlderFile {
   explicit OlderFile(const std::string& path) {
     Open();
@@ -228,12 +231,12 @@ struct OlderFile {
   std::string older;
 };
 
-TEST_CASE("an older checkpoint is refused when the log has gone on since",
+TEST_CASE("Open rejects an outdated checkpoint if the log was written since",
           "[crash][promise:lost-file]") {
   const std::string path = "log/checkpoint";
   OlderFile log(path);
   log.Append("one", 2);
-  if (GENERATE(true, false)) {  // in a segment of the later opening, its journal used again
+  if (GENERATE(true, false)) {  // the later open's records are in a segment; its journal is reused
     log.log = Log();
     log.Open();
     log.Append("one", 1);
@@ -244,7 +247,7 @@ TEST_CASE("an older checkpoint is refused when the log has gone on since",
   CHECK_THAT(std::string(refused.message()), Catch::Contains("checkpoint"));
 }
 
-TEST_CASE("an older catalog is refused when it lacks what has records",
+TEST_CASE("Open rejects an outdated catalog that lacks a topic or partition with records",
           "[crash][promise:lost-file]") {
   const std::string path = "log/catalog";
   OlderFile log(path);

@@ -1,4 +1,4 @@
-// Histories of batches on their way into segments, which random ones come to late or never.
+// Scripted crashes during sealing that random workloads rarely or never produce.
 #include <algorithm>
 
 #include "crash/staged_history.h"
@@ -9,27 +9,27 @@ namespace {
 
 constexpr char kSegments[] = "log/segments/1-0";
 constexpr char kSegment[] = "log/segments/1-0/00000000000000000000.log";
-const TopicPartition kPlace = {"topic", 0};
+const TopicPartition kPartition = {"topic", 0};
 
 std::size_t BytesOf(StagedHistory* history) {
-  const auto described = history->log().DescribeTopic(kPlace.topic);
+  const auto described = history->log().DescribeTopic(kPartition.topic);
   REQUIRE(described.ok());
   return static_cast<std::size_t>(described->partitions[0].bytes);
 }
 
-// One batch, in its segment, of one record in its own journal group.
+// Appends one record in its own journal group, and seals it into its own batch.
 void AppendAndSeal(StagedHistory* history) {
-  REQUIRE(history->application().Append(kPlace, 1500).ok());
+  REQUIRE(history->application().Append(kPartition, 1500).ok());
   REQUIRE(history->application().Maintain(absl::Seconds(15)).ok());
 }
 
-// A batch is sealed, a group written, the next batch sealed; a power cut keeps the second and drops
-// the first.
-TEST_CASE("a batch that outlives the one before it is neither believed nor a loss",
+// A batch is sealed, a group is written, and the next batch is sealed. A power loss then keeps the
+// second batch and drops the first.
+TEST_CASE("if a power loss drops a batch but keeps the next one, recovery reports no data loss",
           "[crash][rule:R15]") {
   for (const Durability durability : {Durability::kDisk, Durability::kProcess}) {
     StagedHistory history;
-    REQUIRE(history.application().CreateTopic(kPlace.topic, SmallTopic(durability)).ok());
+    REQUIRE(history.application().CreateTopic(kPartition.topic, SmallTopic(durability)).ok());
     AppendAndSeal(&history);
     REQUIRE(history.application().Maintain(absl::Minutes(2)).ok());  // a checkpoint
     const std::size_t start = BytesOf(&history);
@@ -41,7 +41,7 @@ TEST_CASE("a batch that outlives the one before it is neither believed nor a los
 
     const std::string sealed = history.disk().Contents(kSegment);
     const std::string journal = NothingUnsynced(history.disk())->Contents(StagedHistory::kJournal);
-    const auto left = CutWhere(history.disk(), [&](const SimulatedDisk& disk) {
+    const auto left = PowerLossWhere(history.disk(), [&](const SimulatedDisk& disk) {
       const std::string bytes = disk.Contents(kSegment);
       const bool first_lost =
           bytes.substr(start, middle - start) == std::string(middle - start, '\0');
@@ -50,46 +50,47 @@ TEST_CASE("a batch that outlives the one before it is neither believed nor a los
              disk.Contents(StagedHistory::kJournal) == journal;
     });
     const int64_t kept = durability == Durability::kDisk ? 3 : 1;
-    CHECK(history.WrongAfter(Crash::kPowerCut, left->AfterKill(), [&](Application* recovered) {
-      CHECK(recovered->MarksOf(kPlace).high_watermark == kept);
-    }) == "");
+    CHECK(
+        history.CheckAfterCrash(Crash::kPowerLoss, left->AfterKill(), [&](Application* recovered) {
+          CHECK(recovered->MarksOf(kPartition).high_watermark == kept);
+        }) == "");
   }
 }
 
-// A bulk write follows on a roll whose old file is not synced.
-TEST_CASE("a bulk write is acknowledged when the file before it is on the device too",
+// A bulk write follows a roll whose previous segment is not synced.
+TEST_CASE("a bulk write that rolls the segment fsyncs the old segment before it is acknowledged",
           "[crash][rule:R10]") {
   StagedHistory history;
   Application& application = history.application();
-  REQUIRE(application.CreateTopic(kPlace.topic, SmallTopic(Durability::kDisk)).ok());
-  for (int i = 0; i < 3; ++i) REQUIRE(application.Append(kPlace, 20'000).ok());
+  REQUIRE(application.CreateTopic(kPartition.topic, SmallTopic(Durability::kDisk)).ok());
+  for (int i = 0; i < 3; ++i) REQUIRE(application.Append(kPartition, 20'000).ok());
   REQUIRE(application.Maintain(absl::Seconds(15)).ok());
   REQUIRE(FilesOf(history.disk(), kSegments, ".log").size() == 1);
   REQUIRE(FilesOf(*NothingUnsynced(history.disk()), kSegments, ".log").empty());
 
-  REQUIRE(application.AppendAll(kPlace, 40, 8 << 10).ok());
-  REQUIRE(PlacesOf(history.disk().Contents(StagedHistory::kJournal), "ELJG").size() ==
-          4);  // the opening's mark, the three, and no more
+  REQUIRE(application.AppendAll(kPartition, 40, 8 << 10).ok());
+  REQUIRE(PositionsOf(history.disk().Contents(StagedHistory::kJournal), "ELJG").size() ==
+          4);  // the group written by Open and the three appends
   REQUIRE(FilesOf(history.disk(), kSegments, ".log").size() == 2);
-  CHECK(history.WrongAfter(Crash::kPowerCut, NothingUnsynced(history.disk()),
-                           [](Application* recovered) {
-                             CHECK(recovered->MarksOf(kPlace).high_watermark == 43);
-                           }) == "");
+  CHECK(history.CheckAfterCrash(Crash::kPowerLoss, NothingUnsynced(history.disk()),
+                                [](Application* recovered) {
+                                  CHECK(recovered->MarksOf(kPartition).high_watermark == 43);
+                                }) == "");
 }
 
-// Journal frames overlap batches that an earlier recovery wrote with other bounds.
-TEST_CASE("a frame that a cut recovery has written in part goes on behind that part",
+// Journal frames overlap batches that an earlier recovery wrote with different boundaries.
+TEST_CASE("journal replay resumes mid-frame if a killed recovery wrote only part of the frame",
           "[crash][rule:R5]") {
   StagedHistory history;
   Application& application = history.application();
   TopicOptions options = SmallTopic(Durability::kDisk);
   options.batch_bytes = 32 << 10;
-  REQUIRE(application.CreateTopic(kPlace.topic, options).ok());
+  REQUIRE(application.CreateTopic(kPartition.topic, options).ok());
   constexpr int kRecords = 8;
-  REQUIRE(application.AppendAll(kPlace, kRecords, 1500).ok());  // one frame
+  REQUIRE(application.AppendAll(kPartition, kRecords, 1500).ok());  // one frame
   options = {};
   options.batch_bytes = 1 << 10;
-  REQUIRE(history.log().AlterTopic(kPlace.topic, options).ok());
+  REQUIRE(history.log().AlterTopic(kPartition.topic, options).ok());
   REQUIRE(FilesOf(history.disk(), kSegments, ".log").empty());
 
   history.CrashNow(Crash::kKill, history.disk().AfterKill());
@@ -101,9 +102,9 @@ TEST_CASE("a frame that a cut recovery has written in part goes on behind that p
       const int64_t replayed = recovered->log()->recovery_report().records_replayed;
       if (replayed > 0) least_replayed = std::min(least_replayed, replayed);
     };
-    CHECK(history.WrongAfter(Crash::kPowerCut, CutThatKeepsAllIn(history.disk(), kSegments),
-                             look) == "");
-    CHECK(history.WrongAfter(Crash::kKill, history.disk().AfterKill(), look) == "");
+    CHECK(history.CheckAfterCrash(Crash::kPowerLoss,
+                                  PowerLossKeepingAllIn(history.disk(), kSegments), look) == "");
+    CHECK(history.CheckAfterCrash(Crash::kKill, history.disk().AfterKill(), look) == "");
   });
   history.Recover();
   CHECK(least_replayed < kRecords);

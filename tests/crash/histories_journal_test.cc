@@ -1,4 +1,4 @@
-// Histories of the journal, which random ones come to late or never.
+// Scripted crashes of the journal that random workloads rarely or never produce.
 
 #include "crash/staged_history.h"
 #include "lab/labelled_record.h"
@@ -16,67 +16,68 @@ void MakeTopics(StagedHistory* history) {
   REQUIRE(application.CreateTopic(kProcess.topic, SmallTopic(Durability::kProcess)).ok());
 }
 
-// Two power cuts leave groups of an earlier generation that follow on the new one in place, in
-// sequence and in offset.
-TEST_CASE("groups that a power cut left behind do not replay after the next one",
+// A power loss leaves groups of an earlier generation that continue the new generation's groups in
+// position, sequence number and offset. A second crash follows.
+TEST_CASE("stale journal groups left by a power loss are not replayed after the next crash",
           "[crash][rule:R2][rule:R17]") {
   StagedHistory history;
-  // Its batch is never full, which would sync the groups of atomic writes before it is sealed.
+  // The batch never fills up. Otherwise the atomic writes' groups would be synced before sealing.
   REQUIRE(
       history.application().CreateTopic(kProcess.topic, {.durability = Durability::kProcess}).ok());
   for (int i = 0; i < 5; ++i) REQUIRE(history.application().Write({kProcess}, 600).ok());
   const std::string written = history.disk().Contents(StagedHistory::kJournal);
-  const auto groups = PlacesOf(written, "ELJG");  // the first one is the opening's mark
+  const auto groups = PositionsOf(written, "ELJG");  // Open wrote the first one
   REQUIRE(groups.size() == 6);
   auto left = groups;
   left.erase(left.begin() + 1);
   const auto stale = [&](const SimulatedDisk& disk) {
     return disk.Contents(StagedHistory::kJournal).substr(groups[2]) == written.substr(groups[2]);
   };
-  history.CrashNow(Crash::kPowerCut, CutWhere(history.disk(), [&](const SimulatedDisk& disk) {
-                     return stale(disk) &&
-                            PlacesOf(disk.Contents(StagedHistory::kJournal), "ELJG") == left;
-                   }));
+  history.CrashNow(
+      Crash::kPowerLoss, PowerLossWhere(history.disk(), [&](const SimulatedDisk& disk) {
+        return stale(disk) && PositionsOf(disk.Contents(StagedHistory::kJournal), "ELJG") == left;
+      }));
   history.StartAgain();
   history.Recover();
   REQUIRE(history.application().MarksOf(kProcess).high_watermark == 0);
 
-  history.application().NumberFrom(LabelledRecord::kShapes);  // another record, as long
+  history.application().NumberFrom(LabelledRecord::kShapes);  // a different record of equal size
   REQUIRE(history.application().Write({kProcess}, 600).ok());
-  REQUIRE(PlacesOf(history.disk().Contents(StagedHistory::kJournal), "ELJG") == groups);
+  REQUIRE(PositionsOf(history.disk().Contents(StagedHistory::kJournal), "ELJG") == groups);
   REQUIRE(stale(history.disk()));
   const auto claim = [](Application* recovered) {
     CHECK(recovered->MarksOf(kProcess).high_watermark == 1);
   };
-  CHECK(history.WrongAfter(Crash::kPowerCut, Everything(history.disk()), claim) == "");
-  CHECK(history.WrongAfter(Crash::kKill, history.disk().AfterKill(), claim) == "");
+  CHECK(history.CheckAfterCrash(Crash::kPowerLoss, Everything(history.disk()), claim) == "");
+  CHECK(history.CheckAfterCrash(Crash::kKill, history.disk().AfterKill(), claim) == "");
 }
 
-// The same with chunks of the arena. What lay before them is lost, so they do not count. Then as
-// many other records take its place, and the chunks follow on them in offset and in epoch.
-TEST_CASE("chunks that a power cut left behind do not replay after the next one",
+// The same test for arena chunks. The records before them are lost, so recovery ignores them. Then
+// as many new records are appended, so that the stale chunks continue them in offset and epoch.
+TEST_CASE("stale arena chunks left by a power loss are not replayed after the next crash",
           "[crash][rule:R17][rule:R18]") {
   StagedHistory history;
   MakeTopics(&history);
   Application& application = history.application();
   for (int i = 0; i < 5; ++i) REQUIRE(application.Append(kProcess, 600).ok());
-  REQUIRE(application.Maintain(absl::Seconds(11)).ok());  // into a segment, which nobody syncs
+  REQUIRE(application.Maintain(absl::Seconds(11)).ok());  // seals into an unsynced segment
   for (int i = 0; i < 5; ++i) REQUIRE(application.Append(kProcess, 600).ok());
-  history.CrashNow(Crash::kPowerCut, CutThatKeepsAllIn(history.disk(), "log/arena"));
+  history.CrashNow(Crash::kPowerLoss, PowerLossKeepingAllIn(history.disk(), "log/arena"));
   history.StartAgain();
   history.Recover();
   REQUIRE(history.application().MarksOf(kProcess).high_watermark == 0);
 
-  // Together in the first chunk: those of before from the offset 6 on are as they were.
+  // These all fit in the first chunk, so the stale chunks from offset 6 on are unchanged.
   REQUIRE(history.application().AppendAll(kProcess, 6, 10).ok());
   const std::string arena = history.disk().Contents("log/arena/00000000.arena");
-  REQUIRE(PlacesOf(arena, "ELAC").size() == 5);
-  CHECK(history.WrongAfter(Crash::kKill, history.disk().AfterKill(), [](Application* recovered) {
-    CHECK(recovered->MarksOf(kProcess).high_watermark == 6);
-  }) == "");
+  REQUIRE(PositionsOf(arena, "ELAC").size() == 5);
+  CHECK(
+      history.CheckAfterCrash(Crash::kKill, history.disk().AfterKill(), [](Application* recovered) {
+        CHECK(recovered->MarksOf(kProcess).high_watermark == 6);
+      }) == "");
 }
 
-TEST_CASE("records that a damaged chunk has lost are told of", "[crash][rule:R18]") {
+TEST_CASE("the recovery report lists records lost in a corrupt arena chunk", "[crash][rule:R18]") {
   StagedHistory history;
   MakeTopics(&history);
   for (int i = 0; i < 3; ++i) REQUIRE(history.application().Append(kProcess, 100).ok());
@@ -94,7 +95,7 @@ TEST_CASE("records that a damaged chunk has lost are told of", "[crash][rule:R18
 }
 
 // Writing moves to another journal file while the old one has unsynced groups.
-TEST_CASE("a journal file that is left with unsynced groups does not take later ones along",
+TEST_CASE("switching journal files while the old one has unsynced writes loses no later records",
           "[crash][rule:R3]") {
   StagedHistory history;
   Application& application = history.application();
@@ -115,15 +116,15 @@ TEST_CASE("a journal file that is left with unsynced groups does not take later 
   REQUIRE(left_unsynced);
   REQUIRE(application.Append(kDisk, 100).ok());
   const int64_t end = application.MarksOf(kProcess).high_watermark;
-  CHECK(history.WrongAfter(Crash::kPowerCut, NothingUnsynced(history.disk()),
-                           [&](Application* recovered) {
-                             CHECK(recovered->MarksOf(kDisk).high_watermark == 2);
-                             CHECK(recovered->MarksOf(kProcess).high_watermark == end);
-                           }) == "");
+  CHECK(history.CheckAfterCrash(Crash::kPowerLoss, NothingUnsynced(history.disk()),
+                                [&](Application* recovered) {
+                                  CHECK(recovered->MarksOf(kDisk).high_watermark == 2);
+                                  CHECK(recovered->MarksOf(kProcess).high_watermark == end);
+                                }) == "");
 }
 
-// A power cut leaves garbage beside an acknowledged group. The sector may be as large as a page.
-TEST_CASE("garbage in every block of an unsynced group spares its acknowledged neighbour",
+// A power loss leaves garbage next to an acknowledged group. A sector may be as large as a page.
+TEST_CASE("a power loss that garbles unsynced journal blocks does not corrupt earlier synced data",
           "[crash]") {
   constexpr std::size_t kBlockBytes = 4096;
   StagedHistory history;
@@ -144,10 +145,10 @@ TEST_CASE("garbage in every block of an unsynced group spares its acknowledged n
                       std::string(kBlockBytes, 'g'));
       ++judged;
     }
-    CHECK(history.WrongAfter(Crash::kPowerCut, std::move(left)) == "");
+    CHECK(history.CheckAfterCrash(Crash::kPowerLoss, std::move(left)) == "");
   });
   for (int i = 0; i < 3; ++i) REQUIRE(application.Append(kDisk, 100).ok());
-  CHECK(judged == 3);  // one block of each
+  CHECK(judged == 3);  // one block per group
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Histories of recoveries that are crashed themselves, which random ones come to late or never.
+// Scripted crashes during recovery that random workloads rarely or never produce.
 
 #include "crash/staged_history.h"
 #include "support/catch.h"
@@ -17,34 +17,34 @@ void MakeTopics(StagedHistory* history, Durability durability) {
   }
 }
 
-// A recovery writes segments from a journal whose end was never synced, and is cut.
-TEST_CASE("segments that are rewritten from an unsynced journal do not outlive it",
-          "[crash][rule:R14]") {
+// A recovery writes segments from a journal whose end was never synced, and then loses power.
+TEST_CASE("recovery syncs the journal before it writes segments from it", "[crash][rule:R14]") {
   StagedHistory history;
   MakeTopics(&history, Durability::kProcess);
   REQUIRE(history.application().Write({kOne, kTwo}, 600).ok());
-  REQUIRE(history.WrongAfter(Crash::kPowerCut, NothingUnsynced(history.disk()),
-                             [](Application* recovered) {
-                               CHECK(recovered->MarksOf(kTwo).high_watermark == 0);
-                             }) == "");
+  REQUIRE(history.CheckAfterCrash(Crash::kPowerLoss, NothingUnsynced(history.disk()),
+                                  [](Application* recovered) {
+                                    CHECK(recovered->MarksOf(kTwo).high_watermark == 0);
+                                  }) == "");
   history.CrashNow(Crash::kKill, history.disk().AfterKill());
   history.StartAgain();
   int halves = 0;
   history.BeforeEach([&](const Call&) {
     for (const char* directory : {kSegmentsOfOne, kSegmentsOfTwo}) {
       if (FilesOf(history.disk(), directory, ".log").empty()) continue;
-      auto left = CutThatKeepsAllIn(history.disk(), directory);
+      auto left = PowerLossKeepingAllIn(history.disk(), directory);
       const auto other = directory == kSegmentsOfOne ? kSegmentsOfTwo : kSegmentsOfOne;
       halves += FilesOf(*left, other, ".log").empty() ? 1 : 0;
-      CHECK(history.WrongAfter(Crash::kPowerCut, std::move(left)) == "");
+      CHECK(history.CheckAfterCrash(Crash::kPowerLoss, std::move(left)) == "");
     }
   });
   history.Recover();
   CHECK(halves > 0);
 }
 
-// A recovery finds a checkpoint that was renamed but whose directory was not synced, and is cut.
-TEST_CASE("a checkpoint whose name is not durable is made so before it is acted on",
+// A recovery finds a checkpoint that was renamed but whose directory was not synced, and then loses
+// power.
+TEST_CASE("recovery fsyncs the checkpoint's directory before it deletes files based on it",
           "[crash][rule:R14]") {
   StagedHistory history;
   Application& application = history.application();
@@ -52,7 +52,7 @@ TEST_CASE("a checkpoint whose name is not durable is made so before it is acted 
   for (int i = 0; i < 6; ++i) REQUIRE(application.Append(kOne, 25'000).ok());
   REQUIRE(application.Maintain(absl::Minutes(2)).ok());
   const std::string old = history.disk().Contents(StagedHistory::kCheckpoint);
-  // The new one names none of the files, the old one the last of them.
+  // The new checkpoint references none of the files, and the old one references the last.
   history.CrashBefore(
       [&](const Call&) { return history.disk().Contents(StagedHistory::kCheckpoint) != old; },
       Crash::kKill, AllThatWasWritten);
@@ -65,19 +65,18 @@ TEST_CASE("a checkpoint whose name is not durable is made so before it is acted 
   const std::size_t files = FilesOf(history.disk(), kSegmentsOfOne, ".log").size();
   int removals = 0;
   history.BeforeEach([&](const Call&) {
-    auto left = CutThatKeeps(history.disk(), {kSegmentsOfOne});
+    auto left = PowerLossKeeping(history.disk(), {kSegmentsOfOne});
     removals += FilesOf(*left, kSegmentsOfOne, ".log").size() < files ? 1 : 0;
-    CHECK(history.WrongAfter(Crash::kPowerCut, std::move(left)) == "");
+    CHECK(history.CheckAfterCrash(Crash::kPowerLoss, std::move(left)) == "");
   });
   history.Recover();
   CHECK(removals > 0);
   CHECK(application.MarksOf(kOne).log_start_offset == 6);
 }
 
-// A recovery is killed, and the next one too: neither may have made a new generation durable before
-// it replayed.
-TEST_CASE("what the journal has is there after recoveries that are killed twice",
-          "[crash][rule:R16]") {
+// Two consecutive recoveries are killed. Neither may make a new generation durable before it has
+// replayed the journal.
+TEST_CASE("journaled records survive two consecutive killed recoveries", "[crash][rule:R16]") {
   StagedHistory history;
   MakeTopics(&history, Durability::kDisk);
   for (int i = 0; i < 3; ++i) REQUIRE(history.application().Append(kOne, 600).ok());
@@ -88,21 +87,21 @@ TEST_CASE("what the journal has is there after recoveries that are killed twice"
   };
   history.CrashNow(Crash::kKill, history.disk().AfterKill());
   history.StartAgain();
-  constexpr int kEvery = 5;  // of the second kills one, and of each first kill another
+  constexpr int kEvery = 5;  // tests one in 5 second kills, different ones for each first kill
   int kills = 0;
   history.BeforeEach([&](const Call&) {
     const auto kill_again = [&](const SimulatedDisk& disk) {
       if (++kills % kEvery != 0) return;
-      CHECK(history.WrongAfter(Crash::kKill, disk.AfterKill(), all_there) == "");
+      CHECK(history.CheckAfterCrash(Crash::kKill, disk.AfterKill(), all_there) == "");
     };
-    CHECK(history.WrongAfter(Crash::kKill, history.disk().AfterKill(), all_there, kill_again) ==
-          "");
+    CHECK(history.CheckAfterCrash(Crash::kKill, history.disk().AfterKill(), all_there,
+                                  kill_again) == "");
   });
   history.Recover();
   CHECK(kills > kEvery);
 }
 
-TEST_CASE("a log that has used up the inodes is recovered, read and emptied",
+TEST_CASE("a log on a disk without free inodes can be recovered, read and emptied",
           "[crash][promise:inodes]") {
   constexpr int32_t kPartitions = 12;
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
@@ -127,15 +126,15 @@ TEST_CASE("a log that has used up the inodes is recovered, read and emptied",
   history.StartAgain();
   history.disk().SetInodes(history.disk().Inodes());
   history.BeforeEach([&](const Call&) {
-    CHECK(history.WrongAfter(Crash::kKill, history.disk().AfterKill()) == "");
-    CHECK(history.WrongAfter(Crash::kPowerCut, NothingUnsynced(history.disk())) == "");
-    CHECK(history.WrongAfter(Crash::kPowerCut, Everything(history.disk())) == "");
+    CHECK(history.CheckAfterCrash(Crash::kKill, history.disk().AfterKill()) == "");
+    CHECK(history.CheckAfterCrash(Crash::kPowerLoss, NothingUnsynced(history.disk())) == "");
+    CHECK(history.CheckAfterCrash(Crash::kPowerLoss, Everything(history.disk())) == "");
   });
   history.Recover();
   REQUIRE(application.DeleteTopic("many").ok());
   REQUIRE(application.CreateTopic("next", SmallTopic(durability)).ok());
   CHECK(application.Append({"next", 0}, 600).ok());
-  CHECK(history.Wrong() == "");
+  CHECK(history.Check() == "");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Processes killed at any moment. A failure names its seed: EVENTLOG_KILL_SEED=N begins with it,
-// and EVENTLOG_KILL_LOGS=N kills so many times fifty.
+// Kills processes at random moments. A failure prints its seed. EVENTLOG_KILL_SEED=N starts with
+// that seed, and EVENTLOG_KILL_LOGS=N runs N times 50 kills.
 #include <unistd.h>
 
 #include <filesystem>
@@ -15,7 +15,7 @@
 namespace eventlog::test {
 namespace {
 
-// In memory, where a kill leaves no less and everything is quick.
+// Prefers tmpfs, which is fast and preserves as much after a kill as a disk does.
 std::string LogPath() {
   return fmt::format("{}/eventlog-kills-{}", access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp",
                      getpid());
@@ -23,33 +23,33 @@ std::string LogPath() {
 
 }  // namespace
 
-TEST_CASE("a process killed at any moment loses nothing acknowledged and invents nothing",
+TEST_CASE("killing a process at any moment loses no acknowledged record and invents no record",
           "[crash]") {
   const bool threads = GENERATE(false, true);
   const uint64_t first = FromEnvironment("EVENTLOG_KILL_SEED", 1);
-  KillFigures figures;
+  KillStats stats;
   for (uint64_t seed = first; seed < first + FromEnvironment("EVENTLOG_KILL_LOGS", 1); ++seed) {
     const std::string wrong =
-        RunKills({.directory = LogPath(), .seed = seed, .threads = threads}, &figures);
+        RunKills({.directory = LogPath(), .seed = seed, .threads = threads}, &stats);
     if (!wrong.empty()) FAIL(wrong);
   }
-  WARN(fmt::format("{} kills, {} of them before the log was open, {} facts, {} records judged",
-                   figures.kills, figures.in_recovery, figures.facts, figures.records_judged));
-  CHECK(figures.in_recovery < figures.kills);
-  CHECK(figures.records_judged > 0);
+  WARN(fmt::format("{} kills, {} of them before the log was open, {} facts, {} records checked",
+                   stats.kills, stats.in_recovery, stats.facts, stats.records_verified));
+  CHECK(stats.in_recovery < stats.kills);
+  CHECK(stats.records_verified > 0);
 }
 
-TEST_CASE("a journal that leaves out writes is found by killing its process", "[crash]") {
+TEST_CASE("the kill test detects omitted journal writes", "[crash]") {
   std::mt19937_64 dice(1);
   ForgetfulFiles files(FileSystem::Posix(), [&](std::string_view call, const std::string& path) {
     return call == "WriteAt" && path.find("/journal") != path.npos && dice() % 20 == 0;
   });
-  KillFigures figures;
+  KillStats stats;
   std::string wrong;
   for (uint64_t seed = 1; seed < 20 && wrong.empty(); ++seed) {
-    wrong = RunKills({.directory = LogPath(), .seed = seed, .files = &files}, &figures);
+    wrong = RunKills({.directory = LogPath(), .seed = seed, .files = &files}, &stats);
   }
-  std::filesystem::remove_all(LogPath());  // what was found is kept
+  std::filesystem::remove_all(LogPath());  // a failed run keeps its files
   CHECK(wrong != "");
 }
 

@@ -1,5 +1,5 @@
-// Crashes a process that works on a queue, at any of its calls. Whatever is left, each job is done
-// or handed out again, and its result is there exactly if it is done.
+// Crashes a queue worker at any of its file system calls. After recovery, each job is either done
+// or redelivered, and its result exists if and only if it is done.
 #include <map>
 #include <memory>
 #include <random>
@@ -20,11 +20,11 @@ namespace {
 using Survival = SimulatedDisk::Survival;
 using Values = std::set<std::string>;
 
-// How far a job has come, as its worker was told.
+// The progress of a job, as reported to its worker.
 enum class Progress {
-  kTried,      // it was appended, perhaps
-  kWaits,      // it is there
-  kAccepting,  // perhaps it is done
+  kTried,      // the append has started and may have succeeded
+  kWaits,      // the append was acknowledged
+  kAccepting,  // the acknowledgement has started and may have succeeded
   kAccepted,
 };
 
@@ -40,7 +40,7 @@ ShareConsumer Workers(Log* log) {
   return *log->NewShareConsumer({.group = "workers", .topics = {"jobs"}});
 }
 
-// The values of a topic that may not exist yet.
+// Returns the values of a topic, or none if it does not exist yet.
 Values ValuesOf(Log* log, const std::string& topic) {
   if (!log->DescribeTopic(topic).ok()) return {};
   const std::vector<std::string> values = ReadTopic(log, topic);
@@ -61,7 +61,7 @@ class QueueCrashes {
     });
     Log log = OpenLog(QueueOptions(&calls_, &clock_));
     const Topic jobs = *log.OpenTopic("jobs", {.durability = durability_});
-    const Topic results = *log.OpenTopic("results");  // can outlast the job
+    const Topic results = *log.OpenTopic("results");  // more durable than a `process` job
     ShareConsumer queue = Workers(&log);
     for (int i = 0; i < 40; ++i) {
       const std::string value = std::to_string(i);
@@ -85,7 +85,7 @@ class QueueCrashes {
     const std::string value(job[0].value());
     Progress& progress = progress_[value];
     const uint64_t how = dice_() % 8;
-    if (how < 2) return;  // lets it go
+    if (how < 2) return;  // drops the job without acknowledging it
     if (how == 2) {
       REQUIRE(queue->Release(job[0]).ok());
       return;
@@ -103,14 +103,14 @@ class QueueCrashes {
   }
 
   void Crash(const std::string& where) {
-    Judge(disk_.AfterKill(), /*is_cut=*/false, where + ": a kill");
+    RecoverAndCheck(disk_.AfterKill(), /*is_cut=*/false, where + ": a kill");
     for (const auto survival : {Survival::kNothing, Survival::kEverything, Survival::kSome}) {
-      Judge(disk_.AfterPowerCut(survival, dice_()), /*is_cut=*/true,
-            fmt::format("{}: power cut {}", where, static_cast<int>(survival)));
+      RecoverAndCheck(disk_.AfterPowerLoss(survival, dice_()), /*is_cut=*/true,
+                      fmt::format("{}: power loss {}", where, static_cast<int>(survival)));
     }
   }
 
-  void Judge(std::unique_ptr<SimulatedDisk> disk, bool is_cut, const std::string& where) {
+  void RecoverAndCheck(std::unique_ptr<SimulatedDisk> disk, bool is_cut, const std::string& where) {
     ++crashes_;
     INFO(where);
     ManualClock clock;
@@ -124,11 +124,11 @@ class QueueCrashes {
       const Values dead = ValuesOf(&log, "workers.dead-letters");
       const std::string added = fmt::format("added {}", opening);
       REQUIRE(log.OpenTopic("jobs")->Append({.value = added}).ok());
-      // For the second opening, before any checkpoint.
+      // Snapshot for the second open, taken before any checkpoint.
       std::unique_ptr<SimulatedDisk> killed = disk->AfterKill();
       const Values again = TakeAll(&log, /*accept=*/opening == 1);
       CHECK(again.contains(added));
-      CHECK(again.contains("added 0"));  // perhaps at the offset of a job that was done and lost
+      CHECK(again.contains("added 0"));  // may reuse the offset of a finished, lost job
       const bool keeps_all = !is_cut || durability_ == Durability::kDisk;
       for (const auto& [value, progress] : progress_) {
         INFO("job " << value);
@@ -167,12 +167,12 @@ class QueueCrashes {
   FaultFileSystem calls_{&disk_};
   ManualClock clock_;
   std::map<std::string, Progress> progress_;
-  Values without_result_;  // those that were accepted alone
+  Values without_result_;  // jobs that were accepted without writing a result
   int crashes_ = 0;
 };
 
 // EVENTLOG_CRASH_EVERY=1 crashes at each call.
-TEST_CASE("a job is done or comes again whenever its process crashes",
+TEST_CASE("after a crash at any file system call, every job is either done or redelivered",
           "[crash][promise:accepted-job]") {
   const uint64_t seed = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
   const uint64_t every = FromEnvironment("EVENTLOG_CRASH_EVERY", 10);

@@ -1,4 +1,4 @@
-// Compaction replaces segments of a partition, and the machine dies before any of its calls.
+// Crashes the machine before each file system call while compaction replaces segments.
 #include <map>
 
 #include "eventlog/testing/fault_file_system.h"
@@ -25,7 +25,7 @@ const std::string& Directory() {
   return directory;
 }
 
-// The keys by offset. A key that is there twice is an error.
+// Returns the key at each offset. A duplicate offset is an error.
 absl::StatusOr<std::map<int64_t, std::string>> ReadAll(SegmentSet* segments) {
   std::map<int64_t, std::string> keys;
   std::vector<internal::StoredBatch> batches;
@@ -40,7 +40,7 @@ absl::StatusOr<std::map<int64_t, std::string>> ReadAll(SegmentSet* segments) {
         EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &record));
         const int64_t at = batch.header.base_offset + record.offset_delta;
         if (!keys.emplace(at, std::string(record.key, record.key_size)).second) {
-          return absl::DataLossError(fmt::format("offset {} is there twice", at));
+          return absl::DataLossError(fmt::format("offset {} is duplicated", at));
         }
       }
     }
@@ -48,8 +48,8 @@ absl::StatusOr<std::map<int64_t, std::string>> ReadAll(SegmentSet* segments) {
   return keys;
 }
 
-// Recovers what a crash has left. Returns what is wrong with it, or an empty string.
-std::string Judge(SimulatedDisk* disk, const internal::PartitionCheckpoint& checkpoint) {
+// Recovers the crashed disk. Returns a description of the problem, or an empty string.
+std::string RecoverAndCheck(SimulatedDisk* disk, const internal::PartitionCheckpoint& checkpoint) {
   internal::FileCache files(disk, 100, 100);
   const auto recovered =
       internal::RecoverPartition({.files = &files,
@@ -58,7 +58,7 @@ std::string Judge(SimulatedDisk* disk, const internal::PartitionCheckpoint& chec
                                   .checkpoint = checkpoint,
                                   .leader_epoch = 1});
   if (!recovered.ok()) return recovered.status().ToString();
-  if (recovered->partition.end_offset != kEnd) return "another end";
+  if (recovered->partition.end_offset != kEnd) return "wrong end offset";
   SegmentSet segments(&files, {Directory(), TestIdentity()});
   segments.Adopt(recovered->partition.segments);
   const auto keys = ReadAll(&segments);
@@ -70,7 +70,7 @@ std::string Judge(SimulatedDisk* disk, const internal::PartitionCheckpoint& chec
     }
   }
   const auto names = disk->List(Directory());
-  if (!internal::FindSegments(*names).replaced.empty()) return "a replaced segment is still there";
+  if (!internal::FindSegments(*names).replaced.empty()) return "a replaced segment still exists";
   return "";
 }
 
@@ -91,8 +91,8 @@ class Replacement {
     segments_.Describe(&checkpoint_);
   }
 
-  // Replaces the first three segments, then the result with the next one. Returns the first thing
-  // that is wrong after a crash before any call.
+  // Replaces the first three segments, then merges the result with the next one. Returns the first
+  // problem found by crashing before each call.
   std::string Run() {
     calls_.Intercept([this](const FaultFileSystem::Call& call) {
       if (wrong_.empty()) Crash(fmt::format("before {} of {}", call.name, call.path));
@@ -123,11 +123,11 @@ class Replacement {
       const auto survival = i == 0   ? Survival::kNothing
                             : i == 1 ? Survival::kEverything
                                      : Survival::kSome;
-      const auto left = i == 2 ? disk_.AfterKill() : disk_.AfterPowerCut(survival, ++seed_);
-      std::string wrong = Judge(left.get(), checkpoint_);
-      // What a recovery has found is durable.
+      const auto left = i == 2 ? disk_.AfterKill() : disk_.AfterPowerLoss(survival, ++seed_);
+      std::string wrong = RecoverAndCheck(left.get(), checkpoint_);
+      // The result of a recovery must itself be durable.
       if (wrong.empty()) {
-        wrong = Judge(left->AfterPowerCut(Survival::kNothing, 0).get(), checkpoint_);
+        wrong = RecoverAndCheck(left->AfterPowerLoss(Survival::kNothing, 0).get(), checkpoint_);
       }
       if (!wrong.empty()) wrong_ = fmt::format("{}, crash {}: {}", when, i, wrong);
     }
@@ -142,7 +142,8 @@ class Replacement {
   std::string wrong_;
 };
 
-TEST_CASE("a crash at any call of a replacement leaves each record once", "[crash][rule:R21]") {
+TEST_CASE("a crash at any point of a segment replacement leaves each record exactly once",
+          "[crash][rule:R21]") {
   const std::string wrong = Replacement().Run();
   INFO(wrong);
   CHECK(wrong.empty());

@@ -23,37 +23,37 @@ void WriteBack(SimulatedDisk* disk, const std::string& path) {
 }  // namespace
 
 std::unique_ptr<SimulatedDisk> NothingUnsynced(const SimulatedDisk& disk) {
-  return disk.AfterPowerCut(Survival::kNothing, 0);
+  return disk.AfterPowerLoss(Survival::kNothing, 0);
 }
 std::unique_ptr<SimulatedDisk> Everything(const SimulatedDisk& disk) {
-  return disk.AfterPowerCut(Survival::kEverything, 0);
+  return disk.AfterPowerLoss(Survival::kEverything, 0);
 }
 std::unique_ptr<SimulatedDisk> AllThatWasWritten(const SimulatedDisk& disk) {
   return disk.AfterKill();
 }
 
-std::unique_ptr<SimulatedDisk> CutThatKeeps(const SimulatedDisk& disk,
-                                            const std::vector<std::string>& paths) {
+std::unique_ptr<SimulatedDisk> PowerLossKeeping(const SimulatedDisk& disk,
+                                                const std::vector<std::string>& paths) {
   const auto written_back = disk.AfterKill();
   for (const std::string& path : paths) WriteBack(written_back.get(), path);
   return NothingUnsynced(*written_back);
 }
 
-std::unique_ptr<SimulatedDisk> CutThatKeepsAllIn(const SimulatedDisk& disk,
-                                                 const std::string& directory) {
+std::unique_ptr<SimulatedDisk> PowerLossKeepingAllIn(const SimulatedDisk& disk,
+                                                     const std::string& directory) {
   std::vector<std::string> paths = FilesOf(disk, directory, "");
   paths.insert(paths.end(), {directory, directory + "/.."});
-  return CutThatKeeps(disk, paths);
+  return PowerLossKeeping(disk, paths);
 }
 
-std::unique_ptr<SimulatedDisk> CutWhere(
+std::unique_ptr<SimulatedDisk> PowerLossWhere(
     const SimulatedDisk& disk, const std::function<bool(const SimulatedDisk& left)>& wanted) {
   constexpr uint64_t kSeeds = 20'000;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    auto left = disk.AfterPowerCut(Survival::kSome, seed);
+    auto left = disk.AfterPowerLoss(Survival::kSome, seed);
     if (wanted(*left)) return left;
   }
-  FAIL("no power cut has the outcome that the test is about");
+  FAIL("no simulated power loss produces the outcome that the test needs");
   return nullptr;
 }
 
@@ -70,7 +70,7 @@ std::vector<std::string> FilesOf(const SimulatedDisk& disk, const std::string& d
   return found;
 }
 
-std::vector<std::size_t> PlacesOf(std::string_view bytes, std::string_view wanted) {
+std::vector<std::size_t> PositionsOf(std::string_view bytes, std::string_view wanted) {
   std::vector<std::size_t> places;
   for (std::size_t at = bytes.find(wanted); at != std::string_view::npos;
        at = bytes.find(wanted, at + 1)) {
@@ -126,15 +126,15 @@ void StagedHistory::Recover() {
   const absl::Status opened = application_.Open(application_.Options(calls_.get()));
   INFO(opened);
   REQUIRE(opened.ok());
-  REQUIRE(oracle_.Judge(&log(), crash_, clock_.Monotonic()) == "");
+  REQUIRE(oracle_.Verify(&log(), crash_, clock_.Monotonic()) == "");
 }
 
-std::string StagedHistory::Wrong() {
-  return oracle_.Judge(&log(), Crash::kNone, clock_.Monotonic());
+std::string StagedHistory::Check() {
+  return oracle_.Verify(&log(), Crash::kNone, clock_.Monotonic());
 }
 
-std::string StagedHistory::WrongAfter(Crash crash, std::unique_ptr<SimulatedDisk> left,
-                                      const Claim& claim, const During& during) const {
+std::string StagedHistory::CheckAfterCrash(Crash crash, std::unique_ptr<SimulatedDisk> left,
+                                           const Claim& claim, const During& during) const {
   Oracle oracle = oracle_;
   ManualClock clock;
   clock.AdvanceTo(clock_.Monotonic());
@@ -149,13 +149,13 @@ std::string StagedHistory::WrongAfter(Crash crash, std::unique_ptr<SimulatedDisk
   }
   const absl::Status opened = application.Open(application.Options(&calls));
   calls.Heal();
-  if (!opened.ok()) return "recovery refused: " + opened.ToString();
-  std::string wrong = oracle.Judge(application.log(), crash, clock.Monotonic());
+  if (!opened.ok()) return "the recovery failed: " + opened.ToString();
+  std::string wrong = oracle.Verify(application.log(), crash, clock.Monotonic());
   if (claim) claim(&application);
   if (!wrong.empty()) return wrong;
   const absl::Status again = application.Restart();
-  if (!again.ok()) return "the second recovery refused: " + again.ToString();
-  return oracle.Judge(application.log(), Crash::kNone, clock.Monotonic());
+  if (!again.ok()) return "the second recovery failed: " + again.ToString();
+  return oracle.Verify(application.log(), Crash::kNone, clock.Monotonic());
 }
 
 }  // namespace eventlog::test

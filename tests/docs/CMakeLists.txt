@@ -1,4 +1,4 @@
-# What the pages say is tried: the reference builds, the code compiles, the tutorial works.
+# Tests of the documentation: the reference builds, code blocks compile, and the tutorial works.
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
 set(flags -std=c++20 -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Werror
     -Wno-unused-parameter -Wno-unused-variable -Wno-missing-field-initializers
@@ -9,7 +9,7 @@ foreach(directory IN LISTS absl_includes)
   endif()
 endforeach()
 
-# Reads the headers as the tidy test does.
+# Parses the headers with the tidy test's code.
 if(EVENTLOG_BUILD_KAFKA AND TARGET eventlog_sqlite AND TARGET eventlog_http_sinks
    AND TARGET eventlog_postgres AND TARGET eventlog_mysql AND TARGET eventlog_kafka_client)
   eventlog_test(docs options_page.cc options_test.cc ../tidy/outline.cc ../tidy/source.cc)
@@ -31,7 +31,7 @@ set_tests_properties(
   "docs: the API reference builds without warnings" "docs: every cpp block compiles"
   PROPERTIES LABELS docs TIMEOUT 300 SKIP_RETURN_CODE 77)
 
-# An installed library that is instrumented needs more than its users say.
+# An instrumented library needs link flags that the tutorial does not pass.
 if(EVENTLOG_INSTALL AND EVENTLOG_BUILD_TOOL AND NOT EVENTLOG_SANITIZE AND NOT EVENTLOG_COVERAGE)
   add_test(NAME "docs: the tutorial works as printed"
     COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/tutorial.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}

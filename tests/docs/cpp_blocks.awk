@@ -1,7 +1,7 @@
-# Makes one translation unit of the cpp blocks of Markdown pages, and of what is indented by four
-# blanks in the comments of headers, as Markdown has code too. A block with an #include is a file:
-# it goes into a namespace of its own, behind its includes. Any other is a piece of a function, in
-# which `log`, `orders`, `consumer`, `producer` and `records` are there.
+# Builds one translation unit from the cpp blocks of Markdown pages and from the header comments
+# that are indented by four spaces. A block with an #include is a whole file: it goes into its own
+# namespace, after its includes. Any other block is a function body, in which `log`, `orders`,
+# `consumer`, `producer` and `records` are in scope.
 function begin(line) {
   inside = 1
   block = "\n#line " line " \"" FILENAME "\"\n"

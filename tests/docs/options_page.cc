@@ -29,7 +29,7 @@ std::vector<std::string> CellsOf(std::string_view line) {
   return cells;
 }
 
-// Public headers, with what each declares.
+// A public header and its declarations.
 struct Header {
   tidy::Split split;
   std::string text;
@@ -47,7 +47,7 @@ std::vector<Header> ReadHeaders() {
   return headers;
 }
 
-// The lines of an item in `text`, as one.
+// Returns the lines of an item in `text`, joined into one.
 std::string TextOf(const Item& item, std::string_view text) {
   const std::vector<std::string_view> lines = tidy::Lines(text);
   std::string joined;
@@ -153,7 +153,7 @@ Amount ParseAmount(std::string_view text) {
   std::erase(digits, ',');
   const std::string_view unit = text.substr(std::min(text.find(' ') + 1, text.size()));
   const double number = std::strtod(digits.c_str(), nullptr);
-  // Nobody writes the milliseconds of centuries.
+  // Durations in years are approximate.
   if (unit == "years") return {number * 365.25 * kDay, 365.25 * kDay};
   const auto found = units.find(text.find(' ') == std::string_view::npos ? "" : unit);
   EVENTLOG_ASSERT(found != units.end());

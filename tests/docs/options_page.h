@@ -1,4 +1,4 @@
-// The pages with options, and what the public headers say of the same options.
+// Parses the options pages of the documentation, and the same options in the public headers.
 #pragma once
 
 #include <map>
@@ -11,10 +11,10 @@ namespace eventlog::test {
 // A row of the page.
 struct OptionRow {
   std::vector<std::string> names;  // without backticks
-  std::string default_value;       // the cell as it stands
-  std::string values;              // the same; empty: there are no limits
+  std::string default_value;       // the cell's text, verbatim
+  std::string values;              // also verbatim; empty if there are no limits
 };
-// By the name of the struct, which is the heading above the tables.
+// Rows by struct name, which is the heading above the tables.
 using OptionsPage = std::map<std::string, std::vector<OptionRow>>;
 OptionsPage ReadOptionsPage(const std::string& path);
 
@@ -25,7 +25,7 @@ struct OptionField {
   std::string initializer;
   std::string comment;  // as one line
 };
-// By the name of the struct.
+// Returns the fields by struct name.
 std::map<std::string, std::vector<OptionField>> ReadOptionFields();
 // The enumerators of each enum of the public headers, by its name.
 std::map<std::string, std::vector<std::string>> ReadEnumerators();
@@ -34,20 +34,20 @@ std::map<std::string, std::vector<std::string>> ReadEnumerators();
 // "unlimited".
 struct Amount {
   double value = 0;
-  double step = 1;  // how exact it is written
+  double step = 1;  // the precision with which it is written
 };
 Amount ParseAmount(std::string_view text);
 
-// "1 KiB to 1 MiB, and at most segment_bytes".
+// A parsed range such as "1 KiB to 1 MiB, and at most segment_bytes".
 struct Limits {
-  bool any = false;  // there are some, and they are numbers
+  bool any = false;  // whether the option has numeric limits
   Amount least;
-  Amount most;             // infinite: none
-  std::string other = {};  // behind "and"
+  Amount most;             // infinite: no upper limit
+  std::string other = {};  // the condition after "and"
 };
 Limits ParseLimits(const std::string& values);
 
-// "`a`, `b`": a and b.
+// Splits "`a`, `b`" into a and b.
 std::vector<std::string> SplitWords(std::string_view text);
 
 }  // namespace eventlog::test

@@ -1,5 +1,5 @@
-// Holds the pages with options against the code: each default, and each limit, which is tried
-// together with the value behind it.
+// Checks the options pages against the code: each default, and each limit together with the first
+// value beyond it.
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -42,18 +42,18 @@ namespace {
 constexpr int64_t kKiB = 1 << 10;
 constexpr int64_t kMiB = 1 << 20;
 
-// Made from the headers: every option.
+// The generated page, with every option.
 const OptionsPage& Reference() {
   static const OptionsPage page = ReadOptionsPage("docs/reference/options.md");
   return page;
 }
-// Written by hand: those that most programs need, and the configs of topics.
+// The hand-written page, with the most common options and the topic configs.
 const OptionsPage& Selection() {
   static const OptionsPage page = ReadOptionsPage("docs/options.md");
   return page;
 }
 
-// The rows of "LogOptions::memory" on both pages.
+// Returns the rows for an option such as "LogOptions::memory" on both pages.
 std::vector<OptionRow> RowsOf(const std::string& option) {
   const std::size_t colons = option.find("::");
   std::vector<OptionRow> found;
@@ -88,7 +88,7 @@ absl::Status Use(LogOptions options) {
   options.memory = true;
   return Log::Open(options).status();
 }
-absl::Status Use(const LogTuning& tuning) {  // with writes for which every journal is large enough
+absl::Status Use(const LogTuning& tuning) {  // small writes, so that any journal size is valid
   return Use(
       LogOptions{.max_write_bytes = 64 * kKiB, .max_record_bytes = 64 * kKiB, .tuning = tuning});
 }
@@ -125,7 +125,7 @@ absl::Status Use(const KafkaServerOptions& options) {
   return KafkaServer::Start(log, options).status();
 }
 
-// Has nothing.
+// A sink that discards all records.
 class NoTarget : public SinkTask {
   absl::Status Put(absl::Span<const Record>, absl::Span<const TopicPartitionOffset>) override {
     return absl::OkStatus();
@@ -169,7 +169,7 @@ absl::Status Use(SqliteOutboxOptions options) {
 }
 absl::Status Use(KafkaMirrorOptions options) {
   Log log = NewLog();
-  options.kafka.bootstrap_servers = "kafka.example:9092";  // nobody connects
+  options.kafka.bootstrap_servers = "kafka.example:9092";  // never contacted
   options.name = "m";
   options.topics = {"*"};
   return kafka_client::MirrorTask(log, std::move(options), nullptr, nullptr, nullptr)
@@ -180,7 +180,7 @@ absl::Status Use(S3SinkOptions options) {
   return S3Sink(std::move(options))->CheckOptions();
 }
 
-// --- options with a number
+// --- numeric options
 
 void Set(double amount, absl::Duration* field) {
   *field = std::isinf(amount) ? absl::InfiniteDuration()
@@ -191,15 +191,15 @@ void Set(double amount, Number* field) {
   *field = static_cast<Number>(amount);
 }
 
-struct Trial {
+struct NumericOption {
   std::string option;
   std::function<bool(double amount)> is_default;
   std::function<absl::Status(double amount)> use;
 };
 
-// Others that this one depends on are in `base`.
+// `base` sets the other options that this one depends on.
 template <typename Struct, typename T>
-Trial TrialOf(std::string option, T Struct::*field, Struct base = {}) {
+NumericOption MakeNumericOption(std::string option, T Struct::*field, Struct base = {}) {
   const auto with = [field](Struct options, double amount) {
     Set(amount, &(options.*field));
     return options;
@@ -209,7 +209,7 @@ Trial TrialOf(std::string option, T Struct::*field, Struct base = {}) {
           [=](double amount) { return Use(with(base, amount)); }};
 }
 
-Trial TrialOfPartitions() {
+NumericOption PartitionsOption() {
   const auto options = [](double amount) {
     return TopicOptions{.partitions = amount == 0 ? -1 : static_cast<int32_t>(amount)};
   };  // 0 means that it is not set
@@ -218,47 +218,56 @@ Trial TrialOfPartitions() {
           [=](double amount) { return Use(options(amount)); }};
 }
 
-std::vector<Trial> Trials() {
+std::vector<NumericOption> NumericOptions() {
   const LogTuning large = {.journal_bytes = 128 * kMiB};
   return {
-      TrialOf("LogOptions::lock_timeout", &LogOptions::lock_timeout),
-      TrialOf("LogOptions::max_write_bytes", &LogOptions::max_write_bytes,
-              {.max_record_bytes = kKiB, .tuning = large}),
-      TrialOf("LogOptions::max_record_bytes", &LogOptions::max_record_bytes,
-              {.max_write_bytes = 64 * kMiB, .tuning = large}),
-      TrialOf("LogTuning::journal_bytes", &LogTuning::journal_bytes),
-      TrialOf("LogTuning::max_open_files", &LogTuning::max_open_files),
-      TrialOf("LogTuning::cache_bytes", &LogTuning::cache_bytes),
-      TrialOf("LogTuning::batch_age", &LogTuning::batch_age),
-      TrialOf("LogTuning::checkpoint_interval", &LogTuning::checkpoint_interval),
-      TrialOf("LogTuning::retention_check_interval", &LogTuning::retention_check_interval),
-      TrialOf("LogTuning::offsets_retention", &LogTuning::offsets_retention),
-      TrialOfPartitions(),
-      TrialOf("ProducerOptions::buffer_bytes", &ProducerOptions::buffer_bytes),
-      TrialOf("ProducerOptions::max_block", &ProducerOptions::max_block),
-      TrialOf("ConsumerOptions::auto_commit_interval", &ConsumerOptions::auto_commit_interval),
-      TrialOf("ConsumerOptions::max_poll_records", &ConsumerOptions::max_poll_records),
-      TrialOf("ConsumerTuning::fetch_bytes", &ConsumerTuning::fetch_bytes),
-      TrialOf("ConsumerTuning::spin", &ConsumerTuning::spin),
-      TrialOf("ShareConsumerOptions::max_poll_records", &ShareConsumerOptions::max_poll_records),
-      TrialOf("ShareConsumerOptions::retry_backoff", &ShareConsumerOptions::retry_backoff),
-      TrialOf("ShareConsumerOptions::delivery_count_limit",
-              &ShareConsumerOptions::delivery_count_limit),
-      TrialOf("ConnectorOptions::retry_backoff", &ConnectorOptions::retry_backoff),
-      TrialOf("ConnectorOptions::max_poll_records", &ConnectorOptions::max_poll_records),
-      TrialOf("StateStoreOptions::retention", &StateStoreOptions::retention),
-      TrialOf("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),
-      TrialOf("StreamsOptions::commit_interval", &StreamsOptions::commit_interval),
-      TrialOf("StreamsOptions::idle_time", &StreamsOptions::idle_time),
-      TrialOf("PostgresOutboxOptions::poll_interval", &PostgresOutboxOptions::poll_interval),
-      TrialOf("MysqlSourceOptions::max_write_bytes", &MysqlSourceOptions::max_write_bytes),
-      TrialOf("SqliteOutboxOptions::poll_interval", &SqliteOutboxOptions::poll_interval),
-      TrialOf("S3SinkOptions::object_bytes", &S3SinkOptions::object_bytes),
-      TrialOf("S3SinkOptions::object_age", &S3SinkOptions::object_age),
-      TrialOf("KafkaMirrorOptions::replication_factor", &KafkaMirrorOptions::replication_factor),
-      TrialOf("ReplicaOptions::replica_lag_time_max", &ReplicaOptions::replica_lag_time_max),
-      TrialOf("ReplicaOptions::copy_bytes_per_second", &ReplicaOptions::copy_bytes_per_second),
-      TrialOf("KafkaServerOptions::num_partitions", &KafkaServerOptions::num_partitions),
+      MakeNumericOption("LogOptions::lock_timeout", &LogOptions::lock_timeout),
+      MakeNumericOption("LogOptions::max_write_bytes", &LogOptions::max_write_bytes,
+                        {.max_record_bytes = kKiB, .tuning = large}),
+      MakeNumericOption("LogOptions::max_record_bytes", &LogOptions::max_record_bytes,
+                        {.max_write_bytes = 64 * kMiB, .tuning = large}),
+      MakeNumericOption("LogTuning::journal_bytes", &LogTuning::journal_bytes),
+      MakeNumericOption("LogTuning::max_open_files", &LogTuning::max_open_files),
+      MakeNumericOption("LogTuning::cache_bytes", &LogTuning::cache_bytes),
+      MakeNumericOption("LogTuning::batch_age", &LogTuning::batch_age),
+      MakeNumericOption("LogTuning::checkpoint_interval", &LogTuning::checkpoint_interval),
+      MakeNumericOption("LogTuning::retention_check_interval",
+                        &LogTuning::retention_check_interval),
+      MakeNumericOption("LogTuning::offsets_retention", &LogTuning::offsets_retention),
+      PartitionsOption(),
+      MakeNumericOption("ProducerOptions::buffer_bytes", &ProducerOptions::buffer_bytes),
+      MakeNumericOption("ProducerOptions::max_block", &ProducerOptions::max_block),
+      MakeNumericOption("ConsumerOptions::auto_commit_interval",
+                        &ConsumerOptions::auto_commit_interval),
+      MakeNumericOption("ConsumerOptions::max_poll_records", &ConsumerOptions::max_poll_records),
+      MakeNumericOption("ConsumerTuning::fetch_bytes", &ConsumerTuning::fetch_bytes),
+      MakeNumericOption("ConsumerTuning::spin", &ConsumerTuning::spin),
+      MakeNumericOption("ShareConsumerOptions::max_poll_records",
+                        &ShareConsumerOptions::max_poll_records),
+      MakeNumericOption("ShareConsumerOptions::retry_backoff",
+                        &ShareConsumerOptions::retry_backoff),
+      MakeNumericOption("ShareConsumerOptions::delivery_count_limit",
+                        &ShareConsumerOptions::delivery_count_limit),
+      MakeNumericOption("ConnectorOptions::retry_backoff", &ConnectorOptions::retry_backoff),
+      MakeNumericOption("ConnectorOptions::max_poll_records", &ConnectorOptions::max_poll_records),
+      MakeNumericOption("StateStoreOptions::retention", &StateStoreOptions::retention),
+      MakeNumericOption("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),
+      MakeNumericOption("StreamsOptions::commit_interval", &StreamsOptions::commit_interval),
+      MakeNumericOption("StreamsOptions::idle_time", &StreamsOptions::idle_time),
+      MakeNumericOption("PostgresOutboxOptions::poll_interval",
+                        &PostgresOutboxOptions::poll_interval),
+      MakeNumericOption("MysqlSourceOptions::max_write_bytes",
+                        &MysqlSourceOptions::max_write_bytes),
+      MakeNumericOption("SqliteOutboxOptions::poll_interval", &SqliteOutboxOptions::poll_interval),
+      MakeNumericOption("S3SinkOptions::object_bytes", &S3SinkOptions::object_bytes),
+      MakeNumericOption("S3SinkOptions::object_age", &S3SinkOptions::object_age),
+      MakeNumericOption("KafkaMirrorOptions::replication_factor",
+                        &KafkaMirrorOptions::replication_factor),
+      MakeNumericOption("ReplicaOptions::replica_lag_time_max",
+                        &ReplicaOptions::replica_lag_time_max),
+      MakeNumericOption("ReplicaOptions::copy_bytes_per_second",
+                        &ReplicaOptions::copy_bytes_per_second),
+      MakeNumericOption("KafkaServerOptions::num_partitions", &KafkaServerOptions::num_partitions),
   };
 }
 
@@ -277,7 +286,7 @@ std::string ConfigNumber(double amount) {
   return std::isinf(amount) ? "-1" : fmt::format("{:.17g}", amount);
 }
 
-// What SetConfig takes for a cell of the page.
+// Converts a cell of the page to a value for SetConfig.
 std::string ConfigText(const std::string& cell) {
   if (cell.starts_with('`')) return SplitWords(cell)[0];
   return cell == "none" ? "" : ConfigNumber(ParseAmount(cell).value);
@@ -295,8 +304,8 @@ bool IsNumber(const OptionField& field) {
   return field.type == "int32_t" || field.type == "int64_t" || field.type == "absl::Duration";
 }
 
-// The default of a field that is no number, as the pages write it, without backticks and without
-// the target of a link.
+// Returns the default of a non-numeric field as the pages write it, without backticks and link
+// targets.
 std::string DefaultOf(const OptionField& field) {
   if (field.type.ends_with("Options") || field.type.ends_with("Tuning")) {
     return "[" + field.type + "]";
@@ -314,7 +323,7 @@ std::vector<std::string> Sorted(std::vector<std::string> names) {
   return names;
 }
 
-TEST_CASE("the reference has every option and nothing else", "[docs]") {
+TEST_CASE("the options reference lists exactly the options in the headers", "[docs]") {
   const auto structs = ReadOptionFields();
   REQUIRE(structs.size() > 10);
   CHECK(Reference().size() == structs.size());
@@ -329,9 +338,9 @@ TEST_CASE("the reference has every option and nothing else", "[docs]") {
   }
 }
 
-TEST_CASE("the pages have the default and the values of every option", "[docs]") {
+TEST_CASE("the options pages list the default and allowed values of every option", "[docs]") {
   const auto enums = ReadEnumerators();
-  const std::vector<Trial> trials = Trials();
+  const std::vector<NumericOption> trials = NumericOptions();
   for (const auto& [name, fields] : ReadOptionFields()) {
     if (name == "TopicOptions") continue;  // unset; its configs are below
     for (const OptionField& field : fields) {
@@ -339,7 +348,7 @@ TEST_CASE("the pages have the default and the values of every option", "[docs]")
       if (IsNumber(field)) {
         INFO(option);
         CHECK(std::any_of(trials.begin(), trials.end(),
-                          [&](const Trial& trial) { return trial.option == option; }));
+                          [&](const NumericOption& trial) { return trial.option == option; }));
         continue;
       }
       const std::string type =
@@ -359,8 +368,8 @@ TEST_CASE("the pages have the default and the values of every option", "[docs]")
   }
 }
 
-TEST_CASE("the pages have the default and the limits of every number", "[docs]") {
-  for (const Trial& trial : Trials()) {
+TEST_CASE("documented defaults and limits of numeric options match the code", "[docs]") {
+  for (const NumericOption& trial : NumericOptions()) {
     for (const OptionRow& row : RowsOf(trial.option)) {
       INFO(trial.option << " | " << row.default_value << " | " << row.values);
       CHECK(trial.is_default(ParseAmount(row.default_value).value));
@@ -369,7 +378,7 @@ TEST_CASE("the pages have the default and the limits of every number", "[docs]")
   }
 }
 
-TEST_CASE("the page has every config of a topic with its default and its limits", "[docs]") {
+TEST_CASE("documented defaults and limits of topic configs match the code", "[docs]") {
   Log log = NewLog();
   std::vector<std::string> configs = {"configs", "partitions"};  // fields only
   std::map<std::string, OptionRow> rows;
@@ -378,7 +387,7 @@ TEST_CASE("the page has every config of a topic with its default and its limits"
     configs.push_back(config);
     const OptionRow& row = rows[config];
     INFO(config << " | " << row.default_value << " | " << row.values);
-    // OpenTopic refuses what a topic that exists does not have.
+    // OpenTopic fails if the documented default differs from the existing topic's value.
     const TopicOptions standard = {.configs = {{config, ConfigText(row.default_value)}}};
     CHECK(log.OpenTopic("t", standard).status().ToString() == "OK");
     if (row.values.starts_with('`')) {
@@ -403,7 +412,7 @@ TEST_CASE("the page has every config of a topic with its default and its limits"
   CHECK(found == Sorted(configs));
 }
 
-TEST_CASE("the pages agree about the numbers of a topic", "[docs]") {
+TEST_CASE("both options pages agree on the numeric topic options", "[docs]") {
   int numbers = 0;
   for (const OptionRow& made : Reference().at("TopicOptions")) {
     if (!ParseLimits(made.values).any) continue;
@@ -417,7 +426,7 @@ TEST_CASE("the pages agree about the numbers of a topic", "[docs]") {
   CHECK(numbers == 6);
 }
 
-TEST_CASE("the pages have the limits that depend on another option", "[docs]") {
+TEST_CASE("documented limits that depend on another option are enforced", "[docs]") {
   const auto log = [](int64_t record_bytes, int64_t journal_bytes) {
     return Use(LogOptions{.max_write_bytes = kMiB,
                           .max_record_bytes = record_bytes,
@@ -462,8 +471,8 @@ TEST_CASE("the pages have the limits that depend on another option", "[docs]") {
   CHECK(found.size() == cases.size());
 }
 
-// "`batch_bytes` (64 KiB)", where a page needs the figure.
-TEST_CASE("other pages repeat the defaults", "[docs]") {
+// Matches defaults that are quoted in prose, such as "`batch_bytes` (64 KiB)".
+TEST_CASE("defaults quoted in other documentation pages are correct", "[docs]") {
   static const std::regex figure(
       R"(`(?:\w+::)?(\w+)` \((\d[\d,]*(?: (?:[KMGT]iB|ms|s|min|h))?)\))");
   for (const tidy::SourceFile& page : tidy::ReadTree(SourcePath("docs"))) {
@@ -476,7 +485,7 @@ TEST_CASE("other pages repeat the defaults", "[docs]") {
           if (row.names[0] == (*at)[1]) defaults.push_back(row.default_value);
         }
       }
-      if (defaults.empty()) continue;  // no option
+      if (defaults.empty()) continue;  // not an option
       CHECK(std::find(defaults.begin(), defaults.end(), (*at)[2]) != defaults.end());
     }
   }

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Makes the pages in docs/reference from tests and headers. `./dev docs` runs it.
+"""Generates the pages in docs/reference from tests and headers. `./dev docs` runs it.
 
   reference.py           writes the pages
-  reference.py --check   writes nothing, and fails if a page is not what it would write
+  reference.py --check   writes nothing, and fails if a page is out of date
 """
 import re
 import sys
@@ -22,7 +22,7 @@ def tests_by_tag() -> dict[str, list[str]]:
             continue
         text = path.read_text()
         link = f"[{path.name}](../../{path.relative_to(ROOT)})"
-        for name in re.findall(tag, re.sub(test_case, "", text)):  # in a comment: the whole file
+        for name in re.findall(tag, re.sub(test_case, "", text)):  # a tag in a comment covers the whole file
             tests[name].append(link)
         for case, tags in re.findall(test_case, text):
             for name in re.findall(tag, tags):
@@ -31,20 +31,22 @@ def tests_by_tag() -> dict[str, list[str]]:
 
 
 def promises() -> str:
-    page = """# The tests of each promise
+    page = """# Tests for each guarantee
 
-The promises are those of [guarantees.md](../guarantees.md#promises). A test without a name is a whole file.
+This page lists the tests of each guarantee in [guarantees.md](../guarantees.md#promises). A link without a test name
+refers to the whole file.
 """
     tests = tests_by_tag()
     text = (ROOT / "docs/guarantees.md").read_text()
     point = r'^### (.+)|^- <a id="([\w-]+)"></a>\*\*((?s:.+?))[.,:]?\*\*'
     for heading, name, promise in re.findall(point, text, re.MULTILINE):
         if heading:
-            page += f"\n## {heading}\n\n| promise | held by |\n|---|---|\n"
+            page += f"\n## {heading}\n\n| guarantee | verified by |\n|---|---|\n"
         else:
+            promise = " ".join(promise.split())
             page += rows(f"[{promise}](../guarantees.md#{name})", tests["promise:" + name])
-    page += "\n## Rules of the format\n\nThe rules are those of [format.md](../format.md#recovery).\n"
-    page += "\n| rule | held by |\n|---|---|\n"
+    page += "\n## Rules of the format\n\nThe rules are defined in [format.md](../format.md#recovery).\n"
+    page += "\n| rule | verified by |\n|---|---|\n"
     for name in re.findall(r'^- <a id="(R\d+)">', (ROOT / "docs/format.md").read_text(), re.MULTILINE):
         page += rows(f"[{name}](../format.md#{name})", tests["rule:" + name])
     return page
@@ -54,10 +56,10 @@ def options() -> str:
     """A table for each struct of the public headers whose name ends in Options or Tuning."""
     page = """# Options
 
-Every options struct, as its header describes it. [options.md](../options.md) has those that most programs need, and
-says how to set them.
+This page lists every options struct, generated from the headers. [options.md](../options.md) covers the most common
+options and explains how to set them.
 """
-    # The comment above a struct, its name and its lines. The same of a field, with type and initializer.
+    # Match a struct's comment, name and body, and a field's comment, type, name and initializer.
     struct = r"((?:^//.*\n)+)struct (\w+(?:Options|Tuning)) {\n((?:  .*\n)+)"
     field = r"((?:^  //.*\n)+)  (.+) (\w+) = (.+);"
     # What a comment may end with: "Default 1 s; 1 ms to 1 h.", "Default false."
@@ -66,7 +68,7 @@ says how to set them.
     for path in sorted(ROOT.glob("include/**/*.h")):
         for about, name, body in re.findall(struct, path.read_text(), re.MULTILINE):
             page += f"\n## {name}\n\n{prose(about)} Declared in [{path.name}](../../{path.relative_to(ROOT)}).\n"
-            page += "\n| option | default | values | what it does |\n|---|---|---|---|\n"
+            page += "\n| option | default | values | description |\n|---|---|---|---|\n"
             for comment, kind, option, initializer in re.findall(field, body, re.MULTILINE):
                 what = prose(comment)
                 stated = re.search(default_and_limits, what)
@@ -95,7 +97,7 @@ def default_of(kind: str, initializer: str) -> str:
 
 
 def prose(comment: str) -> str:
-    """A comment as one line of a page. Paragraphs, and points of a list, begin a new one there."""
+    """Converts a comment to one table cell, with a line break before each paragraph and list item."""
     text = ""
     for line in re.findall("// ?(.*)", comment):
         text += "<br>" if re.match(r"$|  \S", line) else " "
@@ -104,14 +106,15 @@ def prose(comment: str) -> str:
 
 
 def layouts() -> str:
-    """The comments at the top of src/format/*.h that have a drawing, which Markdown takes for code: it is indented."""
+    """The file comments of src/format/*.h that contain a diagram. Diagrams are indented, so they render as code."""
     page = """# Layouts
 
-What lies where in each stored file, from the headers in [src/format](../../src/format). [format.md](../format.md) says
-which files there are, what all headers have in common, and how files are written and recovered.
+This page shows the byte layout of each file, generated from the headers in [src/format](../../src/format).
+[format.md](../format.md) lists the files, describes the common header, and explains how files are written and
+recovered.
 
-A line of a drawing is a field: its offset, its type and its name. Numbers are little-endian; u32 has 32 bits, i64 has
-64 and a sign. A uuid has 16 bytes.
+Each line of a diagram is a field: its offset, type and name. Numbers are little-endian; u32 is an unsigned 32-bit
+integer, and i64 a signed 64-bit one. A uuid has 16 bytes.
 """
     for path in sorted(ROOT.glob("src/format/*.h")):
         comment = re.sub("^// ?", "", path.read_text().split("#pragma once")[0], flags=re.MULTILINE)
@@ -129,4 +132,4 @@ for name, text in {"layouts.md": layouts(), "options.md": options(), "promises.m
     if "--check" not in sys.argv:
         page.write_text(text)
     elif page.read_text() != text:
-        sys.exit(f"docs/reference/{name} is older than what it is made from: run ./dev docs, and commit the page")
+        sys.exit(f"docs/reference/{name} is out of date: run ./dev docs, and commit the page")

@@ -1,6 +1,6 @@
-# Makes a shell script of the tutorial: what is printed as a file is written, sh blocks run in order,
-# and what they print is compared with the text block behind them. The page build.md, which comes
-# first, installs eventlog from $EVENTLOG_BUILD. It is built already.
+# Converts the tutorial to a shell script: it writes the file blocks, runs the sh blocks in order,
+# and compares their output with the following text block. The first input, build.md, installs
+# eventlog from $EVENTLOG_BUILD, which is already built.
 BEGIN {
   print "set -eu"
   print "exec 3>&1"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# tutorial.sh SOURCE BUILD OUTPUT: installs BUILD as docs/howto/build.md says, and does what
-# docs/tutorial.md says, in a home directory of its own.
+# tutorial.sh SOURCE BUILD OUTPUT: installs BUILD as described in docs/howto/build.md, and follows
+# docs/tutorial.md in a separate home directory.
 set -eu
 rm -rf "$3"
 mkdir -p "$3"

@@ -23,7 +23,7 @@ struct BareEngine {
   }
   explicit BareEngine(Observer observer = nullptr) : engine(Options(&files, std::move(observer))) {
     REQUIRE(engine.Open().ok());
-    engine.HandleNews();
+    engine.DispatchEvents();
   }
 
   MemoryFileSystem memory;
@@ -31,12 +31,12 @@ struct BareEngine {
   Engine engine;
 };
 
-TEST_CASE("a call without a log is closed", "[engine]") {
+TEST_CASE("a Call without an engine fails with kClosed", "[engine]") {
   const Call call(nullptr);
   CHECK(ReasonOf(call.status()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("a call is inside the gate while it lasts", "[engine]") {
+TEST_CASE("Gate::Shut does not succeed until an existing Call object is destroyed", "[engine]") {
   BareEngine bare;
   {
     const Call call(&bare.engine);
@@ -48,28 +48,28 @@ TEST_CASE("a call is inside the gate while it lasts", "[engine]") {
   CHECK(bare.engine.gate()->Shut(ClosedError("the log"), absl::ZeroDuration()));
 }
 
-TEST_CASE("a call in a forked child is refused", "[engine]") {
+TEST_CASE("a Call in a forked child fails with kForked", "[engine]") {
   BareEngine bare;
   const int answer = test::RunInChild(
       [&] { return ReasonOf(Call(&bare.engine).status()) == ErrorReason::kForked ? 1 : 0; });
   CHECK(answer == 1);
 }
 
-TEST_CASE("the observer hears of a poisoning once, after the call that caused it", "[engine]") {
-  std::vector<LogEvent::Kind> told;
-  BareEngine bare([&](const LogEvent& event) { told.push_back(event.kind); });
-  told.clear();
+TEST_CASE("the observer is notified of poisoning once, after the call that caused it", "[engine]") {
+  std::vector<LogEvent::Kind> reported;
+  BareEngine bare([&](const LogEvent& event) { reported.push_back(event.kind); });
+  reported.clear();
   bare.files.Intercept([](const FaultFileSystem::Call& call) {
     return call.name == "SyncDirectory" ? absl::InternalError("EIO") : absl::OkStatus();
   });
   {
     const Call call(&bare.engine);
     CHECK_FALSE(bare.engine.OpenTopic("t", {}).ok());
-    CHECK(told.empty());
+    CHECK(reported.empty());
   }
-  CHECK(told == std::vector{LogEvent::Kind::kStorageError, LogEvent::Kind::kPoisoned});
+  CHECK(reported == std::vector{LogEvent::Kind::kStorageError, LogEvent::Kind::kPoisoned});
   { const Call next(&bare.engine); }
-  CHECK(told.size() == 2);
+  CHECK(reported.size() == 2);
 }
 
 }  // namespace

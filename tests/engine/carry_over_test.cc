@@ -1,4 +1,4 @@
-// Checkpoints that are made for space in the journal, of partitions that have little in memory.
+// Tests checkpoints that free journal space by carrying over partitions with little unsealed data.
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +14,7 @@ namespace eventlog::internal {
 namespace {
 
 constexpr int32_t kPartitions = 8;
-// Each that is synced takes a block: so many fill more than half of the journal.
+// Each fsynced append uses one block, so this many appends fill more than half of the journal.
 constexpr int kHalfJournal = 140;
 
 struct CrowdedLog {
@@ -59,7 +59,7 @@ struct CrowdedLog {
     }
     return bytes;
   }
-  // What a power cut leaves is what was appended.
+  // Checks that exactly the appended records survive a power loss.
   void CheckAfterPowerCut() {
     files.Heal();
     memory.CutPower();
@@ -91,29 +91,31 @@ struct CrowdedLog {
   Log log;
   Topic topic;
   int appended = 0;
-  std::size_t padding = 0;  // of every value
+  std::size_t padding = 0;  // bytes added to every value
 };
 
-TEST_CASE("a checkpoint for space makes no segment for what is little", "[engine]") {
+TEST_CASE("a checkpoint made to free journal space does not seal partitions with little data",
+          "[engine]") {
   CrowdedLog crowded;
   for (int round = 0; round < 6; ++round) {
     crowded.Append(kHalfJournal);
     crowded.files.ResetCounts();
     REQUIRE(crowded.log.RunMaintenance().ok());
-    CHECK(crowded.files.Count("Rename") > 0);  // of the checkpoint
+    CHECK(crowded.files.Count("Rename") > 0);  // a checkpoint was made
   }
   CHECK(crowded.SealedPartitions() == 0);
   crowded.CheckAfterPowerCut();
 }
 
-TEST_CASE("the journal stays within its bound while all is carried over", "[engine]") {
+TEST_CASE("the journal stays within its size limit when checkpoints re-journal all records",
+          "[engine]") {
   CrowdedLog crowded;
   crowded.Append(8 * kHalfJournal);
   CHECK(crowded.JournalBytes() <= 3 << 19);
   CHECK(crowded.SealedPartitions() == 0);
 }
 
-TEST_CASE("after a burst the journal has its size again, also when its topic is deleted",
+TEST_CASE("the journal shrinks back after a write burst, even if the topic is deleted",
           "[engine][promise:journal-bound]") {
   CrowdedLog crowded;
   const bool deleted = GENERATE(false, true);
@@ -136,7 +138,8 @@ TEST_CASE("after a burst the journal has its size again, also when its topic is 
   if (deleted) crowded.CheckAfterPowerCut();
 }
 
-TEST_CASE("what is carried over survives a power cut at any call", "[engine][rule:R11]") {
+TEST_CASE("records that a checkpoint re-journals survive a power loss at any file system call",
+          "[engine][rule:R11]") {
   int cut_after = 0;
   for (bool cut = true; cut; ++cut_after) {
     CrowdedLog crowded;
@@ -158,12 +161,13 @@ TEST_CASE("what is carried over survives a power cut at any call", "[engine][rul
   CHECK(cut_after > 8);
 }
 
-TEST_CASE("what is appended while others are carried over survives a power cut", "[engine]") {
+TEST_CASE("records appended while a checkpoint re-journals older ones survive a power loss",
+          "[engine]") {
   CrowdedLog crowded;
   crowded.Append(kHalfJournal);
   bool met = false;
   crowded.files.Intercept([&](const FaultFileSystem::Call& call) {
-    // Of the checkpoint, when its mark is in the journal.
+    // The checkpoint is renamed after its mark is in the journal.
     const bool replaced =
         call.name == "Rename" && call.path.find("checkpoint") != std::string::npos;
     if (replaced && !std::exchange(met, true)) crowded.Append(5);
@@ -174,9 +178,10 @@ TEST_CASE("what is appended while others are carried over survives a power cut",
   crowded.CheckAfterPowerCut();
 }
 
-TEST_CASE("the partitions that have most are sealed and the others carried over", "[engine]") {
+TEST_CASE("a checkpoint seals the largest partitions and re-journals the records of the others",
+          "[engine]") {
   CrowdedLog crowded;
-  for (int32_t partition = 1; partition < 7; ++partition) {  // together a little too much
+  for (int32_t partition = 1; partition < 7; ++partition) {  // slightly over the limit in total
     const std::size_t bytes = partition == 4 ? 63'000 : 40'000;
     REQUIRE(crowded.topic.Append({.value = std::string(bytes, 'x'), .partition = partition}).ok());
   }
@@ -189,7 +194,7 @@ TEST_CASE("the partitions that have most are sealed and the others carried over"
   CHECK(crowded.BytesInSegments(4) > 0);
 }
 
-TEST_CASE("what the journal has no room for is sealed", "[engine]") {
+TEST_CASE("a checkpoint seals records if the journal has no room to store them again", "[engine]") {
   CrowdedLog crowded;
   crowded.padding = 1000;
   crowded.Append(188);  // nearly to the end of the third file
@@ -202,8 +207,9 @@ TEST_CASE("what the journal has no room for is sealed", "[engine]") {
   crowded.CheckAfterPowerCut();
 }
 
-// A share is in all of its partitions or in none, whichever of them were carried over.
-TEST_CASE("an atomic write is whole after it was carried over", "[engine]") {
+// A write must be in all of its partitions or in none, regardless of which were carried over.
+TEST_CASE("an atomic write stays atomic after a checkpoint has re-journaled its records",
+          "[engine]") {
   CrowdedLog crowded;
   for (int i = 0; i < kHalfJournal; ++i) {
     WriteBatch batch;

@@ -20,7 +20,7 @@ void MakeLog(FileSystem* files, const std::string& directory) {
   REQUIRE(log->Close().ok());
 }
 
-TEST_CASE("a destroyed log is gone with its directory", "[engine]") {
+TEST_CASE("DestroyLog removes the log and its directory", "[engine]") {
   MemoryFileSystem files;
   MakeLog(&files, "data/log");
   CHECK(DestroyLog(&files, "data/log").ok());
@@ -29,7 +29,7 @@ TEST_CASE("a destroyed log is gone with its directory", "[engine]") {
   CHECK(ReasonOf(DestroyLog(&files, "data/log")) == ErrorReason::kDirectoryNotFound);
 }
 
-TEST_CASE("a destroyed log stays away after a power cut", "[engine]") {
+TEST_CASE("a destroyed log does not reappear after a power loss", "[engine]") {
   MemoryFileSystem files;
   MakeLog(&files, "log");
   REQUIRE(DestroyLog(&files, "log").ok());
@@ -40,7 +40,7 @@ TEST_CASE("a destroyed log stays away after a power cut", "[engine]") {
   CHECK(ReasonOf(opened) == ErrorReason::kDirectoryNotFound);
 }
 
-TEST_CASE("what else is in the directory stays", "[engine]") {
+TEST_CASE("DestroyLog keeps unrelated files in the directory", "[engine]") {
   MemoryFileSystem files;
   MakeLog(&files, "log");
   REQUIRE(ReplaceFile(&files, "log/notes.txt", "mine").ok());
@@ -48,20 +48,20 @@ TEST_CASE("what else is in the directory stays", "[engine]") {
   CHECK(*files.List("log") == std::vector<std::string>{"notes.txt"});
 }
 
-TEST_CASE("a directory that is no log is refused and untouched", "[engine]") {
+TEST_CASE("DestroyLog rejects a directory that is not a log and leaves it unchanged", "[engine]") {
   MemoryFileSystem files;
   REQUIRE(CreateDirectories(&files, "project/segments").ok());
   REQUIRE(CreateDirectories(&files, "project/journal").ok());
   REQUIRE(ReplaceFile(&files, "project/segments/video", "mine").ok());
   CHECK(absl::IsFailedPrecondition(DestroyLog(&files, "project")));
   CHECK(files.List("project/segments")->size() == 1);
-  CHECK(files.List("project")->size() == 2);  // no lock was left there either
+  CHECK(files.List("project")->size() == 2);  // no lock file was created either
   REQUIRE(ReplaceFile(&files, "project/catalog", "of my own garden").ok());
   CHECK(absl::IsFailedPrecondition(DestroyLog(&files, "project")));
   CHECK(files.List("project")->size() == 3);
 }
 
-TEST_CASE("a log that is open is not destroyed", "[engine]") {
+TEST_CASE("DestroyLog fails while the log is open", "[engine]") {
   MemoryFileSystem files;
   auto log = Log::Open({.directory = "log", .file_system = &files});
   REQUIRE(log.ok());
@@ -69,7 +69,8 @@ TEST_CASE("a log that is open is not destroyed", "[engine]") {
   CHECK(log->OpenTopic("orders").ok());
 }
 
-TEST_CASE("a destruction that fails at any call says so and is finished by the next", "[engine]") {
+TEST_CASE("DestroyLog reports any failed file system call, and a retry finishes the removal",
+          "[engine]") {
   int refused = 0;
   for (int64_t failed_call = 1;; ++failed_call) {
     INFO("call " << failed_call);
@@ -82,7 +83,7 @@ TEST_CASE("a destruction that fails at any call says so and is finished by the n
     const absl::Status failed = DestroyLog(&files, "log");
     if (files.Count() < failed_call) break;
     files.Heal();
-    if (failed.ok()) {  // it was the directory's own removal, and others may have files in it
+    if (failed.ok()) {  // only removing the directory failed, which is not an error
       CHECK(memory.List("log")->empty());
       continue;
     }
@@ -95,7 +96,7 @@ TEST_CASE("a destruction that fails at any call says so and is finished by the n
   CHECK(refused > 20);
 }
 
-TEST_CASE("a destruction that was cut short is finished by the next call", "[engine]") {
+TEST_CASE("an interrupted DestroyLog is completed by a retry", "[engine]") {
   const test::TempDir temp;
   const std::string directory = temp / "log";
   FileSystem* const disk = FileSystem::Posix();

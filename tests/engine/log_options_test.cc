@@ -29,7 +29,7 @@ bool Accepts(Change change) {
   return status.ok();
 }
 
-TEST_CASE("the defaults are accepted and the seams filled in", "[engine]") {
+TEST_CASE("ResolveOptions fills in the default clock, file system and random source", "[engine]") {
   LogOptions options = Memory();
   REQUIRE(ResolveOptions(&options).ok());
   CHECK(options.clock == Clock::System());
@@ -38,7 +38,7 @@ TEST_CASE("the defaults are accepted and the seams filled in", "[engine]") {
   CHECK(options.background_thread == true);
 }
 
-TEST_CASE("a clock that is moved by hand means no thread unless one is asked for", "[engine]") {
+TEST_CASE("a manual clock disables the background thread by default", "[engine]") {
   ManualClock clock;
   LogOptions options = Memory();
   options.clock = &clock;
@@ -51,7 +51,7 @@ TEST_CASE("a clock that is moved by hand means no thread unless one is asked for
   CHECK(asking.background_thread == true);
 }
 
-TEST_CASE("every range ends where the header says", "[engine]") {
+TEST_CASE("LogOptions are accepted exactly within their documented ranges", "[engine]") {
   constexpr int64_t kKiB = 1 << 10;
   constexpr int64_t kMiB = 1 << 20;
   const auto write_bytes = [](int64_t bytes) {
@@ -122,14 +122,14 @@ TEST_CASE("every range ends where the header says", "[engine]") {
   CHECK_FALSE(offsets_retention(absl::Seconds(59)));
 }
 
-TEST_CASE("a mode that is none is refused", "[engine]") {
+TEST_CASE("an invalid open_mode or recovery_mode value is rejected", "[engine]") {
   CHECK_FALSE(Accepts([](LogOptions* options) { options->open_mode = static_cast<OpenMode>(2); }));
   CHECK_FALSE(
       Accepts([](LogOptions* options) { options->recovery_mode = static_cast<RecoveryMode>(-1); }));
   CHECK(Accepts([](LogOptions* options) { options->recovery_mode = RecoveryMode::kSkipDamaged; }));
 }
 
-TEST_CASE("options that cannot be together are both named", "[engine]") {
+TEST_CASE("the error for conflicting LogOptions names both options", "[engine]") {
   const auto refusal = [](int64_t write_bytes, int64_t record_bytes, int64_t journal_bytes) {
     LogOptions options = Memory();
     options.max_write_bytes = write_bytes;
@@ -144,7 +144,7 @@ TEST_CASE("options that cannot be together are both named", "[engine]") {
         "1048576");
 }
 
-TEST_CASE("exactly one of directory and memory is to be given", "[engine]") {
+TEST_CASE("exactly one of directory and memory must be set", "[engine]") {
   LogOptions neither;
   CHECK_FALSE(ResolveOptions(&neither).ok());
   LogOptions both = Memory();
@@ -159,7 +159,7 @@ TEST_CASE("exactly one of directory and memory is to be given", "[engine]") {
   CHECK_FALSE(ResolveOptions(&existing).ok());
 }
 
-TEST_CASE("the bound of the batch cache has a range", "[engine]") {
+TEST_CASE("cache_bytes is accepted exactly within its range", "[engine]") {
   constexpr int64_t kMiB = 1 << 20;
   const auto cache_bytes = [](int64_t bytes) {
     return Accepts([bytes](LogOptions* options) { options->tuning.cache_bytes = bytes; });
@@ -170,7 +170,7 @@ TEST_CASE("the bound of the batch cache has a range", "[engine]") {
   CHECK_FALSE(cache_bytes(kMiB * kMiB + 1));
 }
 
-TEST_CASE("all that is wrong is listed at once and nothing is changed", "[engine]") {
+TEST_CASE("ResolveOptions lists all invalid options and changes nothing", "[engine]") {
   LogOptions options;
   options.max_record_bytes = 1;
   options.max_write_bytes = 1;
@@ -187,7 +187,7 @@ TEST_CASE("all that is wrong is listed at once and nothing is changed", "[engine
   CHECK(options.clock == nullptr);
 }
 
-TEST_CASE("a relative directory stays the one of the opening", "[engine]") {
+TEST_CASE("a relative log directory is made absolute at Open", "[engine]") {
   LogOptions options;
   options.directory = "shop";
   REQUIRE(ResolveOptions(&options).ok());

@@ -25,7 +25,7 @@ namespace {
 
 using Offsets = std::vector<TopicPartitionOffset>;
 
-// A log whose time stands still, on a disk that can be cut from power and fail.
+// A log with a manual clock, on a disk that can simulate power loss and I/O errors.
 struct Disk {
   absl::StatusOr<Log> TryOpen(RecoveryMode mode = RecoveryMode::kRefuse) {
     return Log::Open({.directory = "log",
@@ -48,7 +48,7 @@ struct Disk {
     memory.CutPower();
     CHECK_FALSE(log->Close().ok());
   }
-  // Where the segments of __consumer_offsets are, which is the only topic.
+  // The segment directory of __consumer_offsets, which is the only topic.
   std::string directory() { return "log/segments/" + memory.List("log/segments")->front(); }
   int64_t BytesOnDisk() {
     int64_t bytes = 0;
@@ -67,7 +67,7 @@ struct Disk {
   LogTuning tuning;
 };
 
-// One atomic write of `count` commits; offsets of a topic that is not of this log are synced.
+// Writes `count` commits atomically. They are fsynced if the topic "t" is not in this log.
 void Commit(Log* log, const std::string& group, int64_t offset, int count = 1,
             const std::string& metadata = "") {
   Offsets offsets;
@@ -81,8 +81,8 @@ int64_t Committed(const Log& log, const std::string& group) {
   return offsets->empty() ? -1 : offsets->front().offset;
 }
 
-// How often the segments of __consumer_offsets are read by an Open after `commits` before a
-// checkpoint and `later` after it.
+// Returns how many times Open reads the segments of __consumer_offsets, with `commits` commits
+// before the last checkpoint and `later` commits after it.
 int ReadsOfOpen(int commits, int later, int64_t* replayed) {
   Disk disk;
   Log log = disk.Open();
@@ -105,7 +105,7 @@ int ReadsOfOpen(int commits, int later, int64_t* replayed) {
   return reads;
 }
 
-TEST_CASE("an opening reads the commits after the last checkpoint and no others",
+TEST_CASE("Open replays only the offset commits after the last checkpoint",
           "[engine][promise:kept-offsets]") {
   int64_t few_replayed = 0;
   int64_t many_replayed = 0;
@@ -117,14 +117,14 @@ TEST_CASE("an opening reads the commits after the last checkpoint and no others"
   CHECK(many < 10);
 }
 
-TEST_CASE("the topic of offsets does not grow for ever", "[engine][promise:kept-offsets]") {
+TEST_CASE("the size of __consumer_offsets stays bounded", "[engine][promise:kept-offsets]") {
   Disk disk;
   Log log = disk.Open();
   const std::string metadata(200, 'm');
   for (int round = 0; round < 8; ++round) {
     for (int i = 0; i < 8; ++i) Commit(&log, "g", 8 * round + i, 1000, metadata);
     disk.Checkpoint(&log);
-    CHECK(disk.BytesOnDisk() < 4 << 20);  // what is preallocated included
+    CHECK(disk.BytesOnDisk() < 4 << 20);  // including preallocated space
   }
   const auto described = log.DescribeTopic(kConsumerOffsetsTopic);
   const Watermarks marks = described->partitions.front().watermarks;
@@ -137,7 +137,7 @@ TEST_CASE("the topic of offsets does not grow for ever", "[engine][promise:kept-
   CHECK(Committed(log, "g") == 63);
 }
 
-TEST_CASE("the topic of offsets does not grow for ever in a memory log", "[engine]") {
+TEST_CASE("the size of __consumer_offsets stays bounded in a memory log", "[engine]") {
   ManualClock clock;
   auto log = Log::Open({.memory = true, .clock = &clock});
   REQUIRE(log.ok());
@@ -151,7 +151,7 @@ TEST_CASE("the topic of offsets does not grow for ever in a memory log", "[engin
   CHECK(Committed(*log, "g") == 31);
 }
 
-TEST_CASE("commits that come while checkpoints are made survive a power cut", "[engine]") {
+TEST_CASE("offset commits concurrent with checkpoints survive a power loss", "[engine]") {
   MemoryFileSystem files;
   constexpr std::size_t kThreads = 4;
   std::array<int64_t, kThreads> acknowledged = {};
@@ -194,7 +194,7 @@ TEST_CASE("commits that come while checkpoints are made survive a power cut", "[
   }
 }
 
-TEST_CASE("a checkpoint that is cut anywhere loses no commit",
+TEST_CASE("a power loss at any point of a checkpoint loses no offset commit",
           "[engine][promise:kept-offsets][rule:R11]") {
   for (int cut = 0;; ++cut) {
     Disk disk;
@@ -214,7 +214,7 @@ TEST_CASE("a checkpoint that is cut anywhere loses no commit",
       if (left >= 0) break;
       static_cast<void>(log.Close());
     }
-    INFO("cut at call " << cut);
+    INFO("power loss at call " << cut);
     Log log = disk.Open();
     CHECK(Committed(log, "g") == acknowledged);
     CHECK(log.CommittedOffsets("g")->size() == 50);
@@ -228,25 +228,26 @@ TEST_CASE("a checkpoint that is cut anywhere loses no commit",
   }
 }
 
-TEST_CASE("a commit that a power cut takes leaves the one before it", "[engine]") {
+TEST_CASE("if a power loss discards an unsynced commit, the previous commit remains", "[engine]") {
   Disk disk;
   Log log = disk.Open();
   REQUIRE(log.CreateTopic("t", {.durability = Durability::kProcess}).ok());
-  Commit(&log, "g", 1);  // without a sync, as its topic
+  Commit(&log, "g", 1);  // not fsynced, like its topic
   disk.Checkpoint(&log);
   Commit(&log, "g", 2);
   CHECK(Committed(log, "g") == 2);
   disk.CutPower(&log);
   log = disk.Open();
   CHECK(Committed(log, "g") == 1);
-  Commit(&log, "g", 3);  // at the offset of the one that was lost
+  Commit(&log, "g", 3);  // reuses the offset of the lost commit
   disk.Checkpoint(&log);
   disk.CutPower(&log);
   log = disk.Open();
   CHECK(Committed(log, "g") == 3);
 }
 
-TEST_CASE("a checkpoint has no commit that its syncs did not cover", "[engine][rule:R11]") {
+TEST_CASE("a checkpoint excludes an unsynced offset commit that is made while it is running",
+          "[engine][rule:R11]") {
   Disk disk;
   Log log = disk.Open();
   auto topic = log.CreateTopic("t", {.durability = Durability::kProcess});
@@ -268,7 +269,7 @@ TEST_CASE("a checkpoint has no commit that its syncs did not cover", "[engine][r
   CHECK(Committed(log, "g") == 1);
 }
 
-TEST_CASE("a topic whose deletion is refused keeps the offsets of its groups", "[engine]") {
+TEST_CASE("a failed DeleteTopic keeps the topic's committed offsets", "[engine]") {
   Disk disk;
   Log log = disk.Open();
   REQUIRE(log.CreateTopic("t").ok());
@@ -287,7 +288,7 @@ TEST_CASE("a topic whose deletion is refused keeps the offsets of its groups", "
   CHECK(Committed(log, "g") == 1);
 }
 
-TEST_CASE("a deleted group is in no checkpoint", "[engine]") {
+TEST_CASE("a deleted group is removed from later checkpoints", "[engine]") {
   Disk disk;
   Log log = disk.Open();
   Commit(&log, "gone", 1, 5);
@@ -304,7 +305,7 @@ TEST_CASE("a deleted group is in no checkpoint", "[engine]") {
   CHECK(bytes.find("gone") == std::string::npos);
 }
 
-TEST_CASE("the offsets of a group expire when nobody has used it for long",
+TEST_CASE("a group's offsets expire after it was idle for offsets_retention",
           "[engine][promise:offsets-retention]") {
   using Groups = std::vector<std::string>;
   Disk disk;
@@ -322,7 +323,7 @@ TEST_CASE("the offsets of a group expire when nobody has used it for long",
   REQUIRE(log.CreateTopic("outbox", {.retain_for_groups = {"relay"}}).ok());
   Consumer consumer = *log.NewConsumer({.group = "open"});
   CHECK(groups_after(absl::Minutes(2)) ==
-        Groups{"gone", "open", "relay"});  // it is seen that one is idle
+        Groups{"gone", "open", "relay"});  // this run notices that "gone" is idle
   CHECK(groups_after(absl::Hours(24 * 6)) == Groups{"gone", "open", "relay"});
   disk.clock.SetWall(disk.clock.Now() + absl::Hours(24 * 365));  // a wrong clock
   CHECK(groups_after(absl::Hours(1)) == Groups{"gone", "open", "relay"});
@@ -339,12 +340,13 @@ TEST_CASE("the offsets of a group expire when nobody has used it for long",
   CHECK(groups_after(absl::Hours(24 * 100)) == Groups{"open", "relay"});
   disk.CutPower(&log);
 
-  log = disk.Open();  // it was in use until the power was cut
+  log = disk.Open();  // the group was active until the power loss
   CHECK(groups_after(absl::Minutes(6)) == Groups{"open", "relay"});
   CHECK(groups_after(absl::Hours(24 * 8)) == Groups{"relay"});
 }
 
-TEST_CASE("a place in what is no topic of the log never expires", "[engine]") {
+TEST_CASE("committed offsets that name an external source instead of a topic never expire",
+          "[engine]") {
   Disk disk;
   disk.tuning.offsets_retention = absl::Hours(24);
   Log log = disk.Open();
@@ -359,8 +361,7 @@ TEST_CASE("a place in what is no topic of the log never expires", "[engine]") {
   CHECK(*log.ListGroups() == std::vector<std::string>{"relay"});
 }
 
-TEST_CASE("without a retention of offsets no group expires",
-          "[engine][promise:offsets-retention]") {
+TEST_CASE("committed offsets never expire by default", "[engine][promise:offsets-retention]") {
   Disk disk;
   Log log = disk.Open();
   Commit(&log, "g", 1);
@@ -369,7 +370,7 @@ TEST_CASE("without a retention of offsets no group expires",
   CHECK(Committed(log, "g") == 1);
 }
 
-TEST_CASE("commits outlast a journal that failed", "[engine]") {
+TEST_CASE("committed offsets survive a journal failure", "[engine]") {
   Disk disk;
   Log log = disk.Open();
   Commit(&log, "g", 1);
@@ -391,7 +392,7 @@ TEST_CASE("commits outlast a journal that failed", "[engine]") {
   CHECK(Committed(log, "g") == 3);
 }
 
-TEST_CASE("offsets outlast damage to the records that said them",
+TEST_CASE("checkpointed offsets survive corruption of __consumer_offsets",
           "[engine][promise:kept-offsets]") {
   Disk disk;
   {
@@ -423,7 +424,7 @@ TEST_CASE("offsets outlast damage to the records that said them",
   }
 }
 
-// The checkpoint as version 1 wrote it.
+// Encodes the checkpoint in format version 1.
 std::string AsVersion1(const Checkpoint& checkpoint) {
   const std::string now = EncodeCheckpoint(checkpoint);
   std::string body;
@@ -436,7 +437,8 @@ std::string AsVersion1(const Checkpoint& checkpoint) {
   return bytes;
 }
 
-TEST_CASE("a log with a checkpoint of version 1 has its offsets from the records", "[engine]") {
+TEST_CASE("a log with a version 1 checkpoint rebuilds its offsets from the commit records",
+          "[engine]") {
   Disk disk;
   {
     Log log = disk.Open();

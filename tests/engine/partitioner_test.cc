@@ -14,7 +14,7 @@ namespace eventlog::internal {
 namespace {
 
 // From Kafka's UtilsTest.testMurmur2.
-TEST_CASE("murmur2 gives Kafka's hashes", "[engine]") {
+TEST_CASE("Murmur2 returns the same hashes as Kafka", "[engine]") {
   CHECK(Murmur2("21") == -973932308);
   CHECK(Murmur2("foobar") == -790332482);
   CHECK(Murmur2("a-little-bit-long-string") == -985981536);
@@ -23,13 +23,13 @@ TEST_CASE("murmur2 gives Kafka's hashes", "[engine]") {
   CHECK(Murmur2("abc") == 479470107);
 }
 
-TEST_CASE("murmur2 takes bytes as unsigned as Kafka does", "[engine]") {
-  // The tail of a key is masked with 0xff there; a sign extension would change the hash.
+TEST_CASE("Murmur2 treats bytes as unsigned, like Kafka", "[engine]") {
+  // Kafka masks a key's trailing bytes with 0xff. Sign extension would change the hash.
   CHECK(Murmur2(std::string("\xff", 1)) != Murmur2(std::string("\x7f", 1)));
   CHECK(Murmur2(std::string("\xff\xfe\xfd", 3)) != Murmur2(std::string("\xff\xfe", 2)));
 }
 
-TEST_CASE("a key goes to the partition its hash without sign names", "[engine]") {
+TEST_CASE("a key's partition is its non-negative hash modulo the partition count", "[engine]") {
   CHECK(PartitionForKey("21", 4) == (-973932308 & 0x7fffffff) % 4);
   CHECK(PartitionForKey("abc", 10) == 479470107 % 10);
   CHECK(PartitionForKey("", 1) == 0);
@@ -40,35 +40,38 @@ TEST_CASE("a key goes to the partition its hash without sign names", "[engine]")
   }
 }
 
-TEST_CASE("records without key stay on one partition for a batch of bytes", "[engine]") {
+TEST_CASE("the sticky partitioner switches partitions once it has assigned batch_bytes of data",
+          "[engine]") {
   StickyPartitioner sticky;
   std::vector<int32_t> partitions;
   for (int i = 0; i < 9; ++i) partitions.push_back(sticky.Next(2, 1000, 400));
   CHECK(partitions == std::vector<int32_t>{0, 0, 0, 1, 1, 1, 0, 0, 0});
 }
 
-TEST_CASE("records larger than a batch take turns", "[engine]") {
+TEST_CASE("the sticky partitioner switches after every record that is larger than a batch",
+          "[engine]") {
   StickyPartitioner sticky;
   std::vector<int32_t> partitions;
   for (int i = 0; i < 4; ++i) partitions.push_back(sticky.Next(2, 1000, 2000));
   CHECK(partitions == std::vector<int32_t>{0, 1, 0, 1});
 }
 
-TEST_CASE("the first partition is where the partitioner was told to start", "[engine]") {
+TEST_CASE("the sticky partitioner starts at the given first partition", "[engine]") {
   CHECK(StickyPartitioner(0xffffffff).Next(10, 1000, 1) == static_cast<int32_t>(0xffffffffU % 10));
   StickyPartitioner last(0xffffffff);
   last.Next(10, 1, 1);
-  CHECK(last.Next(10, 1, 1) == 0);  // the turns wrap
+  CHECK(last.Next(10, 1, 1) == 0);  // the counter wraps around
 }
 
-TEST_CASE("another number of partitions takes effect at once", "[engine]") {
+TEST_CASE("the sticky partitioner applies a new partition count immediately", "[engine]") {
   StickyPartitioner sticky(5);
   CHECK(sticky.Next(8, 1000, 1) == 5);
   CHECK(sticky.Next(2, 1000, 1) == 1);
   CHECK(sticky.Next(1, 1000, 1) == 0);
 }
 
-TEST_CASE("threads share the turns of a partitioner evenly", "[engine]") {
+TEST_CASE("the sticky partitioner distributes records evenly across concurrent threads",
+          "[engine]") {
   constexpr int kThreads = 4;
   constexpr int kRecords = 10'000;
   StickyPartitioner sticky;

@@ -11,7 +11,7 @@ namespace {
 
 constexpr RecordLimits kLimits = {.partitions = 3, .max_record_bytes = 1000};
 
-TEST_CASE("a record is refused by one byte too many", "[engine]") {
+TEST_CASE("a record one byte over max_record_bytes is rejected", "[engine]") {
   const std::size_t overhead = MaxEncodedRecordBytes({.value = std::string(900, 'v')}) - 900;
   const std::string fits(1000 - overhead, 'v');
   CHECK(CheckRecord({.value = fits}, kLimits).ok());
@@ -20,14 +20,14 @@ TEST_CASE("a record is refused by one byte too many", "[engine]") {
   CHECK(ReasonOf(status) == ErrorReason::kRecordTooLarge);
 }
 
-TEST_CASE("keys and headers count against the largest record", "[engine]") {
+TEST_CASE("keys and headers count toward max_record_bytes", "[engine]") {
   const std::string large(1000, 'x');
   CHECK(ReasonOf(CheckRecord({.key = large}, kLimits)) == ErrorReason::kRecordTooLarge);
   CHECK(ReasonOf(CheckRecord({.headers = {{"key", large}}}, kLimits)) ==
         ErrorReason::kRecordTooLarge);
 }
 
-TEST_CASE("a partition that the topic does not have is refused", "[engine]") {
+TEST_CASE("a record for a nonexistent partition is rejected", "[engine]") {
   CHECK(CheckRecord({.partition = kAnyPartition}, kLimits).ok());
   CHECK(CheckRecord({.partition = 0}, kLimits).ok());
   CHECK(CheckRecord({.partition = 2}, kLimits).ok());
@@ -35,7 +35,7 @@ TEST_CASE("a partition that the topic does not have is refused", "[engine]") {
   CHECK(absl::IsNotFound(CheckRecord({.partition = -2}, kLimits)));
 }
 
-TEST_CASE("timestamps begin in 1970 and end before infinity", "[engine]") {
+TEST_CASE("a record timestamp before 1970 or at infinity is rejected", "[engine]") {
   CHECK(CheckRecord({.timestamp = absl::UnixEpoch()}, kLimits).ok());
   CHECK(CheckRecord({.timestamp = absl::FromUnixMillis(4'000'000'000'000)}, kLimits).ok());
   for (const absl::Time time :

@@ -55,7 +55,8 @@ absl::Status CopyTree(FileSystem* from, const std::string& directory, FileSystem
   return absl::OkStatus();
 }
 
-TEST_CASE("checkpoints are read back and a missing one is named", "[engine]") {
+TEST_CASE("ReadCheckpoint reads a checkpoint back and reports a missing or corrupt one",
+          "[engine]") {
   MemoryFileSystem files;
   REQUIRE(files.CreateDirectory("log").ok());
   const absl::Status missing = ReadCheckpoint(&files, "log").status();
@@ -72,7 +73,7 @@ TEST_CASE("checkpoints are read back and a missing one is named", "[engine]") {
   CHECK(ReasonOf(ReadCheckpoint(&files, "log").status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a recovery that is cut or fails anywhere is done again with the same result",
+TEST_CASE("recovery can be interrupted at any file system call and rerun with the same result",
           "[engine][promise:crash-in-recovery][rule:R16]") {
   const bool fails = GENERATE(false, true);
   for (int cut = 0;; ++cut) {
@@ -102,7 +103,7 @@ TEST_CASE("a recovery that is cut or fails anywhere is done again with the same 
     const bool survived = OpenLog(&failing).ok();
     const bool reached = left < 0;
     auto log = OpenLog(&memory);
-    INFO("cut at call " << cut << ", first opening: " << survived << ": " << log.status());
+    INFO("interrupted at call " << cut << ", first Open: " << survived << ": " << log.status());
     REQUIRE(log.ok());
     auto topic = log->OpenTopic("t");
     CHECK(topic->GetWatermarks(0)->high_watermark == 3);
@@ -113,7 +114,8 @@ TEST_CASE("a recovery that is cut or fails anywhere is done again with the same 
   }
 }
 
-TEST_CASE("a journal that a kill left as zeros is damage", "[engine][promise:journal-gap]") {
+TEST_CASE("Open reports a journal that contains only zeros as corrupt",
+          "[engine][promise:journal-gap]") {
   enum When { kCreated, kOpened, kReopened, kCheckpointed };
   const auto when = GENERATE(kCreated, kOpened, kReopened, kCheckpointed);
   CAPTURE(when);
@@ -145,7 +147,7 @@ TEST_CASE("a journal that a kill left as zeros is damage", "[engine][promise:jou
   CHECK(ReasonOf(opened) == ErrorReason::kCorruptData);
   CHECK(opened.message().find(path) != absl::string_view::npos);
 
-  // The checkpoints of earlier versions name no group that has to be there.
+  // Checkpoints of earlier versions reference no journal group that must exist.
   Checkpoint unmarked = *ReadCheckpoint(&memory, "log");
   unmarked.synced_upto = unmarked.sequence - 1;
   ReplacedFile file(&memory, CheckpointPath("log"));
@@ -153,7 +155,7 @@ TEST_CASE("a journal that a kill left as zeros is damage", "[engine][promise:jou
   CHECK(OpenLog(&memory).ok());
 }
 
-TEST_CASE("damage below what is durable is refused and repaired when asked",
+TEST_CASE("corruption of durable records fails reads, and kTruncate repairs it",
           "[engine][promise:damage]") {
   MemoryFileSystem files;
   std::string segment;
@@ -175,7 +177,7 @@ TEST_CASE("damage below what is durable is refused and repaired when asked",
   Flip(&files, segment, size / 2);
 
   {
-    // Open has no reason to read the middle; who polls it is told.
+    // Open does not read the middle of the segment. A consumer that reaches it receives the error.
     auto log = OpenLog(&files);
     REQUIRE(log.ok());
     auto consumer = log->NewConsumer({.topics = {"t"}});
@@ -210,8 +212,8 @@ TEST_CASE("damage below what is durable is refused and repaired when asked",
   CHECK(topic->Append({.value = "on"}).ok());
 }
 
-// So whoever has a good copy of what is damaged has lost nothing by trying.
-TEST_CASE("an opening that is refused leaves every file as it was", "[engine]") {
+// So a failed Open does not prevent restoring the corrupt file from a good copy.
+TEST_CASE("an Open that fails on missing data modifies no file", "[engine]") {
   MemoryFileSystem files;
   for (const bool killed : {false, true}) {
     auto log = OpenLog(&files);
@@ -238,10 +240,11 @@ TEST_CASE("an opening that is refused leaves every file as it was", "[engine]") 
   }
 }
 
-TEST_CASE("files of a partition that never was are not thrown away", "[engine][rule:R13]") {
+TEST_CASE("Open reports an unknown partition's directory as corruption and does not delete it",
+          "[engine][rule:R13]") {
   MemoryFileSystem files;
   { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
-  const std::string directory = GENERATE(PartitionDirectory("log", 99, 0),  // of no topic
+  const std::string directory = GENERATE(PartitionDirectory("log", 99, 0),  // unknown topic ID
                                          PartitionDirectory("log", 1, 1));
   REQUIRE(CreateDirectories(&files, directory).ok());
   CHECK(ReasonOf(OpenLog(&files).status()) == ErrorReason::kCorruptData);
@@ -249,7 +252,7 @@ TEST_CASE("files of a partition that never was are not thrown away", "[engine][r
   CHECK(OpenLog(&files).ok());
 }
 
-TEST_CASE("a directory that is no partition's is left alone", "[engine]") {
+TEST_CASE("recovery ignores a directory that does not belong to a partition", "[engine]") {
   MemoryFileSystem files;
   { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
   REQUIRE(CreateDirectories(&files, SegmentsDirectory("log") + "/notes").ok());
@@ -257,7 +260,7 @@ TEST_CASE("a directory that is no partition's is left alone", "[engine]") {
   CHECK(files.List(SegmentsDirectory("log") + "/notes").ok());
 }
 
-TEST_CASE("a catalog that is older than its log is refused", "[engine]") {
+TEST_CASE("Open rejects a catalog that is older than the other files", "[engine]") {
   MemoryFileSystem memory;
   { REQUIRE(OpenLog(&memory)->OpenTopic("t")->Append({.value = "v"}).ok()); }
   const std::string catalog = *ReadWholeFile(&memory, CatalogPath("log"), 1 << 20);
@@ -273,7 +276,7 @@ TEST_CASE("a catalog that is older than its log is refused", "[engine]") {
   } else {
     REQUIRE(log->OpenTopic("u")->Append({.value = "v"}).ok());
   }
-  // The journal alone knows of the partition when the log dies.
+  // After a crash, only the journal references the new partition.
   if (!closed) files.Intercept([](const auto&) { return absl::InternalError("dead"); });
   *log = Log();
   REQUIRE(ReplaceFile(&memory, CatalogPath("log"), catalog).ok());
@@ -283,7 +286,7 @@ TEST_CASE("a catalog that is older than its log is refused", "[engine]") {
   CHECK((refused.message().find("log/checkpoint") != absl::string_view::npos) == closed);
 }
 
-TEST_CASE("files of different logs are not taken for one", "[engine]") {
+TEST_CASE("Open rejects a catalog and a checkpoint from different logs", "[engine]") {
   MemoryFileSystem files;
   MemoryFileSystem others;
   { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
@@ -293,7 +296,7 @@ TEST_CASE("files of different logs are not taken for one", "[engine]") {
   CHECK(ReasonOf(OpenLog(&files).status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a last group of the journal that is not whole is told in the report", "[engine]") {
+TEST_CASE("the recovery report mentions an incomplete last journal group", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   auto log = OpenLog(&files);
@@ -314,14 +317,14 @@ TEST_CASE("a last group of the journal that is not whole is told in the report",
   CHECK(log->OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
 }
 
-TEST_CASE("a log without its journal is data loss", "[engine]") {
+TEST_CASE("Open fails with data loss if the journal is missing", "[engine]") {
   MemoryFileSystem files;
   { REQUIRE(OpenLog(&files)->OpenTopic("t")->Append({.value = "v"}).ok()); }
   REQUIRE(files.Rename(JournalDirectory("log"), "elsewhere").ok());
   CHECK(ReasonOf(OpenLog(&files).status()) == ErrorReason::kDurableDataMissing);
 }
 
-TEST_CASE("files of a deleted topic that a crash kept are removed", "[engine]") {
+TEST_CASE("recovery removes the leftover files of a deleted topic", "[engine]") {
   MemoryFileSystem files;
   {
     auto log = OpenLog(&files);
@@ -337,14 +340,16 @@ TEST_CASE("files of a deleted topic that a crash kept are removed", "[engine]") 
       return call.name == failed && call.path.starts_with(directory) ? absl::InternalError("EIO")
                                                                      : absl::OkStatus();
     });
-    CHECK(OpenLog(&failing).ok());  // they are in nobody's way
+    CHECK(OpenLog(&failing).ok());  // leftover files are harmless
   }
   REQUIRE(OpenLog(&files).ok());
   CHECK(files.List(SegmentsDirectory("log"))->empty());
 }
 
-// A kill left a name that only the page cache has. Recovery builds on it; then the power goes.
-TEST_CASE("a directory that recovery believes is durable first", "[engine]") {
+// A kill leaves a directory entry that is only in the page cache. Recovery relies on it, and then
+// the power fails.
+TEST_CASE("recovery makes a partition's directory durable before it lists the segments in it",
+          "[engine]") {
   MemoryFileSystem memory;
   {
     auto log = OpenLog(&memory);
@@ -368,8 +373,8 @@ TEST_CASE("a directory that recovery believes is durable first", "[engine]") {
   CHECK(again.ok());
 }
 
-// A second run would find nothing of what the first one has mended.
-TEST_CASE("a repair on a full disk tells all that it has mended", "[engine]") {
+// A second recovery run would not see what the first one repaired.
+TEST_CASE("a repair on a full disk reports everything that it repaired", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   {
@@ -380,7 +385,7 @@ TEST_CASE("a repair on a full disk tells all that it has mended", "[engine]") {
   }
   {
     auto log = OpenLog(&files);
-    REQUIRE(log->OpenTopic("journaled")->Append({.value = "v"}).ok());  // in no segment yet
+    REQUIRE(log->OpenTopic("journaled")->Append({.value = "v"}).ok());  // not in a segment yet
     files.Intercept([](const FaultFileSystem::Call&) { return absl::InternalError("dead"); });
     *log = Log();
   }
@@ -398,8 +403,8 @@ TEST_CASE("a repair on a full disk tells all that it has mended", "[engine]") {
   CHECK(log->recovery_report().records_replayed > 0);
 }
 
-// What is only in the journal needs space in segments, which the journal's reserve gives up.
-TEST_CASE("a log whose journal is full of records is opened on a full disk",
+// Records that are only in the journal need segment space, which releasing the reserve provides.
+TEST_CASE("a log with unsealed journal records can be opened on a full disk",
           "[engine][promise:last-page]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
@@ -421,7 +426,7 @@ TEST_CASE("a log whose journal is full of records is opened on a full disk",
     log = OpenLog(&files);
     REQUIRE(log.ok());
   }
-  SECTION("after a journal that failed") {
+  SECTION("after a journal failure") {
     files.FailNext("WriteAt", FaultFileSystem::Fault::kIoError);
     REQUIRE_FALSE(topic.Append({.value = "lost"}).ok());
     files.Intercept(full);

@@ -1,4 +1,4 @@
-// A log with replicas: what its leader commits makes the same log elsewhere.
+// Tests that applying a leader's committed changes produces an identical log on a follower.
 #include "engine/replicas.h"
 
 #include <random>
@@ -17,7 +17,7 @@ namespace {
 
 using internal::Engine;
 
-// Keeps the changes that a leader commits, for its followers.
+// Records the changes that a leader commits, for its followers to apply.
 class Changes final : public internal::Replicas {
  public:
   absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) override {
@@ -27,7 +27,7 @@ class Changes final : public internal::Replicas {
     return absl::OkStatus();
   }
   void OnReopen() override {}
-  bool AreInSync(bool /*patient*/) override { return true; }
+  bool AreInSync(bool /*may_wait*/) override { return true; }
   absl::Duration RunDue() override { return absl::InfiniteDuration(); }
   void Stop() override {}
 
@@ -49,7 +49,7 @@ struct Replica {
     REQUIRE(opened.ok());
     log = internal::HandleAccess::Make<Log>(engine);
   }
-  // Makes the changes from the first on, whichever it has already.
+  // Applies all changes from the first, including those that were already applied.
   void CatchUp(const Changes& changes) {
     for (const std::string& change : changes.all) {
       const absl::Status applied = engine->Apply(change);
@@ -78,7 +78,7 @@ void AddRecords(Log* log, const std::string& name, int32_t partition, std::strin
   } while (!records.empty());
 }
 
-// All that a user can see of a log.
+// Returns the user-visible contents of a log as text.
 std::string Contents(Log* log) {
   std::string text;
   const std::vector<std::string> topics = *log->ListTopics();
@@ -100,7 +100,7 @@ std::string Contents(Log* log) {
   return text;
 }
 
-// One change of any kind, by the public API.
+// Makes one random change through the public API.
 void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
   const auto dice = [random](uint32_t sides) { return static_cast<int32_t>((*random)() % sides); };
   const std::string name = fmt::format("t{}", dice(3));
@@ -127,7 +127,7 @@ void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
     batch.CommitOffsets({.group = "g"}, {&committed, 1});
     REQUIRE(log->Write(batch).ok());
   } else if (what == 7) {
-    auto jobs = log->OpenTopic("jobs");  // a queue learns of deleted records only when it is polled
+    auto jobs = log->OpenTopic("jobs");  // a queue notices deleted records only when polled
     REQUIRE(jobs->Append({.value = value}).ok());
     auto worker = log->NewShareConsumer({.group = "workers", .topics = {"jobs"}});
     REQUIRE(worker.ok());
@@ -141,7 +141,8 @@ void ChangeSomething(Log* log, std::minstd_rand* random, int step) {
   }
 }
 
-TEST_CASE("the changes of a leader make the same log", "[engine][promise:same-log]") {
+TEST_CASE("a follower that applies the leader's changes has an identical log",
+          "[engine][promise:same-log]") {
   const uint32_t seed = GENERATE(range(1U, 21U));
   INFO("seed " << seed);
   std::minstd_rand random(seed);
@@ -153,7 +154,7 @@ TEST_CASE("the changes of a leader make the same log", "[engine][promise:same-lo
   for (int step = 1; step <= 60; ++step) {
     ChangeSomething(&leader.log, &random, step);
     if (step % 7 == 0) follower.CatchUp(changes);
-    if (step % 20 == 0) {  // it makes changes again that it had made before
+    if (step % 20 == 0) {  // restart, so that it reapplies old changes
       if (random() % 2 == 0) follower.disk.CutPower();
       follower.log = Log();
       follower.Open();
@@ -164,7 +165,7 @@ TEST_CASE("the changes of a leader make the same log", "[engine][promise:same-lo
   CHECK(none.all.empty());
 }
 
-// Copies what the follower lacks, in pieces of one batch.
+// Copies the records that the follower lacks, one batch at a time.
 void Copy(Replica* leader, Replica* follower) {
   const auto copy = leader->engine->DescribeForCopy();
   REQUIRE(copy.ok());
@@ -189,7 +190,8 @@ void CompactAll(Log* log) {
   }
 }
 
-TEST_CASE("a replica that lacks old changes copies the log", "[engine][promise:same-log]") {
+TEST_CASE("a follower that is too far behind catches up by copying the log",
+          "[engine][promise:same-log]") {
   const uint32_t seed = GENERATE(range(1U, 21U));
   INFO("seed " << seed);
   std::minstd_rand random(seed);
@@ -203,7 +205,7 @@ TEST_CASE("a replica that lacks old changes copies the log", "[engine][promise:s
     if (step == 20) follower.CatchUp(changes);
     if (step == 50) {
       if (random() % 2 == 0) CompactAll(&leader.log);
-      changes.all.clear();  // from here on others keep them
+      changes.all.clear();  // only later changes are retained
       ChangeSomething(&leader.log, &random, step);
       Copy(&leader, &follower);
       if (random() % 2 == 0) {
@@ -214,13 +216,13 @@ TEST_CASE("a replica that lacks old changes copies the log", "[engine][promise:s
     }
   }
   follower.CatchUp(changes);
-  // What the leader has compacted away and the follower had before is there still.
+  // The follower still has records that the leader has compacted away, so compact both.
   CompactAll(&leader.log);
   CompactAll(&follower.log);
   CHECK(Contents(&follower.log) == Contents(&leader.log));
 }
 
-TEST_CASE("a piece of a copy has whole batches, as many as fit", "[engine]") {
+TEST_CASE("ReadForCopy returns as many whole batches as fit in max_bytes", "[engine]") {
   Changes changes;
   Replica leader(&changes);
   leader.engine->SetFollows(false);
@@ -244,7 +246,7 @@ TEST_CASE("a piece of a copy has whole batches, as many as fit", "[engine]") {
   CHECK(several % one == 0);
 }
 
-TEST_CASE("a follower is changed by its leader only", "[engine]") {
+TEST_CASE("a follower rejects writes and applies only the leader's changes", "[engine]") {
   Changes changes;
   Replica leader(&changes);
   leader.engine->SetFollows(false);
@@ -276,7 +278,7 @@ TEST_CASE("a follower is changed by its leader only", "[engine]") {
   CHECK(Contents(&follower.log) == Contents(&leader.log));
 }
 
-TEST_CASE("a work queue that is reset is reset everywhere", "[engine]") {
+TEST_CASE("resetting or deleting a work queue is replicated", "[engine]") {
   Changes changes;
   Replica leader(&changes);
   leader.engine->SetFollows(false);
@@ -303,7 +305,8 @@ TEST_CASE("a work queue that is reset is reset everywhere", "[engine]") {
   CHECK(follower.log.ListGroups()->empty());
 }
 
-TEST_CASE("what was refused by the replicas is nowhere", "[engine]") {
+TEST_CASE("a change that fails to replicate is applied neither on the leader nor a follower",
+          "[engine]") {
   Changes changes;
   Replica leader(&changes);
   leader.engine->SetFollows(false);

@@ -1,4 +1,4 @@
-// All tests here hold [promise:retention].
+// All tests in this file check [promise:retention].
 #include "engine/retention_rules.h"
 
 #include <vector>
@@ -19,7 +19,7 @@ struct Log {
   int64_t newest_append_ms = kNow;
   int64_t now_ms = kNow;
   int64_t log_start = 0;
-  int64_t high_watermark = -1;  // -1: all
+  int64_t high_watermark = -1;  // -1: the end of the last segment
 
   int64_t From(const RetentionLimits& limits) {
     std::vector<RetainedPartition::Segment> segments;
@@ -38,7 +38,7 @@ struct Log {
   int64_t BySize(int64_t retention_bytes) { return From({.retention_bytes = retention_bytes}); }
 };
 
-TEST_CASE("without limits nothing goes", "[engine]") {
+TEST_CASE("retention deletes nothing without limits", "[engine]") {
   Log log{{1, 2, 3}, 3};
   CHECK_FALSE(RetentionLimits().any());
   CHECK(log.From({}) == 0);
@@ -46,7 +46,8 @@ TEST_CASE("without limits nothing goes", "[engine]") {
   CHECK(log.From({}) == 50);
 }
 
-TEST_CASE("a segment goes by time when the next one was begun long enough ago", "[engine]") {
+TEST_CASE("a segment expires once the following segment was created at least retention.ms ago",
+          "[engine]") {
   Log log{{kNow - 9 * kDay, kNow - 7 * kDay, kNow - 2 * kDay, kNow - kDay}};
   CHECK(log.ByTime(10 * kDay) == 0);
   CHECK(log.ByTime(7 * kDay + 1) == 0);
@@ -56,61 +57,64 @@ TEST_CASE("a segment goes by time when the next one was begun long enough ago", 
   CHECK(log.ByTime(1) == 300);
 }
 
-TEST_CASE("the last segment goes by time when the newest append is old enough", "[engine]") {
+TEST_CASE("the last segment expires when the newest append is older than the retention time",
+          "[engine]") {
   Log log{{kNow - 9 * kDay, kNow - 7 * kDay}, kNow - 3 * kDay};
   CHECK(log.ByTime(3 * kDay + 1) == 100);
   CHECK(log.ByTime(3 * kDay) == 200);
 }
 
-TEST_CASE("records that are in no segment yet go by time", "[engine]") {
+TEST_CASE("records that are not sealed yet also expire by time", "[engine]") {
   Log log{{}, kNow - kDay};
   log.high_watermark = 7;
   CHECK(log.ByTime(kDay + 1) == 0);
   CHECK(log.ByTime(kDay) == 7);
 }
 
-TEST_CASE("nothing above the high watermark goes", "[engine]") {
+TEST_CASE("retention deletes nothing above the high watermark", "[engine]") {
   Log log{{1, 2, 3}, 3};
   log.high_watermark = 150;
   CHECK(log.ByTime(1) == 150);
   CHECK(log.BySize(1) == 150);
 }
 
-TEST_CASE("the log start never falls", "[engine]") {
+TEST_CASE("retention never lowers the log start offset", "[engine]") {
   Log log{{kNow - 9 * kDay, kNow - 7 * kDay, kNow}};
   log.log_start = 130;
   CHECK(log.ByTime(7 * kDay) == 130);
   CHECK(log.BySize(2000) == 130);
 }
 
-TEST_CASE("an append time to come counts from now", "[engine]") {
+TEST_CASE("retention treats a last append time that lies in the future as the current time",
+          "[engine]") {
   Log log{{kNow - 9 * kDay}, kNow + kTenYears};
   CHECK(log.ByTime(1) == 0);
   CHECK(log.ByTime(0) == 100);
 }
 
-TEST_CASE("a header from the future keeps its segment no longer than the next one says",
+TEST_CASE("retention replaces a segment creation time in the future with that of a later segment",
           "[engine]") {
   Log log{{kNow - 9 * kDay, kNow + kTenYears, kNow + kTenYears, kNow - 5 * kDay, kNow - kDay}};
   CHECK(log.ByTime(5 * kDay + 1) == 0);
-  CHECK(log.ByTime(5 * kDay) == 300);  // all three before the one that says so
+  CHECK(log.ByTime(5 * kDay) == 300);  // all three segments before the usable header
   CHECK(log.ByTime(kDay) == 400);
 }
 
-TEST_CASE("without any believable header the newest append counts", "[engine]") {
+TEST_CASE("retention uses the time of the last append if no segment has a valid creation time",
+          "[engine]") {
   Log log{{kNow + kTenYears, kNow + kTenYears, 0}, kNow - 2 * kDay};
   CHECK(log.ByTime(2 * kDay + 1) == 0);
   CHECK(log.ByTime(2 * kDay) == 300);
 }
 
-TEST_CASE("a header that says nothing is passed over", "[engine]") {
+TEST_CASE("retention skips segment headers that have no creation time", "[engine]") {
   Log log{{0, 0, -5, kNow - 3 * kDay, kNow}};
   CHECK(log.ByTime(3 * kDay + 1) == 0);
   CHECK(log.ByTime(3 * kDay) == 300);
 }
 
-TEST_CASE("a clock that was behind for a while deletes nothing early", "[engine]") {
-  // Segment 2 was begun, and appended to, with the clock ten years back.
+TEST_CASE("retention deletes nothing early after the clock was temporarily behind", "[engine]") {
+  // Segment 2 was created and written while the clock was ten years behind.
   Log log{{kNow - 5 * kDay, kNow - 3 * kDay, kNow - kTenYears, kNow - kDay}};
   CHECK(log.ByTime(4 * kDay) == 0);
   CHECK(log.ByTime(3 * kDay) == 200);
@@ -119,12 +123,13 @@ TEST_CASE("a clock that was behind for a while deletes nothing early", "[engine]
   CHECK(last.ByTime(5 * kDay) == 100);
 }
 
-TEST_CASE("a clock that is behind now deletes nothing early", "[engine]") {
+TEST_CASE("retention deletes nothing early while the clock is behind", "[engine]") {
   Log log{{kNow - 9 * kDay, kNow - 7 * kDay}, kNow - 7 * kDay, kNow - kTenYears};
   CHECK(log.ByTime(1) == 0);
 }
 
-TEST_CASE("the oldest goes by size while the others hold enough", "[engine]") {
+TEST_CASE("retention deletes the oldest segment if the others total at least retention_bytes",
+          "[engine]") {
   Log log{{kNow, kNow, kNow, kNow}};
   CHECK(log.BySize(4000) == 0);
   CHECK(log.BySize(3001) == 0);
@@ -134,21 +139,21 @@ TEST_CASE("the oldest goes by size while the others hold enough", "[engine]") {
   CHECK(log.BySize(INT64_MAX) == 0);
 }
 
-TEST_CASE("the last segment never goes by size", "[engine]") {
+TEST_CASE("size-based retention never deletes the last segment", "[engine]") {
   Log log{{kNow}};
   CHECK(log.BySize(1) == 0);
   Log empty{{}};
   CHECK(empty.BySize(1) == 0);
 }
 
-TEST_CASE("of two limits the one that asks for more counts", "[engine]") {
+TEST_CASE("with time and size limits, retention applies the stricter one", "[engine]") {
   Log log{{kNow - 9 * kDay, kNow - 7 * kDay, kNow - 2 * kDay, kNow - kDay}};
   CHECK(log.From({7 * kDay, 1000}) == 300);
   CHECK(log.From({kDay, 3000}) == 300);
   CHECK(log.From({7 * kDay, 4000}) == 100);
 }
 
-TEST_CASE("headers are read up to the first segment that stays and no error is passed over",
+TEST_CASE("retention stops reading segment headers at the first kept segment and returns errors",
           "[engine]") {
   const std::vector<RetainedPartition::Segment> segments = {{0, 1}, {10, 1}, {20, 1}, {30, 1}};
   std::vector<std::size_t> asked;

@@ -53,7 +53,8 @@ struct Expiring {
   Topic topic;
 };
 
-TEST_CASE("one checkpoint moves the log starts of a whole round", "[engine]") {
+TEST_CASE("a retention run advances the log start of all partitions with one checkpoint",
+          "[engine]") {
   Expiring log;
   int checkpoints = 0;
   log.disk.Intercept([&](const FaultFileSystem::Call& call) {
@@ -66,7 +67,7 @@ TEST_CASE("one checkpoint moves the log starts of a whole round", "[engine]") {
   for (int32_t partition = 0; partition < 4; ++partition) CHECK(log.start(partition) == 20);
 }
 
-TEST_CASE("files that could not be removed go with a later round", "[engine]") {
+TEST_CASE("segment files that retention could not remove are removed later", "[engine]") {
   Expiring log;
   const std::string stuck = log.SegmentFile(2, 0);
   REQUIRE(log.Exists(stuck));
@@ -78,12 +79,12 @@ TEST_CASE("files that could not be removed go with a later round", "[engine]") {
   CHECK(log.start(2) == 20);
   CHECK(log.Exists(stuck));
   CHECK_FALSE(log.Exists(log.SegmentFile(1, 0)));
-  SECTION("of this opening") {
+  SECTION("by the next retention run") {
     log.disk.Heal();
     log.clock.Advance(absl::Minutes(5));
     REQUIRE(log.log.RunMaintenance().ok());
   }
-  SECTION("or with the next opening") {
+  SECTION("by the next Open") {
     log.disk.Heal();
     REQUIRE(log.log.Close().ok());
     log.Open();
@@ -93,7 +94,7 @@ TEST_CASE("files that could not be removed go with a later round", "[engine]") {
   CHECK(log.start(2) == 20);
 }
 
-TEST_CASE("damaged segment headers do not keep segments for ever nor shorten their time",
+TEST_CASE("a corrupt segment header neither blocks retention nor makes it delete records early",
           "[engine]") {
   Expiring log;
   REQUIRE(log.log.Close().ok());
@@ -110,7 +111,7 @@ TEST_CASE("damaged segment headers do not keep segments for ever nor shorten the
   CHECK(log.start(1) == 20);
 }
 
-TEST_CASE("the log's thread deletes beside appends and readers", "[engine]") {
+TEST_CASE("background retention runs concurrently with appends and reads", "[engine]") {
   MemoryFileSystem disk;
   LogOptions options = {.directory = "log", .file_system = &disk};
   options.tuning.retention_check_interval = absl::Milliseconds(10);
@@ -160,7 +161,7 @@ TEST_CASE("the log's thread deletes beside appends and readers", "[engine]") {
   CHECK(log->OpenTopic("t")->GetWatermarks(0)->log_start_offset == 2000);
 }
 
-TEST_CASE("a full disk does not keep deletion from making room", "[engine][promise:full-disk]") {
+TEST_CASE("records can be deleted on a full disk", "[engine][promise:full-disk]") {
   Expiring log;
   REQUIRE(log.log.OpenTopic("unsealed")->Append({.value = "v"}).ok());
   bool always_full = false;
@@ -175,11 +176,11 @@ TEST_CASE("a full disk does not keep deletion from making room", "[engine][promi
     log.Expire();
     CHECK(log.start(1) == 20);
   }
-  SECTION("of records by hand") {
+  SECTION("by DeleteRecords") {
     CHECK(log.topic.DeleteRecords(1, 20).ok());
     CHECK(log.start(1) == 20);
   }
-  SECTION("or what needs no more room") {
+  SECTION("partly, if the disk stays full") {
     always_full = true;
     CHECK(ReasonOf(log.topic.DeleteRecords(1, 20)) == ErrorReason::kDiskFull);
     CHECK_FALSE(log.Exists(log.SegmentFile(1, 0)));
@@ -195,8 +196,9 @@ TEST_CASE("a full disk does not keep deletion from making room", "[engine][promi
   }
 }
 
-TEST_CASE("a deletion that fails at any call loses no record that it does not delete", "[engine]") {
-  const bool full = GENERATE(false, true);  // until a file is removed
+TEST_CASE("a file system error at any point of DeleteRecords loses no record above the log start",
+          "[engine]") {
+  const bool full = GENERATE(false, true);  // the disk is full until a segment is removed
   int refused = 0;
   for (int64_t failed_call = 1;; ++failed_call) {
     Expiring log;
@@ -225,7 +227,8 @@ TEST_CASE("a deletion that fails at any call loses no record that it does not de
   CHECK(refused > 10);
 }
 
-TEST_CASE("a retention whose alteration failed half-way holds after a reopening", "[engine]") {
+TEST_CASE("a retention limit that reached the catalog before AlterTopic failed applies on Reopen",
+          "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
   ManualClock clock;

@@ -13,7 +13,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("a task runs when it is due and once for each time it is scheduled", "[engine]") {
+TEST_CASE("a scheduled task runs exactly once, when it is due", "[engine]") {
   ManualClock clock;
   Scheduler scheduler(&clock, /*background=*/false);
   int runs = 0;
@@ -31,7 +31,7 @@ TEST_CASE("a task runs when it is due and once for each time it is scheduled", "
   CHECK(scheduler.UntilDue() == absl::InfiniteDuration());
 }
 
-TEST_CASE("a signal to the process goes past the scheduler's thread", "[engine][promise:signals]") {
+TEST_CASE("the scheduler's thread blocks signals", "[engine][promise:signals]") {
   Scheduler scheduler(Clock::System(), /*background=*/true);
   REQUIRE(scheduler.Start().ok());
   std::promise<bool> blocked;
@@ -47,7 +47,7 @@ TEST_CASE("a signal to the process goes past the scheduler's thread", "[engine][
   CHECK(sigismember(&own, SIGTERM) == 0);
 }
 
-TEST_CASE("the earlier of two due times of a task holds", "[engine]") {
+TEST_CASE("a task that is scheduled twice keeps the earlier due time", "[engine]") {
   ManualClock clock;
   Scheduler scheduler(&clock, /*background=*/false);
   const auto task = scheduler.Add([] {});
@@ -58,7 +58,7 @@ TEST_CASE("the earlier of two due times of a task holds", "[engine]") {
   CHECK(scheduler.UntilDue() == absl::Seconds(2));
 }
 
-TEST_CASE("due tasks run in the order in which they are due", "[engine]") {
+TEST_CASE("tasks run in the order of their due times", "[engine]") {
   ManualClock clock;
   Scheduler scheduler(&clock, /*background=*/false);
   std::string order;
@@ -71,7 +71,8 @@ TEST_CASE("due tasks run in the order in which they are due", "[engine]") {
   CHECK(order == "early late ");
 }
 
-TEST_CASE("a task that asks for itself runs again until the budget is used up", "[engine]") {
+TEST_CASE("RunDue stops running a self-rescheduling task when its time limit is reached",
+          "[engine]") {
   ManualClock clock;
   Scheduler scheduler(&clock, /*background=*/false);
   int runs = 0;
@@ -85,19 +86,19 @@ TEST_CASE("a task that asks for itself runs again until the budget is used up", 
   CHECK(runs == 3);
 }
 
-TEST_CASE("the background thread runs what becomes due", "[engine]") {
+TEST_CASE("the background thread runs a task when it becomes due", "[engine]") {
   std::atomic<int> runs{0};
   Scheduler scheduler(Clock::System(), /*background=*/true);
   REQUIRE(scheduler.Start().ok());
   const auto task = scheduler.Add([&] { ++runs; });
   scheduler.Schedule(task, absl::Hours(1));
-  scheduler.Schedule(task, absl::Milliseconds(5));  // it sleeps for an hour, and is woken
+  scheduler.Schedule(task, absl::Milliseconds(5));  // must wake the sleeping thread
   for (int i = 0; i < 2000 && runs == 0; ++i)
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   CHECK(runs == 1);
 }
 
-TEST_CASE("stopping waits for the task that runs and nothing is due afterwards", "[engine]") {
+TEST_CASE("Scheduler::Stop waits for the running task, and no task is due afterwards", "[engine]") {
   std::atomic<bool> started{false};
   std::atomic<bool> ended{false};
   Scheduler scheduler(Clock::System(), /*background=*/false);
@@ -117,13 +118,13 @@ TEST_CASE("stopping waits for the task that runs and nothing is due afterwards",
   CHECK(scheduler.UntilDue() == absl::InfiniteDuration());
 }
 
-TEST_CASE("what follows a task may come back for others", "[engine]") {
+TEST_CASE("the after_task hook can call back into the scheduler", "[engine]") {
   ManualClock clock;
   std::string order;
   Scheduler* self = nullptr;
   Scheduler scheduler(&clock, /*background=*/false, [&] {
     order += "after ";
-    self->RunDue(absl::InfiniteDuration());  // holds nothing that this needs
+    self->RunDue(absl::InfiniteDuration());  // no scheduler lock is held here
     self->RunAlone([&] { order += "alone "; });
   });
   self = &scheduler;
@@ -135,7 +136,7 @@ TEST_CASE("what follows a task may come back for others", "[engine]") {
   CHECK(order == "first after second after alone alone ");
 }
 
-TEST_CASE("a task that is asked for now runs once whether or not it is due", "[engine]") {
+TEST_CASE("RunNow runs a task once, whether or not it is due", "[engine]") {
   ManualClock clock;
   int runs = 0;
   int followed = 0;
@@ -153,7 +154,7 @@ TEST_CASE("a task that is asked for now runs once whether or not it is due", "[e
   CHECK(runs == 2);
 }
 
-TEST_CASE("a forked child runs no task", "[engine]") {
+TEST_CASE("the scheduler runs no tasks in a forked child", "[engine]") {
   ManualClock clock;
   int runs = 0;
   Scheduler scheduler(&clock, /*background=*/false);
@@ -169,7 +170,7 @@ TEST_CASE("a forked child runs no task", "[engine]") {
   CHECK(runs == 1);
 }
 
-TEST_CASE("what runs alone runs while no task does", "[engine]") {
+TEST_CASE("RunAlone never runs concurrently with a task", "[engine]") {
   std::atomic<bool> in_task{false};
   std::atomic<bool> stop{false};
   Scheduler scheduler(Clock::System(), /*background=*/true);

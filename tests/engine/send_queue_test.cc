@@ -14,8 +14,8 @@ using internal::PendingAppend;
 using internal::SendQueue;
 using internal::SendResult;
 
-// Notes what it is told: offsets, and reasons where there is none.
-class Notes final : public internal::SendSink {
+// Records the results that it receives: offsets for successes, and reasons for errors.
+class RecordingSink final : public internal::SendSink {
  public:
   void OnResolved(std::vector<SendResult>* results) override {
     ++calls;
@@ -46,7 +46,7 @@ struct QueueFixture : PartitionFixture {
   explicit QueueFixture(internal::PartitionConfig config = {})
       : partition(Make(3, config)), queue(std::make_shared<SendQueue>(partition, 3)) {}
 
-  SendQueue::Queued Push(Notes* sink, std::string_view value = "v",
+  SendQueue::Queued Push(RecordingSink* sink, std::string_view value = "v",
                          const SendQueue::Config& config = kLingers, int64_t bytes = 10) {
     ProducerRecord record;
     record.value = BytesView(value);
@@ -55,23 +55,23 @@ struct QueueFixture : PartitionFixture {
     EVENTLOG_ASSERT(queued.ok());
     return *queued;
   }
-  // Makes all that was staged so far safe.
+  // Makes all records appended so far durable.
   void Sync() { REQUIRE(Append(partition, {"of somebody else"}).ok()); }
 
   std::shared_ptr<internal::Partition> partition;
   std::shared_ptr<SendQueue> queue;
 };
 
-TEST_CASE("what was sent is told in order once it is safe", "[engine]") {
+TEST_CASE("SendQueue reports results in order once the records are acknowledged", "[engine]") {
   QueueFixture fixture;
-  Notes a;
-  Notes b;
-  std::vector<int64_t> told_by_callback;
+  RecordingSink a;
+  RecordingSink b;
+  std::vector<int64_t> reported_by_callback;
   ProducerRecord record;
   record.timestamp = absl::FromUnixMillis(1234567);
   const auto note = [&](const absl::StatusOr<RecordMetadata>& at) {
     CHECK(at->partition == 3);
-    told_by_callback.push_back(at->offset);
+    reported_by_callback.push_back(at->offset);
   };
   SendQueue::Send send = {note, &a, 7, 0};
   REQUIRE(fixture.queue->Push(record, &send, kLingers, fixture.time).ok());
@@ -85,8 +85,8 @@ TEST_CASE("what was sent is told in order once it is safe", "[engine]") {
   fixture.queue->Settle();
   CHECK(a.offsets == std::vector<int64_t>{0, 1, 3});
   CHECK(b.offsets == std::vector<int64_t>{2});
-  CHECK(told_by_callback == std::vector<int64_t>{0});
-  CHECK(a.calls == 2);  // what is next to each other is told together
+  CHECK(reported_by_callback == std::vector<int64_t>{0});
+  CHECK(a.calls == 2);  // consecutive results for one sink are batched
   CHECK(a.bytes == 27);
   CHECK(a.timestamps[0] == absl::FromUnixMillis(1234567));
   CHECK(a.timestamps[1] == fixture.clock.Now());
@@ -96,9 +96,9 @@ TEST_CASE("what was sent is told in order once it is safe", "[engine]") {
   CHECK(a.offsets == std::vector<int64_t>{0, 1, 3, 5});
 }
 
-TEST_CASE("a record is due when it has lingered or when a batch is full", "[engine]") {
+TEST_CASE("a queued record is due when its linger expires or a batch is full", "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   const auto first = fixture.Push(&sink);
   CHECK(first.is_first);
   CHECK(first.is_unlisted);
@@ -124,18 +124,20 @@ TEST_CASE("a record is due when it has lingered or when a batch is full", "[engi
   CHECK(fixture.Push(&sink, "v", {absl::ZeroDuration(), 1000}).is_due);
 }
 
-TEST_CASE("whoever asks for all is given what lingers", "[engine]") {
+TEST_CASE("SendQueue::Collect can be forced to return records whose linger has not expired",
+          "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
   fixture.queue->Collect(absl::ZeroDuration(), true, &due);
   CHECK(due.size() == 1);
 }
 
-TEST_CASE("what comes while a round is on lingers from then", "[engine]") {
+TEST_CASE("the linger of a record queued during a sender run counts from the start of that run",
+          "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
   fixture.queue->Collect(absl::Seconds(10), false, &due);
@@ -156,18 +158,20 @@ TEST_CASE("what comes while a round is on lingers from then", "[engine]") {
   CHECK(fixture.Push(&sink).is_unlisted);
 }
 
-TEST_CASE("what is left of a round that did not resolve it is due at once", "[engine]") {
+TEST_CASE("a record that is still unacknowledged after a sender run is due again immediately",
+          "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   fixture.Push(&sink);
   std::vector<PendingAppend> due;
   fixture.queue->Collect(absl::ZeroDuration(), true, &due);
   CHECK(fixture.queue->FinishRound(absl::ZeroDuration()) == SendQueue::kDueNow);
 }
 
-TEST_CASE("what a round did not settle is told before what came later", "[engine]") {
+TEST_CASE("SendQueue reports results in offset order even if records span several sender runs",
+          "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   std::vector<PendingAppend> due;
   for (int i = 0; i < 3; ++i) {
     fixture.Push(&sink);
@@ -182,9 +186,10 @@ TEST_CASE("what a round did not settle is told before what came later", "[engine
   CHECK(fixture.queue->Delist());
 }
 
-TEST_CASE("dropped records are told why and let the partition go on", "[engine]") {
+TEST_CASE("rolled-back records are reported with their error, and later sends succeed",
+          "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   fixture.Push(&sink);
   fixture.Sync();
   fixture.Push(&sink);
@@ -202,10 +207,10 @@ TEST_CASE("dropped records are told why and let the partition go on", "[engine]"
   CHECK(sink.offsets == std::vector<int64_t>{0, 2});
 }
 
-// Sends again, for itself and for another one, whenever it is told.
+// A sink that sends two more records, for itself and for another sink, on every result.
 class Sender final : public internal::SendSink {
  public:
-  Sender(QueueFixture* fixture, Notes* other) : fixture_(fixture), other_(other) {}
+  Sender(QueueFixture* fixture, RecordingSink* other) : fixture_(fixture), other_(other) {}
 
   void OnResolved(std::vector<SendResult>* results) override {
     results->clear();
@@ -226,16 +231,16 @@ class Sender final : public internal::SendSink {
 
  private:
   QueueFixture* const fixture_;
-  Notes* const other_;
+  RecordingSink* const other_;
 };
 
-TEST_CASE("who is told ends though others send without end", "[engine]") {
+TEST_CASE("SendQueue::Settle returns even if producers send continuously", "[engine]") {
   QueueFixture fixture(PartitionFixture::Config(internal::Acknowledgement::kMemory));
-  Notes other;
+  RecordingSink other;
   Sender sender(&fixture, &other);
   sender.Send();
   fixture.queue->Settle();
-  CHECK(sender.calls == 1);  // of what was there, and not of what came meanwhile
+  CHECK(sender.calls == 1);  // only for the records queued before the call
   CHECK_FALSE(fixture.queue->Delist());
   for (int i = 0; i < 100; ++i) fixture.queue->Settle();
   CHECK(sender.calls == 100);
@@ -243,9 +248,9 @@ TEST_CASE("who is told ends though others send without end", "[engine]") {
   CHECK(fixture.queue->Delist());
 }
 
-TEST_CASE("a failure is told to those who are not safe yet", "[engine]") {
+TEST_CASE("SendQueue::Fail fails only the unacknowledged records", "[engine]") {
   QueueFixture fixture;
-  Notes sink;
+  RecordingSink sink;
   fixture.Push(&sink);
   fixture.Sync();
   fixture.Push(&sink);
@@ -255,11 +260,12 @@ TEST_CASE("a failure is told to those who are not safe yet", "[engine]") {
   CHECK(fixture.queue->Delist());
 }
 
-TEST_CASE("a sink that goes is told at once and never again", "[engine]") {
+TEST_CASE("SendQueue::Disown fails one producer's pending records and stops reporting to it",
+          "[engine]") {
   QueueFixture fixture;
-  Notes stays;
+  RecordingSink stays;
   {
-    Notes goes;
+    RecordingSink goes;
     fixture.Push(&goes);
     fixture.Push(&stays);
     fixture.Push(&goes);
@@ -267,16 +273,17 @@ TEST_CASE("a sink that goes is told at once and never again", "[engine]") {
     CHECK(goes.reasons == std::vector<ErrorReason>(2, ErrorReason::kTimedOut));
   }
   CHECK(stays.calls == 0);
-  CHECK_FALSE(fixture.queue->Delist());  // their tickets have not ended
+  CHECK_FALSE(fixture.queue->Delist());  // the disowned records are still queued
   fixture.Sync();
   fixture.queue->Settle();
   CHECK(stays.offsets == std::vector<int64_t>{1});
   CHECK(fixture.queue->Delist());
 }
 
-TEST_CASE("tickets of a sink that went end when its records are dropped", "[engine]") {
+TEST_CASE("appends succeed after a full disk rolls back the queued records of a closed producer",
+          "[engine]") {
   QueueFixture fixture;
-  Notes goes;
+  RecordingSink goes;
   fixture.Push(&goes);
   fixture.queue->Disown(&goes, internal::MakeError(ErrorReason::kTimedOut, "closed"));
   fixture.disk.Intercept(DiskFullOn("Allocate", "/segments/"));
@@ -287,7 +294,7 @@ TEST_CASE("tickets of a sink that went end when its records are dropped", "[engi
   CHECK(fixture.Append(fixture.partition, Values(1)).ok());
 }
 
-TEST_CASE("each partition has one queue", "[engine]") {
+TEST_CASE("each partition has its own send queue", "[engine]") {
   PartitionFixture fixture;
   const auto a = fixture.Make(0);
   const auto b = fixture.Make(1);

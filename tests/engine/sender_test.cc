@@ -35,12 +35,13 @@ struct SenderFixture {
     return *topic;
   }
   SendCallback Note() {
-    return
-        [this](const absl::StatusOr<RecordMetadata>& at) { told.push_back(ReasonOf(at.status())); };
+    return [this](const absl::StatusOr<RecordMetadata>& at) {
+      reported.push_back(ReasonOf(at.status()));
+    };
   }
   void Run() { REQUIRE(log.RunMaintenance().ok()); }
 
-  std::vector<ErrorReason> told;  // kNone: acknowledged; outlives what tells
+  std::vector<ErrorReason> reported;  // kNone means acknowledged; must outlive the producer
   ManualClock clock;
   MemoryFileSystem memory;
   FaultFileSystem files{&memory};
@@ -50,7 +51,7 @@ struct SenderFixture {
 
 absl::Status DiskFull() { return internal::MakeError(ErrorReason::kDiskFull, "full"); }
 
-TEST_CASE("all that is due in all partitions takes one sync", "[engine]") {
+TEST_CASE("the sender completes the due records of all partitions with one fsync", "[engine]") {
   SenderFixture fixture;
   const Topic a = fixture.OpenTopic("a", {.partitions = 4});
   const Topic b = fixture.OpenTopic("b");
@@ -64,10 +65,11 @@ TEST_CASE("all that is due in all partitions takes one sync", "[engine]") {
   CHECK(fixture.log.UntilMaintenance() == absl::ZeroDuration());
   fixture.Run();
   CHECK(fixture.files.Count("SyncData") == 1);
-  CHECK(fixture.told == std::vector<ErrorReason>(5, ErrorReason::kNone));
+  CHECK(fixture.reported == std::vector<ErrorReason>(5, ErrorReason::kNone));
 }
 
-TEST_CASE("a topic that does not sync does not wait for one that lingers", "[engine]") {
+TEST_CASE("a send to a process-durability topic does not wait for another topic's linger",
+          "[engine]") {
   SenderFixture fixture;
   const Topic lazy = fixture.OpenTopic("lazy", {.linger = absl::Hours(1)});
   const Topic quick = fixture.OpenTopic("quick", {.durability = Durability::kProcess});
@@ -75,21 +77,21 @@ TEST_CASE("a topic that does not sync does not wait for one that lingers", "[eng
   REQUIRE(fixture.producer.Send(quick, {.value = "v"}, fixture.Note()).ok());
   fixture.files.ResetCounts();
   fixture.Run();
-  CHECK(fixture.told.size() == 1);
+  CHECK(fixture.reported.size() == 1);
   CHECK(fixture.files.Count("SyncData") == 0);
   CHECK(lazy.GetWatermarks(0)->high_watermark == 0);
 }
 
-TEST_CASE("a partition without space does not fail the others",
+TEST_CASE("a full disk in one partition does not fail sends to other partitions",
           "[engine][promise:refused-records]") {
   SenderFixture fixture;
   const Topic topic = fixture.OpenTopic("t", {.partitions = 2});
   const std::string large(internal::Partition::kBulkBytes, 'x');
-  std::vector<ErrorReason> told_large;
+  std::vector<ErrorReason> reported_large;
   REQUIRE(fixture.producer
               .Send(topic, {.value = large, .partition = 0},
                     [&](const absl::StatusOr<RecordMetadata>& at) {
-                      told_large.push_back(ReasonOf(at.status()));
+                      reported_large.push_back(ReasonOf(at.status()));
                     })
               .ok());
   REQUIRE(fixture.producer.Send(topic, {.value = "v", .partition = 1}, fixture.Note()).ok());
@@ -99,15 +101,15 @@ TEST_CASE("a partition without space does not fail the others",
                : absl::OkStatus();
   });
   fixture.Run();
-  CHECK(told_large == std::vector<ErrorReason>{ErrorReason::kDiskFull});
-  CHECK(fixture.told == std::vector<ErrorReason>{ErrorReason::kNone});
+  CHECK(reported_large == std::vector<ErrorReason>{ErrorReason::kDiskFull});
+  CHECK(fixture.reported == std::vector<ErrorReason>{ErrorReason::kNone});
   fixture.files.Heal();
   REQUIRE(fixture.producer.Send(topic, {.value = large, .partition = 0}, fixture.Note()).ok());
   fixture.Run();
-  CHECK(fixture.told.back() == ErrorReason::kNone);
+  CHECK(fixture.reported.back() == ErrorReason::kNone);
 }
 
-TEST_CASE("what was dropped behind a producer keeps nobody from appending",
+TEST_CASE("a producer's rolled-back record does not block later appends",
           "[engine][promise:refused-records]") {
   SenderFixture fixture;
   const Topic topic = fixture.OpenTopic("t", {.linger = absl::Hours(1)});
@@ -124,13 +126,13 @@ TEST_CASE("what was dropped behind a producer keeps nobody from appending",
   INFO(appended.status());
   REQUIRE(appended.ok());
   CHECK(appended->offset == 0);
-  CHECK(fixture.told.empty());
+  CHECK(fixture.reported.empty());
   CHECK(fixture.log.UntilMaintenance() == absl::ZeroDuration());
   fixture.Run();
-  CHECK(fixture.told == std::vector<ErrorReason>{ErrorReason::kDiskFull});
+  CHECK(fixture.reported == std::vector<ErrorReason>{ErrorReason::kDiskFull});
 }
 
-// What the sender is told to deliver.
+// A sink whose Deliver runs the given function.
 class Sink final : public internal::SendSink {
  public:
   explicit Sink(std::function<void()> deliver) : deliver_(std::move(deliver)) {}
@@ -141,7 +143,7 @@ class Sink final : public internal::SendSink {
   const std::function<void()> deliver_;
 };
 
-TEST_CASE("whoever waits for all deliveries waits for those of other threads", "[engine]") {
+TEST_CASE("Sender::DeliverAll waits for callbacks that run on other threads", "[engine]") {
   internal::Sender sender(nullptr);
   std::atomic<bool> started{false};
   std::atomic<bool> ended{false};
@@ -157,7 +159,8 @@ TEST_CASE("whoever waits for all deliveries waits for those of other threads", "
   other.join();
 }
 
-TEST_CASE("what a delivery makes ready is delivered too", "[engine]") {
+TEST_CASE("Sender::Deliver also delivers results that become ready while it is running",
+          "[engine]") {
   internal::Sender sender(nullptr);
   int delivered = 0;
   const auto second = std::make_shared<Sink>([&] { ++delivered; });
@@ -168,14 +171,16 @@ TEST_CASE("what a delivery makes ready is delivered too", "[engine]") {
   CHECK(delivered == 1);
 }
 
-// A record that lingers in a queue that the sender has not been told of yet, because the thread
-// that queued it was held up.
-struct HeldUp : SenderFixture {
-  HeldUp() {
+// A lingering record in a queue that is not in the sender's list yet, because the thread that
+// queued the record was delayed.
+struct UnlistedQueue : SenderFixture {
+  UnlistedQueue() {
     Run();
     queued = Push(10);
   }
-  ~HeldUp() { queue->Disown(&sink, internal::MakeError(ErrorReason::kTimedOut, "the test ends")); }
+  ~UnlistedQueue() {
+    queue->Disown(&sink, internal::MakeError(ErrorReason::kTimedOut, "the test ends"));
+  }
   internal::SendQueue::Queued Push(int64_t bytes) {
     internal::SendQueue::Send send = {nullptr, &sink, bytes, 0};
     return *queue->Push({.value = "v"}, &send, {absl::Hours(1), 1000}, internal::LogTime(&clock));
@@ -188,9 +193,10 @@ struct HeldUp : SenderFixture {
   internal::SendQueue::Queued queued;
 };
 
-TEST_CASE("a batch that fills before the sender knows of its queue does not linger", "[engine]") {
-  HeldUp fixture;
-  fixture.sender->OnQueued(fixture.queue, fixture.Push(1000));  // another thread is quicker
+TEST_CASE("a full batch is sent without lingering even if the sender learns of its queue late",
+          "[engine]") {
+  UnlistedQueue fixture;
+  fixture.sender->OnQueued(fixture.queue, fixture.Push(1000));  // a faster thread
   fixture.Run();
   CHECK(fixture.log.UntilMaintenance() > absl::ZeroDuration());
   fixture.sender->OnQueued(fixture.queue, fixture.queued);
@@ -199,8 +205,9 @@ TEST_CASE("a batch that fills before the sender knows of its queue does not ling
   CHECK(fixture.topic.GetWatermarks(0)->high_watermark == 2);
 }
 
-TEST_CASE("a refusal before the sender knows of the queue is reported at once", "[engine]") {
-  HeldUp fixture;
+TEST_CASE("a rolled-back record is due immediately even if the sender learns of its queue late",
+          "[engine]") {
+  UnlistedQueue fixture;
   fixture.files.Intercept([](const FaultFileSystem::Call& call) {
     return call.name == "Allocate" && call.path.find("segments") != std::string::npos
                ? DiskFull()

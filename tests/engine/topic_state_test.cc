@@ -19,14 +19,14 @@ struct OpenTopicOf {
   TopicState* state = nullptr;
 };
 
-TEST_CASE("a record goes where it says or where its key says", "[engine]") {
+TEST_CASE("a record is routed to its explicit partition, or else by its key", "[engine]") {
   OpenTopicOf opened(7);
   CHECK(opened.state->Route({.key = "k", .partition = 6}) == 6);
   CHECK(opened.state->Route({.key = "k"}) == PartitionForKey("k", 7));
   CHECK(opened.state->Route({.key = ""}) == PartitionForKey("", 7));
 }
 
-TEST_CASE("records without key stay in a partition for about a batch", "[engine]") {
+TEST_CASE("keyless records stay in one partition for about one batch", "[engine]") {
   OpenTopicOf opened(4);
   const std::string value(300, 'x');
   const int32_t first = opened.state->Route({.value = value});
@@ -43,7 +43,7 @@ TEST_CASE("records without key stay in a partition for about a batch", "[engine]
   CHECK(turns <= 12);
 }
 
-TEST_CASE("a batch size that was altered counts for the next records", "[engine]") {
+TEST_CASE("an altered batch_bytes applies to the routing of later records", "[engine]") {
   OpenTopicOf opened(4);
   REQUIRE(opened.log.AlterTopic("t", {.batch_bytes = 1 << 20}).ok());
   const std::string value(300, 'x');
@@ -51,14 +51,14 @@ TEST_CASE("a batch size that was altered counts for the next records", "[engine]
   for (int i = 0; i < 40; ++i) CHECK(opened.state->Route({.value = value}) == first);
 }
 
-TEST_CASE("a record says why a topic cannot take it", "[engine]") {
+TEST_CASE("TopicState::Check returns the reason why a record is invalid", "[engine]") {
   OpenTopicOf opened(2);
   CHECK(ReasonOf(opened.state->Check({.partition = 2})) == ErrorReason::kUnknownPartition);
   const std::string large(2 << 20, 'x');
   CHECK(ReasonOf(opened.state->Check({.value = large})) == ErrorReason::kRecordTooLarge);
 }
 
-TEST_CASE("partitions are found by number", "[engine]") {
+TEST_CASE("FindPartition returns a partition by number and rejects unknown numbers", "[engine]") {
   OpenTopicOf opened(2);
   CHECK(*opened.state->FindPartition(1) == opened.state->partitions()[1].get());
   for (const int32_t number : {-1, 2}) {
@@ -67,7 +67,7 @@ TEST_CASE("partitions are found by number", "[engine]") {
   }
 }
 
-TEST_CASE("a deleted topic says so", "[engine]") {
+TEST_CASE("CheckNotDeleted fails after the topic is deleted", "[engine]") {
   OpenTopicOf opened(1);
   CHECK(opened.state->CheckNotDeleted().ok());
   REQUIRE(opened.log.DeleteTopic("t").ok());

@@ -26,7 +26,7 @@ Log OpenLog(FileSystem* files) {
   return *std::move(log);
 }
 
-TEST_CASE("a topic is durable before its creation returns", "[engine]") {
+TEST_CASE("a topic is durable when CreateTopic returns", "[engine]") {
   MemoryFileSystem files;
   {
     Log log = OpenLog(&files);
@@ -37,7 +37,7 @@ TEST_CASE("a topic is durable before its creation returns", "[engine]") {
   CHECK(log.DescribeTopic("t")->partitions.size() == 3);
 }
 
-TEST_CASE("topics that are created together share a write and have their own results", "[engine]") {
+TEST_CASE("CreateTopics uses one catalog write and returns a result per topic", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -64,7 +64,7 @@ TEST_CASE("topics that are created together share a write and have their own res
   CHECK(OpenLog(&files).ListTopics().value() == std::vector<std::string>{"a", "b", "old"});
 }
 
-TEST_CASE("a deletion is durable before it returns and leaves no file", "[engine]") {
+TEST_CASE("DeleteTopic is durable when it returns and leaves no files", "[engine]") {
   MemoryFileSystem files;
   {
     Log log = OpenLog(&files);
@@ -74,13 +74,14 @@ TEST_CASE("a deletion is durable before it returns and leaves no file", "[engine
     CHECK(files.List("log/segments")->empty());
     files.CutPower();
   }
-  CHECK(files.List("log/segments")->empty());  // before a recovery has looked
+  CHECK(files.List("log/segments")->empty());  // even before a recovery
   Log log = OpenLog(&files);
   CHECK(log.ListTopics()->empty());
   CHECK(files.List("log/segments")->empty());
 }
 
-TEST_CASE("a deletion whose sync fails stops the log and is done", "[engine]") {
+TEST_CASE("a failed fsync in DeleteTopic poisons the log, and the topic stays deleted",
+          "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -99,7 +100,7 @@ TEST_CASE("a deletion whose sync fails stops the log and is done", "[engine]") {
   CHECK(other->Append({.value = "v"}).ok());
 }
 
-TEST_CASE("what was acknowledged as process is on disk when its topic became disk", "[engine]") {
+TEST_CASE("changing durability from process to disk makes existing records durable", "[engine]") {
   MemoryFileSystem files;
   {
     Log log = OpenLog(&files);
@@ -112,7 +113,7 @@ TEST_CASE("what was acknowledged as process is on disk when its topic became dis
   CHECK(log.OpenTopic("t")->GetWatermarks(0)->high_watermark == 1);
 }
 
-TEST_CASE("an altered config holds for handles that are out", "[engine]") {
+TEST_CASE("AlterTopic applies to existing Topic handles", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -138,7 +139,7 @@ std::vector<int64_t> EndOffsets(const Log& log) {
   return ends;
 }
 
-TEST_CASE("partitions that are added are there for handles that are out", "[engine]") {
+TEST_CASE("added partitions are visible through existing Topic handles", "[engine]") {
   MemoryFileSystem files;
   Log log = OpenLog(&files);
   auto topic = log.CreateTopic("t", {.partitions = 2, .segment_bytes = 1 << 17});
@@ -159,7 +160,7 @@ TEST_CASE("partitions that are added are there for handles that are out", "[engi
   CHECK(ReasonOf(log.OpenTopic("t", {.partitions = 2}).status()) == ErrorReason::kConfigMismatch);
 }
 
-TEST_CASE("added partitions and what is in them survive a power cut",
+TEST_CASE("added partitions and their records survive a power loss",
           "[engine][promise:whole-addition]") {
   MemoryFileSystem files;
   const bool checkpoint_before = GENERATE(true, false);
@@ -174,7 +175,7 @@ TEST_CASE("added partitions and what is in them survive a power cut",
     }
     REQUIRE(log.AlterTopic("t", {.partitions = 4}).ok());
     REQUIRE(topic->Append({.value = "journaled", .partition = 2}).ok());
-    // Past the journal, into a segment that no checkpoint knows.
+    // A bulk write, which bypasses the journal and goes to a segment that no checkpoint references.
     REQUIRE(topic->Append({.value = std::string(600'000, 'x'), .partition = 3}).ok());
     files.CutPower();
     static_cast<void>(log.Close());
@@ -191,7 +192,7 @@ TEST_CASE("added partitions and what is in them survive a power cut",
   CHECK(log.OpenTopic("t")->Append({.value = "v", .partition = 5}).ok());
 }
 
-TEST_CASE("an addition of partitions that is cut anywhere happened or did not",
+TEST_CASE("adding partitions is atomic under a power loss at any file system call",
           "[engine][promise:whole-addition][rule:R13]") {
   for (int cut = 0;; ++cut) {
     MemoryFileSystem memory;
@@ -212,21 +213,21 @@ TEST_CASE("an addition of partitions that is cut anywhere happened or did not",
       memory.CutPower();
       static_cast<void>(log.Close());
     }
-    INFO("cut at call " << cut);
+    INFO("power loss at call " << cut);
     Log log = OpenLog(&memory);
     const std::vector<int64_t> ends = EndOffsets(log);
     CHECK((ends.size() == 3 || (!added && ends.size() == 2)));
     CHECK(ends[1] == 1);
     const auto committed = log.CommittedOffsets("away");
-    CHECK((ends.size() == 2 || committed->size() == 2));  // it begins at the new partition's start
+    // If the partition was added, the group has a committed offset in it.
+    CHECK((ends.size() == 2 || committed->size() == 2));
     CHECK(log.AlterTopic("t", {.partitions = 3}).ok());
     if (added) break;
     REQUIRE(cut < 100);
   }
 }
 
-TEST_CASE("an addition of partitions that failed half-way is looked up by a reopening",
-          "[engine]") {
+TEST_CASE("Reopen loads the partitions that a failed AlterTopic added to the catalog", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -240,14 +241,14 @@ TEST_CASE("an addition of partitions that failed half-way is looked up by a reop
   files.Heal();
   CHECK(ReasonOf(topic->Append({.value = "v"}).status()) == ErrorReason::kPoisoned);
   REQUIRE(log.Reopen().ok());
-  // The new catalog is there: it had been renamed.
+  // The new catalog is in effect, because it was renamed before the failure.
   CHECK(topic->partitions() == 3);
   CHECK(topic->Append({.value = "v", .partition = 2}).ok());
   CHECK(EndOffsets(log) == std::vector<int64_t>{0, 1, 1});
   CHECK(log.DescribeTopic("t")->options.batch_bytes == 2048);
 }
 
-TEST_CASE("an alteration that is refused names all that is wrong and changes nothing", "[engine]") {
+TEST_CASE("a rejected AlterTopic lists all invalid options and changes nothing", "[engine]") {
   MemoryFileSystem files;
   Log log = OpenLog(&files);
   REQUIRE(log.CreateTopic("t", {.partitions = 3, .segment_bytes = 64 << 10}).ok());
@@ -255,7 +256,7 @@ TEST_CASE("an alteration that is refused names all that is wrong and changes not
   CHECK(ReasonOf(fewer) == ErrorReason::kInvalidOption);
   const std::string message(ToStd(fewer.message()));
   CHECK(message.find("topic t: ") != std::string::npos);
-  CHECK(message.find("partitions is 2; there are 3") != std::string::npos);
+  CHECK(message.find("partition count to 2: the topic already has 3") != std::string::npos);
   CHECK(message.find("retention.bytes is -7") != std::string::npos);
   CHECK(ReasonOf(log.AlterTopic("t", {.partitions = 4, .batch_bytes = 1 << 17})) ==
         ErrorReason::kInvalidOption);
@@ -263,7 +264,7 @@ TEST_CASE("an alteration that is refused names all that is wrong and changes not
   CHECK(log.AlterTopic("t", {.segment_bytes = 1 << 18, .batch_bytes = 1 << 17}).ok());
 }
 
-TEST_CASE("partitions are added while others append and poll", "[engine]") {
+TEST_CASE("partitions can be added concurrently with appends and metadata reads", "[engine]") {
   auto log = Log::Open({.memory = true});
   auto topic = log->OpenTopic("t");
   std::atomic<bool> done{false};
@@ -297,7 +298,7 @@ TEST_CASE("partitions are added while others append and poll", "[engine]") {
   CHECK(records == appended.load());
 }
 
-TEST_CASE("the topic of offsets is hidden and can be described", "[engine]") {
+TEST_CASE("__consumer_offsets is not listed but can be described", "[engine]") {
   MemoryFileSystem files;
   Log log = OpenLog(&files);
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"x", 0, 1}})).ok());
@@ -307,7 +308,7 @@ TEST_CASE("the topic of offsets is hidden and can be described", "[engine]") {
   CHECK(described->partitions.size() == 1);
 }
 
-TEST_CASE("records without key do not all begin in the same partition", "[engine]") {
+TEST_CASE("the first keyless record goes to a random partition", "[engine]") {
   std::set<int32_t> first;
   for (int i = 0; i < 40; ++i) {
     auto log = Log::Open({.memory = true});
@@ -316,7 +317,7 @@ TEST_CASE("records without key do not all begin in the same partition", "[engine
   CHECK(first.size() > 2);
 }
 
-TEST_CASE("deleting a topic forgets its offsets and no others", "[engine]") {
+TEST_CASE("DeleteTopic deletes the committed offsets of that topic only", "[engine]") {
   MemoryFileSystem files;
   {
     Log log = OpenLog(&files);
@@ -335,8 +336,7 @@ TEST_CASE("deleting a topic forgets its offsets and no others", "[engine]") {
   CHECK(*log.ListGroups() == std::vector<std::string>{"g"});
 }
 
-TEST_CASE("offsets that are committed while their topic is deleted are forgotten with it",
-          "[engine]") {
+TEST_CASE("offsets committed during DeleteTopic are deleted too", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -357,7 +357,7 @@ TEST_CASE("offsets that are committed while their topic is deleted are forgotten
   CHECK(log.CommittedOffsets("g")->empty());
 }
 
-TEST_CASE("a deletion that is refused deletes nothing", "[engine]") {
+TEST_CASE("a DeleteTopic that fails on a full disk deletes nothing", "[engine]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog(&files);
@@ -378,8 +378,9 @@ TEST_CASE("a deletion that is refused deletes nothing", "[engine]") {
   CHECK(records[0].value().size() == 400'000);
 }
 
-TEST_CASE("a topic says why process appends of its log do without the arena", "[engine]") {
-  MemoryFileSystem files;  // which maps nothing
+TEST_CASE("DescribeTopic reports why a topic with process durability cannot use the arena",
+          "[engine]") {
+  MemoryFileSystem files;  // does not support mmap
   const test::TempDir directory;
   for (const bool maps : {false, true}) {
     LogOptions options = {.background_thread = false};
@@ -389,7 +390,7 @@ TEST_CASE("a topic says why process appends of its log do without the arena", "[
     REQUIRE(log.ok());
     const auto topic = log->OpenTopic("t", {.durability = Durability::kProcess});
     REQUIRE(topic.ok());
-    CHECK(log->DescribeTopic("t")->no_arena.empty());  // nobody has asked for it yet
+    CHECK(log->DescribeTopic("t")->no_arena.empty());  // no append has needed the arena yet
     REQUIRE(topic->Append({.value = "v"}).ok());
     CHECK(log->DescribeTopic("t")->no_arena.empty() == maps);
   }

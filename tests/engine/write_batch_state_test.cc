@@ -15,7 +15,7 @@ const std::vector<TopicPartitionOffset> kOffsets = {
     {.topic = "orders", .partition = 0, .offset = 7, .leader_epoch = 1, .metadata = "x"},
     {.topic = "orders", .partition = 1, .offset = 9}};
 
-TEST_CASE("elements are numbered in order of arrival", "[engine]") {
+TEST_CASE("WriteBatch elements are numbered in insertion order", "[engine]") {
   WriteBatchState state;
   state.Append(nullptr, {.value = "a"});
   state.CommitOffsets(kGroup, kOffsets);
@@ -29,7 +29,7 @@ TEST_CASE("elements are numbered in order of arrival", "[engine]") {
   CHECK(state.records()[1].element == 3);
 }
 
-TEST_CASE("a record comes out as it went in", "[engine]") {
+TEST_CASE("WriteBatchState returns a record with all its fields unchanged", "[engine]") {
   WriteBatchState state;
   const std::vector<Header> headers = {{"type", "placed"}, {"trace", nullptr}};
   state.Append(nullptr, {.key = "k",
@@ -51,7 +51,7 @@ TEST_CASE("a record comes out as it went in", "[engine]") {
   CHECK((*header).value.is_null());
 }
 
-TEST_CASE("null and empty are kept apart", "[engine]") {
+TEST_CASE("WriteBatchState distinguishes null from empty keys and values", "[engine]") {
   WriteBatchState state;
   state.Append(nullptr, {});
   state.Append(nullptr, {.key = "", .value = ""});
@@ -66,7 +66,7 @@ TEST_CASE("null and empty are kept apart", "[engine]") {
   CHECK_FALSE(empty.value.is_null());
 }
 
-TEST_CASE("records are copies and outlive growth", "[engine]") {
+TEST_CASE("WriteBatchState copies records and keeps them valid as it grows", "[engine]") {
   WriteBatchState state;
   for (int i = 0; i < 1000; ++i) {
     const std::string text = std::to_string(i);
@@ -79,7 +79,7 @@ TEST_CASE("records are copies and outlive growth", "[engine]") {
   }
 }
 
-TEST_CASE("commits keep group and offset", "[engine]") {
+TEST_CASE("WriteBatchState stores the group and offset of each commit", "[engine]") {
   WriteBatchState state;
   state.CommitOffsets(kGroup, kOffsets);
   CHECK(state.commits()[1].group.group == "billing");
@@ -89,7 +89,7 @@ TEST_CASE("commits keep group and offset", "[engine]") {
   CHECK(state.commits()[1].offset == kOffsets[1]);
 }
 
-TEST_CASE("bytes cover what the elements take when they are encoded", "[engine]") {
+TEST_CASE("WriteBatchState::bytes is an upper bound of the encoded size", "[engine]") {
   WriteBatchState state;
   const ProducerRecord record = {.key = "key", .value = "value", .headers = {}};
   state.Append(nullptr, record);
@@ -101,7 +101,7 @@ TEST_CASE("bytes cover what the elements take when they are encoded", "[engine]"
         MaxEncodedRecordBytes(record) + MaxEncodedRecordBytes({.key = key, .value = value}));
 }
 
-TEST_CASE("a cleared state numbers and counts from zero", "[engine]") {
+TEST_CASE("WriteBatchState::Clear resets the size and the element numbers", "[engine]") {
   WriteBatchState state;
   state.Append(nullptr, {.value = "a"});
   state.CommitOffsets(kGroup, kOffsets);

@@ -20,7 +20,7 @@ struct CountedLog {
     log = *std::move(opened);
     disk = *log.OpenTopic("disk", {.partitions = 3});
     process = *log.OpenTopic("process", {.durability = Durability::kProcess});
-    // The topic of offsets is there from now on.
+    // Create __consumer_offsets up front.
     REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"x", 0, 1}})).ok());
     files.ResetCounts();
   }
@@ -48,7 +48,7 @@ struct CountedLog {
   Topic process;
 };
 
-TEST_CASE("a write takes one sync whatever it holds", "[engine]") {
+TEST_CASE("Log::Write needs one fsync regardless of its contents", "[engine]") {
   CountedLog counted;
   WriteBatch batch;
   for (int32_t partition = 0; partition < 3; ++partition) {
@@ -58,7 +58,7 @@ TEST_CASE("a write takes one sync whatever it holds", "[engine]") {
   CHECK(counted.SyncsOf(batch) == 1);
 }
 
-TEST_CASE("a write is synced when any topic of it asks for that", "[engine]") {
+TEST_CASE("Log::Write fsyncs if any of its topics has disk durability", "[engine]") {
   CountedLog counted;
   CHECK(counted.SyncsOf(WriteBatch().Append(counted.process, {.value = "v"})) == 0);
   CHECK(counted.SyncsOf(WriteBatch()
@@ -68,7 +68,7 @@ TEST_CASE("a write is synced when any topic of it asks for that", "[engine]") {
   CHECK(counted.SyncsOf(WriteBatch().CommitOffsets({.group = "g"}, {{"process", 0, 2}})) == 0);
 }
 
-TEST_CASE("a write succeeds while the durability of its topic changes", "[engine]") {
+TEST_CASE("Log::Write succeeds while its topic's durability changes concurrently", "[engine]") {
   CountedLog counted;
   std::atomic<bool> is_done = false;
   absl::Status altered;
@@ -89,7 +89,7 @@ TEST_CASE("a write succeeds while the durability of its topic changes", "[engine
   CHECK(altered.ok());
 }
 
-TEST_CASE("a commit is as durable as the weakest topic that it covers",
+TEST_CASE("an offset commit is fsynced only if all of its topics have disk durability",
           "[engine][promise:group-continues]") {
   CountedLog counted;
   CHECK(counted.SyncsOfCommit({"disk"}) == 1);
@@ -97,7 +97,7 @@ TEST_CASE("a commit is as durable as the weakest topic that it covers",
   CHECK(counted.SyncsOfCommit({"disk", "process"}) == 0);
 }
 
-TEST_CASE("a written batch can be written again", "[engine]") {
+TEST_CASE("a WriteBatch can be written more than once", "[engine]") {
   CountedLog counted;
   WriteBatch batch;
   batch.Append(counted.disk, {.value = "v", .partition = 1});
@@ -110,7 +110,7 @@ TEST_CASE("a written batch can be written again", "[engine]") {
   CHECK(metadata[0].partition == 1);
 }
 
-TEST_CASE("the newest offset of one write holds", "[engine]") {
+TEST_CASE("the last commit for a partition in a WriteBatch wins", "[engine]") {
   CountedLog counted;
   REQUIRE(counted.log
               .Write(WriteBatch()

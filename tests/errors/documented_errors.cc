@@ -22,7 +22,7 @@ constexpr std::array<const char*, 14> kCodes = {
     "FailedPrecondition", "ResourceExhausted", "DeadlineExceeded", "Cancelled",  "Unavailable",
     "DataLoss",           "Unimplemented",     "PermissionDenied", "Internal"};
 
-// The names of errors.h's ErrorReason but kNone: other enums have words that begin with k as well.
+// Returns the ErrorReason names in errors.h, except kNone. Other enums also have names with a k.
 std::set<std::string> ReasonNames(const std::string& header) {
   std::set<std::string> names;
   static const std::regex enumerator(R"(\n  (k\w+) = \d+,)");
@@ -70,7 +70,8 @@ class Reader {
 
   void Note(const std::string& method, const std::string& text) {
     std::set<std::string>& found = errors_[method];
-    static const std::regex any_word(R"(\w+)");
+    // OpenMode::kReadOnly is one word, so that it does not count as the reason kReadOnly.
+    static const std::regex any_word(R"((?:OpenMode::)?\w+)");
     for (std::sregex_iterator at(text.begin(), text.end(), any_word), end; at != end; ++at) {
       const std::string word = at->str();
       const bool code = std::find(kCodes.begin(), kCodes.end(), word) != kCodes.end();
@@ -78,7 +79,7 @@ class Reader {
     }
   }
 
-  // A class speaks for all its methods, or in a sentence of its own for some.
+  // A class comment lists errors of all its methods, and of some methods in separate sentences.
   void NoteClass(const std::string& owner, const std::string& name, const std::string& comment) {
     static const std::set<std::string> writers = {"OpenTopic",   "CreateTopic", "AlterTopic",
                                                   "DeleteTopic", "Write",       "AlterOffsets",
@@ -94,7 +95,7 @@ class Reader {
       const std::string sentence = at->str();
       const std::string_view view = tidy::Trim(sentence);
       if (view.starts_with("Errors of every method")) Note(owner + name, sentence);
-      if (view.starts_with("Those that write") && writers.contains(name)) {
+      if (view.starts_with("Methods that write") && writers.contains(name)) {
         Note(owner + name, sentence);
       }
       if (view.starts_with("Methods that take a topic's name") &&
@@ -110,7 +111,7 @@ class Reader {
     }
   }
 
-  // "Errors as Topic::AppendAll", "the errors of Commit".
+  // Records references such as "Same errors as Topic::AppendAll" or "the errors of Commit".
   void NoteReferences(const std::string& owner, const std::string& name,
                       const std::string& comment) {
     static const std::regex reference(R"(rrors (?:and blocking )?(?:as|of) ((?:\w+::)?[A-Z]\w+))");
@@ -121,7 +122,7 @@ class Reader {
     }
   }
 
-  // True while something was added.
+  // Adds the errors of referenced methods. Returns true if anything was added.
   bool ExpandReferences() {
     bool added = false;
     for (const auto& [method, targets] : references_) {

@@ -1,5 +1,6 @@
-// What the public headers say about errors: for every method that returns a Status, the codes and
-// reasons that its comment names, or that of its class, or the one it refers to.
+// Parses the documented errors from the public headers. For every method that returns a Status,
+// these are the codes and reasons in its comment, its class's comment, and the comments that it
+// refers to.
 #pragma once
 
 #include <map>
@@ -8,7 +9,7 @@
 
 namespace eventlog::test {
 
-// "Consumer::Poll" to {"OutOfRange", "kLogTruncated", ...}: codes by absl's names, reasons by ours.
+// Maps "Consumer::Poll" to {"OutOfRange", "kLogTruncated", ...}: absl code names and reason names.
 using DocumentedErrors = std::map<std::string, std::set<std::string>>;
 
 // Reads the headers below `root`/include/eventlog.

@@ -1,15 +1,15 @@
-// Every public method and every error that its comment names, held against each other: each named
-// one is shown to happen, and none happens that is not named.
+// Checks every public method against the errors in its comment: each documented error is provoked,
+// and no undocumented error occurs.
 #include <iostream>
 
-#include "errors/answers.h"
+#include "errors/observed_errors.h"
 #include "support/catch.h"
 #include "support/paths.h"
 
 namespace eventlog::test {
 namespace {
 
-// What comments mention that is no answer of the method, and what only others can show.
+// Errors that a class comment lists but that this method never returns.
 bool IsExcepted(const std::string& method, const std::string& error) {
   static const std::map<std::string, std::set<std::string>> exceptions = {
       // A second Close is OK.
@@ -20,7 +20,7 @@ bool IsExcepted(const std::string& method, const std::string& error) {
   return found != exceptions.end() && found->second.contains(error);
 }
 
-// Those of `errors` that `others` lacks, as text.
+// Returns the entries of `errors` that are not in `others`, as text.
 std::string Missing(const DocumentedErrors& errors, const DocumentedErrors& others) {
   std::string missing;
   for (const auto& [method, names] : errors) {
@@ -33,24 +33,24 @@ std::string Missing(const DocumentedErrors& errors, const DocumentedErrors& othe
   return missing;
 }
 
-TEST_CASE("every documented error of every public method happens and no other",
+TEST_CASE("every public method returns all its documented errors and no others",
           "[errors][promise:named-errors][promise:one-process]") {
-  Answers answers;
+  ObservedErrors observed;
   for (const auto scenario :
        {ExpectOfClosedHandles,   ExpectInForkedChild, ExpectOfOpening,      ExpectOfNames,
         ExpectOfOptions,         ExpectOfRecords,     ExpectOfKeys,         ExpectOfOffsets,
         ExpectOfGroups,          ExpectOfQueues,      ExpectOfProducers,    ExpectOfCallbacks,
         ExpectOfTimeouts,        ExpectOfPoisonedLog, ExpectOfBrokenDevice, ExpectOfFullDisk,
-        ExpectOfAcceptedRecords, ExpectOfReopening,   ExpectOfDamage,       ExpectOfBackups}) {
-    scenario(&answers);
+        ExpectOfAcceptedRecords, ExpectOfReopening,   ExpectOfCorruption,   ExpectOfBackups}) {
+    scenario(&observed);
   }
   const DocumentedErrors documented = ReadDocumentedErrors(test::SourcePath(""));
   std::size_t pairs = 0;
   for (const auto& [method, names] : documented) pairs += names.size();
   std::cout << documented.size() << " methods, " << pairs << " documented errors\n";
   CHECK(documented.size() >= 39);
-  CHECK(Missing(documented, answers.given()) == "");  // documented, never shown
-  CHECK(Missing(answers.given(), documented) == "");  // shown, not documented
+  CHECK(Missing(documented, observed.given()) == "");  // documented, never returned
+  CHECK(Missing(observed.given(), documented) == "");  // returned, not documented
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
-// Devices that fail and disks that are full, and producers that have no space.
+// Errors from failing devices, full disks and full producer buffers.
 #include <atomic>
 #include <functional>
 #include <thread>
 
-#include "errors/answers.h"
 #include "errors/handles.h"
+#include "errors/observed_errors.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "support/catch.h"
 #include "support/worlds.h"
@@ -14,8 +14,8 @@ namespace {
 
 using Fault = FaultFileSystem::Fault;
 
-// A log with the topic "t" and a record in it, the group "g" and no consumer of it, and one of
-// another group; on a disk that can be made to fail.
+// A log on a disk that can be made to fail. It has the topic "t" with one record, the group "g"
+// without a consumer, and a consumer of another group.
 struct Faulty {
   Faulty() {
     handles = MakeHandles({.directory = "log",
@@ -35,14 +35,14 @@ struct Faulty {
     ConsumerRecords records;
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
   }
-  // One that has read what its Close is to commit.
+  // Returns a consumer whose Close must commit.
   Consumer CommitsWhenClosed() {
     Consumer consumer = *handles.log.NewConsumer(
         {.group = "late", .topics = {"t"}, .auto_commit_interval = absl::Hours(1)});
     Poll(&consumer);
     return consumer;
   }
-  // One whose Assign does.
+  // Returns a consumer whose Assign must commit.
   Consumer CommitsWhenMoved() {
     Consumer consumer = *handles.log.NewConsumer(
         {.group = "moved", .assignment = {{"t", 0}}, .auto_commit_interval = absl::Hours(1)});
@@ -60,7 +60,7 @@ struct Faulty {
   Handles handles;
 };
 
-// Every change of the disk fails.
+// An interceptor that fails every call that modifies the disk.
 absl::Status Broken(const FaultFileSystem::Call& call) {
   const bool changes = call.name == "WriteAt" || call.name == "Allocate" ||
                        call.name == "SyncData" || call.name == "Rename" ||
@@ -68,7 +68,7 @@ absl::Status Broken(const FaultFileSystem::Call& call) {
   return changes ? absl::InternalError("the device is broken") : absl::OkStatus();
 }
 
-// The journal has its space, segments and files that are replaced get none.
+// An interceptor under which the journal has space, but segments and replaced files do not.
 absl::Status Full(const FaultFileSystem::Call& call) {
   const bool segment = call.name == "Allocate" && call.path.find("segments") != std::string::npos;
   const bool replaced = call.name == "WriteAt" && call.path.ends_with(".tmp") &&
@@ -78,7 +78,7 @@ absl::Status Full(const FaultFileSystem::Call& call) {
 
 using Call = std::function<absl::Status(Handles*)>;
 
-// Each writes.
+// Returns one call for each method that writes.
 std::vector<std::pair<std::string, Call>> Writers() {
   static const std::vector<TopicPartitionOffset> offsets = {{"t", 0, 0}};
   return {{"Log::OpenTopic", [](Handles* h) { return h->log.OpenTopic("opened").status(); }},
@@ -109,7 +109,7 @@ std::vector<std::pair<std::string, Call>> Writers() {
 
 }  // namespace
 
-void ExpectOfPoisonedLog(Answers* answers) {
+void ExpectOfPoisonedLog(ObservedErrors* errors) {
   Faulty faulty;
   Handles& handles = faulty.handles;
   Consumer late = faulty.CommitsWhenClosed();
@@ -119,30 +119,30 @@ void ExpectOfPoisonedLog(Answers* answers) {
   faulty.files.Intercept(Broken);
   REQUIRE_FALSE(handles.topic.Append({.value = "v"}).ok());
   for (const auto& [method, call] : Writers()) {
-    answers->Expect(method, ErrorReason::kPoisoned, call(&handles));
+    errors->Expect(method, ErrorReason::kPoisoned, call(&handles));
   }
   const ErrorReason poisoned = ErrorReason::kPoisoned;
-  answers->Expect("Consumer::Close", poisoned, late.Close());
-  answers->Expect("Consumer::Assign", poisoned, moved.Assign({}));
-  answers->Expect("Producer::Flush", poisoned, flushed.Flush());
-  answers->Expect("Producer::Close", poisoned, closed.Close());
-  answers->Expect("Producer::Send", poisoned, handles.producer.Send(handles.topic, {.value = "v"}));
-  answers->Expect("Log::CheckWritable", poisoned, handles.log.CheckWritable());
-  answers->Expect("Log::RunMaintenance", poisoned, handles.log.RunMaintenance());
-  answers->Expect("Log::Reopen", poisoned, handles.log.Reopen());
-  answers->Expect("Log::Close", poisoned, handles.log.Close());
+  errors->Expect("Consumer::Close", poisoned, late.Close());
+  errors->Expect("Consumer::Assign", poisoned, moved.Assign({}));
+  errors->Expect("Producer::Flush", poisoned, flushed.Flush());
+  errors->Expect("Producer::Close", poisoned, closed.Close());
+  errors->Expect("Producer::Send", poisoned, handles.producer.Send(handles.topic, {.value = "v"}));
+  errors->Expect("Log::CheckWritable", poisoned, handles.log.CheckWritable());
+  errors->Expect("Log::RunMaintenance", poisoned, handles.log.RunMaintenance());
+  errors->Expect("Log::Reopen", poisoned, handles.log.Reopen());
+  errors->Expect("Log::Close", poisoned, handles.log.Close());
 }
 
-// The first that meets the broken device is told so: each has to be the first once.
-void ExpectOfBrokenDevice(Answers* answers) {
+// The call that first hits the broken device must report it, so let each method be the first once.
+void ExpectOfBrokenDevice(ObservedErrors* errors) {
   for (const auto& [method, call] : Writers()) {
     Faulty faulty;
     faulty.files.Intercept(Broken);
-    answers->Expect(method, ErrorReason::kPoisoned, call(&faulty.handles));
+    errors->Expect(method, ErrorReason::kPoisoned, call(&faulty.handles));
   }
 }
 
-void ExpectOfFullDisk(Answers* answers) {
+void ExpectOfFullDisk(ObservedErrors* errors) {
   const ErrorReason full = ErrorReason::kDiskFull;
   Faulty faulty;
   Handles& handles = faulty.handles;
@@ -151,15 +151,15 @@ void ExpectOfFullDisk(Answers* answers) {
   faulty.files.Intercept(Full);
   const std::string large(100 << 10, 'x');
   for (int i = 0; handles.topic.Append({.value = large}).ok(); ++i) REQUIRE(i < 1000);
-  for (const auto& [method, call] : Writers()) answers->Expect(method, full, call(&handles));
-  answers->Expect("Producer::Send", full, handles.producer.Send(handles.topic, {.value = "v"}));
-  answers->Expect("Consumer::Close", full, late.Close());
-  answers->Expect("Consumer::Assign", full, moved.Assign({}));
-  answers->Expect("Log::Close", full, handles.log.Close());
+  for (const auto& [method, call] : Writers()) errors->Expect(method, full, call(&handles));
+  errors->Expect("Producer::Send", full, handles.producer.Send(handles.topic, {.value = "v"}));
+  errors->Expect("Consumer::Close", full, late.Close());
+  errors->Expect("Consumer::Assign", full, moved.Assign({}));
+  errors->Expect("Log::Close", full, handles.log.Close());
 }
 
-// What was accepted is refused later.
-void ExpectOfAcceptedRecords(Answers* answers) {
+// Records that a producer has accepted can still fail later.
+void ExpectOfAcceptedRecords(ObservedErrors* errors) {
   Faulty faulty;
   Handles& handles = faulty.handles;
   const std::string large(200 << 10, 'x');
@@ -170,24 +170,24 @@ void ExpectOfAcceptedRecords(Answers* answers) {
   Producer closed = *handles.log.NewProducer();
   send(&flushed);
   send(&closed);
-  // Nothing has space, be it reserved or not.
+  // Fail all writes, even to reserved space.
   for (const char* call : {"Allocate", "WriteAt"}) faulty.files.FailAll(call, Fault::kDiskFull);
-  answers->Expect("Producer::Flush", ErrorReason::kDiskFull, flushed.Flush());
-  answers->Expect("Producer::Close", ErrorReason::kDiskFull, closed.Close());
+  errors->Expect("Producer::Flush", ErrorReason::kDiskFull, flushed.Flush());
+  errors->Expect("Producer::Close", ErrorReason::kDiskFull, closed.Close());
   faulty.files.Heal();
 
   closed = *handles.log.NewProducer();
   send(&flushed);
   send(&closed);
   REQUIRE(handles.log.DeleteTopic("t").ok());
-  answers->Expect("Producer::Flush", ErrorReason::kUnknownTopic, flushed.Flush());
-  answers->Expect("Producer::Close", ErrorReason::kUnknownTopic, closed.Close());
+  errors->Expect("Producer::Flush", ErrorReason::kUnknownTopic, flushed.Flush());
+  errors->Expect("Producer::Close", ErrorReason::kUnknownTopic, closed.Close());
 }
 
 namespace {
 
-// What Reopen says of a log that stopped when `failing` of a path with `part` failed once in
-// `call`, and was damaged then.
+// Poisons a log by failing the operation `failing` on a path that contains `part` during `call`.
+// Then applies `damage`, and returns the result of Reopen.
 absl::Status ReopenAfter(const char* failing, const char* part, const Call& call,
                          const std::function<void(Faulty*)>& damage) {
   Faulty faulty;
@@ -203,12 +203,12 @@ absl::Status ReopenAfter(const char* failing, const char* part, const Call& call
 
 }  // namespace
 
-void ExpectOfReopening(Answers* answers) {
+void ExpectOfReopening(ObservedErrors* errors) {
   const auto append = [](Handles* h) { return h->topic.Append({.value = "v"}).status(); };
-  answers->Expect("Log::Reopen", ErrorReason::kDiskFull,
-                  ReopenAfter("WriteAt", "journal", append,
-                              [](Faulty* faulty) { faulty->files.Intercept(Full); }));
-  // A catalog or a segment in doubt is read again from the device.
+  errors->Expect("Log::Reopen", ErrorReason::kDiskFull,
+                 ReopenAfter("WriteAt", "journal", append,
+                             [](Faulty* faulty) { faulty->files.Intercept(Full); }));
+  // After a failed write of the catalog or a segment, Reopen reads it from the device again.
   const auto create = [](Handles* h) {
     REQUIRE(h->topic.Append({.value = "kept"}).ok());
     REQUIRE(h->topic.DeleteRecords(0, 1).ok());  // makes a checkpoint: "t" has a segment
@@ -225,13 +225,13 @@ void ExpectOfReopening(Answers* answers) {
     REQUIRE(names.ok());
     for (const std::string& name : *names) REQUIRE(faulty->memory.Remove(segments + name).ok());
   };
-  answers->Expect("Log::Reopen", ErrorReason::kCorruptData,
-                  ReopenAfter("Rename", "catalog", create, spoil));
-  answers->Expect("Log::Reopen", ErrorReason::kDurableDataMissing,
-                  ReopenAfter("Rename", "catalog", create, lose));
+  errors->Expect("Log::Reopen", ErrorReason::kCorruptData,
+                 ReopenAfter("Rename", "catalog", create, spoil));
+  errors->Expect("Log::Reopen", ErrorReason::kDurableDataMissing,
+                 ReopenAfter("Rename", "catalog", create, lose));
 }
 
-void ExpectOfProducers(Answers* answers) {
+void ExpectOfProducers(ObservedErrors* errors) {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog({.directory = "log", .file_system = &files});
@@ -246,13 +246,13 @@ void ExpectOfProducers(Answers* answers) {
   const std::string value(700, 'v');
   auto impatient = log.NewProducer({.buffer_bytes = 1024, .max_block = absl::ZeroDuration()});
   auto patient = log.NewProducer({.buffer_bytes = 1024, .max_block = absl::Milliseconds(10)});
-  answers->Expect("Producer::Send", ErrorReason::kRecordTooLarge,
-                  impatient->Send(topic, {.value = std::string(1024, 'v')}));
+  errors->Expect("Producer::Send", ErrorReason::kRecordTooLarge,
+                 impatient->Send(topic, {.value = std::string(1024, 'v')}));
   REQUIRE(impatient->Send(topic, {.value = value}).ok());
   REQUIRE(patient->Send(topic, {.value = value}).ok());
-  answers->Expect("Producer::Send", ErrorReason::kBufferFull,
-                  impatient->Send(topic, {.value = value}));
-  answers->Expect("Producer::Send", ErrorReason::kTimedOut, patient->Send(topic, {.value = value}));
+  errors->Expect("Producer::Send", ErrorReason::kBufferFull,
+                 impatient->Send(topic, {.value = value}));
+  errors->Expect("Producer::Send", ErrorReason::kTimedOut, patient->Send(topic, {.value = value}));
   stuck = false;
   CHECK(impatient->Flush().ok());
   CHECK(patient->Flush().ok());

@@ -19,7 +19,7 @@ Handles MakeHandles(LogOptions options) {
   return made;
 }
 
-AnswerList CallEverything(Handles* handles) {
+MethodResults CallEverything(Handles* handles) {
   Log& log = handles->log;
   const Topic& topic = handles->topic;
   Consumer& consumer = handles->consumer;

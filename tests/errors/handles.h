@@ -1,4 +1,4 @@
-// One handle of each kind, for scenarios that ask all of them.
+// One handle of each kind, for scenarios that call all of them.
 #pragma once
 
 #include <string>
@@ -14,18 +14,18 @@ struct Handles {
   Log log;
   Topic topic;        // "t"
   Topic compacted;    // "c", with two records of one key
-  Consumer consumer;  // of group "g", reads all of "t"
+  Consumer consumer;  // in group "g", reads all of "t"
   Producer producer;
-  ShareConsumer queue;  // of group "workers", takes from "jobs", which has more
-  ConsumerRecords job;  // that it has handed out
+  ShareConsumer queue;  // in group "workers", reads "jobs", which has more records
+  ConsumerRecords job;  // delivered by `queue`
 };
 
 Handles MakeHandles(LogOptions options);
 
-// By method, what it answers now.
-using AnswerList = std::vector<std::pair<std::string, absl::Status>>;
+// The result of each method, by method name.
+using MethodResults = std::vector<std::pair<std::string, absl::Status>>;
 
-// Every method of every handle that returns a Status, but those that close.
-AnswerList CallEverything(Handles* handles);
+// Calls every method of every handle that returns a Status, except Close.
+MethodResults CallEverything(Handles* handles);
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// Handles whose log is closed, gone, or never was.
+// Tests of handles whose log is closed, destroyed, or was never opened.
 #include "errors/handles.h"
 
 #include "support/catch.h"
@@ -14,7 +14,7 @@ void CheckAllClosed(Handles* handles) {
   }
 }
 
-TEST_CASE("handles of a closed log answer so and can be closed again", "[errors]") {
+TEST_CASE("handles of a closed log return kClosed and can be closed again", "[errors]") {
   Place place(AnyWorld());
   Handles handles = MakeHandles(place.options());
   REQUIRE(handles.log.Close().ok());
@@ -30,14 +30,14 @@ TEST_CASE("handles of a closed log answer so and can be closed again", "[errors]
   CHECK(handles.topic.partitions() == 1);
 }
 
-TEST_CASE("handles outlive their log", "[errors]") {
+TEST_CASE("handles that outlive their log return kClosed", "[errors]") {
   Place place(AnyWorld());
   Handles handles = MakeHandles(place.options());
   handles.log = Log();
   CheckAllClosed(&handles);
 }
 
-TEST_CASE("handles that were never opened or were moved from are closed", "[errors]") {
+TEST_CASE("default-constructed and moved-from handles behave as closed", "[errors]") {
   Handles never;
   CheckAllClosed(&never);
   CHECK(never.log.Close().ok());

@@ -1,11 +1,11 @@
-// Readers that are sent where nothing is, and bytes that are not what was written.
+// Errors of reads at invalid positions, and of reads of corrupt data.
 #include <sys/resource.h>
 
 #include <cstring>
 #include <filesystem>
 
-#include "errors/answers.h"
 #include "errors/handles.h"
+#include "errors/observed_errors.h"
 #include "support/catch.h"
 #include "support/log_files.h"
 #include "support/worlds.h"
@@ -14,7 +14,7 @@
 namespace eventlog::test {
 namespace {
 
-// "t" with ten records, of which the first five are deleted, and "u" with none.
+// Creates "t" with ten records, of which the first five are deleted, and the empty topic "u".
 Topic MakeTopics(Log* log) {
   const Topic topic = *log->OpenTopic("t");
   REQUIRE(log->OpenTopic("u").ok());
@@ -23,51 +23,51 @@ Topic MakeTopics(Log* log) {
   return topic;
 }
 
-void ExpectOfSeeks(Answers* answers, Log* log, const Topic& topic) {
+void ExpectOfSeeks(ObservedErrors* errors, Log* log, const Topic& topic) {
   auto consumer = log->NewConsumer({.topics = {"t"}});
   const ErrorReason below = ErrorReason::kBelowLogStart;
   const ErrorReason beyond = ErrorReason::kBeyondHighWatermark;
   const auto at = OffsetSpec::At;
-  answers->Expect("Consumer::Seek", below, consumer->Seek(at(4)));
-  answers->Expect("Consumer::Seek", beyond, consumer->Seek({"t", 0}, at(11)));
-  answers->Expect("Consumer::ListOffsets", below, consumer->ListOffsets(at(4)).status());
-  answers->Expect("Consumer::ListOffsets", beyond, consumer->ListOffsets(at(11)).status());
-  answers->Expect("Topic::ListOffsets", below, topic.ListOffsets(at(4)).status());
-  answers->Expect("Topic::ListOffsets", beyond, topic.ListOffsets(at(11)).status());
-  answers->Expect("Topic::DeleteRecords", beyond, topic.DeleteRecords(0, 11));
-  answers->Expect("Topic::DeleteRecords", below, topic.DeleteRecords(0, -1));
-  answers->Expect("Log::NewConsumer", below,
-                  log->NewConsumer({.topics = {"t"}, .from = at(4)}).status());
-  answers->Expect("Log::NewConsumer", beyond,
-                  log->NewConsumer({.topics = {"t"}, .from = at(11)}).status());
+  errors->Expect("Consumer::Seek", below, consumer->Seek(at(4)));
+  errors->Expect("Consumer::Seek", beyond, consumer->Seek({"t", 0}, at(11)));
+  errors->Expect("Consumer::ListOffsets", below, consumer->ListOffsets(at(4)).status());
+  errors->Expect("Consumer::ListOffsets", beyond, consumer->ListOffsets(at(11)).status());
+  errors->Expect("Topic::ListOffsets", below, topic.ListOffsets(at(4)).status());
+  errors->Expect("Topic::ListOffsets", beyond, topic.ListOffsets(at(11)).status());
+  errors->Expect("Topic::DeleteRecords", beyond, topic.DeleteRecords(0, 11));
+  errors->Expect("Topic::DeleteRecords", below, topic.DeleteRecords(0, -1));
+  errors->Expect("Log::NewConsumer", below,
+                 log->NewConsumer({.topics = {"t"}, .from = at(4)}).status());
+  errors->Expect("Log::NewConsumer", beyond,
+                 log->NewConsumer({.topics = {"t"}, .from = at(11)}).status());
   const std::vector<TopicPartitionOffset> cut = {{"t", 0, 7, 0}};
-  answers->Expect("Consumer::Seek", ErrorReason::kLogTruncated, consumer->Seek(cut));
+  errors->Expect("Consumer::Seek", ErrorReason::kLogTruncated, consumer->Seek(cut));
 
   const std::vector<TopicPartition> other = {{"t", 1}};
   const ErrorReason unknown = ErrorReason::kUnknownPartition;
-  answers->Expect("Consumer::Seek", unknown, consumer->Seek({"t", 1}, OffsetSpec::Earliest()));
-  answers->Expect("Consumer::Position", unknown, consumer->Position({"t", 1}).status());
-  answers->Expect("Consumer::Pause", unknown, consumer->Pause(other));
-  answers->Expect("Consumer::Resume", unknown, consumer->Resume(other));
+  errors->Expect("Consumer::Seek", unknown, consumer->Seek({"t", 1}, OffsetSpec::Earliest()));
+  errors->Expect("Consumer::Position", unknown, consumer->Position({"t", 1}).status());
+  errors->Expect("Consumer::Pause", unknown, consumer->Pause(other));
+  errors->Expect("Consumer::Resume", unknown, consumer->Resume(other));
 }
 
-void ExpectOfAssignments(Answers* answers, Log* log) {
+void ExpectOfAssignments(ObservedErrors* errors, Log* log) {
   auto subscribed = log->NewConsumer({.topics = {"t"}});
-  answers->Expect("Consumer::Assign", absl::StatusCode::kFailedPrecondition,
-                  subscribed->Assign({{"t", 0}}));
+  errors->Expect("Consumer::Assign", absl::StatusCode::kFailedPrecondition,
+                 subscribed->Assign({{"t", 0}}));
   auto free = log->NewConsumer({});
-  answers->Expect("Consumer::Assign", ErrorReason::kUnknownTopic, free->Assign({{"none", 0}}));
-  answers->Expect("Consumer::Assign", ErrorReason::kUnknownPartition, free->Assign({{"t", 1}}));
-  answers->Expect("Consumer::Assign", ErrorReason::kInvalidOption,
-                  free->Assign({{"t", 0}, {"t", 0}}));
+  errors->Expect("Consumer::Assign", ErrorReason::kUnknownTopic, free->Assign({{"none", 0}}));
+  errors->Expect("Consumer::Assign", ErrorReason::kUnknownPartition, free->Assign({{"t", 1}}));
+  errors->Expect("Consumer::Assign", ErrorReason::kInvalidOption,
+                 free->Assign({{"t", 0}, {"t", 0}}));
   auto from_below = log->NewConsumer({.from = OffsetSpec::At(4)});
-  answers->Expect("Consumer::Assign", ErrorReason::kBelowLogStart, from_below->Assign({{"t", 0}}));
+  errors->Expect("Consumer::Assign", ErrorReason::kBelowLogStart, from_below->Assign({{"t", 0}}));
   auto until_beyond = log->NewConsumer({.until = OffsetSpec::At(11)});
-  answers->Expect("Consumer::Assign", ErrorReason::kBeyondHighWatermark,
-                  until_beyond->Assign({{"t", 0}}));
+  errors->Expect("Consumer::Assign", ErrorReason::kBeyondHighWatermark,
+                 until_beyond->Assign({{"t", 0}}));
 }
 
-// A group that stands at `offset` of "t", whose consumer has nowhere to be reset to.
+// Returns a consumer with AutoOffsetReset::kNone whose group has committed `offset` in "t".
 Consumer ConsumerAt(Log* log, const std::string& group, int64_t offset, int32_t leader_epoch) {
   const std::vector<TopicPartitionOffset> offsets = {{"t", 0, offset, leader_epoch}};
   REQUIRE(log->AlterOffsets(group, offsets).ok());
@@ -75,7 +75,7 @@ Consumer ConsumerAt(Log* log, const std::string& group, int64_t offset, int32_t 
       {.group = group, .topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone});
 }
 
-void ExpectOfPositions(Answers* answers, Log* log) {
+void ExpectOfPositions(ObservedErrors* errors, Log* log) {
   struct Case {
     int64_t offset;
     int32_t leader_epoch;
@@ -87,24 +87,24 @@ void ExpectOfPositions(Answers* answers, Log* log) {
   ConsumerRecords records;
   for (const Case& one : cases) {
     Consumer consumer = ConsumerAt(log, std::to_string(one.offset), one.offset, one.leader_epoch);
-    answers->Expect("Consumer::Poll", one.reason, consumer.Poll(absl::ZeroDuration(), &records));
-    answers->Expect("Consumer::Position", one.reason, consumer.Position({"t", 0}).status());
-    answers->Expect("Consumer::Lag", one.reason, consumer.Lag().status());
+    errors->Expect("Consumer::Poll", one.reason, consumer.Poll(absl::ZeroDuration(), &records));
+    errors->Expect("Consumer::Position", one.reason, consumer.Position({"t", 0}).status());
+    errors->Expect("Consumer::Lag", one.reason, consumer.Lag().status());
   }
 }
 
-void ExpectOfPolls(Answers* answers, Log* log) {
+void ExpectOfPolls(ObservedErrors* errors, Log* log) {
   ConsumerRecords records;
   auto consumer = log->NewConsumer({.topics = {"u"}});
   consumer->Wakeup();
-  answers->Expect("Consumer::Poll", ErrorReason::kWokenUp,
-                  consumer->Poll(absl::InfiniteDuration(), &records));
+  errors->Expect("Consumer::Poll", ErrorReason::kWokenUp,
+                 consumer->Poll(absl::InfiniteDuration(), &records));
   REQUIRE(log->DeleteTopic("u").ok());
-  answers->Expect("Consumer::Poll", ErrorReason::kUnknownTopic,
-                  consumer->Poll(absl::ZeroDuration(), &records));
+  errors->Expect("Consumer::Poll", ErrorReason::kUnknownTopic,
+                 consumer->Poll(absl::ZeroDuration(), &records));
 }
 
-void ExpectWithoutDescriptors(Answers* answers, Log* log) {
+void ExpectWithoutDescriptors(ObservedErrors* errors, Log* log) {
   auto consumer = log->NewConsumer({.topics = {"t"}});
   auto queue = log->NewShareConsumer({.group = "workers", .topics = {"t"}});
   rlimit before;
@@ -114,11 +114,11 @@ void ExpectWithoutDescriptors(Answers* answers, Log* log) {
   const absl::Status refused = consumer->ReadyFd().status();
   const absl::Status queue_refused = queue->ReadyFd().status();
   REQUIRE(setrlimit(RLIMIT_NOFILE, &before) == 0);
-  answers->Expect("Consumer::ReadyFd", absl::StatusCode::kResourceExhausted, refused);
-  answers->Expect("ShareConsumer::ReadyFd", absl::StatusCode::kResourceExhausted, queue_refused);
+  errors->Expect("Consumer::ReadyFd", absl::StatusCode::kResourceExhausted, refused);
+  errors->Expect("ShareConsumer::ReadyFd", absl::StatusCode::kResourceExhausted, queue_refused);
 }
 
-// --- damage
+// --- corruption
 
 std::string SegmentOf(const std::string& directory) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
@@ -127,7 +127,8 @@ std::string SegmentOf(const std::string& directory) {
   return {};
 }
 
-// A closed log with a sealed record in "t"; then `damage`; then what Open says.
+// Creates a closed log with a sealed batch in "t", applies `damage`, and returns the result of
+// Open.
 template <typename Damage>
 absl::StatusOr<Log> OpenDamaged(const Place& place, LogOptions options, Damage damage) {
   {
@@ -148,8 +149,8 @@ void FlipLastByte(const std::string& path) {
   WriteFileText(path, bytes);
 }
 
-// A catalog of version 99 with a good hash.
-void AgeCatalog(const std::string& directory) {
+// Rewrites the catalog with version 99 and a valid checksum.
+void WriteNewerCatalog(const std::string& directory) {
   std::string bytes = ReadFileText(directory + "/catalog");
   uint16_t header_bytes = 0;
   std::memcpy(&header_bytes, &bytes[6], sizeof header_bytes);
@@ -159,19 +160,19 @@ void AgeCatalog(const std::string& directory) {
   WriteFileText(directory + "/catalog", bytes);
 }
 
-void ExpectAtOpen(Answers* answers) {
-  const auto expect = [answers](ErrorReason reason, auto damage) {
+void ExpectAtOpen(ObservedErrors* errors) {
+  const auto expect = [errors](ErrorReason reason, auto damage) {
     Place place(World::kDirectory);
-    answers->Expect("Log::Open", reason, OpenDamaged(place, place.options(), damage).status());
+    errors->Expect("Log::Open", reason, OpenDamaged(place, place.options(), damage).status());
   };
   expect(ErrorReason::kCorruptData,
          [](const std::string& directory) { FlipLastByte(directory + "/catalog"); });
-  expect(ErrorReason::kNewerFormat, AgeCatalog);
+  expect(ErrorReason::kNewerFormat, WriteNewerCatalog);
   expect(ErrorReason::kDurableDataMissing,
          [](const std::string& directory) { std::filesystem::remove(SegmentOf(directory)); });
 }
 
-void ExpectOfReaders(Answers* answers) {
+void ExpectOfReaders(ObservedErrors* errors) {
   Place place(World::kDirectory);
   auto log = OpenDamaged(place, place.options(),
                          [](const std::string& directory) { FlipLastByte(SegmentOf(directory)); });
@@ -181,54 +182,53 @@ void ExpectOfReaders(Answers* answers) {
   auto consumer = log->NewConsumer({.topics = {"t"}});
   ConsumerRecords records;
   const ErrorReason corrupt = ErrorReason::kCorruptData;
-  answers->Expect("Consumer::Poll", corrupt, consumer->Poll(absl::ZeroDuration(), &records));
+  errors->Expect("Consumer::Poll", corrupt, consumer->Poll(absl::ZeroDuration(), &records));
   auto queue = log->NewShareConsumer({.group = "workers", .topics = {"t"}});
-  answers->Expect("ShareConsumer::Poll", corrupt, queue->Poll(absl::ZeroDuration(), &records));
-  answers->Expect("Consumer::Seek", corrupt, consumer->Seek(in_time));
-  answers->Expect("Consumer::ListOffsets", corrupt, consumer->ListOffsets(in_time).status());
-  answers->Expect("Topic::ListOffsets", corrupt,
-                  log->OpenTopic("t")->ListOffsets(in_time).status());
-  answers->Expect("Log::NewConsumer", corrupt,
-                  log->NewConsumer({.topics = {"t"}, .from = in_time}).status());
+  errors->Expect("ShareConsumer::Poll", corrupt, queue->Poll(absl::ZeroDuration(), &records));
+  errors->Expect("Consumer::Seek", corrupt, consumer->Seek(in_time));
+  errors->Expect("Consumer::ListOffsets", corrupt, consumer->ListOffsets(in_time).status());
+  errors->Expect("Topic::ListOffsets", corrupt, log->OpenTopic("t")->ListOffsets(in_time).status());
+  errors->Expect("Log::NewConsumer", corrupt,
+                 log->NewConsumer({.topics = {"t"}, .from = in_time}).status());
   auto unassigned = log->NewConsumer({.from = in_time});
-  answers->Expect("Consumer::Assign", corrupt, unassigned->Assign({{"t", 0}}));
-  // Whether what the group has read is there is to be seen in the records before.
+  errors->Expect("Consumer::Assign", corrupt, unassigned->Assign({{"t", 0}}));
+  // Validating the committed leader epoch reads the preceding records.
   const std::vector<TopicPartitionOffset> offsets = {{"t", 0, 1, 0}};
   REQUIRE(log->AlterOffsets("g", offsets).ok());
   auto member = log->NewConsumer({.group = "g", .topics = {"t"}});
-  answers->Expect("Consumer::Position", corrupt, member->Position({"t", 0}).status());
-  answers->Expect("Consumer::Lag", corrupt, member->Lag().status());
-  // Whether a key has a newer record, too.
+  errors->Expect("Consumer::Position", corrupt, member->Position({"t", 0}).status());
+  errors->Expect("Consumer::Lag", corrupt, member->Lag().status());
+  // Key lookups and conditional appends read the corrupt records too.
   REQUIRE(log->AlterTopic("t", {.key_index = true}).ok());
   const Topic topic = *log->OpenTopic("t");
   const ProducerRecord record = {.key = "k", .value = "v", .expected_version = kNoValue};
-  answers->Expect("Topic::Latest", corrupt, topic.Latest("k").status());
-  answers->Expect("Topic::History", corrupt, topic.History("k", 0, &records));
-  answers->Expect("Topic::Append", corrupt, topic.Append(record).status());
-  answers->Expect("Topic::AppendAll", corrupt, topic.AppendAll({&record, 1}));
-  answers->Expect("Log::Write", corrupt, log->Write(WriteBatch().Append(topic, record)));
+  errors->Expect("Topic::Latest", corrupt, topic.Latest("k").status());
+  errors->Expect("Topic::History", corrupt, topic.History("k", 0, &records));
+  errors->Expect("Topic::Append", corrupt, topic.Append(record).status());
+  errors->Expect("Topic::AppendAll", corrupt, topic.AppendAll({&record, 1}));
+  errors->Expect("Log::Write", corrupt, log->Write(WriteBatch().Append(topic, record)));
   REQUIRE(log->AlterTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
-  answers->Expect("Topic::Compact", corrupt, topic.Compact());
+  errors->Expect("Topic::Compact", corrupt, topic.Compact());
 }
 
 }  // namespace
 
-void ExpectOfOffsets(Answers* answers) {
+void ExpectOfOffsets(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
     const Topic topic = MakeTopics(&log);
-    ExpectOfSeeks(answers, &log, topic);
-    ExpectOfAssignments(answers, &log);
-    ExpectOfPositions(answers, &log);
-    ExpectOfPolls(answers, &log);
-    ExpectWithoutDescriptors(answers, &log);
+    ExpectOfSeeks(errors, &log, topic);
+    ExpectOfAssignments(errors, &log);
+    ExpectOfPositions(errors, &log);
+    ExpectOfPolls(errors, &log);
+    ExpectWithoutDescriptors(errors, &log);
   }
 }
 
-void ExpectOfDamage(Answers* answers) {
-  ExpectAtOpen(answers);
-  ExpectOfReaders(answers);
+void ExpectOfCorruption(ObservedErrors* errors) {
+  ExpectAtOpen(errors);
+  ExpectOfReaders(errors);
 }
 
 }  // namespace eventlog::test

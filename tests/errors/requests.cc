@@ -1,14 +1,14 @@
-// What is asked for wrongly: names, options, records, groups.
+// Errors of invalid requests: names, options, records and groups.
 #include <limits>
 
-#include "errors/answers.h"
 #include "errors/handles.h"
+#include "errors/observed_errors.h"
 #include "support/catch.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
 
-void ExpectOfNames(Answers* answers) {
+void ExpectOfNames(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
@@ -16,50 +16,50 @@ void ExpectOfNames(Answers* answers) {
     const std::string reserved = "__mine";
     const std::string none = "none";
     using Reason = ErrorReason;
-    answers->Expect("Log::OpenTopic", Reason::kInvalidTopicName, log.OpenTopic(bad).status());
-    answers->Expect("Log::CreateTopic", Reason::kInvalidTopicName, log.CreateTopic(bad).status());
-    answers->Expect("Log::AlterTopic", Reason::kInvalidTopicName, log.AlterTopic(bad, {}));
-    answers->Expect("Log::DeleteTopic", Reason::kInvalidTopicName, log.DeleteTopic(bad));
-    answers->Expect("Log::DescribeTopic", Reason::kInvalidTopicName,
-                    log.DescribeTopic(bad).status());
-    answers->Expect("Log::OpenTopic", Reason::kReservedTopic, log.OpenTopic(reserved).status());
-    answers->Expect("Log::CreateTopic", Reason::kReservedTopic, log.CreateTopic(reserved).status());
-    answers->Expect("Log::AlterTopic", Reason::kReservedTopic, log.AlterTopic(reserved, {}));
-    answers->Expect("Log::DeleteTopic", Reason::kReservedTopic, log.DeleteTopic(reserved));
-    answers->Expect("Log::AlterTopic", Reason::kUnknownTopic, log.AlterTopic(none, {}));
-    answers->Expect("Log::DeleteTopic", Reason::kUnknownTopic, log.DeleteTopic(none));
-    answers->Expect("Log::DescribeTopic", Reason::kUnknownTopic, log.DescribeTopic(none).status());
-    answers->Expect("Log::NewConsumer", Reason::kUnknownTopic,
-                    log.NewConsumer({.topics = {none}}).status());
+    errors->Expect("Log::OpenTopic", Reason::kInvalidTopicName, log.OpenTopic(bad).status());
+    errors->Expect("Log::CreateTopic", Reason::kInvalidTopicName, log.CreateTopic(bad).status());
+    errors->Expect("Log::AlterTopic", Reason::kInvalidTopicName, log.AlterTopic(bad, {}));
+    errors->Expect("Log::DeleteTopic", Reason::kInvalidTopicName, log.DeleteTopic(bad));
+    errors->Expect("Log::DescribeTopic", Reason::kInvalidTopicName,
+                   log.DescribeTopic(bad).status());
+    errors->Expect("Log::OpenTopic", Reason::kReservedTopic, log.OpenTopic(reserved).status());
+    errors->Expect("Log::CreateTopic", Reason::kReservedTopic, log.CreateTopic(reserved).status());
+    errors->Expect("Log::AlterTopic", Reason::kReservedTopic, log.AlterTopic(reserved, {}));
+    errors->Expect("Log::DeleteTopic", Reason::kReservedTopic, log.DeleteTopic(reserved));
+    errors->Expect("Log::AlterTopic", Reason::kUnknownTopic, log.AlterTopic(none, {}));
+    errors->Expect("Log::DeleteTopic", Reason::kUnknownTopic, log.DeleteTopic(none));
+    errors->Expect("Log::DescribeTopic", Reason::kUnknownTopic, log.DescribeTopic(none).status());
+    errors->Expect("Log::NewConsumer", Reason::kUnknownTopic,
+                   log.NewConsumer({.topics = {none}}).status());
     REQUIRE(log.CreateTopic("t").ok());
-    answers->Expect("Log::CreateTopic", Reason::kTopicExists, log.CreateTopic("t").status());
-    answers->Expect("Log::NewConsumer", Reason::kUnknownPartition,
-                    log.NewConsumer({.assignment = {{"t", 1}}}).status());
+    errors->Expect("Log::CreateTopic", Reason::kTopicExists, log.CreateTopic("t").status());
+    errors->Expect("Log::NewConsumer", Reason::kUnknownPartition,
+                   log.NewConsumer({.assignment = {{"t", 1}}}).status());
   }
 }
 
-void ExpectOfOptions(Answers* answers) {
+void ExpectOfOptions(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
     const TopicOptions wrong = {.segment_bytes = 1};
     const ErrorReason invalid = ErrorReason::kInvalidOption;
-    answers->Expect("Log::OpenTopic", invalid, log.OpenTopic("t", wrong).status());
-    answers->Expect("Log::CreateTopic", invalid, log.CreateTopic("t", wrong).status());
+    errors->Expect("Log::OpenTopic", invalid, log.OpenTopic("t", wrong).status());
+    errors->Expect("Log::CreateTopic", invalid, log.CreateTopic("t", wrong).status());
     REQUIRE(log.CreateTopic("t", {.partitions = 2}).ok());
-    answers->Expect("Log::AlterTopic", invalid, log.AlterTopic("t", wrong));
-    answers->Expect("Log::AlterTopic", invalid, log.AlterTopic("t", {.partitions = 1}));
-    answers->Expect("Log::OpenTopic", ErrorReason::kConfigMismatch,
-                    log.OpenTopic("t", {.partitions = 3}).status());
-    answers->Expect("Log::NewConsumer", invalid,
-                    log.NewConsumer({.topics = {"t"}, .max_poll_records = 0}).status());
-    answers->Expect("Log::NewProducer", invalid, log.NewProducer({.buffer_bytes = 1}).status());
+    errors->Expect("Log::AlterTopic", invalid, log.AlterTopic("t", wrong));
+    errors->Expect("Log::AlterTopic", invalid, log.AlterTopic("t", {.partitions = 1}));
+    errors->Expect("Log::OpenTopic", ErrorReason::kConfigMismatch,
+                   log.OpenTopic("t", {.partitions = 3}).status());
+    errors->Expect("Log::NewConsumer", invalid,
+                   log.NewConsumer({.topics = {"t"}, .max_poll_records = 0}).status());
+    errors->Expect("Log::NewProducer", invalid, log.NewProducer({.buffer_bytes = 1}).status());
     TopicOptions options;
-    answers->Expect("SetConfig", invalid, SetConfig(&options, "retention.hours", "1"));
+    errors->Expect("SetConfig", invalid, SetConfig(&options, "retention.hours", "1"));
   }
 }
 
-void ExpectOfRecords(Answers* answers) {
+void ExpectOfRecords(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     LogOptions options = place.options();
@@ -94,29 +94,28 @@ void ExpectOfRecords(Answers* answers) {
            return producer->Send(to, record);
          }}};
     for (const auto& [method, call] : calls) {
-      answers->Expect(method, ErrorReason::kRecordTooLarge, call(topic, too_large));
-      answers->Expect(method, ErrorReason::kInvalidOption, call(topic, too_early));
-      answers->Expect(method, ErrorReason::kUnknownPartition, call(topic, nowhere));
-      answers->Expect(method, ErrorReason::kUnknownTopic, call(deleted, good));
+      errors->Expect(method, ErrorReason::kRecordTooLarge, call(topic, too_large));
+      errors->Expect(method, ErrorReason::kInvalidOption, call(topic, too_early));
+      errors->Expect(method, ErrorReason::kUnknownPartition, call(topic, nowhere));
+      errors->Expect(method, ErrorReason::kUnknownTopic, call(deleted, good));
     }
-    answers->Expect("Log::Write", ErrorReason::kWrongLog, calls[2].second(foreign, good));
-    answers->Expect("Producer::Send", ErrorReason::kWrongLog, calls[3].second(foreign, good));
-    answers->Expect("Log::Write", ErrorReason::kInvalidOption,
-                    log.Write(WriteBatch().CommitOffsets({}, {{"t", 0, 1}})));
-    answers->Expect("Topic::GetWatermarks", ErrorReason::kUnknownPartition,
-                    topic.GetWatermarks(1).status());
-    answers->Expect("Topic::GetWatermarks", ErrorReason::kUnknownTopic,
-                    deleted.GetWatermarks(0).status());
-    answers->Expect("Topic::ListOffsets", ErrorReason::kUnknownTopic,
-                    deleted.ListOffsets(OffsetSpec::Latest()).status());
-    answers->Expect("Topic::DeleteRecords", ErrorReason::kUnknownTopic,
-                    deleted.DeleteRecords(0, 0));
-    answers->Expect("Topic::DeleteRecords", ErrorReason::kUnknownPartition,
-                    topic.DeleteRecords(1, 0));
+    errors->Expect("Log::Write", ErrorReason::kWrongLog, calls[2].second(foreign, good));
+    errors->Expect("Producer::Send", ErrorReason::kWrongLog, calls[3].second(foreign, good));
+    errors->Expect("Log::Write", ErrorReason::kInvalidOption,
+                   log.Write(WriteBatch().CommitOffsets({}, {{"t", 0, 1}})));
+    errors->Expect("Topic::GetWatermarks", ErrorReason::kUnknownPartition,
+                   topic.GetWatermarks(1).status());
+    errors->Expect("Topic::GetWatermarks", ErrorReason::kUnknownTopic,
+                   deleted.GetWatermarks(0).status());
+    errors->Expect("Topic::ListOffsets", ErrorReason::kUnknownTopic,
+                   deleted.ListOffsets(OffsetSpec::Latest()).status());
+    errors->Expect("Topic::DeleteRecords", ErrorReason::kUnknownTopic, deleted.DeleteRecords(0, 0));
+    errors->Expect("Topic::DeleteRecords", ErrorReason::kUnknownPartition,
+                   topic.DeleteRecords(1, 0));
   }
 }
 
-void ExpectOfKeys(Answers* answers) {
+void ExpectOfKeys(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
@@ -128,17 +127,17 @@ void ExpectOfKeys(Answers* answers) {
     const ProducerRecord record = {.key = "k", .value = "v", .expected_version = 7};
     using Reason = ErrorReason;
     const auto expect = [&](Reason reason, const Topic& to) {
-      answers->Expect("Topic::Append", reason, to.Append(record).status());
-      answers->Expect("Topic::AppendAll", reason, to.AppendAll({&record, 1}));
-      answers->Expect("Log::Write", reason, log.Write(WriteBatch().Append(to, record)));
+      errors->Expect("Topic::Append", reason, to.Append(record).status());
+      errors->Expect("Topic::AppendAll", reason, to.AppendAll({&record, 1}));
+      errors->Expect("Log::Write", reason, log.Write(WriteBatch().Append(to, record)));
     };
     expect(Reason::kNoKeyIndex, plain);
     expect(Reason::kConflict, topic);
-    answers->Expect("Producer::Send", Reason::kNoKeyIndex, producer.Send(plain, record));
+    errors->Expect("Producer::Send", Reason::kNoKeyIndex, producer.Send(plain, record));
     REQUIRE(producer.Send(topic, record).ok());
-    answers->Expect("Producer::Flush", Reason::kConflict, producer.Flush());
+    errors->Expect("Producer::Flush", Reason::kConflict, producer.Flush());
     REQUIRE(producer.Send(topic, record).ok());
-    answers->Expect("Producer::Close", Reason::kConflict, producer.Close());
+    errors->Expect("Producer::Close", Reason::kConflict, producer.Close());
 
     ConsumerRecords records;
     // The timestamps contradict the order in which the key could have reached these partitions.
@@ -148,26 +147,26 @@ void ExpectOfKeys(Answers* answers) {
     REQUIRE(split.Append({.key = "d", .value = "v", .timestamp = absl::UnixEpoch()}).ok());
     REQUIRE(split.Append({.key = "d", .value = "v", .partition = 0}).ok());
     const ProducerRecord ambiguous = {.key = "d", .value = "v", .expected_version = 0};
-    answers->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
-    answers->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
-    answers->Expect("Producer::Send", Reason::kAmbiguousKey,
-                    log.NewProducer()->Send(split, ambiguous));
-    answers->Expect("Log::Write", Reason::kAmbiguousKey,
-                    log.Write(WriteBatch().Append(split, ambiguous)));
-    answers->Expect("Topic::Latest", Reason::kAmbiguousKey, split.Latest("d").status());
-    answers->Expect("Topic::History", Reason::kAmbiguousKey, split.History("d", 0, &records));
-    answers->Expect("Topic::Latest", Reason::kNoKeyIndex, plain.Latest("k").status());
-    answers->Expect("Topic::History", Reason::kNoKeyIndex, plain.History("k", 0, &records));
-    answers->Expect("Topic::Latest", Reason::kInvalidOption, topic.Latest(nullptr).status());
-    answers->Expect("Topic::History", Reason::kInvalidOption, topic.History(nullptr, 0, &records));
-    answers->Expect("Topic::Latest", Reason::kUnknownTopic, deleted.Latest("k").status());
-    answers->Expect("Topic::History", Reason::kUnknownTopic, deleted.History("k", 0, &records));
-    answers->Expect("Topic::Compact", Reason::kUnknownTopic, deleted.Compact());
-    answers->Expect("Topic::Compact", Reason::kInvalidOption, plain.Compact());
+    errors->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
+    errors->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
+    errors->Expect("Producer::Send", Reason::kAmbiguousKey,
+                   log.NewProducer()->Send(split, ambiguous));
+    errors->Expect("Log::Write", Reason::kAmbiguousKey,
+                   log.Write(WriteBatch().Append(split, ambiguous)));
+    errors->Expect("Topic::Latest", Reason::kAmbiguousKey, split.Latest("d").status());
+    errors->Expect("Topic::History", Reason::kAmbiguousKey, split.History("d", 0, &records));
+    errors->Expect("Topic::Latest", Reason::kNoKeyIndex, plain.Latest("k").status());
+    errors->Expect("Topic::History", Reason::kNoKeyIndex, plain.History("k", 0, &records));
+    errors->Expect("Topic::Latest", Reason::kInvalidOption, topic.Latest(nullptr).status());
+    errors->Expect("Topic::History", Reason::kInvalidOption, topic.History(nullptr, 0, &records));
+    errors->Expect("Topic::Latest", Reason::kUnknownTopic, deleted.Latest("k").status());
+    errors->Expect("Topic::History", Reason::kUnknownTopic, deleted.History("k", 0, &records));
+    errors->Expect("Topic::Compact", Reason::kUnknownTopic, deleted.Compact());
+    errors->Expect("Topic::Compact", Reason::kInvalidOption, plain.Compact());
   }
 }
 
-void ExpectOfGroups(Answers* answers) {
+void ExpectOfGroups(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
@@ -176,61 +175,60 @@ void ExpectOfGroups(Answers* answers) {
     const std::vector<TopicPartitionOffset> offsets = {{"t", 0, 0}};
     const OffsetSpec committed = OffsetSpec::Committed();
     using Reason = ErrorReason;
-    answers->Expect("Consumer::Commit", Reason::kNoGroup, loner->Commit());
-    answers->Expect("Consumer::Commit", Reason::kNoGroup, loner->Commit(offsets));
-    answers->Expect("Consumer::Committed", Reason::kNoGroup, loner->Committed().status());
-    answers->Expect("Consumer::Seek", Reason::kNoGroup, loner->Seek(committed));
-    answers->Expect("Consumer::Seek", Reason::kNoGroup, loner->Seek({"t", 0}, committed));
-    answers->Expect("Consumer::ListOffsets", Reason::kNoGroup,
-                    loner->ListOffsets(committed).status());
-    answers->Expect("Topic::ListOffsets", Reason::kNoGroup,
-                    log.OpenTopic("t")->ListOffsets(committed).status());
+    errors->Expect("Consumer::Commit", Reason::kNoGroup, loner->Commit());
+    errors->Expect("Consumer::Commit", Reason::kNoGroup, loner->Commit(offsets));
+    errors->Expect("Consumer::Committed", Reason::kNoGroup, loner->Committed().status());
+    errors->Expect("Consumer::Seek", Reason::kNoGroup, loner->Seek(committed));
+    errors->Expect("Consumer::Seek", Reason::kNoGroup, loner->Seek({"t", 0}, committed));
+    errors->Expect("Consumer::ListOffsets", Reason::kNoGroup,
+                   loner->ListOffsets(committed).status());
+    errors->Expect("Topic::ListOffsets", Reason::kNoGroup,
+                   log.OpenTopic("t")->ListOffsets(committed).status());
 
     auto member = log.NewConsumer({.group = "g", .topics = {"t"}});
     const auto commit = [&](TopicPartitionOffset offset) {
       return member->Commit(std::vector<TopicPartitionOffset>{std::move(offset)});
     };
-    answers->Expect("Consumer::Commit", Reason::kBelowLogStart, commit({"t", 0, -1}));
-    answers->Expect("Consumer::Commit", Reason::kUnknownTopic, commit({"none", 0, 1}));
-    answers->Expect("Consumer::Commit", Reason::kUnknownPartition, commit({"t", 1, 1}));
-    answers->Expect("Log::NewConsumer", Reason::kGroupActive,
-                    log.NewConsumer({.group = "g", .topics = {"t"}}).status());
+    errors->Expect("Consumer::Commit", Reason::kBelowLogStart, commit({"t", 0, -1}));
+    errors->Expect("Consumer::Commit", Reason::kUnknownTopic, commit({"none", 0, 1}));
+    errors->Expect("Consumer::Commit", Reason::kUnknownPartition, commit({"t", 1, 1}));
+    errors->Expect("Log::NewConsumer", Reason::kGroupActive,
+                   log.NewConsumer({.group = "g", .topics = {"t"}}).status());
     const auto alter = [&](const char* group, TopicPartitionOffset offset) {
       return log.AlterOffsets(group, std::vector<TopicPartitionOffset>{std::move(offset)});
     };
-    answers->Expect("Log::AlterOffsets", Reason::kGroupActive, alter("g", {"t", 0, 0}));
-    answers->Expect("Log::DeleteGroup", Reason::kGroupActive, log.DeleteGroup("g"));
-    answers->Expect("Log::DeleteGroup", Reason::kUnknownGroup, log.DeleteGroup("none"));
-    answers->Expect("Log::DescribeGroup", Reason::kUnknownGroup,
-                    log.DescribeGroup("none").status());
-    answers->Expect("Log::AlterOffsets", Reason::kInvalidOption, alter("", {"t", 0, 0}));
-    answers->Expect("Log::AlterOffsets", Reason::kUnknownTopic, alter("h", {"none", 0, 0}));
-    answers->Expect("Log::AlterOffsets", Reason::kUnknownPartition, alter("h", {"t", 1, 0}));
-    answers->Expect("Log::AlterOffsets", Reason::kBelowLogStart, alter("h", {"t", 0, -1}));
-    answers->Expect("Log::Write", Reason::kBelowLogStart,
-                    log.Write(WriteBatch().CommitOffsets({.group = "h"}, {{"t", 0, -1}})));
+    errors->Expect("Log::AlterOffsets", Reason::kGroupActive, alter("g", {"t", 0, 0}));
+    errors->Expect("Log::DeleteGroup", Reason::kGroupActive, log.DeleteGroup("g"));
+    errors->Expect("Log::DeleteGroup", Reason::kUnknownGroup, log.DeleteGroup("none"));
+    errors->Expect("Log::DescribeGroup", Reason::kUnknownGroup, log.DescribeGroup("none").status());
+    errors->Expect("Log::AlterOffsets", Reason::kInvalidOption, alter("", {"t", 0, 0}));
+    errors->Expect("Log::AlterOffsets", Reason::kUnknownTopic, alter("h", {"none", 0, 0}));
+    errors->Expect("Log::AlterOffsets", Reason::kUnknownPartition, alter("h", {"t", 1, 0}));
+    errors->Expect("Log::AlterOffsets", Reason::kBelowLogStart, alter("h", {"t", 0, -1}));
+    errors->Expect("Log::Write", Reason::kBelowLogStart,
+                   log.Write(WriteBatch().CommitOffsets({.group = "h"}, {{"t", 0, -1}})));
 
     Consumer first =
         *log.NewConsumer({.group = "shared", .topics = {"t"}, .assignor = Assignor::kUniform});
     Consumer second =
         *log.NewConsumer({.group = "shared", .topics = {"t"}, .assignor = Assignor::kUniform});
-    answers->Expect("Consumer::Commit", Reason::kGroupActive, second.Commit(offsets));
-    answers->Expect("Log::Write", Reason::kGroupActive,
-                    log.Write(WriteBatch().CommitOffsets(second.GroupMetadata(), offsets)));
+    errors->Expect("Consumer::Commit", Reason::kGroupActive, second.Commit(offsets));
+    errors->Expect("Log::Write", Reason::kGroupActive,
+                   log.Write(WriteBatch().CommitOffsets(second.GroupMetadata(), offsets)));
 
-    REQUIRE(alter("h", {"t", 0, 0}).ok());  // makes the log's own topic of offsets
+    REQUIRE(alter("h", {"t", 0, 0}).ok());  // creates the internal offsets topic
     const TopicPartitionOffset own = {"__consumer_offsets", 0, 1};
     const TopicPartitionOffset large = {"t", 0, 1, -1, std::string(2 << 20, 'm')};
-    answers->Expect("Consumer::Commit", Reason::kReservedTopic, commit(own));
-    answers->Expect("Consumer::Commit", Reason::kRecordTooLarge, commit(large));
-    answers->Expect("Log::AlterOffsets", Reason::kReservedTopic, alter("h", own));
-    answers->Expect("Log::AlterOffsets", Reason::kRecordTooLarge, alter("h", large));
-    answers->Expect("Log::Write", Reason::kReservedTopic,
-                    log.Write(WriteBatch().CommitOffsets({.group = "h"}, {own})));
+    errors->Expect("Consumer::Commit", Reason::kReservedTopic, commit(own));
+    errors->Expect("Consumer::Commit", Reason::kRecordTooLarge, commit(large));
+    errors->Expect("Log::AlterOffsets", Reason::kReservedTopic, alter("h", own));
+    errors->Expect("Log::AlterOffsets", Reason::kRecordTooLarge, alter("h", large));
+    errors->Expect("Log::Write", Reason::kReservedTopic,
+                   log.Write(WriteBatch().CommitOffsets({.group = "h"}, {own})));
   }
 }
 
-void ExpectOfQueues(Answers* answers) {
+void ExpectOfQueues(ObservedErrors* errors) {
   for (const World world : {World::kMemoryLog, World::kDirectory}) {
     Place place(world);
     Log log = OpenLog(place.options());
@@ -241,8 +239,8 @@ void ExpectOfQueues(Answers* answers) {
     using Reason = ErrorReason;
     const auto expect = [&](Reason reason, ShareConsumerOptions options) {
       if (options.group.empty()) options.group = "g";
-      answers->Expect("Log::NewShareConsumer", reason,
-                      log.NewShareConsumer(std::move(options)).status());
+      errors->Expect("Log::NewShareConsumer", reason,
+                     log.NewShareConsumer(std::move(options)).status());
     };
     expect(Reason::kInvalidOption, {});
     expect(Reason::kInvalidTopicName, {.group = "a b", .topics = {"jobs"}});
@@ -254,27 +252,27 @@ void ExpectOfQueues(Answers* answers) {
     ShareConsumer queue = *log.NewShareConsumer(
         {.group = "workers", .topics = {"jobs"}, .dead_letter_topic = "compacted"});
     REQUIRE(log.OpenTopic("compacted", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
-    answers->Expect("Log::NewConsumer", Reason::kInconsistentGroupProtocol,
-                    log.NewConsumer({.group = "workers", .topics = {"jobs"}}).status());
-    answers->Expect("Log::Write", Reason::kInconsistentGroupProtocol,
-                    log.Write(WriteBatch().CommitOffsets({.group = "workers"}, offsets)));
+    errors->Expect("Log::NewConsumer", Reason::kInconsistentGroupProtocol,
+                   log.NewConsumer({.group = "workers", .topics = {"jobs"}}).status());
+    errors->Expect("Log::Write", Reason::kInconsistentGroupProtocol,
+                   log.Write(WriteBatch().CommitOffsets({.group = "workers"}, offsets)));
     for (int i = 0; i < 2; ++i) REQUIRE(jobs.Append({.value = "v"}).ok());
     ConsumerRecords done;
     ConsumerRecords job;
     REQUIRE(queue.Poll(absl::ZeroDuration(), &done).ok());
     REQUIRE(queue.Poll(absl::ZeroDuration(), &job).ok());
     REQUIRE(queue.Accept(done[0]).ok());
-    answers->Expect("ShareConsumer::Accept", Reason::kNotHeld, queue.Accept(done[0]));
-    answers->Expect("ShareConsumer::Release", Reason::kNotHeld, queue.Release(done[0]));
-    answers->Expect("ShareConsumer::Reject", Reason::kNotHeld, queue.Reject(done[0], "bad"));
-    answers->Expect("Log::Write", Reason::kNotHeld, log.Write(WriteBatch().Accept(done[0])));
-    answers->Expect("ShareConsumer::Reject", Reason::kInvalidOption, queue.Reject(job[0], "bad"));
+    errors->Expect("ShareConsumer::Accept", Reason::kNotHeld, queue.Accept(done[0]));
+    errors->Expect("ShareConsumer::Release", Reason::kNotHeld, queue.Release(done[0]));
+    errors->Expect("ShareConsumer::Reject", Reason::kNotHeld, queue.Reject(done[0], "bad"));
+    errors->Expect("Log::Write", Reason::kNotHeld, log.Write(WriteBatch().Accept(done[0])));
+    errors->Expect("ShareConsumer::Reject", Reason::kInvalidOption, queue.Reject(job[0], "bad"));
     REQUIRE(log.DeleteTopic("jobs").ok());
-    answers->Expect("ShareConsumer::Accept", Reason::kUnknownTopic, queue.Accept(job[0]));
-    answers->Expect("ShareConsumer::Release", Reason::kUnknownTopic, queue.Release(job[0]));
-    answers->Expect("ShareConsumer::Reject", Reason::kUnknownTopic, queue.Reject(job[0], "bad"));
-    answers->Expect("ShareConsumer::Poll", Reason::kUnknownTopic,
-                    queue.Poll(absl::ZeroDuration(), &job));
+    errors->Expect("ShareConsumer::Accept", Reason::kUnknownTopic, queue.Accept(job[0]));
+    errors->Expect("ShareConsumer::Release", Reason::kUnknownTopic, queue.Release(job[0]));
+    errors->Expect("ShareConsumer::Reject", Reason::kUnknownTopic, queue.Reject(job[0], "bad"));
+    errors->Expect("ShareConsumer::Poll", Reason::kUnknownTopic,
+                   queue.Poll(absl::ZeroDuration(), &job));
   }
 }
 

@@ -1,6 +1,6 @@
 #include "format/arena_chunk.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kSlot = 5;
 
-// A file of the arena with FixtureRecords in one chunk, published record by record.
+// Returns an arena file with FixtureRecords in one chunk, published record by record.
 std::string File(const ArenaChunkHeader& header = FixtureArenaChunk()) {
   std::string file(kArenaFileBytes, '\0');
   file.replace(kArenaTableBytes + kSlot * kArenaUnitBytes, FixtureRecords().size(),
@@ -31,7 +31,7 @@ Decoded Decode(std::string_view file, uint64_t generation = FixtureArenaChunk().
 
 bool IsNothing(const Decoded& decoded) { return decoded.frame.ok() && !decoded.frame->has_value(); }
 
-TEST_CASE("what a chunk has published comes back as a frame", "[format]") {
+TEST_CASE("the published records of an arena chunk decode as a journal frame", "[format]") {
   const std::string file = File();
   const auto [frame, header] = Decode(file);
   REQUIRE((frame.ok() && frame->has_value()));
@@ -47,16 +47,17 @@ TEST_CASE("what a chunk has published comes back as a frame", "[format]") {
   CHECK(header.has_value());
 }
 
-TEST_CASE("a slot that was never used or only begun is nothing", "[format]") {
+TEST_CASE("an arena slot with no published records decodes as empty", "[format]") {
   CHECK(IsNothing(Decode(std::string(kArenaFileBytes, '\0'))));
   std::string file = File();
   file.replace(kSlot * kArenaSlotBytes + kPublishedAt, 8, Le(uint64_t{0}));
   CHECK(IsNothing(Decode(file)));
-  file.replace(kSlot * kArenaSlotBytes, 20, 20, 'x');  // a header half-way through being written
+  file.replace(kSlot * kArenaSlotBytes, 20, 20, 'x');  // a partially written header
   CHECK(IsNothing(Decode(file)));
 }
 
-TEST_CASE("a chunk of an earlier generation is nothing and of a later one damage", "[format]") {
+TEST_CASE("an arena chunk is ignored if its generation is old, and is corrupt if it is too new",
+          "[format]") {
   const std::string file = File();
   const uint64_t generation = FixtureArenaChunk().generation;
   CHECK(IsNothing(Decode(file, generation + 1)));
@@ -65,7 +66,7 @@ TEST_CASE("a chunk of an earlier generation is nothing and of a later one damage
   CHECK((header.has_value() && header->generation == generation));
 }
 
-TEST_CASE("a chunk of another log is damage", "[format]") {
+TEST_CASE("an arena chunk of another log is reported as corrupt", "[format]") {
   std::optional<ArenaChunkHeader> header;
   Uuid other = FixtureLogId();
   other.bytes[0] ^= 1;
@@ -74,7 +75,7 @@ TEST_CASE("a chunk of another log is damage", "[format]") {
   CHECK_FALSE(header.has_value());
 }
 
-TEST_CASE("every flip in a slot or its records is damage", "[format][rule:R18]") {
+TEST_CASE("every bit flip in an arena slot or its records is detected", "[format][rule:R18]") {
   const std::string whole = File();
   const std::size_t slot = kSlot * kArenaSlotBytes;
   const std::size_t records = kArenaTableBytes + kSlot * kArenaUnitBytes;
@@ -92,7 +93,8 @@ TEST_CASE("every flip in a slot or its records is damage", "[format][rule:R18]")
   flip_all(records, records + FixtureRecords().size());
 }
 
-TEST_CASE("a newer chunk is told from damage", "[format]") {
+TEST_CASE("an arena chunk with a newer version fails with Unimplemented, not DataLoss",
+          "[format]") {
   std::string file = File();
   const std::size_t slot = kSlot * kArenaSlotBytes;
   file.replace(slot + 4, 2, Le(uint16_t{2}));
@@ -102,15 +104,16 @@ TEST_CASE("a newer chunk is told from damage", "[format]") {
   CHECK(absl::IsUnimplemented(Decode(file).frame.status()));
 }
 
-TEST_CASE("a chunk that would reach beyond its file is damage", "[format]") {
+TEST_CASE("an arena chunk with an invalid size is reported as corrupt", "[format]") {
   ArenaChunkHeader header = FixtureArenaChunk();
   header.chunk_bytes = static_cast<uint32_t>((kArenaSlots - kSlot + 1) * kArenaUnitBytes);
   CHECK(absl::IsDataLoss(Decode(File(header)).frame.status()));
-  header.chunk_bytes = 1;  // less than it has published
+  header.chunk_bytes = 1;  // smaller than the published bytes
   CHECK(absl::IsDataLoss(Decode(File(header)).frame.status()));
 }
 
-TEST_CASE("what was published of one chunk does not verify in another", "[format][rule:R18]") {
+TEST_CASE("an arena chunk is corrupt if its published-length field was copied from another chunk",
+          "[format][rule:R18]") {
   ArenaChunkHeader other = FixtureArenaChunk();
   ++other.base_offset;
   std::string file = File();

@@ -1,6 +1,6 @@
 #include "format/catalog_file.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -17,13 +17,13 @@ CatalogFile HandedOver() {
   return catalog;
 }
 
-// Both hashes made good again after the body was changed.
+// Recomputes both checksums after the body was changed, and decodes.
 absl::Status DecodeRehashed(std::string bytes) {
   const uint64_t body_hash = Hash64(std::string_view(bytes).substr(kCatalogHeaderBytes));
   return Decode(WithField(bytes, 40, body_hash, kHandedOverFormat, 0));
 }
 
-// Of the fixture's first topic, whose name has six letters and which has no configs.
+// Position of the fixture's first topic, which has a six-letter name and no configs.
 constexpr std::size_t kFirst = kCatalogHeaderBytes;
 constexpr std::size_t kSecond = kFirst + 46;
 
@@ -34,7 +34,7 @@ absl::Status WithBodyField(std::size_t offset, T value) {
   return DecodeRehashed(bytes);
 }
 
-TEST_CASE("a catalog comes back", "[format]") {
+TEST_CASE("a catalog round-trips", "[format]") {
   for (const CatalogFile& catalog : {FixtureCatalog(), HandedOver()}) {
     const auto decoded = DecodeCatalog(EncodeCatalog(catalog));
     REQUIRE(decoded.ok());
@@ -42,70 +42,71 @@ TEST_CASE("a catalog comes back", "[format]") {
   }
 }
 
-TEST_CASE("a catalog without topics comes back", "[format]") {
+TEST_CASE("an empty catalog round-trips", "[format]") {
   const auto decoded = DecodeCatalog(EncodeCatalog(CatalogFile{}));
   REQUIRE(decoded.ok());
   CHECK((*decoded == CatalogFile{}));
 }
 
-TEST_CASE("every flip and cut of a catalog is damage", "[format]") {
+TEST_CASE("every bit flip and truncation of a catalog is detected", "[format]") {
   const std::string good = EncodeCatalog(HandedOver());
-  RequireFlipsAreDamage(good, 0, good.size(), Decode);
-  RequireTruncationsAreDamage(good, Decode);
-  CHECK(IsDamage(Decode(good + '\0')));
+  RequireFlipsAreDetected(good, 0, good.size(), Decode);
+  RequireTruncationsAreDetected(good, Decode);
+  CHECK(IsCorruption(Decode(good + '\0')));
 }
 
-TEST_CASE("a newer catalog is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("a catalog with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   const std::string good = EncodeCatalog(HandedOver());
   CHECK(IsNewerFormat(Decode(AsNewerVersion(good, kCatalogFormat, 0))));
 }
 
-TEST_CASE("catalog headers that cannot be are damage", "[format]") {
+TEST_CASE("invalid catalog header fields are reported as corruption", "[format]") {
   const std::string good = EncodeCatalog(HandedOver());
   const auto with = [&good](std::size_t offset, auto value) {
     return Decode(WithField(good, offset, value, kHandedOverFormat, 0));
   };
   CHECK(with(24, int32_t{7}).ok());
-  CHECK(IsDamage(with(24, int32_t{5})));  // a topic id that is not given out yet
-  CHECK(IsDamage(with(24, int32_t{-1})));
-  CHECK(IsDamage(with(28, uint32_t{1})));
-  CHECK(IsDamage(with(28, uint32_t{3})));
-  CHECK(IsDamage(with(28, UINT32_MAX)));
-  CHECK(IsDamage(with(32, uint32_t{0})));
-  CHECK(IsDamage(with(32, UINT32_MAX)));
+  CHECK(IsCorruption(with(24, int32_t{5})));  // a topic id that has not been assigned yet
+  CHECK(IsCorruption(with(24, int32_t{-1})));
+  CHECK(IsCorruption(with(28, uint32_t{1})));
+  CHECK(IsCorruption(with(28, uint32_t{3})));
+  CHECK(IsCorruption(with(28, UINT32_MAX)));
+  CHECK(IsCorruption(with(32, uint32_t{0})));
+  CHECK(IsCorruption(with(32, UINT32_MAX)));
   CHECK(with(36, uint32_t{1}).ok());
-  CHECK(IsDamage(with(36, uint32_t{0})));  // it would have version 1
-  CHECK(IsDamage(with(36, uint32_t{3})));
+  CHECK(IsCorruption(with(36, uint32_t{0})));  // without a hand-over, the version must be 1
+  CHECK(IsCorruption(with(36, uint32_t{3})));
 }
 
-TEST_CASE("topics that cannot be are damage", "[format]") {
+TEST_CASE("invalid topic entries in a catalog are reported as corruption", "[format]") {
   CHECK(WithBodyField(kFirst, int32_t{2}).ok());
-  CHECK(IsDamage(WithBodyField(kFirst, int32_t{5})));  // an id twice
-  CHECK(IsDamage(WithBodyField(kFirst, int32_t{-1})));
-  CHECK(IsDamage(WithBodyField(kFirst + 20, int32_t{0})));  // partitions
-  CHECK(IsDamage(WithBodyField(kFirst + 32, UINT32_MAX)));  // name's length
-  CHECK(IsDamage(WithBodyField(kFirst + 42, UINT32_MAX)));  // config count
-  CHECK(IsDamage(WithBodyField(kFirst + 42, uint32_t{1})));
+  CHECK(IsCorruption(WithBodyField(kFirst, int32_t{5})));  // duplicate id
+  CHECK(IsCorruption(WithBodyField(kFirst, int32_t{-1})));
+  CHECK(IsCorruption(WithBodyField(kFirst + 20, int32_t{0})));  // partitions
+  CHECK(IsCorruption(WithBodyField(kFirst + 32, UINT32_MAX)));  // name's length
+  CHECK(IsCorruption(WithBodyField(kFirst + 42, UINT32_MAX)));  // config count
+  CHECK(IsCorruption(WithBodyField(kFirst + 42, uint32_t{1})));
 }
 
-TEST_CASE("a name that is there twice is damage", "[format]") {
+TEST_CASE("a duplicate topic name in a catalog is reported as corruption", "[format]") {
   std::string bytes = EncodeCatalog(HandedOver());
   REQUIRE(bytes.substr(kSecond + 36, 6) == "prices");
   bytes.replace(kSecond + 36, 6, "orders");
-  CHECK(IsDamage(DecodeRehashed(bytes)));
+  CHECK(IsCorruption(DecodeRehashed(bytes)));
 }
 
-TEST_CASE("a topic without a name is damage", "[format]") {
+TEST_CASE("an empty topic name in a catalog is reported as corruption", "[format]") {
   CatalogFile catalog = HandedOver();
   catalog.topics.resize(1);
   std::string bytes = EncodeCatalog(catalog);
   bytes.erase(kFirst + 36, 6);
   StoreLe(bytes.data() + kFirst + 32, uint32_t{0});
   StoreLe(bytes.data() + 32, static_cast<uint32_t>(bytes.size() - kCatalogHeaderBytes));
-  CHECK(IsDamage(DecodeRehashed(bytes)));
+  CHECK(IsCorruption(DecodeRehashed(bytes)));
 }
 
-TEST_CASE("the changes of a catalog are made when it is read", "[format]") {
+TEST_CASE("decoding a catalog applies its appended changes", "[format]") {
   const ChangedCatalog changed;
   CatalogRoom room;
   CHECK((DecodeCatalogAndRoom(changed.bytes, &room).value() == changed.catalog));
@@ -115,13 +116,13 @@ TEST_CASE("the changes of a catalog are made when it is read", "[format]") {
   CHECK(room.last_hash == changed.room.last_hash);
 }
 
-TEST_CASE("every flip of a catalog with changes is damage, or changes nothing", "[format]") {
+TEST_CASE("every bit flip in a catalog with appended changes is detected or harmless", "[format]") {
   const ChangedCatalog changed;
   const auto end = static_cast<std::size_t>(changed.room.next);
   constexpr std::size_t kProofEnd = kCatalogHeaderBytes + kCatalogProofBytes;
-  RequireFlipsAreDamage(changed.bytes, 0, kCatalogHeaderBytes, Decode);
-  RequireFlipsAreDamage(changed.bytes, kProofEnd, end, Decode);
-  RequireTruncationsAreDamage(changed.bytes, Decode);
+  RequireFlipsAreDetected(changed.bytes, 0, kCatalogHeaderBytes, Decode);
+  RequireFlipsAreDetected(changed.bytes, kProofEnd, end, Decode);
+  RequireTruncationsAreDetected(changed.bytes, Decode);
   for (std::size_t at = kCatalogHeaderBytes; at < changed.bytes.size(); ++at) {
     if (at == kProofEnd) at = end;
     std::string bytes = changed.bytes;
@@ -133,7 +134,7 @@ TEST_CASE("every flip of a catalog with changes is damage, or changes nothing", 
   }
 }
 
-TEST_CASE("changes that cannot be are damage", "[format]") {
+TEST_CASE("invalid catalog changes are reported as corruption", "[format]") {
   const CatalogTopic known = ChangedCatalog().catalog.topics[0];
   const CatalogTopic removed = FixtureCatalog().topics[0];
   const auto with = [](const CatalogChange& change) {
@@ -145,14 +146,14 @@ TEST_CASE("changes that cannot be are damage", "[format]") {
     return with({.topics = {{.id = id, .partitions = partitions, .name = std::move(name)}}});
   };
   CHECK(with_topic(100, removed.name).ok());
-  CHECK(IsDamage(with_topic(100, known.name)));
-  CHECK(IsDamage(with_topic(100, "")));
-  CHECK(IsDamage(with_topic(100, "new", 0)));
-  CHECK(IsDamage(with_topic(INT32_MAX, "new")));
-  CHECK(IsDamage(with_topic(removed.id, "new")));
-  CHECK(IsDamage(with_topic(known.id - 1, "new")));  // it was given out before
-  CHECK(IsDamage(with({.removed_id = removed.id})));
-  CHECK(IsDamage(with({.removed_id = 100})));
+  CHECK(IsCorruption(with_topic(100, known.name)));
+  CHECK(IsCorruption(with_topic(100, "")));
+  CHECK(IsCorruption(with_topic(100, "new", 0)));
+  CHECK(IsCorruption(with_topic(INT32_MAX, "new")));
+  CHECK(IsCorruption(with_topic(removed.id, "new")));
+  CHECK(IsCorruption(with_topic(known.id - 1, "new")));  // a reused id
+  CHECK(IsCorruption(with({.removed_id = removed.id})));
+  CHECK(IsCorruption(with({.removed_id = 100})));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 
 std::string LastPart(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-TEST_CASE("paths are those of docs/format.md", "[format]") {
+TEST_CASE("file paths match docs/format.md", "[format]") {
   CHECK(LockPath("shop") == "shop/lock");
   CHECK(CatalogPath("shop") == "shop/catalog");
   CHECK(CheckpointPath("shop") == "shop/checkpoint");
@@ -28,7 +28,7 @@ TEST_CASE("paths are those of docs/format.md", "[format]") {
         "shop/segments/1-0/00000000000000000007-00000000000000081234-12.log");
 }
 
-TEST_CASE("names are parsed back", "[format]") {
+TEST_CASE("generated file names can be parsed back", "[format]") {
   for (const uint64_t number : {uint64_t{0}, uint64_t{7}, uint64_t{99'999'999},
                                 uint64_t{100'000'000}, std::numeric_limits<uint64_t>::max()}) {
     CHECK(ParseJournalName(LastPart(JournalPath("d", number))) == number);
@@ -44,7 +44,7 @@ TEST_CASE("names are parsed back", "[format]") {
   }
 }
 
-TEST_CASE("other names are none of ours", "[format]") {
+TEST_CASE("the file name parsers reject non-canonical names", "[format]") {
   for (const char* name :
        {"", ".journal", "1.journal", "0000001.journal", "000000001.journal", "-0000001.journal",
         "+0000001.journal", "0000000x.journal", "00000001.journal.tmp", "00000001",
@@ -83,7 +83,7 @@ TEST_CASE("other names are none of ours", "[format]") {
   }
 }
 
-TEST_CASE("a segment that compaction has replaced counts for nothing", "[format][rule:R21]") {
+TEST_CASE("FindSegments ignores segments that compaction has replaced", "[format][rule:R21]") {
   const auto find = [](std::vector<SegmentName> segments) {
     std::vector<std::string> names = {"lost+found", "00000000000000000000.index"};
     for (const SegmentName& segment : segments)
@@ -99,7 +99,7 @@ TEST_CASE("a segment that compaction has replaced counts for nothing", "[format]
   CHECK((find({10, 20, first, 0}).replaced == Names{0, 10}));
   CHECK((find({30, {20, 40, 1}, second, first, 0, 40}).names == Names{second, 40}));
   CHECK(find({30, {20, 40, 1}, second, first, 0, 40}).replaced.size() == 4);
-  // Not all of the second one's offsets are in the first, so it stays.
+  // The first segment does not cover all offsets of the second, so both are listed.
   CHECK((find({{0, 20, 2}, {10, 30, 1}}).names == Names{{0, 20, 2}, {10, 30, 1}}));
 }
 

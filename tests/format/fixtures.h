@@ -1,4 +1,4 @@
-// Fixed inputs of every format: what the golden files hold and the other tests damage.
+// Fixed inputs for every format. The golden files contain them, and other tests corrupt them.
 #pragma once
 
 #include <algorithm>
@@ -105,8 +105,8 @@ inline IndexFile FixtureTimeIndex() {
   return {1000, 70'000, {{1'700'000'000'005, 1000}, {1'700'000'000'900, 1400}}};
 }
 
-// Nine pages of entries for 400 keys, the first two of which have 61 records each. Every other one
-// knows where its record is.
+// Nine pages of entries for 400 keys, the first two of which have 61 records each. Every second
+// entry has a record position.
 inline std::vector<KeyEntry> FixtureKeyEntries() {
   std::vector<KeyEntry> entries;
   for (uint32_t i = 0; i < 520; ++i) {
@@ -137,7 +137,7 @@ inline std::string EncodeKeyIndex(KeyIndexHeader header, const std::vector<KeyEn
       .append(rest);
 }
 
-// As version 1 or 2 had it.
+// Encodes a key index in format version 1 or 2.
 inline std::string EncodeOldKeyIndex(uint16_t version, KeyIndexHeader header,
                                      const std::vector<KeyEntry>& entries, uint64_t seed) {
   KeyIndexEncoder encoder(entries.size(), seed, version);
@@ -189,7 +189,7 @@ inline std::vector<JournalFrame> FixtureFrames(const std::string& records) {
   whole.record_count = 2;
   whole.leader_epoch = 7;
   whole.records = records;
-  JournalFrame tail = whole;  // the second record only, of a producer
+  JournalFrame tail = whole;  // only the second record, with a producer id
   tail.topic_id = 2;
   tail.partition = 0;
   tail.first_offset = 1001;
@@ -232,7 +232,7 @@ inline std::vector<ShareRange> FixtureShareRanges() {
   return {{30, 35, 0, 0}, {36, 37, 3, 1'700'000'000'123}, {50, kMaxOffset, 0, 0}};
 }
 
-// As a log without share groups writes it.
+// The checkpoint of a log without share groups (version 4).
 inline Checkpoint FixtureCheckpoint4() {
   Checkpoint checkpoint;
   checkpoint.log_id = FixtureLogId();
@@ -250,7 +250,7 @@ inline Checkpoint FixtureCheckpoint4() {
                         {{"shipping", "orders", 0}, {5, -1, 1'700'000'000'007, ""}}};
   return checkpoint;
 }
-// As a log without transactions writes it.
+// The checkpoint of a log without transactions (version 5).
 inline Checkpoint FixtureCheckpoint5() {
   Checkpoint checkpoint = FixtureCheckpoint4();
   checkpoint.shares_upto = {91, 92};
@@ -277,7 +277,7 @@ inline CatalogFile FixtureCatalog() {
   return catalog;
 }
 
-// FixtureCatalog with room, in which a topic is added, another one altered, and a third removed.
+// FixtureCatalog with appended changes that add one topic, alter another and remove a third.
 struct ChangedCatalog {
   ChangedCatalog() {
     bytes = EncodeCatalogWithRoom(catalog, 400, &room);
@@ -290,7 +290,7 @@ struct ChangedCatalog {
     Add({.removed_id = catalog.topics[0].id});
     catalog.topics = {catalog.topics[1], added};
   }
-  // To the file only.
+  // Appends the change to `bytes`, but does not apply it to `catalog`.
   void Add(const CatalogChange& change) {
     const auto at = static_cast<std::size_t>(room.next);
     const std::string encoded = EncodeCatalogChange(change, &room);
@@ -300,11 +300,11 @@ struct ChangedCatalog {
 
   CatalogFile catalog = FixtureCatalog();
   CatalogRoom room;
-  std::size_t begin = 0;  // of the changes
+  std::size_t begin = 0;  // position of the first change
   std::string bytes;
 };
 
-// The seed of a group's hashes, from docs/format.md and not from the code.
+// The seed of a group's checksums, implemented from docs/format.md independently of the code.
 inline uint64_t JournalSeed(const Uuid& log_id, uint64_t generation) {
   return Hash64(std::string(log_id.view()) + Le(generation));
 }

@@ -1,12 +1,12 @@
-// Holds the drawings at the top of src/format/*.h, of which docs/reference/layouts.md is made, and
-// docs/format.md against the code: every field is looked up in encoded bytes. The expected bytes
-// come from the fixtures' values, whose fields all differ from one another.
+// Checks docs/format.md and the layout diagrams at the top of src/format/*.h, from which
+// docs/reference/layouts.md is generated, against the code. Every field is looked up in encoded
+// bytes. The expected bytes come from the fixtures, whose fields all have distinct values.
 #include <fstream>
 #include <iterator>
 #include <regex>
 #include <sstream>
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 #include "support/paths.h"
@@ -29,7 +29,7 @@ std::string Trim(const std::string& text) {
   return text.substr(first, text.find_last_not_of(" \n") - first + 1);
 }
 
-// The lines that follow `heading`, from the first that starts with `start` to the last in a row.
+// Returns the first run of consecutive lines after `heading` that begin with `start`.
 std::vector<std::string> LinesAfter(const std::string& heading, const std::string& start) {
   const std::size_t at = Doc().find("\n" + heading + "\n");
   REQUIRE(at != std::string::npos);
@@ -60,23 +60,23 @@ std::vector<Row> Table(const std::string& heading, const std::string& first_colu
     rows.push_back(row);
   }
   REQUIRE(rows.size() > 2);
-  rows.erase(rows.begin(), rows.begin() + 2);  // names and rule
+  rows.erase(rows.begin(), rows.begin() + 2);  // header row and separator
   return rows;
 }
 
-// A line of a drawing: "     24  i32  partition  of the topic".
-struct DrawnField {
+// A line of a layout diagram: "     24  i32  partition  of the topic".
+struct DiagramField {
   std::size_t offset;
   std::size_t size;
   std::string name;
   std::string meaning;
 };
 
-// Drawing `number` of those in a header that begin with an offset 0, from 1.
-std::vector<DrawnField> Drawing(const std::string& header, int number) {
+// Returns diagram `number` (from 1) of a header file. Each diagram begins with offset 0.
+std::vector<DiagramField> Diagram(const std::string& header, int number) {
   static const std::regex line_pattern(R"(// +(\d+)  ([iu]\d+|uuid) +(\w+) *(.*))");
   std::ifstream file(test::SourcePath("src/format/" + header));
-  std::vector<DrawnField> fields;
+  std::vector<DiagramField> fields;
   for (std::string line; std::getline(file, line) && line.starts_with("//");) {
     std::smatch match;
     if (!std::regex_match(line, match, line_pattern)) continue;
@@ -94,11 +94,11 @@ struct Field {
   std::string bytes;
 };
 
-// The drawing names exactly these fields, and each lies in `encoded` where the drawing says.
-void CheckDrawing(const std::string& header, int number, std::string_view encoded,
+// Checks that the diagram lists exactly these fields, each at its position in `encoded`.
+void CheckDiagram(const std::string& header, int number, std::string_view encoded,
                   const std::vector<Field>& fields) {
-  INFO(header << ", drawing " << number);
-  const std::vector<DrawnField> drawn = Drawing(header, number);
+  INFO(header << ", diagram " << number);
+  const std::vector<DiagramField> drawn = Diagram(header, number);
   REQUIRE(drawn.size() == fields.size());
   std::size_t next = 0;
   for (std::size_t i = 0; i < drawn.size(); ++i) {
@@ -112,12 +112,12 @@ void CheckDrawing(const std::string& header, int number, std::string_view encode
   CHECK(next == encoded.size());
 }
 
-// The same for the first drawing, of a header: preamble and hash are checked here, `fields` are
-// those between them.
-void CheckHeaderDrawing(const std::string& header, std::string_view encoded,
+// Like CheckDiagram, for the first diagram, which shows a header. Checks the preamble and the
+// checksum itself; `fields` are the fields between them.
+void CheckHeaderDiagram(const std::string& header, std::string_view encoded,
                         const HeaderFormat& format, uint64_t seed, std::vector<Field> fields) {
   INFO(header);
-  const std::vector<DrawnField> drawn = Drawing(header, 1);
+  const std::vector<DiagramField> drawn = Diagram(header, 1);
   REQUIRE(drawn.size() > 3);
   const std::string magic = Le(format.magic);
   CHECK(drawn[0].meaning.find('"' + magic + '"') != std::string::npos);
@@ -129,16 +129,16 @@ void CheckHeaderDrawing(const std::string& header, std::string_view encoded,
       {"magic", magic}, {"version", Le(format.version)}, {"header_bytes", Le(format.header_bytes)}};
   fields.insert(fields.begin(), std::begin(preamble), std::end(preamble));
   fields.push_back({"header_hash", Le(Hash64(bytes.substr(0, bytes.size() - 8), seed))});
-  CheckDrawing(header, 1, bytes, fields);
+  CheckDiagram(header, 1, bytes, fields);
 }
 
-// Seeds, computed as the page says and not by the code under test.
+// Seeds, computed as documented and independently of the code under test.
 uint64_t PartitionSeed() {
   return Hash64(std::string(FixtureIdentity().topic.view()) + Le(FixtureIdentity().partition));
 }
 uint64_t GroupSeed() { return JournalSeed(FixtureLogId(), kFixtureGeneration); }
 
-// A whole batch whose header fields all have values of their own.
+// Returns a whole batch whose header fields all have distinct values.
 std::string DistinctiveBatch(BatchHeader* header) {
   *header = FixtureLz4BatchHeader();
   header->delete_horizon_ms = 1'800'000'000'000;
@@ -148,7 +148,7 @@ std::string DistinctiveBatch(BatchHeader* header) {
   return SealedBytes(header, FixtureLz4Records(), CompressionType::kLz4, PartitionSeed());
 }
 
-TEST_CASE("the page's table of formats is the code's", "[format]") {
+TEST_CASE("the table of formats in docs/format.md matches the code", "[format]") {
   struct Expected {
     HeaderFormat format;
     std::string seed;
@@ -174,19 +174,19 @@ TEST_CASE("the page's table of formats is the code's", "[format]") {
   }
 }
 
-TEST_CASE("the limits on the pages are the code's", "[format]") {
+TEST_CASE("the documented format limits match the code", "[format]") {
   const std::string pages = Doc() + ReadPage("docs/reference/layouts.md");
   const auto says = [&](const std::string& text) { return pages.find(text) != std::string::npos; };
   CHECK(says("at most " + std::to_string(kMaxHeaderBytes)));
-  CHECK(says("No batch is larger than " + std::to_string(kMaxBatchBytes >> 20) + " MiB"));
+  CHECK(says("A batch is at most " + std::to_string(kMaxBatchBytes >> 20) + " MiB"));
   CHECK(says("is at most " + std::to_string(kMaxGroupBytes >> 20) + " MiB"));
   CHECK(says("at most 2^63 - 2^31 - 1"));
   CHECK(kMaxOffset == INT64_MAX - (int64_t{1} << 31));
 }
 
-TEST_CASE("the segment header lies as drawn", "[format]") {
+TEST_CASE("the segment header matches its documented layout", "[format]") {
   const SegmentHeader header = FixtureSegmentHeader();
-  CheckHeaderDrawing("segment_header.h", EncodeSegmentHeader(header), kSegmentFormat, 0,
+  CheckHeaderDiagram("segment_header.h", EncodeSegmentHeader(header), kSegmentFormat, 0,
                      {{"topic_uuid", std::string(header.identity.topic.view())},
                       {"partition", Le(header.identity.partition)},
                       {"reserved", Le(0u)},
@@ -194,10 +194,10 @@ TEST_CASE("the segment header lies as drawn", "[format]") {
                       {"created_ms", Le(header.created_ms)}});
 }
 
-TEST_CASE("the batch header lies as drawn", "[format]") {
+TEST_CASE("the batch header matches its documented layout", "[format]") {
   BatchHeader header;
   const std::string batch = DistinctiveBatch(&header);
-  CheckHeaderDrawing("record_batch.h", batch, kRecordBatchFormat, PartitionSeed(),
+  CheckHeaderDiagram("record_batch.h", batch, kRecordBatchFormat, PartitionSeed(),
                      {{"base_offset", Le(header.base_offset)},
                       {"base_timestamp_ms", Le(header.base_timestamp_ms)},
                       {"max_timestamp_ms", Le(header.max_timestamp_ms)},
@@ -215,20 +215,20 @@ TEST_CASE("the batch header lies as drawn", "[format]") {
                       {"body_hash", Le(Hash64(batch.substr(kBatchHeaderBytes), PartitionSeed()))}});
 }
 
-TEST_CASE("the index files lie as drawn", "[format]") {
+TEST_CASE("the index files match their documented layout", "[format]") {
   for (const HeaderFormat& format : {kOffsetIndexFormat, kTimeIndexFormat}) {
     const bool by_time = format.magic == kTimeIndexFormat.magic;
     const IndexFile index = by_time ? FixtureTimeIndex() : FixtureOffsetIndex();
     const std::string bytes = EncodeIndexFile(index, format, PartitionSeed());
     const std::string body = bytes.substr(kIndexHeaderBytes);
-    CheckHeaderDrawing("index_file.h", bytes, format, PartitionSeed(),
+    CheckHeaderDiagram("index_file.h", bytes, format, PartitionSeed(),
                        {{"base_offset", Le(index.base_offset)},
                         {"segment_bytes", Le(index.segment_bytes)},
                         {"entry_count", Le(static_cast<uint32_t>(index.entries.size()))},
                         {"reserved", Le(0u)},
                         {"body_hash", Le(Hash64(body, PartitionSeed()))}});
     REQUIRE(body.size() == index.entries.size() * kIndexEntryBytes);
-    CheckDrawing("index_file.h", 2,
+    CheckDiagram("index_file.h", 2,
                  std::string_view(body).substr(kIndexEntryBytes, kIndexEntryBytes),
                  {{"key", Le(index.entries[1].key)}, {"value", Le(index.entries[1].value)}});
   }
@@ -238,7 +238,7 @@ TEST_CASE("the key summary matches its documented layout", "[format]") {
   const std::string bytes = FixtureKeySummary(PartitionSeed());
   const std::string table = Le(uint64_t{11}) + Le(uint64_t{22});
   const uint64_t table_hash = Hash64(table, PartitionSeed());
-  CheckHeaderDrawing("key_summary_file.h", bytes, kKeySummaryFormat, PartitionSeed(),
+  CheckHeaderDiagram("key_summary_file.h", bytes, kKeySummaryFormat, PartitionSeed(),
                      {{"segment_count", Le(uint32_t{2})},
                       {"home_pages", Le(uint32_t{2})},
                       {"page_count", Le(uint64_t{4})},
@@ -254,7 +254,7 @@ TEST_CASE("the key summary matches its documented layout", "[format]") {
   }
 }
 
-TEST_CASE("the key index lies as drawn", "[format]") {
+TEST_CASE("the key index matches its documented layout", "[format]") {
   const KeyIndexHeader header = FixtureKeyIndexHeader();
   const std::vector<KeyEntry> entries = FixtureKeyEntries();
   const std::string bytes = EncodeKeyIndex(header, entries, PartitionSeed());
@@ -263,7 +263,7 @@ TEST_CASE("the key index lies as drawn", "[format]") {
   const std::string directory = body.substr(directory_at, 9 * 16);
   const std::string filter = body.substr(directory_at + directory.size());
   CHECK(filter.size() == 8 * 64);
-  CheckHeaderDrawing("key_index_file.h", bytes, kKeyIndexFormat, PartitionSeed(),
+  CheckHeaderDiagram("key_index_file.h", bytes, kKeyIndexFormat, PartitionSeed(),
                      {{"base_offset", Le(header.base_offset)},
                       {"segment_bytes", Le(header.segment_bytes)},
                       {"mark_position", Le(header.mark_position)},
@@ -273,7 +273,7 @@ TEST_CASE("the key index lies as drawn", "[format]") {
                       {"filter_blocks", Le(uint32_t{8})},
                       {"directory_hash", Le(Hash64(directory, PartitionSeed()))},
                       {"filter_hash", Le(Hash64(filter, PartitionSeed()))}});
-  CheckDrawing("key_index_file.h", 2, std::string_view(body).substr(40, 40),
+  CheckDiagram("key_index_file.h", 2, std::string_view(body).substr(40, 40),
                {{"hash", Le(entries[1].hash)},
                 {"check", Le(entries[1].check)},
                 {"offset_delta", Le(entries[1].offset_delta)},
@@ -282,7 +282,7 @@ TEST_CASE("the key index lies as drawn", "[format]") {
                 {"base_timestamp_ms", Le(entries[1].place.base_timestamp_ms)},
                 {"leader_epoch", Le(entries[1].place.leader_epoch)},
                 {"record_hash", Le(entries[1].place.record_hash)}});
-  CheckDrawing("key_index_file.h", 3, std::string_view(directory).substr(16, 16),
+  CheckDiagram("key_index_file.h", 3, std::string_view(directory).substr(16, 16),
                {{"first_hash", Le(entries[64].hash)},
                 {"page_hash", Le(Hash64(body.substr(2560, 2560), PartitionSeed()))}});
   for (const KeyEntry& entry : entries) {  // as the header describes the filter
@@ -296,10 +296,10 @@ TEST_CASE("the key index lies as drawn", "[format]") {
   }
 }
 
-TEST_CASE("the slot of an arena chunk lies as drawn", "[format]") {
+TEST_CASE("the slot of an arena chunk matches its documented layout", "[format]") {
   const ArenaChunkHeader chunk = FixtureArenaChunk();
   const std::string slot = FixtureArenaSlot(chunk);
-  CheckHeaderDrawing("arena_chunk.h", slot, kArenaChunkFormat, GroupSeed(),
+  CheckHeaderDiagram("arena_chunk.h", slot, kArenaChunkFormat, GroupSeed(),
                      {{"generation", Le(chunk.generation)},
                       {"topic_id", Le(chunk.topic_id)},
                       {"partition", Le(chunk.partition)},
@@ -314,10 +314,10 @@ TEST_CASE("the slot of an arena chunk lies as drawn", "[format]") {
   CHECK(slot.substr(56) == Le(chain << 24 | FixtureRecords().size()));
 }
 
-TEST_CASE("the journal group lies as drawn", "[format]") {
+TEST_CASE("the journal group matches its documented layout", "[format]") {
   const std::string group = FixtureGroup();
   const std::string body = group.substr(kGroupHeaderBytes);
-  CheckHeaderDrawing("journal_group.h", group, kJournalGroupFormat, GroupSeed(),
+  CheckHeaderDiagram("journal_group.h", group, kJournalGroupFormat, GroupSeed(),
                      {{"generation", Le(kFixtureGeneration)},
                       {"sequence", Le(uint64_t{345})},
                       {"synced_upto", Le(uint64_t{343})},
@@ -327,8 +327,8 @@ TEST_CASE("the journal group lies as drawn", "[format]") {
 
   const std::string records = FixtureRecords();
   const JournalFrame frame = FixtureFrames(records)[1];
-  const std::size_t at = kFrameHeaderBytes + records.size();  // behind the first frame
-  CheckDrawing("journal_group.h", 2, std::string_view(body).substr(at, kFrameHeaderBytes),
+  const std::size_t at = kFrameHeaderBytes + records.size();  // after the first frame
+  CheckDiagram("journal_group.h", 2, std::string_view(body).substr(at, kFrameHeaderBytes),
                {{"topic_id", Le(frame.topic_id)},
                 {"partition", Le(frame.partition)},
                 {"batch_base_offset", Le(frame.batch_base_offset)},
@@ -345,24 +345,24 @@ TEST_CASE("the journal group lies as drawn", "[format]") {
   CHECK(body.substr(at + kFrameHeaderBytes) == frame.records);
 }
 
-TEST_CASE("the journal list lies as drawn", "[format]") {
+TEST_CASE("the journal list matches its documented layout", "[format]") {
   const JournalList list = FixtureJournalList();
   const std::string bytes = EncodeJournalList(list);
   const std::string body = bytes.substr(kJournalListHeaderBytes);
-  CheckHeaderDrawing("journal_list.h", bytes, kJournalListFormat, 0,
+  CheckHeaderDiagram("journal_list.h", bytes, kJournalListFormat, 0,
                      {{"log_uuid", std::string(list.log_id.view())},
                       {"file_count", Le(2u)},
                       {"reserved", Le(0u)},
                       {"body_hash", Le(Hash64(body))}});
-  CheckDrawing("journal_list.h", 2, std::string_view(body).substr(kJournalListEntryBytes),
+  CheckDiagram("journal_list.h", 2, std::string_view(body).substr(kJournalListEntryBytes),
                {{"number", Le(list.files[1].number)}, {"bytes", Le(list.files[1].bytes)}});
 }
 
-TEST_CASE("the checkpoint lies as drawn", "[format]") {
+TEST_CASE("the checkpoint matches its documented layout", "[format]") {
   const Checkpoint checkpoint = FixtureCheckpoint();
   const std::string bytes = EncodeCheckpoint(checkpoint);
   const std::string body = bytes.substr(kCheckpointHeaderBytes);
-  CheckHeaderDrawing("checkpoint.h", bytes, kCheckpointFormat, 0,
+  CheckHeaderDiagram("checkpoint.h", bytes, kCheckpointFormat, 0,
                      {{"log_uuid", std::string(checkpoint.log_id.view())},
                       {"generation", Le(checkpoint.generation)},
                       {"sequence", Le(checkpoint.sequence)},
@@ -378,7 +378,7 @@ TEST_CASE("the checkpoint lies as drawn", "[format]") {
                       {"body_hash", Le(Hash64(body))}});
   const PartitionCheckpoint& entry = checkpoint.partitions[1];
   REQUIRE(body.size() > 2 * kCheckpointEntryBytes);
-  CheckDrawing("checkpoint.h", 2,
+  CheckDiagram("checkpoint.h", 2,
                std::string_view(body).substr(kCheckpointEntryBytes, kCheckpointEntryBytes),
                {{"topic_id", Le(entry.topic_id)},
                 {"partition", Le(entry.partition)},
@@ -409,12 +409,12 @@ TEST_CASE("the checkpoint lies as drawn", "[format]") {
   CHECK((body.substr(2 * kCheckpointEntryBytes) == offsets + shares + transactions));
 }
 
-TEST_CASE("the catalog lies as drawn", "[format]") {
+TEST_CASE("the catalog matches its documented layout", "[format]") {
   const CatalogFile catalog = FixtureCatalog();
   const ChangedCatalog changed;
   const std::string& bytes = changed.bytes;
   const std::string body = bytes.substr(72, changed.begin - 72);
-  CheckHeaderDrawing("catalog_file.h", bytes, kCatalogFormat, 0,
+  CheckHeaderDiagram("catalog_file.h", bytes, kCatalogFormat, 0,
                      {{"log_uuid", std::string(catalog.log_id.view())},
                       {"next_topic_id", Le(catalog.next_topic_id)},
                       {"topic_count", Le(2u)},
@@ -422,7 +422,7 @@ TEST_CASE("the catalog lies as drawn", "[format]") {
                       {"room_bytes", Le(uint32_t{400})},
                       {"body_hash", Le(Hash64(body))}});
   const auto header_hash = LoadLe<uint64_t>(bytes.data() + 48);
-  CheckDrawing("catalog_file.h", 2, std::string_view(bytes).substr(56, 16),
+  CheckDiagram("catalog_file.h", 2, std::string_view(bytes).substr(56, 16),
                {{"proven_bytes", Le(changed.room.next)},
                 {"proof_hash", Le(Hash64(Le(changed.room.next), header_hash))}});
   const std::string removal = Le(4u) + Le(catalog.topics[0].id);
@@ -444,7 +444,7 @@ TEST_CASE("the catalog lies as drawn", "[format]") {
 }
 
 // Lines of the example look like "0000  45 4c 52 42 | magic".
-TEST_CASE("the page's example is what the code writes", "[format]") {
+TEST_CASE("the example in docs/format.md matches the encoder's output", "[format]") {
   std::string bytes;
   for (const std::string& line : LinesAfter("### Example", "0")) {
     std::istringstream text(line);

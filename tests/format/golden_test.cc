@@ -1,7 +1,7 @@
-// Committed bytes of every format: they decode for ever, and those of the current version also come
-// out of the encoders. EVENTLOG_UPDATE_GOLDEN=1 writes them anew, for a version not yet released.
+// Golden files of every format. They must always remain decodable, and the encoders must reproduce
+// those of the current version. EVENTLOG_UPDATE_GOLDEN=1 rewrites them, for an unreleased version.
 //
-// All tests here hold [promise:released-formats].
+// All tests here cover [promise:released-formats].
 #include <lz4.h>
 
 #include <cstdlib>
@@ -27,7 +27,7 @@ std::string OldGolden(const std::string& name, int version) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// The committed bytes, after `encoded` was written there when that is asked for.
+// Returns the golden file's bytes. With EVENTLOG_UPDATE_GOLDEN, first writes `encoded` to it.
 std::string Golden(const std::string& name, const std::string& encoded, int version = 1) {
   const char* update = std::getenv("EVENTLOG_UPDATE_GOLDEN");
   if (update != nullptr && std::string_view(update) == "1") {
@@ -36,7 +36,7 @@ std::string Golden(const std::string& name, const std::string& encoded, int vers
   return OldGolden(name, version);
 }
 
-// The records of a committed batch, its header compared with `expected` as far as that goes.
+// Returns the records of a golden batch, and compares its header with `expected` where possible.
 std::string RecordsOf(const std::string& batch, const BatchHeader& expected) {
   const auto header = DecodeBatchHeader(batch, Seed());
   REQUIRE(header.ok());
@@ -62,7 +62,7 @@ TEST_CASE("the golden plain batch stays readable", "[format]") {
 
 TEST_CASE("the golden LZ4 batch stays readable", "[format]") {
   const std::string golden = Golden("record_batch_lz4", FixtureLz4Batch());
-  // Other releases of LZ4 may choose other blocks for the same contents.
+  // Other LZ4 releases may compress the same contents differently.
   if (LZ4_versionNumber() == 10904) CHECK((golden == FixtureLz4Batch()));
   CHECK((RecordsOf(golden, FixtureLz4BatchHeader()) == FixtureLz4Records()));
   const auto header = DecodeBatchHeader(golden, Seed());
@@ -79,8 +79,8 @@ TEST_CASE("the golden segment header stays readable", "[format]") {
   CHECK((*decoded == FixtureSegmentHeader()));
 }
 
-// What compaction leaves: a batch with offsets that have no record, and the last one of a writer,
-// without records.
+// A segment as compaction leaves it: a batch with gaps in its offsets, and a producer's last batch,
+// which has no records.
 std::string CompactedSegment() {
   BatchHeader batch;
   batch.base_offset = 1000;
@@ -192,7 +192,7 @@ TEST_CASE("the golden journal group stays readable", "[format]") {
   CHECK((group->frames[1].writer == WriterIdentity{9001, 2}));
 }
 
-TEST_CASE("the golden group that marks a place stays readable", "[format]") {
+TEST_CASE("the golden journal group without frames stays readable", "[format]") {
   GroupBuilder builder;
   const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
   const std::string golden = Golden("journal_mark", encoded);
@@ -258,7 +258,7 @@ TEST_CASE("a log without share groups writes version 4 of the checkpoint", "[for
   CHECK((*decoded == FixtureCheckpoint4()));
 }
 
-// What version 3 knew of the fixture.
+// The fixture, reduced to the fields of version 3.
 Checkpoint FixtureCheckpoint3() {
   Checkpoint checkpoint = FixtureCheckpoint4();
   for (CommittedOffset& offset : checkpoint.offsets) offset.idle_since_ms = 0;
@@ -292,7 +292,7 @@ TEST_CASE("the golden checkpoint of version 1 stays readable", "[format]") {
 
 TEST_CASE("the golden catalog stays readable", "[format]") {
   CatalogFile catalog = FixtureCatalog();
-  for (const int version : {1, 2}) {  // of a log in use, and of one that was handed over
+  for (const int version : {1, 2}) {  // an active log, and a handed-over one
     catalog.hand_over = version == 1 ? HandOver::kNone : HandOver::kDone;
     const std::string encoded = EncodeCatalog(catalog);
     const std::string golden = Golden("catalog", encoded, version);

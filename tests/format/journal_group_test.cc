@@ -1,13 +1,13 @@
 #include "format/journal_group.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kFrame = kGroupHeaderBytes;  // where the fixture's first frame lies
+constexpr std::size_t kFrame = kGroupHeaderBytes;  // position of the fixture's first frame
 
 uint64_t Seed() { return JournalSeed(FixtureLogId(), kFixtureGeneration); }
 
@@ -15,7 +15,7 @@ absl::Status Decode(std::string_view bytes) {
   return DecodeGroup(bytes, kFixtureGeneration, FixtureLogId()).status();
 }
 
-// Overwrites a field of the body and makes both hashes good again.
+// Overwrites a field of the body and recomputes both checksums.
 template <typename T>
 std::string WithBodyField(std::string bytes, std::size_t offset, T value) {
   StoreLe(bytes.data() + offset, value);
@@ -23,7 +23,7 @@ std::string WithBodyField(std::string bytes, std::size_t offset, T value) {
   return WithField(bytes, 40, body_hash, kJournalGroupFormat, Seed());
 }
 
-TEST_CASE("a group comes back", "[format]") {
+TEST_CASE("a journal group round-trips", "[format]") {
   const std::string group = FixtureGroup();
   const auto size = GroupBytes(group, kFixtureGeneration, FixtureLogId());
   REQUIRE(size.ok());
@@ -55,7 +55,7 @@ TEST_CASE("a group comes back", "[format]") {
   }
 }
 
-TEST_CASE("a builder can be used again", "[format]") {
+TEST_CASE("a GroupBuilder can be reused after Clear", "[format]") {
   const std::string records = FixtureRecords();
   GroupBuilder builder;
   CHECK(builder.empty());
@@ -68,7 +68,7 @@ TEST_CASE("a builder can be used again", "[format]") {
   CHECK(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()) == FixtureGroup());
 }
 
-TEST_CASE("a group without frames comes back", "[format]") {
+TEST_CASE("a journal group without frames round-trips", "[format]") {
   GroupBuilder builder;
   builder.Mark();
   CHECK_FALSE(builder.empty());
@@ -78,84 +78,85 @@ TEST_CASE("a group without frames comes back", "[format]") {
   CHECK(decoded->frames.empty());
 }
 
-TEST_CASE("every flip and cut of a group is damage", "[format][rule:R1]") {
+TEST_CASE("every bit flip and truncation of a journal group is detected", "[format][rule:R1]") {
   const std::string good = FixtureGroup();
-  RequireFlipsAreDamage(good, 0, good.size(), Decode);
-  RequireTruncationsAreDamage(good, Decode);
-  RequireFlipsAreDamage(good, 0, kGroupHeaderBytes, [](std::string_view bytes) {
+  RequireFlipsAreDetected(good, 0, good.size(), Decode);
+  RequireTruncationsAreDetected(good, Decode);
+  RequireFlipsAreDetected(good, 0, kGroupHeaderBytes, [](std::string_view bytes) {
     return GroupBytes(bytes, kFixtureGeneration, FixtureLogId()).status();
   });
 }
 
-TEST_CASE("a group of another log or generation is damage", "[format]") {
+TEST_CASE("a journal group of another log or generation is reported as corrupt", "[format]") {
   const std::string group = FixtureGroup();
-  CHECK(IsDamage(DecodeGroup(group, kFixtureGeneration, UuidFrom(1)).status()));
-  CHECK(IsDamage(DecodeGroup(group, kFixtureGeneration + 1, FixtureLogId()).status()));
-  CHECK(IsDamage(DecodeGroup(group, kFixtureGeneration - 1, FixtureLogId()).status()));
+  CHECK(IsCorruption(DecodeGroup(group, kFixtureGeneration, UuidFrom(1)).status()));
+  CHECK(IsCorruption(DecodeGroup(group, kFixtureGeneration + 1, FixtureLogId()).status()));
+  CHECK(IsCorruption(DecodeGroup(group, kFixtureGeneration - 1, FixtureLogId()).status()));
 }
 
-TEST_CASE("a newer group is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("a journal group with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   CHECK(IsNewerFormat(Decode(AsNewerVersion(FixtureGroup(), kJournalGroupFormat, Seed()))));
-  // Of another generation it is none of ours, whatever its version.
-  CHECK(IsDamage(Decode(AsNewerVersion(FixtureGroup(), kJournalGroupFormat, Seed() + 1))));
+  // With another generation's seed, the checksum fails regardless of the version.
+  CHECK(IsCorruption(Decode(AsNewerVersion(FixtureGroup(), kJournalGroupFormat, Seed() + 1))));
 }
 
-TEST_CASE("group headers that cannot be are damage", "[format]") {
+TEST_CASE("invalid journal group header fields are reported as corruption", "[format]") {
   const auto with = [](std::size_t offset, auto value) {
     return Decode(WithField(FixtureGroup(), offset, value, kJournalGroupFormat, Seed()));
   };
   CHECK(with(24, uint64_t{344}).ok());
-  CHECK(IsDamage(with(24, uint64_t{345})));  // claims its own sync
-  CHECK(IsDamage(with(8, kFixtureGeneration + 1)));
-  CHECK(IsDamage(with(32, UINT32_MAX)));
-  CHECK(IsDamage(with(32, static_cast<uint32_t>(kMaxGroupBytes))));
-  CHECK(IsDamage(with(36, uint32_t{1})));
-  CHECK(IsDamage(with(36, uint32_t{3})));
-  CHECK(IsDamage(with(36, UINT32_MAX)));
-  // The header alone says so: a reader makes room for as many bytes as it names.
+  CHECK(IsCorruption(with(24, uint64_t{345})));  // claims to be fsynced already
+  CHECK(IsCorruption(with(8, kFixtureGeneration + 1)));
+  CHECK(IsCorruption(with(32, UINT32_MAX)));
+  CHECK(IsCorruption(with(32, static_cast<uint32_t>(kMaxGroupBytes))));
+  CHECK(IsCorruption(with(36, uint32_t{1})));
+  CHECK(IsCorruption(with(36, uint32_t{3})));
+  CHECK(IsCorruption(with(36, UINT32_MAX)));
+  // GroupBytes must detect this from the header alone, because a reader allocates that many bytes.
   for (const std::size_t length : {std::size_t{32}, std::size_t{36}}) {
     const auto group = WithField(FixtureGroup(), length, UINT32_MAX, kJournalGroupFormat, Seed());
-    CHECK(IsDamage(GroupBytes(group, kFixtureGeneration, FixtureLogId()).status()));
+    CHECK(IsCorruption(GroupBytes(group, kFixtureGeneration, FixtureLogId()).status()));
   }
 }
 
-TEST_CASE("frames that cannot be are damage", "[format]") {
+TEST_CASE("invalid journal frame fields are reported as corruption", "[format]") {
   const std::string good = FixtureGroup();
   REQUIRE(Decode(WithBodyField(good, kFrame, int32_t{9})).ok());
   const auto with = [&good](std::size_t offset, auto value) {
     return Decode(WithBodyField(good, kFrame + offset, value));
   };
-  CHECK(IsDamage(with(0, int32_t{-1})));   // topic id
-  CHECK(IsDamage(with(4, int32_t{-1})));   // partition
-  CHECK(IsDamage(with(8, int64_t{-1})));   // batch base
-  CHECK(IsDamage(with(8, int64_t{999})));  // records start one later than it says
-  CHECK(IsDamage(with(8, INT64_MIN)));
-  CHECK(IsDamage(with(24, int64_t{999})));  // first offset below the batch's
-  CHECK(IsDamage(with(24, INT64_MAX)));
-  CHECK(IsDamage(with(24, int64_t{1000} + (int64_t{1} << 32))));  // the same modulo 2^32
-  CHECK(IsDamage(with(24, kMaxOffset)));                          // too far from the batch's base
-  CHECK(IsDamage(with(32, int64_t{-2})));                         // producer
-  CHECK(IsDamage(with(32, int64_t{7})));                          // without an epoch
-  CHECK(IsDamage(with(40, int32_t{0})));                          // record count
-  CHECK(IsDamage(with(40, int32_t{1})));
-  CHECK(IsDamage(with(40, int32_t{3})));
-  CHECK(IsDamage(with(40, INT32_MAX)));
-  CHECK(IsDamage(with(40, int32_t{-1})));
-  CHECK(IsDamage(with(44, int32_t{-2})));                // sequence
-  CHECK(IsDamage(with(48, int32_t{-2})));                // leader epoch
-  CHECK(IsDamage(with(52, int16_t{-2})));                // producer epoch
-  CHECK(IsDamage(with(54, WithCodec(0, Codec::kLz4))));  // compressed
-  CHECK(IsDamage(with(56, uint32_t{0})));                // records' length
-  CHECK(IsDamage(with(56, UINT32_MAX)));
-  CHECK(IsDamage(with(60, uint32_t{1})));  // reserved
+  CHECK(IsCorruption(with(0, int32_t{-1})));   // topic id
+  CHECK(IsCorruption(with(4, int32_t{-1})));   // partition
+  CHECK(IsCorruption(with(8, int64_t{-1})));   // batch base
+  CHECK(IsCorruption(with(8, int64_t{999})));  // record offsets are off by one
+  CHECK(IsCorruption(with(8, INT64_MIN)));
+  CHECK(IsCorruption(with(24, int64_t{999})));  // first offset below the batch's
+  CHECK(IsCorruption(with(24, INT64_MAX)));
+  CHECK(IsCorruption(with(24, int64_t{1000} + (int64_t{1} << 32))));  // the same modulo 2^32
+  CHECK(IsCorruption(with(24, kMaxOffset)));   // too far from the batch's base
+  CHECK(IsCorruption(with(32, int64_t{-2})));  // producer
+  CHECK(IsCorruption(with(32, int64_t{7})));   // without an epoch
+  CHECK(IsCorruption(with(40, int32_t{0})));   // record count
+  CHECK(IsCorruption(with(40, int32_t{1})));
+  CHECK(IsCorruption(with(40, int32_t{3})));
+  CHECK(IsCorruption(with(40, INT32_MAX)));
+  CHECK(IsCorruption(with(40, int32_t{-1})));
+  CHECK(IsCorruption(with(44, int32_t{-2})));                // sequence
+  CHECK(IsCorruption(with(48, int32_t{-2})));                // leader epoch
+  CHECK(IsCorruption(with(52, int16_t{-2})));                // producer epoch
+  CHECK(IsCorruption(with(54, WithCodec(0, Codec::kLz4))));  // compressed
+  CHECK(IsCorruption(with(56, uint32_t{0})));                // records' length
+  CHECK(IsCorruption(with(56, UINT32_MAX)));
+  CHECK(IsCorruption(with(60, uint32_t{1})));  // reserved
 }
 
-TEST_CASE("records of a frame that cannot be are damage", "[format]") {
+TEST_CASE("invalid records in a journal frame are reported as corruption", "[format]") {
   const std::string good = FixtureGroup();
   const std::size_t records = kFrame + kFrameHeaderBytes;
-  CHECK(IsDamage(Decode(WithBodyField(good, records, char{1}))));      // a negative length
-  CHECK(IsDamage(Decode(WithBodyField(good, records, char{100}))));    // over the end
-  CHECK(IsDamage(Decode(WithBodyField(good, records + 3, char{2}))));  // offset 1001 first
+  CHECK(IsCorruption(Decode(WithBodyField(good, records, char{1}))));      // a negative length
+  CHECK(IsCorruption(Decode(WithBodyField(good, records, char{100}))));    // past the end
+  CHECK(IsCorruption(Decode(WithBodyField(good, records + 3, char{2}))));  // offset 1001 first
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "format/journal_list.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -9,7 +9,7 @@ namespace {
 
 absl::Status Decode(std::string_view bytes) { return DecodeJournalList(bytes).status(); }
 
-TEST_CASE("a journal list comes back", "[format]") {
+TEST_CASE("a journal list round-trips", "[format]") {
   for (const JournalList& list : {FixtureJournalList(), JournalList{FixtureLogId(), {}}}) {
     const auto decoded = DecodeJournalList(EncodeJournalList(list));
     REQUIRE(decoded.ok());
@@ -17,27 +17,28 @@ TEST_CASE("a journal list comes back", "[format]") {
   }
 }
 
-TEST_CASE("every flip and cut of a journal list is damage", "[format]") {
+TEST_CASE("every bit flip and truncation of a journal list is detected", "[format]") {
   const std::string good = EncodeJournalList(FixtureJournalList());
-  RequireFlipsAreDamage(good, 0, good.size(), Decode);
-  RequireTruncationsAreDamage(good, Decode);
-  CHECK(IsDamage(Decode(good + '\0')));
+  RequireFlipsAreDetected(good, 0, good.size(), Decode);
+  RequireTruncationsAreDetected(good, Decode);
+  CHECK(IsCorruption(Decode(good + '\0')));
 }
 
-TEST_CASE("a newer journal list is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("a journal list with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   const std::string good = EncodeJournalList(FixtureJournalList());
   CHECK(IsNewerFormat(Decode(AsNewerVersion(good, kJournalListFormat, 0))));
 }
 
-TEST_CASE("a journal list whose count is not its length is damage", "[format]") {
+TEST_CASE("a journal list whose file count does not match its length is corrupt", "[format]") {
   const std::string good = EncodeJournalList(FixtureJournalList());
   for (const uint32_t count : {0u, 1u, 3u, 0x10000002u, UINT32_MAX}) {
-    CHECK(IsDamage(Decode(WithField(good, 24, count, kJournalListFormat, 0))));
+    CHECK(IsCorruption(Decode(WithField(good, 24, count, kJournalListFormat, 0))));
   }
-  CHECK(IsDamage(Decode(WithField(good, 28, 1u, kJournalListFormat, 0))));
+  CHECK(IsCorruption(Decode(WithField(good, 28, 1u, kJournalListFormat, 0))));
 }
 
-// Encoded as the encoder would not.
+// Decodes a list with entries that the encoder would reject.
 absl::Status DecodeWith(const std::vector<JournalListEntry>& files) {
   std::string bytes = EncodeJournalList({FixtureLogId(), {}});
   for (const JournalListEntry& file : files) bytes += Le(file.number) + Le(file.bytes);
@@ -46,11 +47,11 @@ absl::Status DecodeWith(const std::vector<JournalListEntry>& files) {
   return Decode(WithField(bytes, 32, hash, kJournalListFormat, 0));
 }
 
-TEST_CASE("journal files that do not rise or have no size are damage", "[format]") {
+TEST_CASE("a journal list with unsorted numbers or negative sizes is corrupt", "[format]") {
   CHECK(DecodeWith({{0, 0}, {1, 4096}}).ok());
-  CHECK(IsDamage(DecodeWith({{1, 4096}, {1, 4096}})));
-  CHECK(IsDamage(DecodeWith({{1, 4096}, {0, 4096}})));
-  CHECK(IsDamage(DecodeWith({{0, -1}})));
+  CHECK(IsCorruption(DecodeWith({{1, 4096}, {1, 4096}})));
+  CHECK(IsCorruption(DecodeWith({{1, 4096}, {0, 4096}})));
+  CHECK(IsCorruption(DecodeWith({{0, -1}})));
 }
 
 }  // namespace

@@ -17,7 +17,8 @@ class ConstantRandom final : public Random {
   const char byte_;
 };
 
-TEST_CASE("a restored log starts in the lower half of its backup's block", "[format]") {
+TEST_CASE("a restored log's first leader epoch is in the lower half of the backup's epoch range",
+          "[format]") {
   const int32_t backup = NextBackupBlock(17);
   CHECK(IsBackupEpoch(backup));
   ConstantRandom lowest(0);
@@ -26,12 +27,13 @@ TEST_CASE("a restored log starts in the lower half of its backup's block", "[for
   CHECK(NextLeaderEpoch(backup, &highest) == backup + kEpochsPerBlock / 2);
 }
 
-TEST_CASE("opening a log never gives it the epoch of a backup", "[format]") {
+TEST_CASE("NextLeaderEpoch skips the leader epochs that are reserved for backups", "[format]") {
   CHECK(NextLeaderEpoch(17, nullptr) == 18);
   CHECK(NextLeaderEpoch(kEpochsPerBlock - 1, nullptr) == kEpochsPerBlock + 1);
 }
 
-TEST_CASE("an epoch is from another restore if no number of opens explains it", "[format]") {
+TEST_CASE("IsFromOtherRestore detects leader epochs that this copy of the log never had",
+          "[format]") {
   const int32_t own = NextBackupBlock(0) + 5000;
   const EpochHistory history = {.current_epoch = own, .record_epoch = 3, .generation = 10};
   for (const int32_t epoch : {-1, 3, 9999, NextBackupBlock(0), own - 10, own}) {

@@ -1,13 +1,13 @@
-// Random damage to valid inputs of every decoder, half of it with the hashes made good again, so
-// that what lies behind them is tried too. A decoder may answer an error, or something that encodes
-// to the very same bytes. EVENTLOG_SEED=<n> replays a failure.
+// Randomly corrupts valid inputs of every decoder. Half of the inputs get their checksums
+// recomputed, so that the validation after the checksum is tested too. A decoder must return an
+// error, or a value that encodes to the same bytes. EVENTLOG_SEED=<n> replays a failure.
 //
-// All tests here hold [promise:hostile-bytes], best with AddressSanitizer.
+// All tests here cover [promise:hostile-bytes], and work best with AddressSanitizer.
 #include <chrono>
 #include <cstdlib>
 #include <random>
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "format/compression.h"
 #include "format/file_names.h"
@@ -37,7 +37,7 @@ void Mutate(Random& random, std::string* bytes) {
     case 0:
       if (!bytes->empty()) (*bytes)[at] = static_cast<char>(random());
       break;
-    case 1: {  // an integer becomes one of the dangerous ones
+    case 1: {  // overwrite with a boundary value
       const std::string edge = Le(kEdges[Below(random, std::size(kEdges))]);
       bytes->replace(at, 8, edge.substr(0, std::min<std::size_t>(8, bytes->size() - at)));
       break;
@@ -51,14 +51,14 @@ void Mutate(Random& random, std::string* bytes) {
     case 4:
       bytes->erase(at, Below(random, 20));
       break;
-    default: {  // a copy of a part elsewhere
+    default: {  // insert a copy of another part
       const std::string part = bytes->substr(Below(random, bytes->size()), Below(random, 40));
       bytes->insert(at, part);
     }
   }
 }
 
-// Gives a mutated input good hashes again, as far as it is long enough to have any.
+// Recomputes the checksums of a mutated input, if it is long enough to have any.
 void Rehash(std::string* bytes, const HeaderFormat& format, uint64_t seed,
             std::size_t body_hash_at) {
   if (bytes->size() < format.header_bytes) return;
@@ -67,7 +67,7 @@ void Rehash(std::string* bytes, const HeaderFormat& format, uint64_t seed,
   FinishHeader(bytes->data(), format, seed);
 }
 
-// Runs `decode` on mutations of `good` for a while. `rehash` may do nothing.
+// Runs `decode` on mutations of `good` for 120 ms. `rehash` may do nothing.
 template <typename Rehasher, typename Decode>
 void Campaign(const std::string& good, Rehasher rehash, Decode decode) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(120);
@@ -80,15 +80,15 @@ void Campaign(const std::string& good, Rehasher rehash, Decode decode) {
     for (std::size_t i = Below(random, 3) + 1; i > 0; --i) Mutate(random, &bad);
     if (random() % 2 == 0) rehash(&bad);
     const Exactly exactly(bad);
-    if (!decode(exactly.view())) FAIL("what was decoded is not what was there");
+    if (!decode(exactly.view())) FAIL("the decoded value does not match the input");
     ++seed;
   } while (!replay && std::chrono::steady_clock::now() < end);
 }
 
-// Every error but these two would be a surprise.
-bool IsRefusal(const absl::Status& status) { return IsDamage(status) || IsNewerFormat(status); }
+// A decoder may return only these two errors.
+bool IsRefusal(const absl::Status& status) { return IsCorruption(status) || IsNewerFormat(status); }
 
-TEST_CASE("mutated segment headers are refused or exact", "[format]") {
+TEST_CASE("mutated segment headers are rejected or round-trip exactly", "[format]") {
   Campaign(
       EncodeSegmentHeader(FixtureSegmentHeader()),
       [](std::string* bytes) { Rehash(bytes, kSegmentFormat, 0, 0); },
@@ -99,7 +99,7 @@ TEST_CASE("mutated segment headers are refused or exact", "[format]") {
       });
 }
 
-TEST_CASE("mutated checkpoints are refused or exact", "[format]") {
+TEST_CASE("mutated checkpoints are rejected or round-trip exactly", "[format]") {
   Campaign(
       EncodeCheckpoint(FixtureCheckpoint()),
       [](std::string* bytes) { Rehash(bytes, kCheckpointFormat, 0, 104); },
@@ -110,7 +110,7 @@ TEST_CASE("mutated checkpoints are refused or exact", "[format]") {
       });
 }
 
-TEST_CASE("mutated catalogs are refused or exact", "[format]") {
+TEST_CASE("mutated catalogs are rejected or round-trip exactly", "[format]") {
   Campaign(
       EncodeCatalog(FixtureCatalog()),
       [](std::string* bytes) {
@@ -127,7 +127,7 @@ TEST_CASE("mutated catalogs are refused or exact", "[format]") {
       });
 }
 
-TEST_CASE("mutated journal lists are refused or exact", "[format]") {
+TEST_CASE("mutated journal lists are rejected or round-trip exactly", "[format]") {
   Campaign(
       EncodeJournalList(FixtureJournalList()),
       [](std::string* bytes) { Rehash(bytes, kJournalListFormat, 0, 32); },
@@ -138,7 +138,7 @@ TEST_CASE("mutated journal lists are refused or exact", "[format]") {
       });
 }
 
-TEST_CASE("mutated indexes are refused or exact", "[format]") {
+TEST_CASE("mutated indexes are rejected or round-trip exactly", "[format]") {
   for (const HeaderFormat& format : {kOffsetIndexFormat, kTimeIndexFormat}) {
     const bool by_time = format.magic == kTimeIndexFormat.magic;
     Campaign(
@@ -152,7 +152,7 @@ TEST_CASE("mutated indexes are refused or exact", "[format]") {
   }
 }
 
-TEST_CASE("mutated key indexes are refused or exact", "[format]") {
+TEST_CASE("mutated key indexes are rejected or round-trip exactly", "[format]") {
   Campaign(
       FixtureKeyIndex(), [](std::string* bytes) { Rehash(bytes, kKeyIndexFormat, Seed(), 0); },
       [](std::string_view bytes) {
@@ -162,7 +162,7 @@ TEST_CASE("mutated key indexes are refused or exact", "[format]") {
       });
 }
 
-TEST_CASE("mutated groups are refused or exact", "[format]") {
+TEST_CASE("mutated journal groups are rejected or round-trip exactly", "[format]") {
   const uint64_t seed = JournalSeed(FixtureLogId(), kFixtureGeneration);
   Campaign(
       FixtureGroup(),
@@ -184,7 +184,7 @@ TEST_CASE("mutated groups are refused or exact", "[format]") {
       });
 }
 
-// A record that was decoded takes as many bytes when it is encoded again, whatever its attributes.
+// Checks that each decoded record re-encodes to the same size. Its attributes may differ.
 bool CheckRecords(std::string_view records) {
   while (!records.empty()) {
     std::string_view skipped = records;
@@ -205,12 +205,12 @@ bool CheckRecords(std::string_view records) {
   return true;
 }
 
-TEST_CASE("mutated records are refused or exact", "[format]") {
+TEST_CASE("mutated records are rejected or re-encode to the same size", "[format]") {
   Campaign(
       FixtureRecords(), [](std::string*) {}, CheckRecords);
 }
 
-TEST_CASE("mutated batches are refused or consistent", "[format]") {
+TEST_CASE("mutated batches are rejected or decode consistently", "[format]") {
   for (const std::string& good : {FixtureBatch(), FixtureLz4Batch()}) {
     Campaign(
         good, [](std::string* bytes) { Rehash(bytes, kRecordBatchFormat, Seed(), 80); },
@@ -233,7 +233,7 @@ TEST_CASE("mutated batches are refused or consistent", "[format]") {
   }
 }
 
-TEST_CASE("mutated LZ4 frames are refused or of the stated size", "[format]") {
+TEST_CASE("mutated LZ4 frames are rejected or decompress to the expected size", "[format]") {
   const std::string contents = FixtureLz4Records() + FixtureRecords();
   Campaign(
       CompressLz4(contents), [](std::string*) {},
@@ -244,7 +244,7 @@ TEST_CASE("mutated LZ4 frames are refused or of the stated size", "[format]") {
       });
 }
 
-TEST_CASE("mutated offset commits are refused or exact", "[format]") {
+TEST_CASE("mutated offset commits are rejected or round-trip exactly", "[format]") {
   Campaign(
       EncodeOffsetCommitKey(FixtureCommitKey()), [](std::string*) {},
       [](std::string_view bytes) {

@@ -1,6 +1,6 @@
 #include "format/offset_commit.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -10,7 +10,7 @@ namespace {
 absl::Status DecodeKey(std::string_view bytes) { return DecodeOffsetCommitKey(bytes).status(); }
 absl::Status DecodeValue(std::string_view bytes) { return DecodeOffsetCommitValue(bytes).status(); }
 
-TEST_CASE("a committed offset comes back", "[format]") {
+TEST_CASE("a committed offset round-trips", "[format]") {
   const auto key = DecodeOffsetCommitKey(EncodeOffsetCommitKey(FixtureCommitKey()));
   REQUIRE(key.ok());
   CHECK((*key == FixtureCommitKey()));
@@ -19,40 +19,41 @@ TEST_CASE("a committed offset comes back", "[format]") {
   CHECK((*value == FixtureCommitValue()));
 }
 
-TEST_CASE("a committed offset has the documented bytes", "[format]") {
+TEST_CASE("a committed offset is encoded as documented", "[format]") {
   CHECK(EncodeOffsetCommitKey({"g", "tt", 3}) ==
         Le(uint16_t{1}) + Le(1u) + "g" + Le(2u) + "tt" + Le(int32_t{3}));
   CHECK(EncodeOffsetCommitValue({9, -1, 5, "m"}) ==
         Le(uint16_t{1}) + Le(int64_t{9}) + Le(int32_t{-1}) + Le(int64_t{5}) + Le(1u) + "m");
 }
 
-TEST_CASE("cut or extended commits are damage", "[format]") {
+TEST_CASE("a truncated or extended offset commit is reported as corrupt", "[format]") {
   const std::string key = EncodeOffsetCommitKey(FixtureCommitKey());
   const std::string value = EncodeOffsetCommitValue(FixtureCommitValue());
-  RequireTruncationsAreDamage(key, DecodeKey);
-  RequireTruncationsAreDamage(value, DecodeValue);
-  CHECK(IsDamage(DecodeKey(key + '\0')));
-  CHECK(IsDamage(DecodeValue(value + '\0')));
+  RequireTruncationsAreDetected(key, DecodeKey);
+  RequireTruncationsAreDetected(value, DecodeValue);
+  CHECK(IsCorruption(DecodeKey(key + '\0')));
+  CHECK(IsCorruption(DecodeValue(value + '\0')));
 }
 
-TEST_CASE("a newer commit is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("an offset commit with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   std::string key = EncodeOffsetCommitKey(FixtureCommitKey());
   std::string value = EncodeOffsetCommitValue(FixtureCommitValue());
   key[0] = value[0] = 2;
   CHECK(IsNewerFormat(DecodeKey(key)));
   CHECK(IsNewerFormat(DecodeValue(value)));
   key[0] = value[0] = 0;
-  CHECK(IsDamage(DecodeKey(key)));
-  CHECK(IsDamage(DecodeValue(value)));
+  CHECK(IsCorruption(DecodeKey(key)));
+  CHECK(IsCorruption(DecodeValue(value)));
 }
 
-TEST_CASE("commits with impossible values are damage", "[format]") {
+TEST_CASE("an offset commit with invalid values is reported as corrupt", "[format]") {
   std::string key = EncodeOffsetCommitKey(FixtureCommitKey());
   StoreLe(key.data() + 2, UINT32_MAX);  // the group's length
-  CHECK(IsDamage(DecodeKey(key)));
-  CHECK(IsDamage(DecodeKey(EncodeOffsetCommitKey({"g", "t", -1}))));
-  CHECK(IsDamage(DecodeValue(EncodeOffsetCommitValue({-1, 7, 0, ""}))));
-  CHECK(IsDamage(DecodeValue(EncodeOffsetCommitValue({1, -2, 0, ""}))));
+  CHECK(IsCorruption(DecodeKey(key)));
+  CHECK(IsCorruption(DecodeKey(EncodeOffsetCommitKey({"g", "t", -1}))));
+  CHECK(IsCorruption(DecodeValue(EncodeOffsetCommitValue({-1, 7, 0, ""}))));
+  CHECK(IsCorruption(DecodeValue(EncodeOffsetCommitValue({1, -2, 0, ""}))));
 }
 
 }  // namespace

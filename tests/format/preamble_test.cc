@@ -1,6 +1,6 @@
 #include "format/preamble.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -18,7 +18,7 @@ std::string GoodHeader() {
 
 absl::Status Check(std::string_view bytes) { return CheckHeader(bytes, kFormat, kSeed); }
 
-TEST_CASE("a header begins with its preamble and ends with its hash", "[format]") {
+TEST_CASE("a header begins with its preamble and ends with its checksum", "[format]") {
   const std::string header = GoodHeader();
   CHECK(header.substr(0, 8) == std::string("TEST\x03\0\x20\0", 8));
   CHECK(header.substr(8, 16) == std::string(16, 'f'));
@@ -27,23 +27,24 @@ TEST_CASE("a header begins with its preamble and ends with its hash", "[format]"
   CHECK(Check(header + "what follows").ok());
 }
 
-TEST_CASE("every flipped bit of a header is damage", "[format]") {
-  RequireFlipsAreDamage(GoodHeader(), 0, 32, Check);
+TEST_CASE("every bit flip in a header is detected", "[format]") {
+  RequireFlipsAreDetected(GoodHeader(), 0, 32, Check);
 }
 
-TEST_CASE("every cut header is damage", "[format]") {
-  RequireTruncationsAreDamage(GoodHeader(), Check);
+TEST_CASE("every truncation of a header is detected", "[format]") {
+  RequireTruncationsAreDetected(GoodHeader(), Check);
 }
 
-TEST_CASE("a header under another seed is damage", "[format]") {
-  CHECK(IsDamage(CheckHeader(GoodHeader(), kFormat, kSeed + 1)));
+TEST_CASE("a header checked with a different seed is reported as corrupt", "[format]") {
+  CHECK(IsCorruption(CheckHeader(GoodHeader(), kFormat, kSeed + 1)));
 }
 
-TEST_CASE("zeros are damage and not a newer version", "[format]") {
-  CHECK(IsDamage(Check(std::string(512, '\0'))));
+TEST_CASE("an all-zero header is reported as corrupt, not as a newer format", "[format]") {
+  CHECK(IsCorruption(Check(std::string(512, '\0'))));
 }
 
-TEST_CASE("a good hash under a later version is a newer format", "[format]") {
+TEST_CASE("a header with a valid checksum and a newer version fails with kNewerFormat",
+          "[format]") {
   const std::string newer = AsNewerVersion(GoodHeader(), kFormat, kSeed);
   CHECK(IsNewerFormat(Check(newer)));
   CHECK(IsNewerFormat(Check(newer + "what follows")));
@@ -55,15 +56,15 @@ TEST_CASE("a good hash under a later version is a newer format", "[format]") {
   CHECK(IsNewerFormat(Check(header)));
 }
 
-TEST_CASE("a damaged header of a later version is damage", "[format]") {
+TEST_CASE("a header with a newer version and a bad checksum is reported as corrupt", "[format]") {
   std::string newer = AsNewerVersion(GoodHeader(), kFormat, kSeed);
   newer[10] = static_cast<char>(newer[10] ^ 1);
-  CHECK(IsDamage(Check(newer)));
-  CHECK(IsDamage(CheckHeader(AsNewerVersion(GoodHeader(), kFormat, kSeed), kFormat, 1)));
+  CHECK(IsCorruption(Check(newer)));
+  CHECK(IsCorruption(CheckHeader(AsNewerVersion(GoodHeader(), kFormat, kSeed), kFormat, 1)));
 }
 
-TEST_CASE("a header that states an impossible length is damage", "[format]") {
-  // Each with a hash that is good for the length it states.
+TEST_CASE("a header with an invalid length is reported as corrupt", "[format]") {
+  // Each header has a valid checksum for its stated length.
   for (const std::size_t length : std::initializer_list<std::size_t>{0, 8, 12, 36, 520, 65528}) {
     std::string header(66000, 'f');
     std::memcpy(header.data(), GoodHeader().data(), 8);
@@ -73,22 +74,22 @@ TEST_CASE("a header that states an impossible length is damage", "[format]") {
       StoreLe(header.data() + length - 8, Hash64({header.data(), length - 8}, kSeed));
     }
     CAPTURE(length);
-    CHECK(IsDamage(Check(header)));
+    CHECK(IsCorruption(Check(header)));
   }
 }
 
-TEST_CASE("a version that never was is damage", "[format]") {
+TEST_CASE("a header with version 0 or the wrong length for its version is corrupt", "[format]") {
   HeaderFormat zero = kFormat;
   zero.version = 0;
   std::string header = GoodHeader();
   FinishHeader(header.data(), zero, kSeed);
-  CHECK(IsDamage(Check(header)));
+  CHECK(IsCorruption(Check(header)));
 
-  HeaderFormat longer = kFormat;  // our version, but not its length
+  HeaderFormat longer = kFormat;  // the current version with a different length
   longer.header_bytes = 40;
   std::string long_header(40, 'f');
   FinishHeader(long_header.data(), longer, kSeed);
-  CHECK(IsDamage(Check(long_header)));
+  CHECK(IsCorruption(Check(long_header)));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "format/record_batch.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "format/compression.h"
 #include "support/catch.h"
@@ -14,7 +14,7 @@ absl::Status DecodeHeaderOnly(std::string_view bytes) {
   return DecodeBatchHeader(bytes, Seed()).status();
 }
 
-// What a reader does: header, body, records.
+// Decodes as a reader does: header, body, then records.
 absl::StatusOr<std::string> DecodeAll(std::string_view bytes) {
   EVENTLOG_ASSIGN_OR_RETURN(const BatchHeader header, DecodeBatchHeader(bytes, Seed()));
   const std::string_view body = bytes.substr(kBatchHeaderBytes);
@@ -31,7 +31,7 @@ absl::Status WithHeaderField(std::size_t offset, T value) {
   return DecodeHeaderOnly(WithField(FixtureBatch(), offset, value, kRecordBatchFormat, Seed()));
 }
 
-TEST_CASE("a plain batch comes back", "[format]") {
+TEST_CASE("an uncompressed batch round-trips", "[format]") {
   BatchHeader sealed = FixtureBatchHeader();
   const std::string batch = SealedBytes(&sealed, FixtureRecords(), CompressionType::kNone, Seed());
   CHECK(static_cast<int64_t>(batch.size()) == sealed.batch_bytes());
@@ -47,9 +47,9 @@ TEST_CASE("a plain batch comes back", "[format]") {
   CHECK((*records == FixtureRecords()));
 }
 
-TEST_CASE("a compressed batch comes back", "[format]") {
+TEST_CASE("a compressed batch round-trips", "[format]") {
   BatchHeader sealed = FixtureLz4BatchHeader();
-  sealed.attributes = 0x10;  // transactional; stays beside the codec
+  sealed.attributes = 0x10;  // transactional; must be kept along with the codec
   const std::string batch =
       SealedBytes(&sealed, FixtureLz4Records(), CompressionType::kLz4, Seed());
   CHECK(sealed.attributes == WithCodec(0x10, Codec::kLz4));
@@ -63,15 +63,15 @@ TEST_CASE("a compressed batch comes back", "[format]") {
   CHECK((*records == FixtureLz4Records()));
 }
 
-TEST_CASE("a body that does not shrink is stored plain", "[format]") {
+TEST_CASE("a batch that compression does not shrink is stored uncompressed", "[format]") {
   BatchHeader sealed = FixtureBatchHeader();
-  sealed.attributes = WithCodec(0, Codec::kLz4);  // of a batch it was made from
+  sealed.attributes = WithCodec(0, Codec::kLz4);  // inherited from a source batch
   const std::string batch = SealedBytes(&sealed, FixtureRecords(), CompressionType::kLz4, Seed());
   CHECK(sealed.attributes == 0);
   CHECK(batch == FixtureBatch());
 }
 
-TEST_CASE("a batch that compaction emptied comes back", "[format]") {
+TEST_CASE("a batch emptied by compaction round-trips", "[format]") {
   for (const CompressionType type : {CompressionType::kNone, CompressionType::kLz4}) {
     BatchHeader sealed = FixtureBatchHeader();
     sealed.record_count = 0;
@@ -85,48 +85,49 @@ TEST_CASE("a batch that compaction emptied comes back", "[format]") {
   }
 }
 
-TEST_CASE("every flip and cut of a plain batch is damage", "[format]") {
+TEST_CASE("every bit flip and truncation of an uncompressed batch is detected", "[format]") {
   const std::string good = FixtureBatch();
-  RequireFlipsAreDamage(good, 0, kBatchHeaderBytes, DecodeHeaderOnly);
-  RequireFlipsAreDamage(good, 0, good.size(), DecodeStatus);
-  RequireTruncationsAreDamage(good, DecodeStatus);
+  RequireFlipsAreDetected(good, 0, kBatchHeaderBytes, DecodeHeaderOnly);
+  RequireFlipsAreDetected(good, 0, good.size(), DecodeStatus);
+  RequireTruncationsAreDetected(good, DecodeStatus);
 }
 
-TEST_CASE("every flip and cut of a compressed batch is damage", "[format]") {
+TEST_CASE("every bit flip and truncation of a compressed batch is detected", "[format]") {
   const std::string good = FixtureLz4Batch();
-  RequireFlipsAreDamage(good, 0, good.size(), DecodeStatus);
-  RequireTruncationsAreDamage(good, DecodeStatus);
+  RequireFlipsAreDetected(good, 0, good.size(), DecodeStatus);
+  RequireTruncationsAreDetected(good, DecodeStatus);
 }
 
-TEST_CASE("a batch of another partition or topic is damage", "[format]") {
+TEST_CASE("a batch of another partition or topic is reported as corrupt", "[format]") {
   const std::string batch = FixtureBatch();
   const PartitionIdentity identity = FixtureIdentity();
   for (const PartitionIdentity& other :
        {PartitionIdentity{identity.topic, 2}, PartitionIdentity{UuidFrom(9), 3}}) {
-    CHECK(IsDamage(DecodeBatchHeader(batch, other.Seed()).status()));
+    CHECK(IsCorruption(DecodeBatchHeader(batch, other.Seed()).status()));
     const auto header = DecodeBatchHeader(batch, Seed());
     REQUIRE(header.ok());
     const std::string_view body = std::string_view(batch).substr(kBatchHeaderBytes);
-    CHECK(IsDamage(VerifyBatchBody(*header, body, other.Seed())));
+    CHECK(IsCorruption(VerifyBatchBody(*header, body, other.Seed())));
   }
 }
 
-TEST_CASE("a newer batch is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("a batch with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   CHECK(
       IsNewerFormat(DecodeHeaderOnly(AsNewerVersion(FixtureBatch(), kRecordBatchFormat, Seed()))));
 }
 
-TEST_CASE("offsets that could overflow are damage", "[format]") {
+TEST_CASE("batch offsets that could overflow are reported as corruption", "[format]") {
   CHECK(WithHeaderField(8, kMaxOffset).ok());
-  CHECK(IsDamage(WithHeaderField(8, kMaxOffset + 1)));
-  CHECK(IsDamage(WithHeaderField(8, INT64_MAX)));
-  CHECK(IsDamage(WithHeaderField(8, int64_t{-1})));
+  CHECK(IsCorruption(WithHeaderField(8, kMaxOffset + 1)));
+  CHECK(IsCorruption(WithHeaderField(8, INT64_MAX)));
+  CHECK(IsCorruption(WithHeaderField(8, int64_t{-1})));
   CHECK(WithHeaderField(64, INT32_MAX).ok());
-  CHECK(IsDamage(WithHeaderField(64, int32_t{-1})));
+  CHECK(IsCorruption(WithHeaderField(64, int32_t{-1})));
   BatchHeader empty = FixtureBatchHeader();
   empty.record_count = 0;
   const std::string backwards = SealedBytes(&empty, "", CompressionType::kNone, Seed());
-  CHECK(IsDamage(
+  CHECK(IsCorruption(
       DecodeHeaderOnly(WithField(backwards, 64, int32_t{-1}, kRecordBatchFormat, Seed()))));
   BatchHeader last = FixtureBatchHeader();
   last.base_offset = kMaxOffset;
@@ -134,48 +135,48 @@ TEST_CASE("offsets that could overflow are damage", "[format]") {
   CHECK(last.next_offset() == INT64_MAX);
 }
 
-TEST_CASE("counts and lengths that cannot be are damage", "[format]") {
-  CHECK(IsDamage(WithHeaderField(60, int32_t{3})));  // more than the offsets
-  CHECK(IsDamage(WithHeaderField(60, int32_t{-1})));
-  CHECK(IsDamage(WithHeaderField(60, int32_t{0})));   // none, but bytes
-  CHECK(IsDamage(WithHeaderField(68, uint32_t{9})));  // not the uncompressed length
-  CHECK(IsDamage(WithHeaderField(68, UINT32_MAX)));
-  CHECK(IsDamage(WithHeaderField(72, UINT32_MAX)));
+TEST_CASE("invalid counts and lengths in a batch header are reported as corruption", "[format]") {
+  CHECK(IsCorruption(WithHeaderField(60, int32_t{3})));  // more records than offsets
+  CHECK(IsCorruption(WithHeaderField(60, int32_t{-1})));
+  CHECK(IsCorruption(WithHeaderField(60, int32_t{0})));   // no records, but a body
+  CHECK(IsCorruption(WithHeaderField(68, uint32_t{9})));  // differs from the uncompressed length
+  CHECK(IsCorruption(WithHeaderField(68, UINT32_MAX)));
+  CHECK(IsCorruption(WithHeaderField(72, UINT32_MAX)));
   std::string many = WithField(FixtureBatch(), 64, INT32_MAX, kRecordBatchFormat, Seed());
   CHECK(DecodeHeaderOnly(many).ok());
   many = WithField(many, 60, INT32_MAX, kRecordBatchFormat, Seed());  // more than the bytes hold
-  CHECK(IsDamage(DecodeHeaderOnly(many)));
+  CHECK(IsCorruption(DecodeHeaderOnly(many)));
 }
 
-TEST_CASE("lengths beyond the largest batch are damage", "[format]") {
+TEST_CASE("batch lengths above the size limit are reported as corruption", "[format]") {
   const auto with_lengths = [](uint32_t body_bytes, uint32_t uncompressed_bytes) {
     std::string batch = WithField(FixtureLz4Batch(), 68, body_bytes, kRecordBatchFormat, Seed());
     return DecodeHeaderOnly(WithField(batch, 72, uncompressed_bytes, kRecordBatchFormat, Seed()));
   };
   const auto largest = static_cast<uint32_t>(kMaxBatchBytes) - uint32_t{kBatchHeaderBytes};
   CHECK(with_lengths(largest, largest).ok());
-  CHECK(IsDamage(with_lengths(largest + 1, largest)));
-  CHECK(IsDamage(with_lengths(largest, largest + 1)));
+  CHECK(IsCorruption(with_lengths(largest + 1, largest)));
+  CHECK(IsCorruption(with_lengths(largest, largest + 1)));
 }
 
-TEST_CASE("writers and epochs that cannot be are damage", "[format]") {
-  CHECK(IsDamage(WithHeaderField(40, int64_t{-2})));
-  CHECK(IsDamage(WithHeaderField(40, int64_t{5})));  // an id without an epoch
-  CHECK(IsDamage(WithHeaderField(48, int32_t{-2})));
-  CHECK(IsDamage(WithHeaderField(52, int16_t{-2})));
-  CHECK(IsDamage(WithHeaderField(56, int32_t{-2})));
-  CHECK(IsDamage(WithHeaderField(32, int64_t{-2})));
+TEST_CASE("invalid producer ids and epochs in a batch are reported as corruption", "[format]") {
+  CHECK(IsCorruption(WithHeaderField(40, int64_t{-2})));
+  CHECK(IsCorruption(WithHeaderField(40, int64_t{5})));  // an id without an epoch
+  CHECK(IsCorruption(WithHeaderField(48, int32_t{-2})));
+  CHECK(IsCorruption(WithHeaderField(52, int16_t{-2})));
+  CHECK(IsCorruption(WithHeaderField(56, int32_t{-2})));
+  CHECK(IsCorruption(WithHeaderField(32, int64_t{-2})));
 }
 
-TEST_CASE("a body of another length is damage", "[format]") {
+TEST_CASE("a batch body with the wrong length is reported as corrupt", "[format]") {
   const auto header = DecodeBatchHeader(FixtureBatch(), Seed());
   REQUIRE(header.ok());
   CHECK(VerifyBatchBody(*header, FixtureRecords(), Seed()).ok());
-  CHECK(IsDamage(VerifyBatchBody(*header, FixtureRecords() + '\0', Seed())));
-  CHECK(IsDamage(VerifyBatchBody(*header, "", Seed())));
+  CHECK(IsCorruption(VerifyBatchBody(*header, FixtureRecords() + '\0', Seed())));
+  CHECK(IsCorruption(VerifyBatchBody(*header, "", Seed())));
 }
 
-TEST_CASE("a codec that we do not have is unimplemented", "[format]") {
+TEST_CASE("a batch with an unregistered codec fails with Unimplemented", "[format]") {
   for (const int codec : {1, 2, 4, 5, 6, 7}) {
     BatchHeader header = FixtureBatchHeader();
     header.attributes = static_cast<uint16_t>(codec);
@@ -185,17 +186,17 @@ TEST_CASE("a codec that we do not have is unimplemented", "[format]") {
   }
 }
 
-TEST_CASE("a blob beyond the largest batch is damage", "[format]") {
+TEST_CASE("a compressed body that expands beyond the batch size limit is corrupt", "[format]") {
   BatchHeader header = FixtureLz4BatchHeader();
   header.attributes = WithCodec(0, Codec::kLz4);
   header.uncompressed_bytes = uint32_t{kMaxBatchBytes};
   const std::string blob = CompressLz4(std::string(header.uncompressed_bytes, '\0'));
   std::string buffer;
-  CHECK(IsDamage(RecordsSection(header, blob, &buffer).status()));
+  CHECK(IsCorruption(RecordsSection(header, blob, &buffer).status()));
   CHECK(buffer.empty());
 }
 
-TEST_CASE("a blob that is not what the header says is damage", "[format]") {
+TEST_CASE("a compressed body that does not match uncompressed_bytes is corrupt", "[format]") {
   const auto header = DecodeBatchHeader(FixtureLz4Batch(), Seed());
   REQUIRE(header.ok());
   const std::string blob = CompressLz4(FixtureLz4Records());
@@ -205,7 +206,7 @@ TEST_CASE("a blob that is not what the header says is damage", "[format]") {
        {0u, header->uncompressed_bytes - 1, header->uncompressed_bytes + 1, UINT32_MAX}) {
     BatchHeader wrong = *header;
     wrong.uncompressed_bytes = stated;
-    CHECK(IsDamage(RecordsSection(wrong, blob, &buffer).status()));
+    CHECK(IsCorruption(RecordsSection(wrong, blob, &buffer).status()));
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "format/records_access.h"
 #include "support/catch.h"
@@ -23,8 +23,8 @@ absl::Status Decode(std::string_view bytes) {
 std::string_view KeyOf(const EncodedRecord& record) { return {record.key, record.key_size}; }
 std::string_view ValueOf(const EncodedRecord& record) { return {record.value, record.value_size}; }
 
-// Written out by hand from KIP-98.
-TEST_CASE("a record with key, value and header has Kafka's bytes", "[format]") {
+// The expected bytes are derived from KIP-98, independently of the encoder.
+TEST_CASE("a record with key, value and header is encoded as in Kafka", "[format]") {
   const std::string key = Bytes(1, 2, 3, 4);
   const std::string value = Bytes(5, 6, 7);
   const std::string header_key = Bytes(8, 9, 10);
@@ -51,7 +51,7 @@ TEST_CASE("a record with key, value and header has Kafka's bytes", "[format]") {
   CHECK(header.value.view() == header_value);
 }
 
-TEST_CASE("a tombstone without key has Kafka's bytes", "[format]") {
+TEST_CASE("a tombstone without a key is encoded as in Kafka", "[format]") {
   const std::string expected = Bytes(14 /*length 7*/, 0, 1 /*timestamp -1*/, 0xd8,
                                      4 /*offset +300*/, 1 /*null*/, 1 /*null*/, 0);
   CHECK(Encode({}, -1, 300) == expected);
@@ -65,7 +65,7 @@ TEST_CASE("a tombstone without key has Kafka's bytes", "[format]") {
   CHECK(record.headers_with_count == nullptr);
 }
 
-TEST_CASE("empty is not null", "[format]") {
+TEST_CASE("the record encoding distinguishes empty from null", "[format]") {
   const std::vector<Header> headers = {{"", ""}, {"", nullptr}};
   const std::string bytes = Encode({.key = "", .value = "", .headers = headers});
   CHECK(bytes == Bytes(20, 0, 0, 0, 0, 0, 4, 0, 0, 0, 1));
@@ -81,7 +81,7 @@ TEST_CASE("empty is not null", "[format]") {
   CHECK(header.value.is_null());
 }
 
-TEST_CASE("records round-trip at the edges of their numbers", "[format]") {
+TEST_CASE("records round-trip with boundary deltas and sizes", "[format]") {
   for (const int64_t timestamp : {std::numeric_limits<int64_t>::min(), int64_t{-1}, int64_t{63},
                                   int64_t{64}, std::numeric_limits<int64_t>::max()}) {
     for (const int32_t offset : {0, 63, 64, 8191, 8192, std::numeric_limits<int32_t>::max()}) {
@@ -104,7 +104,7 @@ TEST_CASE("records round-trip at the edges of their numbers", "[format]") {
   }
 }
 
-TEST_CASE("a producer is told the timestamp as it is stored", "[format]") {
+TEST_CASE("RecordMetadata reports the timestamp as it is stored", "[format]") {
   ProducerRecord record = {.value = "v"};
   const RecordMetadata appended = internal::MetadataOf(record, 3, 7, 1234);
   CHECK(appended.partition == 3);
@@ -114,7 +114,7 @@ TEST_CASE("a producer is told the timestamp as it is stored", "[format]") {
   CHECK(internal::MetadataOf(record, 3, 7, 1234).timestamp == absl::FromUnixMillis(5000));
 }
 
-TEST_CASE("timestamps of any distance come back", "[format]") {
+TEST_CASE("timestamp deltas round-trip for any pair of timestamps", "[format]") {
   constexpr int64_t kMin = std::numeric_limits<int64_t>::min();
   constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
   for (const int64_t base : {kMin, int64_t{-1}, int64_t{0}, kMax}) {
@@ -125,7 +125,7 @@ TEST_CASE("timestamps of any distance come back", "[format]") {
   CHECK(TimestampDelta(1005, 1000) == 5);
 }
 
-TEST_CASE("decoding and skipping stop at the next record", "[format]") {
+TEST_CASE("DecodeRecord and SkipRecord stop at the next record", "[format]") {
   const std::string first = Encode({.key = "a", .value = "1"});
   const std::string second = Encode({.value = "2"}, 0, 1);
   const std::string both = first + second;
@@ -138,10 +138,10 @@ TEST_CASE("decoding and skipping stop at the next record", "[format]") {
   CHECK(skipped == second);
   REQUIRE(SkipRecord(&skipped).ok());
   CHECK(skipped.empty());
-  CHECK(IsDamage(SkipRecord(&skipped)));
+  CHECK(IsCorruption(SkipRecord(&skipped)));
   for (const std::string& bad : {Bytes(0, 0, 0, 0, 1, 1, 0), Bytes(1, 0, 0, 0, 1, 1, 0)}) {
     std::string_view rest = bad;  // a length of zero, and of -1
-    CHECK(IsDamage(SkipRecord(&rest)));
+    CHECK(IsCorruption(SkipRecord(&rest)));
     CHECK(rest == bad);
   }
 }
@@ -160,7 +160,7 @@ TEST_CASE("headers decoded from a record encode to the same bytes again", "[form
   CHECK(DecodeHeaders(nullptr).empty());
 }
 
-TEST_CASE("an encoded header is what a record holds", "[format]") {
+TEST_CASE("AppendEncodedHeader produces headers that DecodeHeader can read", "[format]") {
   std::string headers;
   AppendEncodedHeader(&headers, "type", "placed");
   AppendEncodedHeader(&headers, "", nullptr);
@@ -180,7 +180,7 @@ TEST_CASE("an encoded header is what a record holds", "[format]") {
   CHECK(at == headers.data() + headers.size());
 }
 
-TEST_CASE("a record view shows the encoded record", "[format]") {
+TEST_CASE("a RecordView exposes the fields of the encoded record", "[format]") {
   const std::vector<Header> headers = {{"h", "x"}};
   const std::string bytes = Encode({.key = "k", .value = nullptr, .headers = headers}, 7, 2);
   std::string_view rest = bytes;
@@ -195,7 +195,7 @@ TEST_CASE("a record view shows the encoded record", "[format]") {
   CHECK(view.headers().size() == 1);
 }
 
-// Whatever bytes there are: the quick way through a record sees what the thorough one does.
+// Checks that, for any input, the fast decoder either declines or agrees with the general one.
 void CheckDecodedAlike(std::string_view bytes, int* plain_records) {
   const char* plain_rest = bytes.data();
   std::string_view rest = bytes;
@@ -216,7 +216,7 @@ void CheckDecodedAlike(std::string_view bytes, int* plain_records) {
   REQUIRE(any.headers_with_count == nullptr);
 }
 
-TEST_CASE("a plain record is decoded as any record is", "[format]") {
+TEST_CASE("DecodePlainRecord agrees with DecodeAnyRecord", "[format]") {
   const std::string value(300, 'v');
   const std::vector<Header> headers = {{"h", "v"}};
   const std::vector<ProducerRecord> records = {{.key = "key", .value = value},
@@ -245,14 +245,14 @@ TEST_CASE("a plain record is decoded as any record is", "[format]") {
   CHECK(plain_records > 1000);
 }
 
-TEST_CASE("every cut record is damage", "[format]") {
+TEST_CASE("every truncation of a record is detected", "[format]") {
   const std::vector<Header> headers = {{"h", "x"}, {"i", nullptr}};
   const std::string good = Encode({.key = "key", .value = "value", .headers = headers}, 70, 70);
-  RequireTruncationsAreDamage(good, Decode);
-  RequireTruncationsAreDamage(good, [](std::string_view bytes) { return SkipRecord(&bytes); });
+  RequireTruncationsAreDetected(good, Decode);
+  RequireTruncationsAreDetected(good, [](std::string_view bytes) { return SkipRecord(&bytes); });
 }
 
-TEST_CASE("records that contradict themselves are damage", "[format]") {
+TEST_CASE("records with inconsistent lengths or counts are reported as corrupt", "[format]") {
   REQUIRE(Decode(Bytes(12, 0, 0, 0, 1, 1, 0)).ok());
   const std::vector<std::pair<const char*, std::string>> bad = {
       {"nothing", ""},
@@ -277,7 +277,7 @@ TEST_CASE("records that contradict themselves are damage", "[format]") {
       {"header value over the end", Bytes(16, 0, 0, 0, 1, 1, 2, 0, 2)}};
   for (const auto& [what, bytes] : bad) {
     CAPTURE(what);
-    CHECK(IsDamage(Decode(Exactly(bytes).view())));
+    CHECK(IsCorruption(Decode(Exactly(bytes).view())));
   }
 }
 

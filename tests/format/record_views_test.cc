@@ -1,6 +1,6 @@
 #include "format/record_views.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "format/record.h"
 #include "support/catch.h"
@@ -10,7 +10,7 @@ namespace {
 
 constexpr ViewedBatch kBatch = {nullptr, 1000, 50'000};
 
-// Five records of the offsets 1000 to 1008, as compaction may leave them.
+// Returns five records with the even offsets 1000 to 1008, as compaction may leave them.
 std::string EvenRecords() {
   std::string bytes;
   for (int32_t i = 0; i < 5; ++i) {
@@ -44,14 +44,14 @@ Viewed View(std::string_view bytes, const OffsetRange& range, std::size_t room =
 
 }  // namespace
 
-TEST_CASE("all records of a batch are viewed where they are", "[format]") {
+TEST_CASE("ViewRecords returns all records of a batch with their offsets", "[format]") {
   const Viewed all = View(EvenRecords(), {0, INT64_MAX});
   CHECK(all.status.ok());
   CHECK(all.offsets == std::vector<int64_t>{1000, 1002, 1004, 1006, 1008});
   CHECK(all.left_bytes == 0);
 }
 
-TEST_CASE("views are of the records in the range and no more than there is room for", "[format]") {
+TEST_CASE("ViewRecords respects the offset range and the output capacity", "[format]") {
   const std::string bytes = EvenRecords();
   CHECK(View(bytes, {1001, 1006}).offsets == std::vector<int64_t>{1002, 1004});
   CHECK(View(bytes, {1001, 1006}).left_bytes == 0);
@@ -63,10 +63,10 @@ TEST_CASE("views are of the records in the range and no more than there is room 
         std::vector<int64_t>{1008});
 }
 
-TEST_CASE("views end before a record that is damaged", "[format]") {
+TEST_CASE("ViewRecords returns the records before a corrupt one", "[format]") {
   const std::string bytes = EvenRecords();
   const Viewed cut = View(std::string_view(bytes).substr(0, bytes.size() - 1), {0, INT64_MAX});
-  CHECK(IsDamage(cut.status));
+  CHECK(IsCorruption(cut.status));
   CHECK(cut.offsets == std::vector<int64_t>{1000, 1002, 1004, 1006});
 }
 

@@ -1,6 +1,6 @@
 #include "format/segment_header.h"
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
@@ -9,7 +9,7 @@ namespace {
 
 absl::Status Decode(std::string_view bytes) { return DecodeSegmentHeader(bytes).status(); }
 
-TEST_CASE("a segment header comes back", "[format]") {
+TEST_CASE("a segment header round-trips", "[format]") {
   const std::string bytes = EncodeSegmentHeader(FixtureSegmentHeader());
   CHECK(bytes.size() == static_cast<std::size_t>(kSegmentHeaderBytes));
   const auto decoded = DecodeSegmentHeader(bytes + "batches");
@@ -17,24 +17,25 @@ TEST_CASE("a segment header comes back", "[format]") {
   CHECK((*decoded == FixtureSegmentHeader()));
 }
 
-TEST_CASE("every flip and cut of a segment header is damage", "[format]") {
+TEST_CASE("every bit flip and truncation of a segment header is detected", "[format]") {
   const std::string good = EncodeSegmentHeader(FixtureSegmentHeader());
-  RequireFlipsAreDamage(good, 0, good.size(), Decode);
-  RequireTruncationsAreDamage(good, Decode);
+  RequireFlipsAreDetected(good, 0, good.size(), Decode);
+  RequireTruncationsAreDetected(good, Decode);
 }
 
-TEST_CASE("a newer segment is refused as newer", "[format][promise:newer-format]") {
+TEST_CASE("a segment with a newer version fails with kNewerFormat",
+          "[format][promise:newer-format]") {
   const std::string good = EncodeSegmentHeader(FixtureSegmentHeader());
   CHECK(IsNewerFormat(Decode(AsNewerVersion(good, kSegmentFormat, 0))));
 }
 
-TEST_CASE("a segment header with impossible values is damage", "[format]") {
+TEST_CASE("a segment header with invalid values is reported as corrupt", "[format]") {
   const std::string good = EncodeSegmentHeader(FixtureSegmentHeader());
   CHECK(Decode(WithField(good, 32, kMaxOffset, kSegmentFormat, 0)).ok());
-  CHECK(IsDamage(Decode(WithField(good, 24, int32_t{-1}, kSegmentFormat, 0))));
-  CHECK(IsDamage(Decode(WithField(good, 28, uint32_t{1}, kSegmentFormat, 0))));
-  CHECK(IsDamage(Decode(WithField(good, 32, int64_t{-1}, kSegmentFormat, 0))));
-  CHECK(IsDamage(Decode(WithField(good, 32, kMaxOffset + 1, kSegmentFormat, 0))));
+  CHECK(IsCorruption(Decode(WithField(good, 24, int32_t{-1}, kSegmentFormat, 0))));
+  CHECK(IsCorruption(Decode(WithField(good, 28, uint32_t{1}, kSegmentFormat, 0))));
+  CHECK(IsCorruption(Decode(WithField(good, 32, int64_t{-1}, kSegmentFormat, 0))));
+  CHECK(IsCorruption(Decode(WithField(good, 32, kMaxOffset + 1, kSegmentFormat, 0))));
 }
 
 }  // namespace

@@ -2,14 +2,14 @@
 
 #include <string>
 
-#include "damage.h"
+#include "corruption.h"
 #include "fixtures.h"
 #include "support/catch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-// A partition that gets batches of one record, and markers.
+// Simulates a partition that receives single-record batches and transaction markers.
 struct History {
   PartitionTransactions transactions;
   int64_t end = 0;
@@ -39,13 +39,13 @@ TEST_CASE("a transaction is open until its marker", "[format]") {
   CHECK(history.transactions.first_open() == 0);
   history.End(1, /*commits=*/true);
   CHECK(history.transactions.first_open() == 1);
-  history.End(3, /*commits=*/false);  // it has nothing here
+  history.End(3, /*commits=*/false);  // producer 3 has no records in this partition
   history.End(2, /*commits=*/false);
   CHECK(history.transactions.first_open() == PartitionTransactions::kNoneOpen);
   CHECK((history.transactions.aborted == std::vector<AbortedTransaction>{{2, 1, 5, 6}}));
 }
 
-TEST_CASE("batches of aborted transactions are known", "[format]") {
+TEST_CASE("IsAborted identifies the batches of aborted transactions", "[format]") {
   History history;
   const BatchHeader aborted = history.Send(1);  // 0
   const BatchHeader other = history.Send(2);    // 1
@@ -68,7 +68,7 @@ TEST_CASE("batches of aborted transactions are known", "[format]") {
   CHECK(known.AbortedIn(7, 9).empty());
 }
 
-TEST_CASE("what lies below the log start is forgotten", "[format]") {
+TEST_CASE("ForgetBelow drops aborted transactions below the log start offset", "[format]") {
   PartitionTransactions transactions = FixtureTransactions();
   transactions.ForgetBelow(30);
   CHECK(transactions.aborted.size() == 2);
@@ -79,12 +79,12 @@ TEST_CASE("what lies below the log start is forgotten", "[format]") {
   CHECK(transactions.open.size() == 2);
 }
 
-TEST_CASE("transactions of a partition come back", "[format]") {
+TEST_CASE("a partition's transaction state round-trips", "[format]") {
   const std::string bytes = EncodePartitionTransactions(FixtureTransactions());
   const auto decoded = DecodePartitionTransactions(bytes);
   REQUIRE(decoded.ok());
   CHECK((*decoded == FixtureTransactions()));
-  RequireTruncationsAreDamage(
+  RequireTruncationsAreDetected(
       bytes, [](std::string_view cut) { return DecodePartitionTransactions(cut).status(); });
 }
 

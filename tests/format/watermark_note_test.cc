@@ -18,7 +18,7 @@ absl::Status DecodeValue(const std::string& value) {
   return DecodeWatermarkNote({.record_count = 1, .records = encoded}).status();
 }
 
-TEST_CASE("a watermark note with a truncated or impossible entry is corrupt", "[format]") {
+TEST_CASE("a watermark note with a truncated or invalid entry is corrupt", "[format]") {
   const auto entry = [](int32_t topic_id, int32_t partition, int64_t offset) {
     return Le(topic_id) + Le(partition) + Le(offset);
   };

@@ -1,5 +1,5 @@
-# The fuzz targets: libFuzzer's programs where EVENTLOG_BUILD_FUZZERS is set (`./dev fuzz`), else
-# one test program that replays their corpora.
+# The fuzz targets. With EVENTLOG_BUILD_FUZZERS (`./dev fuzz`), each is a libFuzzer executable.
+# Otherwise one test executable replays their corpora.
 set(targets
   arena_chunk.cc
   batch_body.cc

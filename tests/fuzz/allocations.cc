@@ -1,5 +1,4 @@
-// Replaces the program's operator new. Memory still comes from malloc, under the eyes of the
-// address sanitizer.
+// Replaces the global operator new. Memory still comes from malloc, so AddressSanitizer checks it.
 #include "fuzz/allocations.h"
 
 #include <cstdlib>

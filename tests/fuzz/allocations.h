@@ -1,4 +1,4 @@
-// How much a decoder allocates, in relation to what it is given.
+// Limits how much memory a decoder may allocate, relative to the size of its input.
 #pragma once
 
 #include <cstddef>
@@ -7,14 +7,14 @@
 
 namespace eventlog::test {
 
-// All that operator new has given out to this thread so far. What C libraries allocate (LZ4's
-// context) is not in it.
+// Returns the total bytes that operator new has allocated on this thread. Allocations by C
+// libraries, such as LZ4's context, are not counted.
 std::size_t AllocatedBytes();
 
-// Room for error messages and for what a decoder needs, however little it is given.
+// Allowance for error messages and for a decoder's fixed overhead.
 inline constexpr std::size_t kSmallAllocations = 8 << 10;
 
-// Runs `decode`, which may allocate so much and no more.
+// Runs `decode` and asserts that its allocations do not exceed the budget.
 template <typename Decode>
 auto WithBudget(std::size_t budget_bytes, Decode decode) {
   const std::size_t before = AllocatedBytes();

@@ -1,5 +1,5 @@
-// The input: an object of an S3 archive, or the text that it decompresses to. Every line that
-// parses must yield the same value after it is archived and imported again.
+// Input: an object of an S3 archive, or the text that it decompresses to. Every line that parses
+// must yield the same value after it is archived and imported again.
 #include <string>
 
 #include "connect/http/gzip_lines.h"
@@ -24,7 +24,7 @@ Outcome ImportObject(std::string_view object) {
     EVENTLOG_ASSERT(text::FromJson(again, text::Whitespace::kDecode)->record.value ==
                     parsed->record.value);
   }
-  return is_valid ? Outcome::kDecoded : Outcome::kRefused;
+  return is_valid ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The input: a byte whose lowest bit asks for a good hash of the header and the next one for a good
-// word behind it, then the first slot of a file of the arena, then what its unit begins with.
+// Input: a flag byte, the first slot of an arena file, and the start of that slot's unit. Flag bit
+// 0 fixes the header checksum, and bit 1 the published word that follows it.
 #include "format/arena_chunk.h"
 
 #include <algorithm>
@@ -15,8 +15,8 @@
 namespace eventlog::test {
 namespace {
 
-// What the writer would have published of as many bytes as the word says, as far as these are
-// records.
+// Returns the word that the writer would have published for the byte count in the given word,
+// covering as many of these bytes as parse as records.
 uint64_t GoodWord(std::string_view file) {
   const char* const slot = file.data();
   const auto bytes = internal::LoadLe<uint64_t>(slot + internal::kPublishedAt) & 0xffffff;
@@ -43,8 +43,8 @@ FUZZ_TARGET(arena_chunk) {
   const internal::Uuid log_id = internal::FixtureLogId();
   if ((how & 1) != 0) {
     const auto generation = internal::LoadLe<uint64_t>(file.data() + 8);
-    MakeHeaderHashGood(file.data(), internal::kPublishedAt,
-                       internal::GenerationSeed(generation, log_id));
+    FixHeaderChecksum(file.data(), internal::kPublishedAt,
+                      internal::GenerationSeed(generation, log_id));
   }
   if ((how & 2) != 0) internal::StoreLe(file.data() + internal::kPublishedAt, GoodWord(file));
 
@@ -54,10 +54,10 @@ FUZZ_TARGET(arena_chunk) {
   });
   std::fill_n(file.begin() + internal::kArenaTableBytes, records.size(), '\0');
   if (!frame.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(frame.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(frame.status()));
+    return Outcome::kRejected;
   }
-  if (!frame->has_value()) return Outcome::kRefused;  // nothing that counts
+  if (!frame->has_value()) return Outcome::kRejected;  // the chunk has no valid records
   const std::string_view found = (*frame)->records;
   EVENTLOG_ASSERT(Within(file, found.data(), found.data() + found.size()));
   EVENTLOG_ASSERT(header.has_value() && header->base_offset == (*frame)->first_offset);

@@ -1,4 +1,4 @@
-// The input: two schemas of Avro, with a NUL between them. Each can read what it has written.
+// Input: two Avro schemas, separated by a NUL. A schema must be compatible with itself.
 #include "kafka/registry/avro_schema.h"
 
 #include "absl/strings/match.h"
@@ -11,7 +11,7 @@ FUZZ_TARGET(avro_schema) {
   const std::size_t middle = input.find('\0');
   const auto reader = kafka::ParseAvro(input.substr(0, middle));
   const auto writer = kafka::ParseAvro(input.substr(middle + 1));
-  if (!reader.ok() || !writer.ok()) return Outcome::kRefused;
+  if (!reader.ok() || !writer.ok()) return Outcome::kRejected;
   kafka::CheckReads(*reader, *writer).IgnoreError();
   const absl::Status reads_itself = kafka::CheckReads(*reader, *reader);
   EVENTLOG_ASSERT(reads_itself.ok() || absl::StrContains(reads_itself.message(), "too deeply"));

@@ -1,5 +1,5 @@
-// The input: a byte, then a whole batch. The byte's lowest bit asks for good hashes, the next one
-// for lengths in the header that fit the body.
+// Input: a flag byte and a whole batch. Flag bit 0 fixes the checksums, and bit 1 makes the lengths
+// in the header match the body.
 #include <string>
 
 #include "format/record_batch.h"
@@ -23,10 +23,10 @@ void MakeGood(std::string* batch, bool lengths, uint64_t seed) {
     const auto attributes = internal::LoadLe<uint16_t>(header + 54);
     if ((attributes & internal::kCompressionMask) == 0) internal::StoreLe(header + 72, body_bytes);
   }
-  MakeHashesGood(batch, internal::kRecordBatchFormat, seed, 80);
+  FixChecksums(batch, internal::kRecordBatchFormat, seed, 80);
 }
 
-// What was decoded is sealed to the same bytes, or, compressed, to such as mean the same.
+// Checks that resealing the records yields the same bytes or, if compressed, the same records.
 void CheckSealing(const internal::BatchHeader& header, std::string_view batch,
                   std::string_view records, uint64_t seed) {
   const bool compressed = (header.attributes & internal::kCompressionMask) != 0;
@@ -55,30 +55,30 @@ FUZZ_TARGET(batch_body) {
   if ((how & 1) != 0) MakeGood(&batch, (how & 2) != 0, seed);
   const auto header = internal::DecodeBatchHeader(batch, seed);
   if (!header.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(header.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(header.status()));
+    return Outcome::kRejected;
   }
   const std::string_view rest = std::string_view(batch).substr(kBatchHeaderBytes);
   const std::string_view body = rest.substr(0, header->body_bytes);
   const absl::Status verified =
       WithBudget(0, [&] { return internal::VerifyBatchBody(*header, body, seed); });
   if (!verified.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(verified));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(verified));
+    return Outcome::kRejected;
   }
   EVENTLOG_ASSERT(body.size() == header->body_bytes);
   std::string buffer;
   const auto records = WithBudget(256 * (body.size() + 1),
                                   [&] { return internal::RecordsSection(*header, body, &buffer); });
   if (!records.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(records.status()) || absl::IsUnimplemented(records.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(records.status()) || absl::IsUnimplemented(records.status()));
+    return Outcome::kRejected;
   }
   const char* const end = records->data() + records->size();
   EVENTLOG_ASSERT(records->size() == header->uncompressed_bytes);
   EVENTLOG_ASSERT(Within(body, records->data(), end) || Within(buffer, records->data(), end));
   CheckSealing(*header, batch.substr(0, kBatchHeaderBytes + body.size()), *records, seed);
-  return CheckRecords(*records) >= 0 ? Outcome::kDecoded : Outcome::kRefused;
+  return CheckRecords(*records) >= 0 ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// The input: a byte whose lowest bit asks for a good hash, then a batch's header.
+// Input: a flag byte and a batch header. Flag bit 0 fixes the checksum.
 #include <string>
 
 #include "format/record.h"
@@ -11,7 +11,7 @@
 namespace eventlog::test {
 namespace {
 
-constexpr std::size_t kFieldsEnd = 80;  // behind it the two hashes
+constexpr std::size_t kFieldsEnd = 80;  // the two checksums follow
 constexpr uint32_t kMaxSealedBytes = 4096;
 
 }  // namespace
@@ -20,12 +20,12 @@ FUZZ_TARGET(batch_header) {
   const auto how = Take<uint8_t>(&input);
   const uint64_t seed = TestIdentity().Seed();
   std::string bytes(input);
-  if ((how & 1) != 0) MakeHeaderHashGood(bytes.data(), bytes.size(), seed);
+  if ((how & 1) != 0) FixHeaderChecksum(bytes.data(), bytes.size(), seed);
 
   const auto header = WithBudget(0, [&] { return internal::DecodeBatchHeader(bytes, seed); });
   if (!header.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(header.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(header.status()));
+    return Outcome::kRejected;
   }
   EVENTLOG_ASSERT(header->base_offset >= 0 && header->next_offset() > header->base_offset);
   EVENTLOG_ASSERT(header->batch_bytes() <= internal::kMaxBatchBytes);
@@ -34,7 +34,8 @@ FUZZ_TARGET(batch_header) {
   EVENTLOG_ASSERT(header->record_count <= header->next_offset() - header->base_offset);
   EVENTLOG_ASSERT(header->uncompressed_bytes >=
                   static_cast<uint64_t>(header->record_count) * internal::kMinRecordBytes);
-  // Over a body of zeros every field is the same; the codec is chosen when a batch is sealed.
+  // Resealing with a body of zeros must reproduce every field. Skip compressed batches, because
+  // sealing chooses the codec.
   const bool compressed = (header->attributes & internal::kCompressionMask) != 0;
   if (!compressed && header->body_bytes <= kMaxSealedBytes) {
     internal::BatchHeader again = *header;

@@ -1,6 +1,6 @@
-// The input: a byte, then a catalog. The byte's lowest bit asks for good hashes, the next one for
-// the length in the header that fits the body. With the third one the rest is no file, but the
-// fields of changes, each behind a byte for its length.
+// Input: a flag byte and a catalog. Flag bit 0 fixes the checksums, and bit 1 makes the length in
+// the header match the body. With bit 2, the rest is not a file but a list of catalog changes, each
+// preceded by a length byte.
 #include <algorithm>
 #include <string>
 
@@ -21,10 +21,10 @@ void MakeGood(std::string* file, bool lengths) {
     const std::size_t body_bytes = file->size() - internal::kCatalogHeaderBytes;
     internal::StoreLe(file->data() + 32, static_cast<uint32_t>(body_bytes));
   }
-  MakeHashesGood(file, internal::kCatalogFormat, 0, 40);
+  FixChecksums(file, internal::kCatalogFormat, 0, 40);
 }
 
-// A catalog of two topics with these changes, whose hashes are good.
+// Returns a catalog of two topics, followed by these changes with valid checksums.
 std::string WithChanges(std::string_view input) {
   internal::CatalogRoom room;
   const internal::CatalogFile catalog = {
@@ -44,7 +44,7 @@ std::string WithChanges(std::string_view input) {
   return file;
 }
 
-// What a log makes of the configs, if anything, is stored as what means the same.
+// Checks that configs which parse successfully survive a round trip through their stored form.
 void CheckConfigs(const internal::CatalogTopic& topic) {
   for (const auto& [key, text] : topic.configs) {  // any value can serve as a growth history
     internal::CatalogTopic grown = {.configs = {{std::string(internal::kGrowthHistoryKey), text}}};
@@ -54,7 +54,7 @@ void CheckConfigs(const internal::CatalogTopic& topic) {
   }
   const auto config = internal::FromConfigPairs(topic.partitions, topic.configs);
   if (!config.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(config.status()));
+    EVENTLOG_ASSERT(IsDecodeError(config.status()));
     return;
   }
   const auto again = internal::FromConfigPairs(config->partitions, ToConfigPairs(*config));
@@ -69,8 +69,8 @@ FUZZ_TARGET(catalog) {
   if ((how & 5) == 1) MakeGood(&file, (how & 2) != 0);
   const auto catalog = WithBudget(16 * file.size(), [&] { return internal::DecodeCatalog(file); });
   if (!catalog.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(catalog.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(catalog.status()));
+    return Outcome::kRejected;
   }
   const std::string again = EncodeCatalog(*catalog);
   const bool has_room = internal::LoadLe<uint16_t>(file.data() + 4) == 3;

@@ -1,4 +1,4 @@
-// The input: a change of a log, as its leader sends it to the other replicas.
+// Input: a replicated change, as the leader sends it to the other replicas.
 #include "format/change.h"
 
 #include <string>
@@ -32,11 +32,11 @@ FUZZ_TARGET(change) {
   const auto decode = [&] { return internal::DecodeChange(input); };
   const auto change = WithBudget(16 * input.size(), decode);
   if (!change.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(change.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(change.status()));
+    return Outcome::kRejected;
   }
   const std::string again = std::visit([](const auto& each) { return EncodeAgain(each); }, *change);
-  // The catalog around a topic may have had more to say.
+  // A topic is wrapped in a catalog, whose other contents are lost when it is encoded again.
   EVENTLOG_ASSERT(std::holds_alternative<internal::CatalogTopic>(*change) || again == input);
   EVENTLOG_ASSERT(internal::DecodeChange(again).ok());
   return Outcome::kDecoded;

@@ -1,4 +1,4 @@
-// The input: a byte whose lowest bit asks for good hashes, then a checkpoint of either version.
+// Input: a flag byte and a checkpoint of either version. Flag bit 0 fixes the checksums.
 #include "format/checkpoint.h"
 
 #include <string>
@@ -17,7 +17,7 @@ void MakeGoodCheckpoint(std::string* file) {
   if (file->size() < internal::kPreambleBytes) return;
   internal::HeaderFormat format = internal::kCheckpointFormat;
   if (internal::LoadLe<uint16_t>(file->data() + 4) == 1) format.header_bytes = kVersion1HeaderBytes;
-  MakeHashesGood(file, format, 0, format.header_bytes - 16u);
+  FixChecksums(file, format, 0, format.header_bytes - 16u);
 }
 
 void CheckEntry(const internal::PartitionCheckpoint& entry) {
@@ -36,8 +36,8 @@ FUZZ_TARGET(checkpoint) {
   const auto checkpoint =
       WithBudget(8 * file.size(), [&] { return internal::DecodeCheckpoint(file); });
   if (!checkpoint.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(checkpoint.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(checkpoint.status()));
+    return Outcome::kRejected;
   }
   for (const internal::PartitionCheckpoint& entry : checkpoint->partitions) CheckEntry(entry);
   const std::string again = EncodeCheckpoint(*checkpoint);

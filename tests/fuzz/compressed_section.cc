@@ -1,5 +1,5 @@
-// The input: a byte whose lowest bit asks for a good hash of the frame's header, how many bytes are
-// expected (u32), then an LZ4 frame.
+// Input: a flag byte, the expected uncompressed size (u32), and an LZ4 frame. Flag bit 0 fixes the
+// checksum of the frame header.
 #include <xxhash.h>
 
 #include <string>
@@ -12,8 +12,8 @@
 namespace eventlog::test {
 namespace {
 
-// The descriptor behind the magic: two bytes, the content's size and a dictionary's id if the first
-// byte says so, and one byte of a hash over all that.
+// Fixes the frame descriptor after the magic number. It has two bytes, a content size and a
+// dictionary ID if the first byte flags them, and a one-byte checksum of all that.
 void MakeDescriptorGood(std::string* frame) {
   if (frame->size() < 5) return;
   const auto flags = static_cast<unsigned char>((*frame)[4]);
@@ -34,8 +34,8 @@ FUZZ_TARGET(compressed_section) {
     return internal::DecompressLz4(frame, expected_bytes, &contents);
   });
   if (!status.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(status));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(status));
+    return Outcome::kRejected;
   }
   EVENTLOG_ASSERT(contents.size() == expected_bytes);
   std::string again;

@@ -1,4 +1,4 @@
-// What the fuzz targets start from, and fuzz_tests replays.
+// The corpora that the fuzz targets start from and that fuzz_tests replays.
 #pragma once
 
 #include <map>
@@ -9,12 +9,12 @@ namespace eventlog::test {
 // Inputs by name.
 using Corpus = std::map<std::string, std::string>;
 
-// Those that the project's own encoders make, by target.
+// Returns the seeds that the project's own encoders generate, by target.
 std::map<std::string, Corpus> Seeds();
 
-// Adds the messages of a shared log.
+// Adds seeds for the messages of a shared log.
 void AddSharedSeeds(std::map<std::string, Corpus>* corpora);
-// Adds those of eventlog::kafka, where it is built.
+// Adds the seeds for eventlog::kafka, if it is built.
 void AddKafkaSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::mqtt.
 void AddMqttSeeds(std::map<std::string, Corpus>* corpora);
@@ -23,9 +23,9 @@ void AddArchiveSeeds(std::map<std::string, Corpus>* corpora);
 // The same for eventlog::streams.
 void AddStreamsSeeds(std::map<std::string, Corpus>* corpora);
 
-// Seeds, and what stands under corpus/: <target>.txt is what fuzzing found, one input a line in
-// hexadecimal, which `./dev fuzz --pack` writes; each file in <target>/ is the input of a bug that
-// was fixed, under a name that says which.
+// Returns the seeds and the inputs under corpus/. <target>.txt has the inputs that fuzzing found,
+// one per line in hexadecimal, as written by `./dev fuzz --pack`. Each file in <target>/ reproduces
+// a fixed bug and is named after it.
 std::map<std::string, Corpus> Corpora();
 
 }  // namespace eventlog::test

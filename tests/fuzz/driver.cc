@@ -1,4 +1,4 @@
-// libFuzzer's side of a target.
+// The libFuzzer entry point of a target.
 #include <cstddef>
 #include <cstdint>
 

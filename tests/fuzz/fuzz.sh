@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Part of ./dev, which sources it: runs the fuzz targets, and keeps the inputs that reach more.
+# Sourced by ./dev. Runs the fuzz targets and saves the inputs that increase coverage.
 
-# fuzz_target <target> <libFuzzer's limit>: runs it from its corpus, and prints what it has
-# reached: edges of the code when 70 % of the limit is used up, and at the end.
+# fuzz_target <target> <libFuzzer's limit>: runs the target from its corpus, and prints its edge
+# coverage after 70 % of the limit and at the end.
 fuzz_target() {
   local target=$1 limit=$2 corpus=build-fuzz/corpus/$1 log=build-fuzz/$1.log edges=() runs=0
   mkdir -p build-fuzz/findings
@@ -19,12 +19,11 @@ fuzz_target() {
   printf '%-20s %12d %12s %12s %9s  %s\n' "$target" "$runs" "${edges[0]:-0}" "${edges[-1]:-0}" \
     "$(awk '/peak_rss_mb/ { print $2 }' "$log")" "$([ "$status" = 0 ] && echo none || echo FOUND)"
   [ "$status" = 0 ] && return
-  grep -E 'the log is not|assertion|ERROR|runtime error|written to' "$log" >&2
+  grep -E 'the log does not match|assertion|ERROR|runtime error|written to' "$log" >&2
   return 1
 }
 
-# pack_target <target>: keeps an input for each edge of the code that the seeds do not reach, one a
-# line.
+# pack_target <target>: saves an input for each edge that the seeds do not cover, one per line.
 pack_target() {
   local corpus=build-fuzz/corpus/$1 packed=build-fuzz/packed/$1 input
   rm -rf "$packed"
@@ -55,7 +54,7 @@ fuzz() {
   build-fuzz/fuzz/fuzz_corpus build-fuzz/corpus
   for target in "$@"; do
     [ -d "build-fuzz/corpus/$target" ] && continue
-    echo "dev fuzz: no target $target; there are:" $(ls build-fuzz/corpus) >&2 && exit 2
+    echo "dev fuzz: unknown target $target; the targets are:" $(ls build-fuzz/corpus) >&2 && exit 2
   done
   [ $# -gt 0 ] || set -- $(ls build-fuzz/corpus)
   export ASAN_OPTIONS=${ASAN_OPTIONS:-quarantine_size_mb=8:malloc_context_size=10}

@@ -1,5 +1,5 @@
-// The input: what a client of the HTTP server sends on one connection. Requests must be the same
-// however the bytes arrive.
+// Input: the bytes that a client sends to the HTTP server on one connection. The parsed requests
+// must not depend on how the bytes are fragmented.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@
 namespace eventlog::test {
 namespace {
 
-// The requests of a connection, each as one text.
+// The requests of a connection, each formatted as a string.
 struct Conversation {
   std::vector<std::string> requests = {};
   bool is_damaged = false;
@@ -34,7 +34,7 @@ void CheckHeaders(const net::HttpRequest& request) {
   }
 }
 
-// Gives the reader `piece` bytes more each time that it has too few.
+// Parses the input, supplying `piece` more bytes whenever the parser needs more.
 Conversation ReadAll(std::string_view input, std::size_t piece) {
   Conversation all;
   std::size_t arrived = 0;
@@ -57,8 +57,9 @@ Conversation ReadAll(std::string_view input, std::size_t piece) {
     input.remove_prefix(*bytes);
     arrived -= *bytes;
     net::HttpChunks chunks;
-    auto state = head.is_chunked ? net::HttpChunks::State::kGoesOn : net::HttpChunks::State::kDone;
-    while (state == net::HttpChunks::State::kGoesOn) {
+    auto state =
+        head.is_chunked ? net::HttpChunks::State::kIncomplete : net::HttpChunks::State::kDone;
+    while (state == net::HttpChunks::State::kIncomplete) {
       if (arrived == 0 && !wait()) return all;
       std::string_view left = input.substr(0, arrived);
       state = chunks.Read(&left, &head.request.body);
@@ -83,7 +84,7 @@ FUZZ_TARGET(http_request) {
   const Conversation whole =
       WithBudget(1 << 20, [&] { return ReadAll(input, std::max<std::size_t>(input.size(), 1)); });
   EVENTLOG_ASSERT(ReadAll(input, 1) == whole);
-  return whole.requests.empty() ? Outcome::kRefused : Outcome::kDecoded;
+  return whole.requests.empty() ? Outcome::kRejected : Outcome::kDecoded;
 }
 
 }  // namespace eventlog::test

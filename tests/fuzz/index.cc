@@ -14,7 +14,7 @@ namespace {
 
 constexpr int64_t kRecordsInBatch = 5;
 
-// One for the whole program: made once, and only its indexes change.
+// A segment that is built once per process. Only its indexes change.
 struct IndexedSegment {
   IndexedSegment() {
     std::string bytes = internal::EncodeSegmentHeader({TestIdentity(), 0, 1});
@@ -69,12 +69,12 @@ std::string TakeIndex(std::string_view input, const internal::HeaderFormat& form
       internal::StoreLe(file.data() + 24,
                         static_cast<uint32_t>(body_bytes / internal::kIndexEntryBytes));
     }
-    MakeHashesGood(&file, format, seed, 32);
+    FixChecksums(&file, format, seed, 32);
   }
   const auto index =
       WithBudget(file.size(), [&] { return internal::DecodeIndexFile(file, format, seed); });
   if (!index.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(index.status()));
+    EVENTLOG_ASSERT(IsDecodeError(index.status()));
     return "";
   }
   EVENTLOG_ASSERT(EncodeIndexFile(*index, format, seed) == file);

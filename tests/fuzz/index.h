@@ -1,4 +1,4 @@
-// A segment that is whole, beside whose data an index may say anything.
+// An intact segment that can be combined with arbitrary index files.
 #pragma once
 
 #include <cstdint>
@@ -11,19 +11,19 @@
 
 namespace eventlog::test {
 
-// Takes a byte and an index file off the input. The byte's lowest bit asks for good hashes, the
-// next one for a header that fits the segment below. A good index encodes to the same bytes.
-// Returns it as it then is; empty when it is refused.
+// Parses the input as a flag byte and an index file. Flag bit 0 fixes the checksums, and bit 1
+// makes the header match the segment below. Checks that a valid index encodes to the same bytes.
+// Returns the fixed file, or an empty string if it is rejected.
 std::string TakeIndex(std::string_view input, const internal::HeaderFormat& format);
 
-// A sealed segment of kIndexedRecords records, whose timestamps are their offsets, with these
-// indexes; an empty one is a good one.
+// A sealed segment of kIndexedRecords records, whose timestamps equal their offsets, with the given
+// indexes. An empty string selects the correct index.
 inline constexpr int64_t kIndexedRecords = 40;
 std::shared_ptr<internal::Segment> SegmentWith(const std::string& offset_index,
                                                const std::string& time_index);
-// The same segment with this key index. The keys of its records are their offsets.
+// The same segment with the given key index. The keys of its records are their offsets.
 std::shared_ptr<internal::Segment> SegmentWithKeys(const std::string& key_index);
-// The one that is built from the records.
+// Returns the correct key index, built from the records.
 const std::string& GoodKeyIndex();
 
 }  // namespace eventlog::test

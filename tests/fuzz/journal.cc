@@ -1,8 +1,8 @@
-// The input: where the checkpoint says that the journal goes on (sequence u8, file u8, block u8,
-// the last synced sequence u8), then pieces, which are laid into journal files: where (u8), length
-// (u16), bytes. Of a piece's first byte the lowest bit asks for good lengths and hashes, the next
-// two give the file, the other five the place: in units of 256 bytes, and 31 right behind the piece
-// before it.
+// Input: the checkpoint's journal position (sequence u8, file u8, block u8, last synced sequence
+// u8), followed by pieces that are written into journal files: location (u8), length (u16), bytes.
+// In the location byte, bit 0 fixes lengths and checksums, bits 1 and 2 select the file, and the
+// other five give the position in units of 256 bytes. Position 31 means directly after the previous
+// piece.
 #include <algorithm>
 #include <array>
 #include <string>
@@ -29,7 +29,7 @@ constexpr uint64_t kGeneration = 7;
 constexpr std::size_t kFiles = 3;
 constexpr std::size_t kBlockBytes = 4096;
 constexpr std::size_t kUnitBytes = 256;
-constexpr unsigned kBehind = 31;
+constexpr unsigned kAfterPrevious = 31;
 constexpr char kJournalLog[] = "/log";
 
 internal::Uuid JournalLogId() {
@@ -50,7 +50,7 @@ void MakeGoodGroup(std::string* group) {
   const std::size_t body_bytes = group->size() - internal::kGroupHeaderBytes;
   internal::StoreLe(group->data() + 8, kGeneration);
   internal::StoreLe(group->data() + 32, static_cast<uint32_t>(body_bytes));
-  MakeHashesGood(group, internal::kJournalGroupFormat, seed, 40);
+  FixChecksums(group, internal::kJournalGroupFormat, seed, 40);
 }
 
 using Files = std::array<std::string, kFiles>;
@@ -66,7 +66,7 @@ Files TakeFiles(std::string_view* input) {
     const std::size_t number = (where >> 1) % 4 % kFiles;
     std::string& file = files[number];
     const unsigned unit = where >> 3;
-    const std::size_t at = unit == kBehind ? (ends[number] + 7) / 8 * 8 : unit * kUnitBytes;
+    const std::size_t at = unit == kAfterPrevious ? (ends[number] + 7) / 8 * 8 : unit * kUnitBytes;
     if (file.size() < at + piece.size()) {
       file.resize((at + piece.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes);
     }
@@ -84,14 +84,14 @@ void CheckGroup(const internal::JournalGroup& group, std::string_view bytes) {
     EVENTLOG_ASSERT(CheckRecords(frame.records) == frame.record_count);
     builder.Add(frame);
     const auto note = internal::DecodeWatermarkNote(frame);
-    EVENTLOG_ASSERT(note.ok() || IsRefusal(note.status()));
+    EVENTLOG_ASSERT(note.ok() || IsDecodeError(note.status()));
   }
   EVENTLOG_ASSERT(builder.Finish(group.generation, group.sequence, group.synced_upto,
                                  JournalLogId()) == bytes.substr(0, builder.bytes()));
 }
 
-// The highest bit of the file's byte leaves the list of files out, the next one has it name a file
-// that is not there.
+// In `how`, the checkpoint's file byte, bit 7 omits the list of journal files, and bit 6 adds a
+// missing file to the list.
 void PutFiles(MemoryFileSystem* disk, const Files& files, unsigned how) {
   const auto put = [disk](const std::string& path, std::string_view bytes) {
     auto file = disk->OpenFile(path, FileSystem::Open::kCreateNew);
@@ -109,9 +109,9 @@ void PutFiles(MemoryFileSystem* disk, const Files& files, unsigned how) {
   if ((how & 0x80) == 0) put(internal::JournalListPath(kJournalLog), EncodeJournalList(list));
 }
 
-// A journal may lack files, too.
-bool IsJournalRefusal(const absl::Status& status) {
-  return IsRefusal(status) ||
+// Missing files are also an acceptable error for a journal.
+bool IsJournalError(const absl::Status& status) {
+  return IsDecodeError(status) ||
          (absl::IsDataLoss(status) && ReasonOf(status) == ErrorReason::kDurableDataMissing);
 }
 
@@ -150,7 +150,7 @@ FUZZ_TARGET(journal) {
       const auto group = WithBudget(2 * here.size(), [&] {
         return internal::DecodeGroup(here, kGeneration, JournalLogId());
       });
-      EVENTLOG_ASSERT(group.ok() || IsRefusal(group.status()));
+      EVENTLOG_ASSERT(group.ok() || IsDecodeError(group.status()));
       if (group.ok()) CheckGroup(*group, here);
     }
   }
@@ -162,17 +162,17 @@ FUZZ_TARGET(journal) {
   const auto cut = read(RecoveryMode::kTruncate);
   const auto skipped = read(RecoveryMode::kSkipDamaged);
   for (const auto* contents : {&strict, &cut, &skipped}) {
-    EVENTLOG_ASSERT(contents->ok() || IsJournalRefusal(contents->status()));
+    EVENTLOG_ASSERT(contents->ok() || IsJournalError(contents->status()));
   }
-  if (strict.ok()) {  // then there is nothing to go past
+  if (strict.ok()) {  // no corruption, so all recovery modes must agree
     EVENTLOG_ASSERT(strict->damage.empty() && cut.ok() && skipped.ok());
     EVENTLOG_ASSERT(BeginsWith(*cut, *strict) && BeginsWith(*strict, *cut));
     EVENTLOG_ASSERT(BeginsWith(*skipped, *strict) && BeginsWith(*strict, *skipped));
-    return strict->groups > 0 ? Outcome::kDecoded : Outcome::kRefused;
+    return strict->groups > 0 ? Outcome::kDecoded : Outcome::kRejected;
   }
   if (cut.ok()) EVENTLOG_ASSERT(absl::IsDataLoss(strict.status()) && !cut->damage.empty());
   if (cut.ok() && skipped.ok()) EVENTLOG_ASSERT(BeginsWith(*skipped, *cut));
-  return Outcome::kRefused;
+  return Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// The input: a byte whose lowest bit asks for good hashes, then a list of journal files.
+// Input: a flag byte and a list of journal files. Flag bit 0 fixes the checksums.
 #include "format/journal_list.h"
 
 #include <string>
@@ -12,11 +12,11 @@ namespace eventlog::test {
 FUZZ_TARGET(journal_list) {
   const auto how = Take<uint8_t>(&input);
   std::string file(input);
-  if ((how & 1) != 0) MakeHashesGood(&file, internal::kJournalListFormat, 0, 32);
+  if ((how & 1) != 0) FixChecksums(&file, internal::kJournalListFormat, 0, 32);
   const auto list = WithBudget(file.size(), [&] { return internal::DecodeJournalList(file); });
   if (!list.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(list.status()));
-    return Outcome::kRefused;
+    EVENTLOG_ASSERT(IsDecodeError(list.status()));
+    return Outcome::kRejected;
   }
   EVENTLOG_ASSERT(EncodeJournalList(*list) == file);
   return Outcome::kDecoded;

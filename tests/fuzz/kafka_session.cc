@@ -1,5 +1,5 @@
-// The input: requests of Kafka's clients, one after another: which one (u8), its version (u8), the
-// length of its body (u16) and the body. A server answers each, or closes the connection.
+// Input: a sequence of Kafka requests, each as API (u8), version (u8), body length (u16) and body.
+// The server must respond to each or close the connection.
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,11 +30,11 @@ std::string HeaderOf(const kafka::Api& api, int version) {
   return header;
 }
 
-// Producers get the ids that the seeds and the corpus have.
+// Makes producer IDs deterministic, so that they match those in the seeds and the corpus.
 class SeededIds final : public Random {
  public:
   void Fill(absl::Span<char> bytes) override {
-    // The server leaves out the last bit.
+    // The server drops the lowest bit.
     const uint64_t id =
         bytes.size() == sizeof id ? 2 * (946'684'800'000'000 + producers_++) : others_++;
     for (std::size_t i = 0; i < bytes.size(); ++i) {
@@ -44,7 +44,7 @@ class SeededIds final : public Random {
 
  private:
   uint64_t producers_ = 0;
-  uint64_t others_ = 0;  // of the log and its topics
+  uint64_t others_ = 0;  // for the IDs of the log and its topics
 };
 
 }  // namespace
@@ -77,7 +77,7 @@ FUZZ_TARGET(kafka_session) {
     EVENTLOG_ASSERT(*replies <= 1);
   }
   handler.Clear();
-  return has_answers ? Outcome::kDecoded : Outcome::kRefused;
+  return has_answers ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,5 +1,5 @@
-// The input: a byte, then a key index. The byte's lowest bit asks for good hashes everywhere, as if
-// the writer had been wrong, the next one for a header that fits the segment in index.h.
+// Input: a flag byte and a key index. Flag bit 0 fixes all checksums, which simulates a buggy
+// writer, and bit 1 makes the header match the segment in index.h.
 #include <algorithm>
 #include <vector>
 
@@ -18,13 +18,13 @@ using internal::KeyPage;
 
 const uint64_t kSeed = TestIdentity().Seed();
 
-// The hashes of the pages, the directory, the filter and the header, as far as the file has them.
-void MakeAllHashesGood(std::string* file, bool fitting) {
-  constexpr std::size_t kOfData = 8;  // what a header says of the data file
+// Fixes the checksums of the pages, the directory, the filter and the header, where they exist.
+void FixAllChecksums(std::string* file, bool fitting) {
+  constexpr std::size_t kOfData = 8;  // start of the fields that describe the segment
   if (fitting && file->size() >= internal::kKeyIndexHeaderBytes) {
     file->replace(kOfData, 40, GoodKeyIndex(), kOfData, 40);
   }
-  MakeHeaderHashGood(file->data(), file->size(), kSeed);
+  FixHeaderChecksum(file->data(), file->size(), kSeed);
   const auto header = internal::DecodeKeyIndexHeader(*file, kSeed);
   if (!header.ok() || header->file_bytes() != static_cast<int64_t>(file->size())) return;
   const auto directory = static_cast<std::size_t>(header->directory_position());
@@ -40,7 +40,7 @@ void MakeAllHashesGood(std::string* file, bool fitting) {
   internal::StoreLe(file->data() + 56,
                     internal::Hash64(bytes.substr(directory, filter - directory), kSeed));
   internal::StoreLe(file->data() + 64, internal::Hash64(bytes.substr(filter), kSeed));
-  MakeHeaderHashGood(file->data(), file->size(), kSeed);
+  FixHeaderChecksum(file->data(), file->size(), kSeed);
 }
 
 }  // namespace
@@ -48,12 +48,13 @@ void MakeAllHashesGood(std::string* file, bool fitting) {
 FUZZ_TARGET(key_index) {
   const auto how = Take<uint8_t>(&input);
   std::string file(input);
-  if ((how & 1) != 0) MakeAllHashesGood(&file, (how & 2) != 0);
-  // The filter is made again, to compare it.
+  if ((how & 1) != 0) FixAllChecksums(&file, (how & 2) != 0);
+  // The decoder rebuilds the filter to verify it, which needs a larger budget.
   const auto decoded =
       WithBudget(4 * file.size(), [&] { return internal::DecodeKeyIndexFile(file, kSeed); });
-  EVENTLOG_ASSERT(decoded.ok() || IsRefusal(decoded.status()));
-  // Whatever is there, a lookup ends, and so does the reading of what it names.
+  EVENTLOG_ASSERT(decoded.ok() || IsDecodeError(decoded.status()));
+  // Whatever the file contains, lookups must terminate, as must reads of the records that they
+  // find.
   const auto segment = SegmentWithKeys(file);
   const auto keys = segment->Keys();
   internal::KeyIndexCache filters(1 << 20);
@@ -69,7 +70,7 @@ FUZZ_TARGET(key_index) {
                  [&] { return segment->OpenRecords().Read({entry.place}, &batch); });
     }
   }
-  return decoded.ok() ? Outcome::kDecoded : Outcome::kRefused;
+  return decoded.ok() ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -8,8 +8,8 @@
 
 namespace eventlog::test {
 
-void Wrong(std::string_view what) {
-  std::fprintf(stderr, "the log is not what it should be: %.*s\n", static_cast<int>(what.size()),
+void FailMismatch(std::string_view what) {
+  std::fprintf(stderr, "the log does not match the model: %.*s\n", static_cast<int>(what.size()),
                what.data());
   std::abort();
 }
@@ -22,45 +22,47 @@ bool Same(const Record& record, const ModelRecord& expected) {
          (!expected.timestamp.has_value() || record.timestamp == *expected.timestamp);
 }
 
-const ModelPartition& LogModel::at(const Place& place) const {
+const ModelPartition& LogModel::at(const PartitionKey& place) const {
   return topics_.at(place.first).partitions.at(static_cast<std::size_t>(place.second));
 }
 
-ModelPartition& LogModel::Mutable(const Place& place) {
+ModelPartition& LogModel::Mutable(const PartitionKey& place) {
   return topics_.at(place.first).partitions.at(static_cast<std::size_t>(place.second));
 }
 
-bool LogModel::Has(const Place& place) const {
+bool LogModel::Has(const PartitionKey& place) const {
   const auto topic = topics_.find(place.first);
   return topic != topics_.end() && place.second >= 0 &&
          static_cast<std::size_t>(place.second) < topic->second.partitions.size();
 }
 
-std::optional<int64_t> LogModel::Committed(const std::string& group, const Place& place) const {
+std::optional<int64_t> LogModel::Committed(const std::string& group,
+                                           const PartitionKey& place) const {
   const auto found = commits_.find({group, place});
   return found == commits_.end() ? std::nullopt : found->second.back();
 }
 
-bool LogModel::IsStale(const std::string& group, const Place& place) const {
+bool LogModel::IsStale(const std::string& group, const PartitionKey& place) const {
   return stale_.contains({group, place});
 }
 
-bool LogModel::MustBeTold(const std::string& group, const Place& place) const {
+bool LogModel::MustReportTruncation(const std::string& group, const PartitionKey& place) const {
   return IsStale(group, place) && with_epoch_.contains({group, place}) &&
          Committed(group, place).value_or(0) > at(place).log_start;
 }
 
-bool LogModel::AnyDisk(const std::vector<std::pair<Place, ModelRecord>>& records) const {
+bool LogModel::AnyDisk(const std::vector<std::pair<PartitionKey, ModelRecord>>& records) const {
   return std::any_of(records.begin(), records.end(), [this](const auto& record) {
     const auto topic = topics_.find(record.first.first);
     return topic != topics_.end() && topic->second.disk;
   });
 }
 
-void LogModel::Append(const Place& place, ModelRecord record, const RecordMetadata& metadata) {
+void LogModel::Append(const PartitionKey& place, ModelRecord record,
+                      const RecordMetadata& metadata) {
   ModelPartition& partition = Mutable(place);
   Require(metadata.offset == partition.end(),
-          fmt::format("{}-{}: offset {} was given out where {} is next", place.first, place.second,
+          fmt::format("{}-{}: offset {} was assigned, expected {}", place.first, place.second,
                       metadata.offset, partition.end()));
   if (record.timestamp.has_value()) {
     Require(metadata.timestamp == *record.timestamp, "a timestamp has changed");
@@ -71,9 +73,10 @@ void LogModel::Append(const Place& place, ModelRecord record, const RecordMetada
 
 void LogModel::Acknowledge(std::size_t record, const RecordMetadata& metadata) {
   auto& [place, expected] = pending_.records.at(record);
-  Require(place.second < 0 || place.second == metadata.partition, "it went to another partition");
+  Require(place.second < 0 || place.second == metadata.partition,
+          "a record went to the wrong partition");
   Append({place.first, metadata.partition}, expected, metadata);
-  place.first.clear();  // of no topic: no more under way
+  place.first.clear();  // an empty topic marks the record as no longer pending
 }
 
 void LogModel::Commit(const CommitKey& key, std::optional<int64_t> offset, bool disk,
@@ -97,7 +100,7 @@ void LogModel::ForgetTopic(const std::string& name) {
   }
 }
 
-// Groups that have committed in the topic begin its added partitions at their start.
+// Groups with offsets in the topic get a committed offset of 0 in each added partition.
 void LogModel::BeginPartitions(const std::string& name, std::size_t first, std::size_t end) {
   std::set<std::string> groups;
   for (const auto& [key, possible] : commits_) {
@@ -113,12 +116,14 @@ void LogModel::BeginPartitions(const std::string& name, std::size_t first, std::
 void LogModel::End(const std::vector<RecordMetadata>& metadata) {
   Change change = std::move(pending_);
   pending_ = {};
-  Require(metadata.size() == change.records.size(), "not every record has its metadata");
+  Require(metadata.size() == change.records.size(),
+          "the metadata count differs from the record count");
   AtomicWrite write;
   for (std::size_t i = 0; i < metadata.size(); ++i) {
     const auto& [place, record] = change.records[i];
-    const Place where(place.first, metadata[i].partition);
-    Require(place.second < 0 || place.second == where.second, "it went to another partition");
+    const PartitionKey where(place.first, metadata[i].partition);
+    Require(place.second < 0 || place.second == where.second,
+            "a record went to the wrong partition");
     Append(where, record, metadata[i]);
     write.parts.emplace_back(where, metadata[i].offset);
   }
@@ -153,13 +158,13 @@ void LogModel::End(const std::vector<RecordMetadata>& metadata) {
   }
 }
 
-void LogModel::MoveLogStart(const Place& place, int64_t log_start, absl::Duration now) {
+void LogModel::MoveLogStart(const PartitionKey& place, int64_t log_start, absl::Duration now) {
   ModelPartition& partition = Mutable(place);
   if (log_start == partition.log_start) return;
   const bool possible = topics_.at(place.first).expires && log_start > partition.log_start &&
                         log_start <= partition.end();
-  Require(possible, fmt::format("{}-{}: the log start went from {} to {}", place.first,
-                                place.second, partition.log_start, log_start));
+  Require(possible, fmt::format("{}-{}: the log start offset moved unexpectedly from {} to {}",
+                                place.first, place.second, partition.log_start, log_start));
   for (; partition.log_start < log_start; ++partition.log_start) {
     Require(now - partition.records.front().appended >= kRetention,
             fmt::format("{}-{}: offset {} was deleted early", place.first, place.second,
@@ -176,28 +181,28 @@ void LogModel::SetDurable() {
   atomic_writes_.clear();
 }
 
-void LogModel::Judge(const FoundLog& found, Loss loss, absl::Duration now) {
+void LogModel::Verify(const FoundLog& found, Loss loss, absl::Duration now) {
   pending_found_.clear();
   losing_.clear();
-  cuts_.clear();
-  JudgeTopics(found, loss);
+  truncations_.clear();
+  VerifyTopics(found, loss);
   for (const auto& [name, topic] : found.topics) {
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-      JudgePartition({name, static_cast<int32_t>(i)}, topic.partitions[i], loss, now);
+      VerifyPartition({name, static_cast<int32_t>(i)}, topic.partitions[i], loss, now);
     }
   }
   const std::size_t survivors = pending_found_.size();
   Require(!pending_.atomic || survivors == 0 || survivors == pending_.records.size(),
-          fmt::format("an atomic write is there by half: {} of {} records", survivors,
+          fmt::format("an atomic write was applied partially: {} of {} records", survivors,
                       pending_.records.size()));
-  JudgeAtomicWrites(found);
-  JudgeCommits(found, loss);
+  VerifyAtomicWrites(found);
+  VerifyCommits(found, loss);
   pending_ = {};
   if (loss != Loss::kNone) SetDurable();
 }
 
-// Which topics there are, with how many partitions.
-void LogModel::JudgeTopics(const FoundLog& found, Loss loss) {
+// Verifies which topics exist, and their partition counts.
+void LogModel::VerifyTopics(const FoundLog& found, Loss loss) {
   if (const std::string& name = pending_.topic; !name.empty()) {
     const auto there = found.topics.find(name);
     if (there == found.topics.end() && !pending_.after.has_value()) {
@@ -209,28 +214,31 @@ void LogModel::JudgeTopics(const FoundLog& found, Loss loss) {
         pending_.commits[{name, static_cast<int32_t>(i)}] = 0;  // as in BeginPartitions
       }
       if (!created) TakeAltered(there->second, &topic->second);
-    } else if (there != found.topics.end()) {  // not deleted yet; its groups may begin anew
+    } else if (there != found.topics.end()) {  // not deleted yet, but offsets may be
       for (const auto& [key, possible] : commits_) {
         if (key.second.first == name) pending_.commits[key.second] = std::nullopt;
       }
     }
   }
-  Require(loss != Loss::kNone || pending_.topic.empty(), "nothing should be under way");
-  Require(found.topics.size() == topics_.size(), "there are other topics");
+  Require(loss != Loss::kNone || pending_.topic.empty(),
+          "a topic change is pending without a crash");
+  Require(found.topics.size() == topics_.size(), "the number of topics differs");
   for (const auto& [name, topic] : topics_) {
     const auto there = found.topics.find(name);
-    Require(there != found.topics.end(), fmt::format("topic {} is not there", name));
+    Require(there != found.topics.end(), fmt::format("topic {} is missing", name));
     Require(there->second.partitions.size() == topic.partitions.size(),
-            fmt::format("topic {} has another number of partitions", name));
-    Require(there->second.disk == topic.disk, fmt::format("topic {} has changed", name));
+            fmt::format("topic {} has the wrong partition count", name));
+    Require(there->second.disk == topic.disk,
+            fmt::format("topic {} has the wrong durability", name));
   }
 }
 
-// The change happened, or only a part of it that says so itself.
+// Adopts the parts of a pending topic change that are visible in the log.
 void LogModel::TakeAltered(const FoundTopic& found, ModelTopic* topic) {
   const ModelTopic& after = *pending_.after;
-  if (!topic->disk) losing_ = pending_.topic;  // whatever it is now, those records were `process`
-  Require(found.disk == topic->disk || found.disk == after.disk, "a topic has changed");
+  if (!topic->disk) losing_ = pending_.topic;  // its existing records had `process` durability
+  Require(found.disk == topic->disk || found.disk == after.disk,
+          "an altered topic has the wrong durability");
   topic->disk = found.disk;
   topic->expires |= after.expires;
   if (found.partitions.size() == after.partitions.size()) {
@@ -238,13 +246,13 @@ void LogModel::TakeAltered(const FoundTopic& found, ModelTopic* topic) {
   }
 }
 
-void LogModel::JudgePartition(const Place& place, const FoundPartition& found, Loss loss,
-                              absl::Duration now) {
+void LogModel::VerifyPartition(const PartitionKey& place, const FoundPartition& found, Loss loss,
+                               absl::Duration now) {
   ModelPartition& partition = Mutable(place);
   const std::string at = fmt::format("{}-{}: ", place.first, place.second);
   const int64_t start = found.marks.log_start_offset;
   const int64_t end = found.marks.high_watermark;
-  Require(found.marks.log_end_offset == end, at + "records that nobody sees are left");
+  Require(found.marks.log_end_offset == end, at + "records remain above the high watermark");
   const bool deleting = pending_.log_start.has_value() && pending_.log_start->first == place;
   if (deleting && start > partition.log_start && start == pending_.log_start->second) {
     const auto count = start - partition.log_start;
@@ -253,7 +261,7 @@ void LogModel::JudgePartition(const Place& place, const FoundPartition& found, L
   }
   MoveLogStart(place, start, now);
   const bool process = !topics_.at(place.first).disk || losing_ == place.first;
-  const bool may_lose = loss == Loss::kPowerCut && process;
+  const bool may_lose = loss == Loss::kPowerLoss && process;
   const int64_t least = may_lose ? partition.durable_end : partition.end();
   Require(end >= least,
           at + fmt::format("acknowledged records are lost: the log ends at {}, not at {}", end,
@@ -261,7 +269,7 @@ void LogModel::JudgePartition(const Place& place, const FoundPartition& found, L
   Require(static_cast<int64_t>(found.records.size()) == end - start, at + "offsets are missing");
 
   if (end < partition.end()) {
-    cuts_[place] = end;
+    truncations_[place] = end;
     partition.records.resize(static_cast<std::size_t>(end - start));
   }
   std::size_t pending = 0;
@@ -277,8 +285,9 @@ void LogModel::JudgePartition(const Place& place, const FoundPartition& found, L
   }
 }
 
-// The record is one that was under way: in order, and none twice.
-ModelRecord LogModel::TakePending(const Place& place, const Record& record, std::size_t* from) {
+// Matches a record with a pending one. Pending records must appear in order and at most once.
+ModelRecord LogModel::TakePending(const PartitionKey& place, const Record& record,
+                                  std::size_t* from) {
   for (; *from < pending_.records.size(); ++*from) {
     const auto& [wanted, expected] = pending_.records[*from];
     const bool here =
@@ -290,12 +299,12 @@ ModelRecord LogModel::TakePending(const Place& place, const Record& record, std:
     ++*from;
     return taken;
   }
-  Wrong(fmt::format("{}-{}: the record at offset {} was never appended", place.first, place.second,
-                    record.offset));
+  FailMismatch(fmt::format("{}-{}: the record at offset {} was never appended", place.first,
+                           place.second, record.offset));
 }
 
-// Of those that were acknowledged each is there as a whole, or gone.
-void LogModel::JudgeAtomicWrites(const FoundLog& found) {
+// Verifies that each acknowledged atomic write is either complete or entirely lost.
+void LogModel::VerifyAtomicWrites(const FoundLog& found) {
   const auto group = found.committed.find(kRelay);
   const int64_t relayed =
       group == found.committed.end() || group->second.empty() ? 0 : group->second.begin()->second;
@@ -309,13 +318,14 @@ void LogModel::JudgeAtomicWrites(const FoundLog& found) {
     if (deleted == write.parts.size()) continue;
     const bool survived = there > 0;
     Require(!survived || there + deleted == write.parts.size(),
-            "an acknowledged atomic write is there by half");
+            "an acknowledged atomic write survived only partially");
     if (!write.relayed.has_value()) continue;
-    Require(survived == (relayed >= *write.relayed), "an atomic write and its offset are parted");
+    Require(survived == (relayed >= *write.relayed),
+            "only one of an atomic write and its offset survived");
   }
 }
 
-void LogModel::JudgeCommits(const FoundLog& found, Loss loss) {
+void LogModel::VerifyCommits(const FoundLog& found, Loss loss) {
   std::set<CommitKey> keys;
   for (const auto& [key, possible] : commits_) keys.insert(key);
   for (const auto& [group, offsets] : found.committed) {
@@ -330,7 +340,7 @@ void LogModel::JudgeCommits(const FoundLog& found, Loss loss) {
     auto& possible = commits_[key];
     if (possible.empty()) possible.push_back(std::nullopt);
     bool expected = value == possible.back();
-    if (loss == Loss::kPowerCut) {
+    if (loss == Loss::kPowerLoss) {
       expected = std::find(possible.begin(), possible.end(), value) != possible.end();
     }
     const auto pending = pending_.commits.find(key.second);
@@ -341,14 +351,14 @@ void LogModel::JudgeCommits(const FoundLog& found, Loss loss) {
       expected = survived ? value == pending_.relayed : expected && value != pending_.relayed;
       if (survived) relayed_ = *pending_.relayed;
     }
-    Require(expected, fmt::format("group {} has committed {} in {}-{}, and should have {}",
-                                  key.first, value.value_or(-1), key.second.first,
-                                  key.second.second, possible.back().value_or(-1)));
+    Require(expected, fmt::format("group {} has committed {} in {}-{}, expected {}", key.first,
+                                  value.value_or(-1), key.second.first, key.second.second,
+                                  possible.back().value_or(-1)));
     if (loss == Loss::kNone) continue;
-    if (value != possible.back()) with_epoch_.erase(key);  // an older one, or who knows which
+    if (value != possible.back()) with_epoch_.erase(key);  // an older or unknown commit
     possible = {value};
-    const auto cut = cuts_.find(key.second);
-    if (cut != cuts_.end() && value.value_or(0) > cut->second) stale_.insert(key);
+    const auto cut = truncations_.find(key.second);
+    if (cut != truncations_.end() && value.value_or(0) > cut->second) stale_.insert(key);
   }
 }
 

@@ -40,7 +40,7 @@ LogSession::LogSession(std::string_view input) : input_(input), faults_(&disk_) 
       crashed_ = true;
       if (power_) disk_.CutPower();
     }
-    return crashed_ ? absl::UnavailableError("the machine is gone") : absl::OkStatus();
+    return crashed_ ? absl::UnavailableError("simulated crash") : absl::OkStatus();
   });
 }
 
@@ -55,7 +55,7 @@ int LogSession::Run() {
   }
   calls_left_ = -1;
   FollowRetention();
-  LookAtEverything(LogModel::Loss::kNone);
+  VerifyContents(LogModel::Loss::kNone);
   return appended_;
 }
 
@@ -66,7 +66,7 @@ unsigned LogSession::Byte() {
   return byte;
 }
 
-Place LogSession::AnyPlace() {
+PartitionKey LogSession::AnyPartition() {
   const unsigned byte = Byte();
   if (model_.topics().empty()) return {};
   const auto topic = std::next(model_.topics().begin(), byte % 4 % std::ssize(model_.topics()));
@@ -107,7 +107,7 @@ void LogSession::Operate() {
 }
 
 bool LogSession::Acknowledged(const absl::Status& status) {
-  if (crashed_) return status.ok();  // the machine may go while nobody needs it
+  if (crashed_) return status.ok();  // a call can succeed despite the crash
   Require(status.ok(), Text(status));
   return true;
 }
@@ -149,12 +149,12 @@ void LogSession::Restart() {
   if (crashed_) return;
   Open();
   if (crashed_) return;
-  const int armed = std::exchange(calls_left_, -1);  // not while everything is looked at
-  LookAtEverything(LogModel::Loss::kNone);
+  const int armed = std::exchange(calls_left_, -1);  // do not crash during verification
+  VerifyContents(LogModel::Loss::kNone);
   calls_left_ = armed;
 }
 
-// The machine goes at a call of the file system: now, soon, or in a recovery after that.
+// Schedules a crash: now or at a later file system call, and optionally again during recovery.
 void LogSession::ArmCrash() {
   const unsigned how = Byte();
   if (openings_left_ <= 0) return;
@@ -182,18 +182,18 @@ void LogSession::Recover() {
     Open();
     if (!crashed_) {
       calls_left_ = -1;
-      LookAtEverything(power_ ? LogModel::Loss::kPowerCut : LogModel::Loss::kKill);
+      VerifyContents(power_ ? LogModel::Loss::kPowerLoss : LogModel::Loss::kKill);
     }
   }
 }
 
-// --- looking
+// --- verification
 
 void LogSession::FollowRetention() {
   for (const auto& [name, topic] : model_.topics()) {
     if (!topic.expires) continue;
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-      const Place place(name, static_cast<int32_t>(i));
+      const PartitionKey place(name, static_cast<int32_t>(i));
       const auto marks = TopicOf(place).GetWatermarks(place.second);
       Require(marks.ok(), Text(marks.status()));
       model_.MoveLogStart(place, marks->log_start_offset, clock_.Monotonic());
@@ -201,7 +201,7 @@ void LogSession::FollowRetention() {
   }
 }
 
-FoundLog LogSession::Look() {
+FoundLog LogSession::ReadContents() {
   FoundLog found;
   const auto names = log_.ListTopics();
   Require(names.ok(), Text(names.status()));
@@ -244,16 +244,16 @@ FoundLog LogSession::Look() {
   return found;
 }
 
-void LogSession::LookAtEverything(LogModel::Loss loss) {
-  model_.Judge(Look(), loss, clock_.Monotonic());
+void LogSession::VerifyContents(LogModel::Loss loss) {
+  model_.Verify(ReadContents(), loss, clock_.Monotonic());
 }
 
 // --- appending
 
-std::vector<std::pair<Place, ModelRecord>> LogSession::AnyRecords(unsigned count) {
-  std::vector<std::pair<Place, ModelRecord>> records;
+std::vector<std::pair<PartitionKey, ModelRecord>> LogSession::AnyRecords(unsigned count) {
+  std::vector<std::pair<PartitionKey, ModelRecord>> records;
   for (unsigned i = 0; i < count; ++i) {
-    Place place = AnyPlace();
+    PartitionKey place = AnyPartition();
     if (place.first.empty()) break;
     ModelRecord record = AnyRecord();
     if (record.key.has_value() && record.key->size() == 1) place.second = kAnyPartition;
@@ -273,7 +273,7 @@ void LogSession::Append() {
   ++appended_;
 }
 
-// One topic's: the first record's.
+// Appends only the records that have the same topic as the first one.
 void LogSession::AppendAll() {
   auto records = AnyRecords(Byte() % 20);
   if (records.empty()) return;
@@ -318,22 +318,22 @@ void LogSession::Send() {
   auto producer = log_.NewProducer({.buffer_bytes = 64 << 10});
   if (!Acknowledged(producer.status())) return;
   producer_ = *std::move(producer);
-  std::size_t told = 0;
+  std::size_t callbacks = 0;
   for (std::size_t i = 0; i < records.size(); ++i) {
     const auto& [place, record] = records[i];
     const absl::Status sent =
         producer_.Send(TopicOf(place), AsProduced(record, place.second),
-                       [this, i, &told](const absl::StatusOr<RecordMetadata>& metadata) {
-                         ++told;
+                       [this, i, &callbacks](const absl::StatusOr<RecordMetadata>& metadata) {
+                         ++callbacks;
                          if (!Acknowledged(metadata.status())) return;
                          model_.Acknowledge(i, *metadata);
                          ++appended_;
                        });
-    if (!Acknowledged(sent)) ++told;  // it never is
+    if (!Acknowledged(sent)) ++callbacks;  // its callback never runs
   }
   static_cast<void>(Acknowledged(producer_.Flush()));
   static_cast<void>(Acknowledged(producer_.Close()));
-  Require(told == records.size(), "a callback did not run");
+  Require(callbacks == records.size(), "a callback did not run");
   if (!crashed_) model_.Drop();
 }
 
@@ -380,7 +380,7 @@ void LogSession::AlterTopic() {
   ModelTopic topic = found->second;
   const bool was_disk = topic.disk;
   const TopicOptions options = OptionsFrom(bits, &topic);
-  // What there is is as safe as the safer of both asks for.
+  // Existing records get the stronger of the old and the new durability.
   if (was_disk || topic.disk) {
     for (ModelPartition& partition : topic.partitions) partition.durable_end = partition.end();
   }
@@ -403,7 +403,7 @@ void LogSession::DeleteTopic() {
 }
 
 void LogSession::DeleteRecords() {
-  const Place place = AnyPlace();
+  const PartitionKey place = AnyPartition();
   if (place.first.empty()) return;
   const ModelPartition& partition = model_.at(place);
   const int64_t offset = partition.log_start + Byte() % (std::ssize(partition.records) + 2);
@@ -416,11 +416,11 @@ void LogSession::DeleteRecords() {
   if (Acknowledged(TopicOf(place).DeleteRecords(place.second, offset))) model_.End({});
 }
 
-// --- groups from outside, and time
+// --- group administration and maintenance
 
 void LogSession::AlterOffsets() {
   const std::string group = kGroups[Below(2)];
-  const Place place = AnyPlace();
+  const PartitionKey place = AnyPartition();
   const int64_t offset = Byte();
   if (place.first.empty()) return;
   const bool active = std::any_of(readers_.begin(), readers_.end(),
@@ -441,7 +441,7 @@ void LogSession::DeleteGroup() {
                                   [&](const Reader& reader) { return reader.group == group; });
   Change change = {.group = group};
   for (const auto& [name, topic] : model_.topics()) {
-    for (int32_t i = 0; i < kMaxPartitions; ++i) {  // also of an addition that a crash has undone
+    for (int32_t i = 0; i < kMaxPartitions; ++i) {  // includes additions that a crash has undone
       if (model_.Committed(group, {name, i}).has_value()) change.commits[{name, i}] = std::nullopt;
     }
   }

@@ -1,6 +1,6 @@
-// One run of public_api: a log on a disk in memory, driven through the public API by the bytes of
-// an input, beside the model of what it should hold. Each operation takes a byte for what it is and
-// a few for its details; the end of the input reads as zeros.
+// One run of the public_api target. The input bytes drive a log on an in-memory disk through the
+// public API, and a LogModel tracks the expected contents. Each operation reads one byte for its
+// type and a few for its arguments. After the end of the input, all bytes read as zero.
 #pragma once
 
 #include <cstdint>
@@ -23,20 +23,20 @@ class LogSession {
   explicit LogSession(std::string_view input);
   ~LogSession();
 
-  // All of the input, then a look at everything. Returns how many records were appended.
+  // Executes the whole input and then verifies the log. Returns the number of appended records.
   int Run();
 
  private:
-  // What a consumer should do.
+  // A consumer and its expected state.
   struct Reader {
     Consumer consumer;
     std::string group = {};
     std::vector<std::string> topics = {};
-    std::map<Place, int64_t> positions = {};
-    std::set<Place> paused = {};
+    std::map<PartitionKey, int64_t> positions = {};
+    std::set<PartitionKey> paused = {};
     ConsumerRecords records = {};
   };
-  // The same ids each time.
+  // Makes the generated IDs deterministic.
   class CountingRandom final : public Random {
    public:
     void Fill(absl::Span<char> bytes) override;
@@ -49,12 +49,12 @@ class LogSession {
   unsigned Byte();
   unsigned Below(unsigned limit) { return Byte() % limit; }
   std::string AnyName() { return {"abc"[Below(3)]}; }
-  Place AnyPlace();  // of the model; an empty name when it has no topic
+  PartitionKey AnyPartition();  // a partition of the model; the name is empty if it has no topic
   ModelRecord AnyRecord();
 
   // --- the log (log_session.cc)
   void Operate();
-  // True: acknowledged. False: the machine is gone. Aborts for any other error.
+  // Returns true if the call succeeded, or false after a simulated crash. Aborts on other errors.
   bool Acknowledged(const absl::Status& status);
   void RequireReason(const absl::Status& status, ErrorReason reason);
   void Open();
@@ -63,8 +63,8 @@ class LogSession {
   void Crash(bool power);
   void Recover();
   void FollowRetention();
-  FoundLog Look();
-  void LookAtEverything(LogModel::Loss loss);
+  FoundLog ReadContents();
+  void VerifyContents(LogModel::Loss loss);
   void Append();
   void AppendAll();
   void Write();
@@ -76,14 +76,14 @@ class LogSession {
   void AlterOffsets();
   void DeleteGroup();
   void Maintain();
-  const Topic& TopicOf(const Place& place) { return topics_.at(place.first); }
-  std::vector<std::pair<Place, ModelRecord>> AnyRecords(unsigned count);
+  const Topic& TopicOf(const PartitionKey& place) { return topics_.at(place.first); }
+  std::vector<std::pair<PartitionKey, ModelRecord>> AnyRecords(unsigned count);
   TopicOptions OptionsFrom(unsigned bits, ModelTopic* model) const;
 
   // --- consumers (log_session_readers.cc)
   Reader* AnyReader();
   void NewReader();
-  void Start(Reader* reader, const Place& place);
+  void Start(Reader* reader, const PartitionKey& place);
   void Poll();
   void CheckPolled(Reader* reader);
   void Commit();
@@ -93,8 +93,8 @@ class LogSession {
   void CloseReader();
   void CheckOffsets();
   void EndReadersOf(const std::string& topic);
-  // What the spec means there; nullopt: an error.
-  std::optional<int64_t> Resolve(const Place& place, unsigned kind, int64_t value,
+  // Returns the offset that the spec should resolve to, or nullopt if it should fail.
+  std::optional<int64_t> Resolve(const PartitionKey& place, unsigned kind, int64_t value,
                                  const std::string& group) const;
   static OffsetSpec SpecOf(unsigned kind, int64_t value);
 
@@ -109,12 +109,12 @@ class LogSession {
   std::map<std::string, Topic> topics_;
   std::vector<Reader> readers_;
   unsigned next_id_ = 0;
-  std::size_t bytes_left_ = 256 << 10;  // of values: an input is to be quick
-  int openings_left_ = 6;               // for the same reason
+  std::size_t bytes_left_ = 256 << 10;  // limits the size of values, to keep runs fast
+  int openings_left_ = 6;               // also keeps runs fast
   int appended_ = 0;
 
-  int calls_left_ = -1;          // of the file system until a crash; negative: none is armed
-  std::vector<int> next_calls_;  // and until the ones after it, in recovery
+  int calls_left_ = -1;          // file system calls until a crash; negative: none is armed
+  std::vector<int> next_calls_;  // the same for further crashes during recovery
   bool power_ = false;
   bool crashed_ = false;
 };

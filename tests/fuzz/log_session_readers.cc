@@ -1,4 +1,4 @@
-// Consumers: each beside where it should stand.
+// The consumer operations of LogSession, which compare each consumer with its expected position.
 #include <algorithm>
 
 #include "fmt/format.h"
@@ -13,7 +13,7 @@ enum Kind : unsigned { kEarliest, kLatest, kAt, kLast, kForTimestamp, kCommitted
 
 absl::Time TimeOf(int64_t value) { return absl::FromUnixSeconds(946'684'800 + value); }
 
-std::vector<TopicPartition> AsTopicPartitions(const std::set<Place>& places) {
+std::vector<TopicPartition> AsTopicPartitions(const std::set<PartitionKey>& places) {
   std::vector<TopicPartition> partitions;
   for (const auto& [topic, partition] : places) partitions.push_back({topic, partition});
   return partitions;
@@ -55,8 +55,9 @@ void LogSession::NewReader() {
   readers_.push_back(std::move(reader));
 }
 
-// Where it begins to read. What was committed and then lost is told, and not gone past.
-void LogSession::Start(Reader* reader, const Place& place) {
+// Checks a consumer's start position. If committed records were lost, the consumer must report the
+// truncation instead of skipping past it.
+void LogSession::Start(Reader* reader, const PartitionKey& place) {
   const TopicPartition partition{place.first, place.second};
   const ModelPartition& expected = model_.at(place);
   const auto committed = model_.Committed(reader->group, place);
@@ -64,19 +65,21 @@ void LogSession::Start(Reader* reader, const Place& place) {
   const auto position = reader->consumer.Position(partition);
   if (ReasonOf(position.status()) == ErrorReason::kLogTruncated) {
     Require(committed.has_value() && (stale || *committed > expected.end()),
-            "a commit is said to be cut off, and is not");
+            "kLogTruncated was reported for a valid committed offset");
     const auto cut = ActualOffset(position.status());
-    Require(cut.has_value() && *cut < *committed && *cut <= expected.end(), "no place of the cut");
+    Require(cut.has_value() && *cut < *committed && *cut <= expected.end(),
+            "the truncation offset is missing or wrong");
     const OffsetSpec to = *cut < expected.log_start ? OffsetSpec::Earliest() : OffsetSpec::At(*cut);
     if (!Acknowledged(reader->consumer.Seek(partition, to))) return;
     reader->positions[place] = std::max(*cut, expected.log_start);
     return;
   }
   if (!Acknowledged(position.status())) return;
-  Require(committed.value_or(0) <= expected.end() && !model_.MustBeTold(reader->group, place),
-          "a cut is not told");
+  Require(
+      committed.value_or(0) <= expected.end() && !model_.MustReportTruncation(reader->group, place),
+      "a truncation was not reported");
   Require(*position == std::max(committed.value_or(0), expected.log_start),
-          fmt::format("{}-{}: it starts at {}, log start {}, committed {}", place.first,
+          fmt::format("{}-{}: the consumer starts at {}, log start {}, committed {}", place.first,
                       place.second, *position, expected.log_start, committed.value_or(-1)));
   reader->positions[place] = *position;
 }
@@ -89,8 +92,8 @@ void LogSession::Poll() {
   bool added = false;
   for (const std::string& name : reader->topics) {
     for (int32_t i = 0; i < std::ssize(model_.topics().at(name).partitions); ++i) {
-      const Place place(name, i);
-      if (reader->positions.contains(place)) continue;  // else it was added
+      const PartitionKey place(name, i);
+      if (reader->positions.contains(place)) continue;  // otherwise the partition is new
       if (truncated) {
         Start(reader, place);
       } else {
@@ -106,9 +109,9 @@ void LogSession::Poll() {
 
 void LogSession::CheckPolled(Reader* reader) {
   for (const auto& span : reader->records.partitions()) {
-    const Place place(std::string(span.front().topic()), span.front().partition());
+    const PartitionKey place(std::string(span.front().topic()), span.front().partition());
     Require(reader->positions.contains(place) && !reader->paused.contains(place),
-            "a record of what is not read");
+            "Poll returned a record of an unassigned or paused partition");
     const ModelPartition& partition = model_.at(place);
     int64_t& position = reader->positions[place];
     position = std::max(position, partition.log_start);
@@ -116,21 +119,23 @@ void LogSession::CheckPolled(Reader* reader) {
       Require(record.offset() == position && position < partition.end(),
               fmt::format("offset {} instead of {}", record.offset(), position));
       const auto at = static_cast<std::size_t>(position - partition.log_start);
-      Require(Same(record.ToOwned(), partition.records[at]), "another record than was appended");
+      Require(Same(record.ToOwned(), partition.records[at]),
+              "Poll returned a record that differs from the appended one");
       ++position;
     }
   }
   bool caught_up = true;
   for (auto& [place, position] : reader->positions) {
-    const auto stands = reader->consumer.Position({place.first, place.second});
-    if (!Acknowledged(stands.status())) return;
+    const auto actual = reader->consumer.Position({place.first, place.second});
+    if (!Acknowledged(actual.status())) return;
     const int64_t log_start = model_.at(place).log_start;
-    if (position < log_start && *stands == log_start) position = log_start;
-    Require(*stands == position, fmt::format("it stands at {} instead of {}", *stands, position));
+    if (position < log_start && *actual == log_start) position = log_start;
+    Require(*actual == position, fmt::format("the position is {}, expected {}", *actual, position));
     caught_up = caught_up && (reader->paused.contains(place) || position >= model_.at(place).end());
   }
   Require(reader->records.caught_up() == caught_up, "caught_up is wrong");
-  Require(caught_up || !reader->records.empty(), "nothing was handed out, and something is there");
+  Require(caught_up || !reader->records.empty(),
+          "Poll returned nothing although records are available");
 }
 
 void LogSession::Commit() {
@@ -147,7 +152,7 @@ void LogSession::Commit() {
 
 void LogSession::CommitSome() {
   Reader* const reader = AnyReader();
-  const Place place = AnyPlace();
+  const PartitionKey place = AnyPartition();
   const int64_t offset = Byte();
   if (reader == nullptr || reader->group.empty() || place.first.empty()) return;
   model_.Begin({.group = reader->group, .commits = {{place, offset}}});
@@ -173,7 +178,7 @@ OffsetSpec LogSession::SpecOf(unsigned kind, int64_t value) {
   }
 }
 
-std::optional<int64_t> LogSession::Resolve(const Place& place, unsigned kind, int64_t value,
+std::optional<int64_t> LogSession::Resolve(const PartitionKey& place, unsigned kind, int64_t value,
                                            const std::string& group) const {
   const ModelPartition& partition = model_.at(place);
   switch (kind) {
@@ -200,14 +205,14 @@ std::optional<int64_t> LogSession::Resolve(const Place& place, unsigned kind, in
   }
 }
 
-// In one partition, or in all of them and then in all or none.
+// Seeks in one partition, or atomically in all of them.
 void LogSession::Seek() {
   Reader* const reader = AnyReader();
   const unsigned how = Byte();
   const int64_t value = Byte();
   if (reader == nullptr) return;
   const unsigned kind = how % kKinds;
-  std::map<Place, int64_t> positions;
+  std::map<PartitionKey, int64_t> positions;
   bool possible = true;
   bool stale = false;
   std::size_t i = 0;
@@ -218,8 +223,8 @@ void LogSession::Seek() {
     stale = stale || model_.IsStale(reader->group, place);
     positions[place] = to.value_or(0);
   }
-  if (kind == kCommitted && stale) return;  // where that leads depends on what was lost
-  const Place only = positions.begin()->first;
+  if (kind == kCommitted && stale) return;  // the result depends on what was lost
+  const PartitionKey only = positions.begin()->first;
   const OffsetSpec spec = SpecOf(kind, value);
   const absl::Status status = (how & 0x80) != 0
                                   ? reader->consumer.Seek({only.first, only.second}, spec)
@@ -236,7 +241,7 @@ void LogSession::Seek() {
 
 void LogSession::Pause() {
   Reader* const reader = AnyReader();
-  const Place place = AnyPlace();
+  const PartitionKey place = AnyPartition();
   if (reader == nullptr) return;
   if (!reader->positions.contains(place)) {
     return RequireReason(reader->consumer.Pause(AsTopicPartitions({place})),
@@ -257,7 +262,7 @@ void LogSession::CloseReader() {
   readers_.erase(readers_.begin() + (reader - readers_.data()));
 }
 
-// What anybody may ask.
+// Checks ListOffsets for all topics, and the lag of all consumers.
 void LogSession::CheckOffsets() {
   const unsigned kind = Below(kCommitted);
   const int64_t value = Byte();
@@ -268,7 +273,8 @@ void LogSession::CheckOffsets() {
       expected.push_back(Resolve({name, i}, kind, value, ""));
     }
     if (std::find(expected.begin(), expected.end(), std::nullopt) != expected.end()) {
-      Require(crashed_ || absl::IsOutOfRange(offsets.status()), "an offset outside of the log");
+      Require(crashed_ || absl::IsOutOfRange(offsets.status()),
+              "ListOffsets accepted an offset outside of the log");
       continue;
     }
     if (!Acknowledged(offsets.status())) return;
@@ -289,18 +295,21 @@ void LogSession::CheckOffsets() {
   }
 }
 
-// Who reads a topic that is deleted is told, after what there was to read of others.
+// A consumer of a deleted topic must get kUnknownTopic, after the remaining records of other
+// topics.
 void LogSession::EndReadersOf(const std::string& topic) {
   std::erase_if(readers_, [&](Reader& reader) {
     if (std::find(reader.topics.begin(), reader.topics.end(), topic) == reader.topics.end()) {
       return false;
     }
-    const bool paused = std::any_of(reader.paused.begin(), reader.paused.end(),
-                                    [&](const Place& place) { return place.first == topic; });
+    const bool paused =
+        std::any_of(reader.paused.begin(), reader.paused.end(),
+                    [&](const PartitionKey& place) { return place.first == topic; });
     absl::Status status;
     while (status.ok() && !paused) {
       status = reader.consumer.Poll(absl::ZeroDuration(), &reader.records);
-      Require(!status.ok() || !reader.records.empty() || crashed_, "a deletion is not told");
+      Require(!status.ok() || !reader.records.empty() || crashed_,
+              "a topic deletion was not reported");
     }
     if (!paused) RequireReason(status, ErrorReason::kUnknownTopic);
     return true;

@@ -1,4 +1,4 @@
-// The input: what a broker sends to a subscriber.
+// Input: the bytes that an MQTT broker sends to a subscriber.
 #include <string_view>
 
 #include "connect/mqtt/packet.h"
@@ -13,7 +13,7 @@ void CheckPacket(std::string_view bytes, const mqtt::Packet& packet) {
   for (const std::string_view view : {packet.reasons, packet.topic, packet.payload}) {
     EVENTLOG_ASSERT(view.empty() || Within(bytes, view.data(), view.data() + view.size()));
   }
-  // Whoever has a part of it waits for the rest.
+  // A prefix of the packet must be reported as incomplete.
   for (const std::size_t size : {bytes.size() - 1, bytes.size() / 2, std::size_t{1}}) {
     std::string_view part = bytes.substr(0, size);
     mqtt::Packet ignored;
@@ -31,7 +31,7 @@ FUZZ_TARGET(mqtt_packet) {
     mqtt::Packet packet;
     const auto taken = WithBudget(1 << 10, [&] { return mqtt::TakePacket(&left, &packet); });
     EVENTLOG_ASSERT(taken.ok() || absl::IsDataLoss(taken.status()));
-    if (!taken.ok() || !*taken) return Outcome::kRefused;
+    if (!taken.ok() || !*taken) return Outcome::kRejected;
     CheckPacket(before.substr(0, before.size() - left.size()), packet);
   }
   return Outcome::kDecoded;

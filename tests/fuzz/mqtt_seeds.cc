@@ -1,4 +1,4 @@
-// Packets as a broker sends them.
+// Seeds with the packets that an MQTT broker sends.
 #include <string>
 
 #include "fuzz/corpus.h"

@@ -1,5 +1,5 @@
-// The input: the key's length (u8), the key, then the value of a record of __consumer_offsets. A
-// length of 255 says that there is no value.
+// Input: the key length (u8), the key and the value of a record of __consumer_offsets. A length of
+// 255 means that there is no value.
 #include "format/offset_commit.h"
 
 #include <optional>
@@ -20,21 +20,22 @@ FUZZ_TARGET(offset_commit) {
 
   const auto key =
       WithBudget(2 * key_bytes.size(), [&] { return internal::DecodeOffsetCommitKey(key_bytes); });
-  EVENTLOG_ASSERT(key.ok() ? EncodeOffsetCommitKey(*key) == key_bytes : IsRefusal(key.status()));
+  EVENTLOG_ASSERT(key.ok() ? EncodeOffsetCommitKey(*key) == key_bytes
+                           : IsDecodeError(key.status()));
   std::optional<internal::OffsetCommitValue> value;
   absl::Status status = key.status();
   if (value_bytes.has_value()) {
     const auto decoded = WithBudget(
         2 * value_bytes->size(), [&] { return internal::DecodeOffsetCommitValue(*value_bytes); });
     EVENTLOG_ASSERT(decoded.ok() ? EncodeOffsetCommitValue(*decoded) == *value_bytes
-                                 : IsRefusal(decoded.status()));
+                                 : IsDecodeError(decoded.status()));
     if (decoded.ok()) value = *decoded;
     status.Update(decoded.status());
   }
-  // The fold of the topic takes what both decoders take, and says it again.
+  // OffsetStore must accept exactly what both decoders accept, and return the same value.
   internal::OffsetStore store;
   EVENTLOG_ASSERT(store.ApplyRecord(key_bytes, value_bytes, 0).ok() == status.ok());
-  if (!status.ok()) return Outcome::kRefused;
+  if (!status.ok()) return Outcome::kRejected;
   EVENTLOG_ASSERT(store.upto() == 1 && store.Committed(*key) == value);
   return Outcome::kDecoded;
 }

@@ -1,4 +1,5 @@
-// The input: see TakeIndex. An index that lies, under a good hash, costs time and no truth.
+// Input: see TakeIndex. A wrong index with a valid checksum may slow reads, but must not change
+// their results.
 #include <vector>
 
 #include "fuzz/index.h"
@@ -7,7 +8,7 @@ namespace eventlog::test {
 
 FUZZ_TARGET(offset_index) {
   const std::string index = TakeIndex(input, internal::kOffsetIndexFormat);
-  if (index.empty()) return Outcome::kRefused;
+  if (index.empty()) return Outcome::kRejected;
   const auto segment = SegmentWith(index, "");
   for (int64_t offset = 0; offset < kIndexedRecords; offset += 7) {
     std::vector<internal::StoredBatch> read;

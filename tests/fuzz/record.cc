@@ -1,4 +1,4 @@
-// The input: a records section.
+// Input: the records section of a batch.
 #include "fuzz/allocations.h"
 #include "fuzz/records.h"
 #include "fuzz/target.h"
@@ -9,7 +9,7 @@ FUZZ_TARGET(record) {
   std::string_view rest = input;
   internal::EncodedRecord record;
   WithBudget(0, [&] { return internal::DecodeRecord(&rest, &record).ok(); });
-  return CheckRecords(input) > 0 ? Outcome::kDecoded : Outcome::kRefused;
+  return CheckRecords(input) > 0 ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,5 @@
-// The input: a file of JSON Lines for a test broker. What it saves of it loads again as the same.
+// Input: a JSON Lines file for a test broker. Saving the loaded records and loading them again must
+// give the same result.
 #include "kafka/http/record_lines.h"
 
 #include <string>
@@ -22,7 +23,7 @@ absl::StatusOr<std::string> LoadAndSave(std::string file) {
 
 FUZZ_TARGET(record_lines) {
   const auto saved = LoadAndSave(std::string(input));
-  if (!saved.ok()) return Outcome::kRefused;
+  if (!saved.ok()) return Outcome::kRejected;
   EVENTLOG_ASSERT(LoadAndSave(*saved) == saved);
   return Outcome::kDecoded;
 }

@@ -1,4 +1,4 @@
-// What must hold of a record that was decoded, wherever it came from.
+// Invariants of a decoded record, shared by several targets.
 #pragma once
 
 #include <string>
@@ -19,8 +19,8 @@ inline ProducerRecord AsProduced(const internal::EncodedRecord& record) {
   return produced;
 }
 
-// It lies within the bytes it was decoded from and encodes to them again. Its attributes, of which
-// there are none, are not kept.
+// Checks that the record points into its encoded bytes and encodes to the same bytes, except for
+// the unused attributes, which are not preserved.
 inline void CheckDecodedRecord(const internal::EncodedRecord& record, std::string_view encoded) {
   EVENTLOG_ASSERT(record.offset_delta >= 0);
   for (const auto& [data, size] :
@@ -46,7 +46,7 @@ inline void CheckDecodedRecord(const internal::EncodedRecord& record, std::strin
   EVENTLOG_ASSERT(again == encoded);
 }
 
-// Decodes `section` record by record. Returns how many there are, or -1 when one is damaged.
+// Decodes all records of `section`. Returns their count, or -1 if one is corrupt.
 inline int CheckRecords(std::string_view section) {
   int count = 0;
   for (; !section.empty(); ++count) {
@@ -55,7 +55,7 @@ inline int CheckRecords(std::string_view section) {
     internal::EncodedRecord record;
     const absl::Status status = internal::DecodeRecord(&section, &record);
     if (!status.ok()) {
-      EVENTLOG_ASSERT(IsRefusal(status) && section == before);
+      EVENTLOG_ASSERT(IsDecodeError(status) && section == before);
       return -1;
     }
     EVENTLOG_ASSERT(internal::SkipRecord(&skipped).ok() && skipped == section);

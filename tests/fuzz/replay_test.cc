@@ -11,15 +11,14 @@
 namespace eventlog::test {
 namespace {
 
-// In an allocation of exactly its size, so that the address sanitizer sees a byte too many.
+// Copies the input to a buffer of exactly its size, so that AddressSanitizer detects any overread.
 Outcome Replay(FuzzTarget target, const std::string& input) {
   const std::unique_ptr<char[]> exactly(new char[input.size()]);
   std::memcpy(exactly.get(), input.data(), input.size());
   return target({exactly.get(), input.size()});
 }
 
-TEST_CASE("every input of the corpora is taken as its target says",
-          "[fuzz][promise:hostile-bytes]") {
+TEST_CASE("every fuzz target passes all inputs of its corpus", "[fuzz][promise:hostile-bytes]") {
   std::map<std::string, Corpus> corpora = Corpora();
   for (const auto& [name, target] : FuzzTargets()) {
     INFO(name);
@@ -32,10 +31,10 @@ TEST_CASE("every input of the corpora is taken as its target says",
       ++(Replay(target, bytes) == Outcome::kDecoded ? decoded : refused);
     }
     CHECK(corpus.size() >= 5);
-    CHECK(decoded > 0);  // a target that refuses everything would look at nothing
+    CHECK(decoded > 0);  // a target that rejects every input tests nothing
     CHECK(refused > 0);
   }
-  CHECK(corpora.empty());  // of targets that are no more
+  CHECK(corpora.empty());  // no corpus remains without a target
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The input: a message between replicas, or to their coordinator, without its hash. What it says is
-// then said to a leader and to a follower.
+// Input: a message between replicas or to their coordinator, without its checksum. A decoded
+// message is then delivered to a leader or a follower.
 #include <string>
 
 #include "fuzz/allocations.h"
@@ -11,16 +11,16 @@
 namespace eventlog::test {
 namespace {
 
-using internal::Answer;
 using internal::Pull;
+using internal::PullResponse;
 using internal::ReplicaProtocol;
 
 constexpr internal::ReplicaId kLeader = 1;
 constexpr internal::ReplicaId kFollower = 2;
 
-// Of epoch 2, with three cuts on its disk.
+// Returns a leader in epoch 2 with three durable entries.
 ReplicaProtocol Leader() {
-  ReplicaProtocol leader(kLeader, internal::CutChain(), {});
+  ReplicaProtocol leader(kLeader, internal::EntryChain(), {});
   leader.OnLeadership({.version = 1, .epoch = 2, .leader = kLeader, .members = {1, 2}});
   leader.OnSynced(1);
   leader.Append("first");
@@ -29,35 +29,35 @@ ReplicaProtocol Leader() {
   return leader;
 }
 
-void Tell(const Pull& pull) {
+void Deliver(const Pull& pull) {
   ReplicaProtocol leader = Leader();
   const auto answer = leader.OnPull(pull);
-  EVENTLOG_ASSERT(answer.has_value() && internal::DecodeAnswer(Encode(*answer)).ok());
+  EVENTLOG_ASSERT(answer.has_value() && internal::DecodePullResponse(Encode(*answer)).ok());
   EVENTLOG_ASSERT(leader.committed() <= leader.synced());
 }
 
-void Tell(const Answer& answer) {
-  ReplicaProtocol follower(kFollower, internal::CutChain(), {});
-  follower.OnAnswer(*Leader().OnPull(follower.MakePull()));
+void Deliver(const PullResponse& answer) {
+  ReplicaProtocol follower(kFollower, internal::EntryChain(), {});
+  follower.OnResponse(*Leader().OnPull(follower.MakePull()));
   for (int i = 0; i < 2; ++i) {
-    follower.OnAnswer(answer);
+    follower.OnResponse(answer);
     EVENTLOG_ASSERT(follower.chain().Has(follower.committed()));
     EVENTLOG_ASSERT(internal::DecodePull(Encode(follower.MakePull())).ok());
   }
 }
 
 template <typename Message>
-void Tell(const Message&) {}
+void Deliver(const Message&) {}
 
 template <typename Message>
 bool Decodes(std::string_view bytes, absl::StatusOr<Message> (*decode)(std::string_view)) {
   const auto message = WithBudget(8 * bytes.size(), [&] { return decode(bytes); });
   if (!message.ok()) {
-    EVENTLOG_ASSERT(IsRefusal(message.status()));
+    EVENTLOG_ASSERT(IsDecodeError(message.status()));
     return false;
   }
   EVENTLOG_ASSERT(Encode(*message) == bytes);
-  Tell(*message);
+  Deliver(*message);
   return true;
 }
 
@@ -68,9 +68,9 @@ FUZZ_TARGET(replica_message) {
   internal::AppendLe(&bytes, internal::Hash64(input));
   const bool is_decoded =
       Decodes(bytes, internal::DecodeLeadership) || Decodes(bytes, internal::DecodePull) ||
-      Decodes(bytes, internal::DecodeAnswer) || Decodes(bytes, internal::DecodeCopyRequest) ||
-      Decodes(bytes, internal::DecodeCopyAnswer);
-  return is_decoded ? Outcome::kDecoded : Outcome::kRefused;
+      Decodes(bytes, internal::DecodePullResponse) || Decodes(bytes, internal::DecodeCopyRequest) ||
+      Decodes(bytes, internal::DecodeCopyResponse);
+  return is_decoded ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// Seeds made by the project's own encoders, so that they follow the formats.
+// Seeds built with the project's own encoders, so that they are well-formed.
 #include <lz4frame.h>
 
 #include <algorithm>
@@ -25,7 +25,7 @@ using internal::Le;
 
 class SeedMaker {
  public:
-  // The next ones are of this target.
+  // Selects the target that the following seeds belong to.
   SeedMaker& Of(const std::string& target) {
     corpus_ = &corpora_[target];
     return *this;
@@ -34,7 +34,7 @@ class SeedMaker {
     corpus_->emplace("seed-" + name, bytes);
     return *this;
   }
-  // As it is, damaged, and without its hashes, which `how` asks for.
+  // Adds three variants: intact, corrupt, and with a zeroed checksum that the flags in `how` fix.
   void AddHashed(const std::string& name, std::string bytes, char how = 1) {
     Add(name, '\0' + bytes);
     bytes.back() = static_cast<char>(bytes.back() ^ 1);
@@ -68,7 +68,7 @@ std::string EmptyBatch(int64_t base_offset) {
   return SealedBytes(&header, "", CompressionType::kNone, TestIdentity().Seed());
 }
 
-// Two records with offsets that have none before, between and behind them.
+// A batch of two records, with offset gaps before, between and after them.
 std::string CompactedBatch(int64_t base_offset) {
   internal::BatchHeader header;
   header.base_offset = base_offset;
@@ -225,8 +225,8 @@ std::string Piece(int where, uint64_t sequence, uint64_t synced_upto, int frames
   return static_cast<char>(where) + Le(static_cast<uint16_t>(group.size())) + std::string(group);
 }
 
-// In file `number`, hashes made good, `unit` times 256 bytes from its start (31: behind the one
-// before it).
+// Returns the location byte of a piece with fixed checksums in file `number`, at `unit` times 256
+// bytes (31: after the previous piece).
 int At(int number, int unit) { return 1 | number << 1 | unit << 3; }
 
 void AddJournals(SeedMaker* seeds) {
@@ -293,21 +293,22 @@ void AddReplicas(SeedMaker* seeds) {
   const auto without_hash = [](const std::string& message) {
     return message.substr(0, message.size() - sizeof(uint64_t));
   };
-  internal::Answer answer = {2, {2, 1}, {2, 2}, {{{2, 3}, "change"}, {{2, 4}, ""}}};
+  internal::PullResponse answer = {2, {2, 1}, {2, 2}, {{{2, 3}, "change"}, {{2, 4}, ""}}};
   seeds->Of("replica_message")
       .Add("leadership", without_hash(Encode(internal::Leadership{0, 7, 11, {3, 11}})))
       .Add("pull", without_hash(Encode(internal::Pull{2, {2, 2}, {2, 1}, {{2, 2}}})))
       .Add("answer", without_hash(Encode(answer)))
       .Add("copy-request", without_hash(Encode(internal::CopyRequest{{2, 2}, 1, 3, 1000})))
-      .Add("copy-answer", without_hash(Encode(internal::CopyAnswer{{2, 2}, {2, 3}, 9, "records"})))
+      .Add("copy-answer",
+           without_hash(Encode(internal::CopyResponse{{2, 2}, {2, 3}, 9, "records"})))
       .Add("cut", without_hash(Encode(answer)).substr(0, 60));
   answer.after = {2, 0};
-  answer.cuts = {{{2, 9}, "part"}};
+  answer.entries = {{{2, 9}, "part"}};
   answer.part_left = 10;
   seeds->Add("part", without_hash(Encode(answer)));
 }
 
-// Operations of public_api, by their places in LogSession's list, with what they read.
+// Encodes operations of public_api, by their index in LogSession's list, with their arguments.
 std::string Op(std::initializer_list<int> bytes) {
   std::string text;
   for (const int byte : bytes) text += static_cast<char>(byte);

@@ -1,6 +1,6 @@
-// The input: a byte, then a segment file. The byte's lowest bit asks for good hashes of the file's
-// header and of its batches, the next one lets batches leave gaps, the third takes the segment for
-// a sealed one, whose indexes are missing.
+// Input: a flag byte and a segment file. Flag bit 0 fixes the checksums of the file header and the
+// batches, bit 1 allows offset gaps between batches, and bit 2 treats the segment as sealed, with
+// missing indexes.
 #include "segment/segment.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ using internal::StoredBatch;
 constexpr int32_t kMaxEpoch = 1000;
 
 void MakeGood(std::string* file, uint64_t seed) {
-  MakeHeaderHashGood(file->data(), file->size(), 0);
+  FixHeaderChecksum(file->data(), file->size(), 0);
   std::size_t at = kSegmentHeaderBytes;
   while (at + kBatchHeaderBytes <= file->size()) {
     char* const header = file->data() + at;
@@ -38,7 +38,7 @@ void MakeGood(std::string* file, uint64_t seed) {
     if (body_bytes > left) break;
     internal::StoreLe(header + 80,
                       internal::Hash64({header + kBatchHeaderBytes, body_bytes}, seed));
-    MakeHeaderHashGood(header, file->size() - at, seed);
+    FixHeaderChecksum(header, file->size() - at, seed);
     at += kBatchHeaderBytes + body_bytes;
   }
 }
@@ -69,7 +69,8 @@ void CheckBatch(const SegmentFile& file, const StoredBatch& batch) {
   CheckRecords(batch.records);
 }
 
-// Goes on behind the first hole as `verify` does: every batch that is found is whole, and further.
+// Searches past the first hole, as `verify` does. Every batch found must be intact and come after
+// the previous one.
 void CheckSearch(SegmentFile* file) {
   const auto size = static_cast<int64_t>(file->bytes.size());
   int64_t at = kSegmentHeaderBytes;
@@ -86,8 +87,8 @@ void CheckSearch(SegmentFile* file) {
   }
 }
 
-// The first record at or after `timestamp_ms`; nothing when a batch says something else of itself
-// than its records do.
+// Returns the offset of the first record at or after `timestamp_ms`, or nullopt if a batch header
+// contradicts its records.
 std::optional<int64_t> FirstAt(const std::vector<StoredBatch>& batches, int64_t timestamp_ms) {
   std::optional<int64_t> first;
   for (const StoredBatch& batch : batches) {
@@ -109,7 +110,7 @@ std::optional<int64_t> FirstAt(const std::vector<StoredBatch>& batches, int64_t 
   return first.value_or(-1);
 }
 
-// A segment that a scan has accepted is read without an error from any offset.
+// Checks that a segment which a scan has accepted can be read from any offset.
 void CheckReading(SegmentFile* file, const std::vector<StoredBatch>& batches, bool sealed) {
   const StoredBatch& last = batches.back();
   const auto segment = internal::Segment::Adopt(&file->files, {"/p", TestIdentity(), 0},
@@ -126,13 +127,14 @@ void CheckReading(SegmentFile* file, const std::vector<StoredBatch>& batches, bo
     }
     const int64_t wanted_ms = batch.header.max_timestamp_ms;
     const auto found = segment->FindTimestamp(wanted_ms, 0);
-    EVENTLOG_ASSERT(found.ok() || IsRefusal(found.status()));
+    EVENTLOG_ASSERT(found.ok() || IsDecodeError(found.status()));
     const auto expected = FirstAt(batches, wanted_ms);
     if (expected.has_value()) EVENTLOG_ASSERT(found.ok() && found->value_or(-1) == *expected);
   }
 }
 
-// One of which nothing is known but its size: whatever is read is whole, or damage is told.
+// Reads a segment of which only the size is known. Each read must return intact batches or report
+// corruption.
 void CheckDamaged(SegmentFile* file, int64_t next_offset) {
   const auto size = static_cast<int64_t>(file->bytes.size());
   const auto segment = internal::Segment::Adopt(&file->files, {"/p", TestIdentity(), 0}, size,
@@ -140,11 +142,12 @@ void CheckDamaged(SegmentFile* file, int64_t next_offset) {
   for (const int64_t offset : {int64_t{0}, next_offset / 2, next_offset, next_offset + 1}) {
     std::vector<StoredBatch> read;
     const absl::Status status = segment->Read(offset, -1, 1, &read);
-    EVENTLOG_ASSERT(status.ok() || IsRefusal(status) || absl::IsUnimplemented(status));
+    EVENTLOG_ASSERT(status.ok() || IsDecodeError(status) || absl::IsUnimplemented(status));
     for (const StoredBatch& batch : read) CheckBatch(*file, batch);
   }
   const auto found = segment->FindTimestamp(1, 0);
-  EVENTLOG_ASSERT(found.ok() || IsRefusal(found.status()) || absl::IsUnimplemented(found.status()));
+  EVENTLOG_ASSERT(found.ok() || IsDecodeError(found.status()) ||
+                  absl::IsUnimplemented(found.status()));
 }
 
 }  // namespace
@@ -157,8 +160,8 @@ FUZZ_TARGET(segment) {
   const auto header = internal::ReadSegmentHeader(file.file.get());
   EVENTLOG_ASSERT(header.ok() ? EncodeSegmentHeader(*header) ==
                                     bytes.substr(0, static_cast<std::size_t>(kSegmentHeaderBytes))
-                              : IsRefusal(header.status()));
-  if (bytes.size() <= static_cast<std::size_t>(kSegmentHeaderBytes)) return Outcome::kRefused;
+                              : IsDecodeError(header.status()));
+  if (bytes.size() <= static_cast<std::size_t>(kSegmentHeaderBytes)) return Outcome::kRejected;
 
   std::vector<StoredBatch> batches;
   const auto scanned = internal::ScanSegment(
@@ -173,7 +176,7 @@ FUZZ_TARGET(segment) {
       });
   EVENTLOG_ASSERT(scanned.ok());
   EVENTLOG_ASSERT(scanned->end_position <= static_cast<int64_t>(bytes.size()));
-  EVENTLOG_ASSERT(scanned->stopped.ok() || IsRefusal(scanned->stopped) ||
+  EVENTLOG_ASSERT(scanned->stopped.ok() || IsDecodeError(scanned->stopped) ||
                   absl::IsUnimplemented(scanned->stopped));
   if (!batches.empty()) {
     EVENTLOG_ASSERT(scanned->next_offset == batches.back().header.next_offset());
@@ -182,7 +185,7 @@ FUZZ_TARGET(segment) {
   CheckSearch(&file);
   CheckDamaged(&file, scanned->next_offset);
   const bool whole = header.ok() && !batches.empty() && scanned->stopped.ok();
-  return whole ? Outcome::kDecoded : Outcome::kRefused;
+  return whole ? Outcome::kDecoded : Outcome::kRejected;
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// The input: the key's length (u8), the key, then the value of a record of __share_group_state.
+// Input: the key length (u8), the key and the value of a record of __share_group_state.
 #include "format/share_state.h"
 
 #include <string>
@@ -16,13 +16,14 @@ FUZZ_TARGET(share_state) {
   const std::string_view key_bytes = TakeBytes(&input, length);
   const auto key =
       WithBudget(2 * key_bytes.size(), [&] { return internal::DecodeShareStateKey(key_bytes); });
-  EVENTLOG_ASSERT(key.ok() ? EncodeShareStateKey(*key) == key_bytes : IsRefusal(key.status()));
+  EVENTLOG_ASSERT(key.ok() ? EncodeShareStateKey(*key) == key_bytes : IsDecodeError(key.status()));
   const auto ranges =
       WithBudget(2 * input.size(), [&] { return internal::DecodeShareRanges(input); });
-  EVENTLOG_ASSERT(ranges.ok() ? EncodeShareRanges(*ranges) == input : IsRefusal(ranges.status()));
-  if (!key.ok() || !ranges.ok()) return Outcome::kRefused;
+  EVENTLOG_ASSERT(ranges.ok() ? EncodeShareRanges(*ranges) == input
+                              : IsDecodeError(ranges.status()));
+  if (!key.ok() || !ranges.ok()) return Outcome::kRejected;
 
-  // What is applied again changes nothing, and the state comes back from its stored form.
+  // Apply must be idempotent, and Restore must reproduce the state from its stored form.
   internal::SharePartition partition;
   partition.Apply(*ranges);
   const std::vector<internal::ShareRange> unfinished = partition.Unfinished();

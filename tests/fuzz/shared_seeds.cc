@@ -2,12 +2,12 @@
 #include <string>
 
 #include "fuzz/corpus.h"
-#include "shared/messages.h"
+#include "multiprocess/messages.h"
 
 namespace eventlog::test {
 
 void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
-  using namespace internal::shared;  // NOLINT(google-build-using-namespace)
+  using namespace internal::multiprocess;  // NOLINT(google-build-using-namespace)
   Corpus& corpus = (*corpora)["shared_message"];
   const auto add = [&](char kind, const auto& message) {
     std::string bytes(1, kind);
@@ -32,18 +32,19 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
            RejectJob{job, "dead", "why"}}) {
     add(0, request);
   }
-  const std::vector<SeatState> seats = {
+  const std::vector<RegistrationState> consumers = {
       {.id = 1, .worker = ShareConsumerOptions{.group = "w", .topics = {"t"}}},
       {.id = 2,
        .partitions = {{"t", 0}},
        .member = MemberState{"g", Assignor::kUniform, 9, {"t"}, {topic}, {{{"t", 0}, topic.id}}}}};
-  add(1, FirstMessage(Hello{5, 1, seats, {{7, "w", topic, 0, {}, {{0, 1}}}}}));
+  add(1, FirstMessage(Hello{5, 1, consumers, {{7, "w", topic, 0, {}, {{0, 1}}}}}));
   add(1, FirstMessage(LineHello{5}));
-  add(2, Report{1, seats, {7}, {1}});
+  add(2, Report{1, consumers, {7}, {1}});
   add(3, Greeting{.owner = 5, .refusal = absl::PermissionDeniedError("no")});
   add(4, Welcome{1000});
-  add(5, News{.seats = {{.id = 2, .change = internal::GroupChange{.revoked = {{"t", 0}}}}}});
-  add(6, internal::shared::Answer{
+  add(5, Notification{
+             .consumers = {{.id = 2, .change = internal::GroupChange{.revoked = {{"t", 0}}}}}});
+  add(6, internal::multiprocess::Response{
              .parts = {absl::OkStatus()}, .stored = {1}, .events = {{}}, .jobs = {{}}});
 }
 

@@ -1,4 +1,4 @@
-// What programs of streams leave in a log.
+// Seeds with the state that streams applications store in a log.
 #include <string>
 
 #include "eventlog/streams/internal/grouped_table.h"

@@ -1,6 +1,5 @@
-// The input: a number (u8), then bytes that a program of streams finds in a log: the key of a
-// changelog record for each StoreKind, the metadata of a committed offset, a struct, or what an
-// operator keeps.
+// Input: a selector (u8) and bytes that a streams application reads from a log: a changelog key for
+// each StoreKind, the metadata of a committed offset, a struct, or the state of an operator.
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -33,8 +32,8 @@ constexpr StoreKind kStoreKinds[] = {StoreKind::kTable, StoreKind::kKeyValue, St
 Outcome ReadKey(StoreKind kind, std::string_view key) {
   const auto found = WithBudget(4 * key.size() + 100,
                                 [&] { return streams_internal::FromChangelogKey(kind, key); });
-  if (!found.has_value()) return Outcome::kRefused;
-  // All entries of a window have the number 0, whatever the changelog says.
+  if (!found.has_value()) return Outcome::kRejected;
+  // Window entries always get the sequence number 0, whatever the changelog key contains.
   const std::size_t kept = kind == StoreKind::kWindow ? key.size() - sizeof(int32_t) : key.size();
   EVENTLOG_ASSERT(ToChangelogKey(kind, *found).substr(0, kept) == key.substr(0, kept));
   if (kind == StoreKind::kJoin) return Outcome::kDecoded;
@@ -49,27 +48,27 @@ Outcome ReadMetadata(std::string_view text) {
   EVENTLOG_ASSERT(again.stream_time == metadata.stream_time && again.times == metadata.times &&
                   again.shapes == metadata.shapes);
   const bool is_empty = metadata.times.empty() && metadata.shapes.empty();
-  return is_empty ? Outcome::kRefused : Outcome::kDecoded;
+  return is_empty ? Outcome::kRejected : Outcome::kDecoded;
 }
 
-// Whatever is decoded can be written and read again.
+// Checks that any decoded state survives a round trip.
 Outcome ReadOperatorState(std::size_t what, std::string_view bytes) {
   using namespace streams_internal;  // NOLINT(build/namespaces)
   const std::size_t budget = 40 * bytes.size() + 1000;
   if (what == 0) {
     const auto item = WithBudget(budget, [&] { return DecodeHeld(bytes); });
-    if (!item.ok()) return Outcome::kRefused;
+    if (!item.ok()) return Outcome::kRejected;
     const auto again = DecodeHeld(EncodeHeld(item->held, item->headers.view()));
     EVENTLOG_ASSERT(again.ok() && again->held.value == item->held.value &&
                     again->headers.view().size() == item->headers.view().size());
   } else if (what == 1) {
     const auto values = WithBudget(budget, [&] { return DecodeUnjoined(bytes); });
-    if (!values.ok()) return Outcome::kRefused;
+    if (!values.ok()) return Outcome::kRejected;
     EVENTLOG_ASSERT(*DecodeUnjoined(EncodeUnjoined(true, *values)) == *values);
   } else if (what == 2) {
     using Changed = Serde<streams_internal::Change<std::string>>;
     const auto change = WithBudget(budget, [&] { return Changed::Deserialize(bytes); });
-    if (!change.ok()) return Outcome::kRefused;
+    if (!change.ok()) return Outcome::kRejected;
     const auto again = Changed::Deserialize(ToBytes(*change));
     EVENTLOG_ASSERT(again.ok() && again->added == change->added &&
                     again->removed == change->removed);
@@ -97,7 +96,7 @@ FUZZ_TARGET(streams_state) {
   if (what > kStruct && what <= kStruct + 4) return ReadOperatorState(what - kStruct - 1, input);
   const auto sale =
       WithBudget(4 * input.size() + 1000, [&] { return Serde<Sale>::Deserialize(input); });
-  if (!sale.ok()) return Outcome::kRefused;
+  if (!sale.ok()) return Outcome::kRejected;
   const auto again = Serde<Sale>::Deserialize(ToBytes(*sale));
   EVENTLOG_ASSERT(again.ok() && again->shop == sale->shop && again->cents == sale->cents &&
                   again->paid == sale->paid);

@@ -3,7 +3,7 @@
 namespace eventlog::test {
 
 std::map<std::string, FuzzTarget>& FuzzTargets() {
-  static std::map<std::string, FuzzTarget> targets;  // made before whoever registers first
+  static std::map<std::string, FuzzTarget> targets;  // constructed before the first registration
   return targets;
 }
 

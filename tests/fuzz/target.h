@@ -1,6 +1,6 @@
-// A fuzz target: a function that takes any bytes, looks whether what the code makes of them is as
-// it should be, and aborts when it is not. Each is built twice: as a program of its own, which
-// libFuzzer drives (driver.cc, `./dev fuzz`), and into fuzz_tests, which replays the corpora.
+// A fuzz target is a function that passes arbitrary bytes to the code under test, and aborts if an
+// invariant is violated. Each target is built twice: as an executable that libFuzzer drives
+// (driver.cc, `./dev fuzz`), and as part of fuzz_tests, which replays the corpora.
 #pragma once
 
 #include <map>
@@ -12,15 +12,16 @@
 namespace eventlog::test {
 
 enum class Outcome {
-  kRefused,  // the bytes say nothing
-  kDecoded,  // they were understood as a whole
+  kRejected,  // the input was rejected as invalid
+  kDecoded,   // the whole input was decoded
 };
 using FuzzTarget = Outcome (*)(std::string_view input);
 
-// Those of this program, by name.
+// Returns the targets in this executable, by name.
 std::map<std::string, FuzzTarget>& FuzzTargets();
 
-// FUZZ_TARGET(name) { ... } with `input`; inside of namespace eventlog::test.
+// Defines a target: FUZZ_TARGET(name) { ... }, with the parameter `input`. Use it inside namespace
+// eventlog::test.
 #define FUZZ_TARGET(name)                                                \
   static Outcome Run_##name(std::string_view input);                     \
   [[maybe_unused]] static const bool registered_##name =                 \

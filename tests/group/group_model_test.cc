@@ -1,7 +1,7 @@
-// Consumers that come, go, crash and fall asleep, and topics that are made, grow and are deleted,
-// in any order, beside a model that says what must hold after each step.
+// Model-based test of consumer groups. Consumers join, leave, crash and stall, and topics are
+// created, grown and deleted, in random order. The invariants are checked after each step.
 //
-// EVENTLOG_MODEL_STEPS and EVENTLOG_MODEL_SEED change how much of it.
+// EVENTLOG_MODEL_STEPS and EVENTLOG_MODEL_SEED set the number of steps and the seed.
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -30,7 +30,8 @@ using internal::TopicSize;
 
 class Model {
  public:
-  // `alike`: all members read the same topics, so that the fewest moves are known.
+  // With `alike`, all members subscribe to the same topics, so the minimum number of moves is
+  // known.
   Model(uint64_t seed, bool alike) : random_(seed), alike_(alike) {
     for (const char* const name : {"a", "ab", "b"}) Create(name);
   }
@@ -54,8 +55,8 @@ class Model {
   struct Member {
     std::unique_ptr<Membership> membership;
     Subscription subscription;
-    std::map<TopicPartition, int64_t> positions = {};  // of the partitions that it reads
-    std::vector<TopicPartition> told = {};
+    std::map<TopicPartition, int64_t> positions = {};  // for its assigned partitions
+    std::vector<TopicPartition> revoked_pending = {};
     absl::Time asleep_until = absl::InfinitePast();
     absl::Time last_poll = absl::InfinitePast();
   };
@@ -121,12 +122,12 @@ class Model {
     }
   }
 
-  // As a consumer does it.
+  // Simulates a consumer's poll.
   void Poll(Member* member) {
     if (clock_.Now() < member->asleep_until) return;
     member->last_poll = clock_.Now();
     member->membership->NotePolled(absl::ToUnixMillis(clock_.Now()));
-    const std::vector<TopicPartition> released = std::exchange(member->told, {});
+    const std::vector<TopicPartition> released = std::exchange(member->revoked_pending, {});
     const std::map<TopicPartition, int64_t> before = member->positions;
     for (const TopicPartition& partition : released) member->positions.erase(partition);
     GroupChange change = member->membership->Follow(released);
@@ -136,7 +137,7 @@ class Model {
           std::any_of(change.taken.begin(), change.taken.end(),
                       [&](const auto& taken) { return taken.partition == partition; });
       if (late == before.end() || is_back) continue;
-      REQUIRE_FALSE(CommitOne(*member, *late));  // another one may have begun
+      REQUIRE_FALSE(CommitOne(*member, *late));  // another member may own it now
     }
     moves_ += static_cast<int64_t>(change.revoked.size());
     for (const TakenPartition& taken : change.taken) {
@@ -145,7 +146,7 @@ class Model {
       const int64_t position = committed == committed_.end() ? begin : committed->second;
       REQUIRE(member->positions.emplace(taken.partition, position).second);
     }
-    member->told = std::move(change.revoked);
+    member->revoked_pending = std::move(change.revoked);
     for (auto& [partition, position] : member->positions) position += Below(3);
     if (Below(2) == 0) Commit(member);
   }
@@ -173,8 +174,8 @@ class Model {
     }
   }
 
-  // When each member has polled three times, to be told, to let go and to take, every partition
-  // that somebody reads has an owner, and nobody has to give more away.
+  // Polls each member three times, to revoke, release and acquire. Afterwards every subscribed
+  // partition must have an owner, and no member may have partitions to release.
   void Settle() {
     for (Member& member : members_) member.asleep_until = absl::InfinitePast();
     for (int round = 0; round < 3; ++round) {
@@ -183,7 +184,7 @@ class Model {
     }
     std::set<TopicPartition> owned;
     for (const Member& member : members_) {
-      REQUIRE(member.told.empty());
+      REQUIRE(member.revoked_pending.empty());
       for (const auto& [partition, position] : member.positions) owned.insert(partition);
     }
     for (const auto& [name, topic] : topics_) {
@@ -213,7 +214,7 @@ class Model {
     }
   }
 
-  // How many partitions have to leave their owners, so that all have equally many.
+  // Returns the minimum number of partitions that must move to balance the members.
   int64_t FewestMoves() const {
     if (members_.empty()) return 0;
     std::size_t partitions = 0;
@@ -243,7 +244,7 @@ class Model {
   std::vector<Member> members_;
 };
 
-TEST_CASE("whatever happens, a partition has one owner, and not for long none",
+TEST_CASE("under random membership changes, partitions are reassigned and never have two owners",
           "[group][promise:shared-group]") {
   const auto steps = static_cast<int64_t>(FromEnvironment("EVENTLOG_MODEL_STEPS", 20'000));
   const uint64_t seed = FromEnvironment("EVENTLOG_MODEL_SEED", 1);

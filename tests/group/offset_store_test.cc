@@ -1,4 +1,4 @@
-// All tests here hold [promise:group-continues].
+// All tests in this file check [promise:group-continues].
 #include "group/offset_store.h"
 
 #include <atomic>
@@ -16,7 +16,7 @@ OffsetCommitValue At(int64_t offset) { return {offset, 7, 1000, "note"}; }
 using Groups = std::vector<std::string>;
 using Snapshot = std::vector<CommittedOffset>;
 
-TEST_CASE("a group finds what it committed sorted by topic and partition", "[group]") {
+TEST_CASE("OffsetStore returns a group's offsets sorted by topic and partition", "[group]") {
   OffsetStore store;
   store.Apply({"billing", "orders", 1}, At(11), 0);
   store.Apply({"billing", "orders", 0}, At(10), 1);
@@ -31,14 +31,15 @@ TEST_CASE("a group finds what it committed sorted by topic and partition", "[gro
   CHECK(store.Groups() == Groups{"audit", "billing"});
 }
 
-TEST_CASE("the newest record speaks whatever the order in which they are applied", "[group]") {
+TEST_CASE("OffsetStore keeps the newest commit, in whatever order the commit records are applied",
+          "[group]") {
   OffsetStore store;
   const OffsetCommitKey key{"billing", "orders", 0};
   store.Apply(key, At(30), 3);
   store.Apply(key, At(20), 2);
   CHECK(store.Committed(key)->offset == 30);
   CHECK(store.Committed("billing").front().offset == 30);
-  store.Apply(key, At(5), 4);  // a commit may go back
+  store.Apply(key, At(5), 4);  // a commit may lower the offset
   CHECK(store.Committed(key)->offset == 5);
   store.Apply(key, At(10), 1);
   store.Apply(key, At(0), 0);
@@ -46,7 +47,7 @@ TEST_CASE("the newest record speaks whatever the order in which they are applied
   CHECK(store.upto() == 5);
 }
 
-TEST_CASE("a deleted entry is gone and an older record does not bring it back", "[group]") {
+TEST_CASE("an older commit record does not restore a deleted offset", "[group]") {
   OffsetStore store;
   const OffsetCommitKey key{"billing", "orders", 0};
   store.Apply(key, At(30), 3);
@@ -57,11 +58,12 @@ TEST_CASE("a deleted entry is gone and an older record does not bring it back", 
   CHECK(store.Committed("billing").empty());
   CHECK(store.Groups().empty());
   store.SkipTo(6);
-  store.Apply(key, At(40), 4);  // its writer comes late, after a replay
+  store.Apply(key, At(40), 4);  // its writer applies it late, after a replay
   CHECK_FALSE(store.Committed(key).has_value());
 }
 
-TEST_CASE("what has been said ahead is seen and is not in the snapshot", "[group]") {
+TEST_CASE("an offset commit applied out of order is readable, but snapshots stop at the gap",
+          "[group]") {
   OffsetStore store;
   store.Apply({"a", "t", 0}, At(1), 0);
   store.Apply({"a", "t", 0}, std::nullopt, 2);
@@ -77,7 +79,8 @@ TEST_CASE("what has been said ahead is seen and is not in the snapshot", "[group
   CHECK((snapshot == Snapshot{{{"b", "t", 0}, At(7)}, {{"c", "t", 0}, At(8)}}));
 }
 
-TEST_CASE("offsets without a record are moved over in order", "[group]") {
+TEST_CASE("OffsetStore::SkipTo moves the snapshot past gaps and applies the commits after them",
+          "[group]") {
   OffsetStore store;
   const OffsetCommitKey key{"a", "t", 0};
   store.Apply(key, At(30), 3);
@@ -94,13 +97,13 @@ TEST_CASE("offsets without a record are moved over in order", "[group]") {
   CHECK(store.upto() == 9);
 }
 
-TEST_CASE("a store goes on from a snapshot as from the records", "[group]") {
+TEST_CASE("OffsetStore resumes from a snapshot and ignores the records that it covers", "[group]") {
   OffsetStore store;
   store.Apply({"old", "t", 0}, At(1), 0);
   store.Apply({"old", "t", 0}, At(1), 5);
   store.Start({{{"a", "t", 0}, At(3)}, {{"b", "t", 1}, At(4)}}, 100);
   CHECK(store.Groups() == Groups{"a", "b"});
-  store.Apply({"a", "t", 0}, At(9), 99);  // is in it
+  store.Apply({"a", "t", 0}, At(9), 99);  // already in the snapshot
   CHECK(store.Committed({"a", "t", 0})->offset == 3);
   store.Apply({"a", "t", 0}, At(9), 100);
   CHECK(store.Committed({"a", "t", 0})->offset == 9);
@@ -108,7 +111,7 @@ TEST_CASE("a store goes on from a snapshot as from the records", "[group]") {
   CHECK(store.Snapshot(0, &snapshot) == 101);
 }
 
-TEST_CASE("records are applied from their bytes", "[group]") {
+TEST_CASE("OffsetStore::ApplyRecord decodes commit records and rejects corrupt ones", "[group]") {
   OffsetStore store;
   const std::string key = EncodeOffsetCommitKey({"billing", "orders", 2});
   CHECK(store.ApplyRecord(key, EncodeOffsetCommitValue(At(12)), 0).ok());
@@ -120,19 +123,21 @@ TEST_CASE("records are applied from their bytes", "[group]") {
   CHECK(store.Groups().empty());
 }
 
-TEST_CASE("one member of a group is live at a time", "[group]") {
+TEST_CASE("OffsetStore::Join fails with kGroupActive if the group already has a member",
+          "[group]") {
   OffsetStore store;
   CHECK(store.Join("billing").ok());
   CHECK(ReasonOf(store.Join("billing")) == ErrorReason::kGroupActive);
   CHECK(store.Join("audit").ok());
-  store.Start({}, 0);  // a recovery: the members are still there
+  store.Start({}, 0);  // a recovery keeps the members
   CHECK_FALSE(store.Join("billing").ok());
   store.Leave("billing");
   store.Leave("billing");
   CHECK(store.Join("billing").ok());
 }
 
-TEST_CASE("a group is idle from the first look at which nobody uses it", "[group]") {
+TEST_CASE("a group's idle time for offset expiry starts when a snapshot first finds it unused",
+          "[group]") {
   OffsetStore store;
   store.Apply({"a", "t", 0}, At(1), 0);
   store.Apply({"a", "t", 1}, At(1), 1);
@@ -149,7 +154,7 @@ TEST_CASE("a group is idle from the first look at which nobody uses it", "[group
   CHECK(idle_since(2000) == std::pair<int64_t, int64_t>(1000, 2000));
   store.Apply({"a", "t", 0}, At(2), 3);
   CHECK(idle_since(3000) == std::pair<int64_t, int64_t>(3000, 2000));
-  REQUIRE(store.Join("b").ok());  // for less time than there is between two looks
+  REQUIRE(store.Join("b").ok());  // a short membership between two checks
   store.Leave("b");
   CHECK(idle_since(4000) == std::pair<int64_t, int64_t>(3000, 4000));
 
@@ -160,7 +165,8 @@ TEST_CASE("a group is idle from the first look at which nobody uses it", "[group
   CHECK(idle_since(6000) == std::pair<int64_t, int64_t>(3000, 0));
 }
 
-TEST_CASE("idle groups are joined together until they are left", "[group]") {
+TEST_CASE("JoinIdle returns the groups that are due to expire and locks them until Leave",
+          "[group]") {
   OffsetStore store;
   for (int i = 0; i < 3; ++i) store.Apply({std::string(1, "abc"[i]), "t", 0}, At(1), i);
   REQUIRE(store.Join("c").ok());
@@ -169,11 +175,12 @@ TEST_CASE("idle groups are joined together until they are left", "[group]") {
   CHECK(store.JoinIdle(2000, 3000) == Groups{"b"});
   CHECK(store.JoinIdle(2000, 3000).empty());
   store.Leave("b");
-  CHECK(store.JoinIdle(2000, 3000) == Groups{"b"});  // what failed is tried again
+  CHECK(store.JoinIdle(2000, 3000) == Groups{"b"});  // a failed expiry is retried
   CHECK(absl::IsUnavailable(store.Join("b")));
 }
 
-TEST_CASE("a short membership keeps others out and takes nobody else's away", "[group]") {
+TEST_CASE("a ShortMembership locks an empty group against Join, and fails for an active group",
+          "[group]") {
   OffsetStore store;
   {
     const ShortMembership administrator(&store, "billing");
@@ -188,10 +195,10 @@ TEST_CASE("a short membership keeps others out and takes nobody else's away", "[
   CHECK_FALSE(store.Join("billing").ok());
 }
 
-TEST_CASE("short memberships of a group wait for each other", "[group]") {
+TEST_CASE("ShortMemberships of one group are mutually exclusive", "[group]") {
   constexpr int kCalls = 1000;
   OffsetStore store;
-  int calls = 0;  // without a lock of its own
+  int calls = 0;  // protected only by the ShortMembership
   std::atomic<int> refused{0};
   {
     std::vector<std::jthread> administrators;
@@ -211,7 +218,8 @@ TEST_CASE("short memberships of a group wait for each other", "[group]") {
   CHECK(calls == 4 * kCalls);
 }
 
-TEST_CASE("a commit comes after the deletion that it would have prevented", "[group]") {
+TEST_CASE("an offset commit that races with its group's expiry waits for it and is not lost",
+          "[group]") {
   OffsetStore store;
   const OffsetCommitKey key{"billing", "orders", 0};
   store.Apply(key, At(1), 0);
@@ -227,7 +235,7 @@ TEST_CASE("a commit comes after the deletion that it would have prevented", "[gr
   CHECK(store.Committed(key)->offset == 2);
 }
 
-TEST_CASE("all groups may be said to be in use", "[group]") {
+TEST_CASE("NoteUseOfAll resets the idle time of all groups", "[group]") {
   OffsetStore store;
   store.Apply({"billing", "orders", 0}, At(1), 0);
   Snapshot snapshot;

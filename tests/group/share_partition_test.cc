@@ -14,9 +14,10 @@ constexpr ShareRetries kRetries = {.backoff_ms = 1000, .delivery_count_limit = 2
 
 std::vector<ShareRange> Rest(int64_t begin) { return {{begin, kMaxOffset, 0, 0}}; }
 
-TEST_CASE("what is done takes no memory whatever is in its way", "[group]") {
+TEST_CASE("SharePartition keeps no state for finished jobs, even if an earlier job is still held",
+          "[group]") {
   SharePartition partition;
-  partition.Hold(0, 1, 1);  // and never gets done
+  partition.Hold(0, 1, 1);  // never finished
   for (int64_t offset = 1; offset < 10'000; ++offset) {
     const auto offer = partition.Next({}, 10'000);
     REQUIRE(offer.has_value());
@@ -31,7 +32,8 @@ TEST_CASE("what is done takes no memory whatever is in its way", "[group]") {
   CHECK(partition.start() == 0);
 }
 
-TEST_CASE("records that wait for their time are one range in the stored state", "[group]") {
+TEST_CASE("SharePartition reports consecutive delayed jobs as a single unfinished range",
+          "[group]") {
   SharePartition partition;
   for (int64_t offset = 0; offset < 100; ++offset) partition.Delay(offset, 1000 + offset);
   CHECK(partition.Unfinished() == Rest(0));
@@ -42,12 +44,13 @@ TEST_CASE("records that wait for their time are one range in the stored state", 
   CHECK_FALSE(offer->is_untouched);
 }
 
-TEST_CASE("a record that was often handed out comes with fewer and fewer others", "[group]") {
+TEST_CASE("a job is delivered in smaller batches as its delivery count approaches the limit",
+          "[group]") {
   const auto most = [](int32_t limit, std::size_t among) {
     std::vector<std::size_t> together;
     for (int32_t deliveries = 0; deliveries < limit; ++deliveries) {
       const ShareRetries retries = {.delivery_count_limit = limit};
-      together.push_back(std::min(retries.MostTogether(deliveries, among), among));
+      together.push_back(std::min(retries.MaxBatchSize(deliveries, among), among));
     }
     return together;
   };
@@ -59,10 +62,10 @@ TEST_CASE("a record that was often handed out comes with fewer and fewer others"
   CHECK(most(6, 500) == Sizes{500, 500, 500, 250, 125, 1});
   CHECK(most(10, 4) == Sizes{4, 4, 4, 4, 4, 2, 1, 1, 1, 1});
   const ShareRetries patient = {.delivery_count_limit = 1'000'000};
-  CHECK(patient.MostTogether(900'000, 500) == 1);
+  CHECK(patient.MaxBatchSize(900'000, 500) == 1);
 }
 
-TEST_CASE("records that are given back at once come in their order", "[group]") {
+TEST_CASE("records released without a backoff are redelivered in offset order", "[group]") {
   constexpr ShareRetries kAtOnce = {.backoff_ms = 0};
   SharePartition partition;
   for (const int64_t offset : {0, 1, 2}) partition.Hold(offset, 1, 1);
@@ -76,7 +79,7 @@ TEST_CASE("records that are given back at once come in their order", "[group]") 
   CHECK(offer->waiting == 3);
 }
 
-TEST_CASE("what is left is counted within the bounds of the partition", "[group]") {
+TEST_CASE("CountUnfinished counts only the offsets in the given range", "[group]") {
   SharePartition partition;
   CHECK(partition.CountUnfinished(3, 10) == 7);
   CHECK(partition.CountUnfinished(10, 10) == 0);
@@ -89,7 +92,7 @@ TEST_CASE("what is left is counted within the bounds of the partition", "[group]
   CHECK(partition.CountUnfinished(5, 8) == 2);
 }
 
-TEST_CASE("a state that is ahead of a cut log forgets what is not there", "[group]") {
+TEST_CASE("SharePartition discards the state of truncated records", "[group]") {
   SharePartition partition;
   CHECK_FALSE(partition.CutTo(0));
   partition.Skip(0, 10);
@@ -101,7 +104,8 @@ TEST_CASE("a state that is ahead of a cut log forgets what is not there", "[grou
   CHECK(partition.Unfinished() == Rest(5));
 }
 
-TEST_CASE("what was let go while it was settled is free when it could not be written", "[group]") {
+TEST_CASE("an abandoned job is redelivered only after its in-flight acknowledgement has failed",
+          "[group]") {
   SharePartition partition;
   partition.Hold(0, 1, 1);
   partition.Settle(0);
@@ -111,7 +115,8 @@ TEST_CASE("what was let go while it was settled is free when it could not be wri
   CHECK(partition.Next({}, 1).has_value());
 }
 
-TEST_CASE("holders go on after a restart unless their records are finished", "[group]") {
+TEST_CASE("KeepHolders preserves which worker holds each unfinished job when state is reloaded",
+          "[group]") {
   SharePartition before;
   for (int64_t offset = 0; offset < 3; ++offset) before.Hold(offset, 7, 1);
   SharePartition after;
@@ -123,7 +128,7 @@ TEST_CASE("holders go on after a restart unless their records are finished", "[g
   CHECK(after.Next({}, 9)->begin == 3);
 }
 
-// What must hold for one record, whatever happens.
+// The expected state of one record.
 struct Job {
   int32_t deliveries = 0;
   ShareHolder holder = 0;
@@ -131,7 +136,7 @@ struct Job {
   bool is_finished = false;
 };
 
-// Workers who take, accept, release and drop records, and processes that crash.
+// Simulates workers that acquire, accept, release and drop records, and process crashes.
 class Work {
  public:
   explicit Work(uint64_t seed) : dice_(seed), jobs_(100) {}
@@ -157,7 +162,7 @@ class Work {
         return Acknowledge();
     }
   }
-  // Every record gets done in the end.
+  // Checks that every record is eventually finished.
   void Finish() {
     for (int i = 0; i < 1'000'000 && !AllDone(); ++i) {
       now_.log_ms += 1000;
@@ -225,7 +230,7 @@ class Work {
     }
   }
 
-  // Some of the changes before it may be applied again.
+  // Takes a snapshot. Keeps some earlier changes, so that a crash applies them again.
   void Snapshot() {
     snapshot_ = partition_.Unfinished();
     const std::size_t again = dice_() % 10;
@@ -240,7 +245,7 @@ class Work {
     held_.clear();
     for (Job& job : jobs_) {
       job.holder = 0;
-      job.not_before_ms = 0;  // what was dropped comes at once
+      job.not_before_ms = 0;  // a dropped record is redelivered immediately
     }
     Snapshot();
   }
@@ -250,12 +255,12 @@ class Work {
   std::vector<Job> jobs_;  // by offset
   std::vector<int64_t> held_;
   std::vector<ShareRange> snapshot_ = Rest(0);
-  std::vector<ShareRange> changes_;  // since then
+  std::vector<ShareRange> changes_;  // since the snapshot
   ShareHolder last_holder_ = 0;
   LogMoment now_;
 };
 
-TEST_CASE("whatever workers do a job has one of them and gets done once",
+TEST_CASE("under random worker actions, a job has at most one holder and is finished once",
           "[group][promise:one-worker]") {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     INFO("seed " << seed);
@@ -265,12 +270,13 @@ TEST_CASE("whatever workers do a job has one of them and gets done once",
   }
 }
 
-TEST_CASE("what another replica has finished is finished for whoever holds it", "[group]") {
+TEST_CASE("a job that replicated state marks as finished stays finished whatever its worker does",
+          "[group]") {
   SharePartition partition;
   for (int64_t offset = 0; offset < 5; ++offset) partition.Hold(offset, 1, 1);
   for (int64_t offset = 2; offset < 5; ++offset) partition.Settle(offset);
   partition.Apply({{0, 5, ShareRange::kFinished, 0}});
-  partition.TakeBack(0);
+  partition.UndoHold(0);
   partition.Postpone(1, {}, kRetries);
   partition.Release(2, 1000);
   partition.Unsettle(3);

@@ -12,7 +12,7 @@ namespace {
 using internal::Subscription;
 using Topics = std::vector<std::string>;
 
-TEST_CASE("a star stands for any characters and for none", "[group]") {
+TEST_CASE("a star in a topic pattern matches zero or more characters", "[group]") {
   const auto matches = [](const std::string& pattern, std::string_view topic) {
     return Subscription(Topics{pattern}).Includes(topic);
   };
@@ -31,7 +31,7 @@ TEST_CASE("a star stands for any characters and for none", "[group]") {
   }
 }
 
-TEST_CASE("a subscription is refused if a part of it has no effect", "[group]") {
+TEST_CASE("a subscription with a duplicate topic or an impossible pattern is rejected", "[group]") {
   const auto check = [](const Topics& topics) { return Subscription(topics).Check(); };
   for (const Topics& good : {Topics{}, {"a", "b"}, {"*"}, {"_*", "a__*"}, {"a*", "*b"}, {".*"}}) {
     CHECK(check(good).ok());

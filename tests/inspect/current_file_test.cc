@@ -17,7 +17,8 @@ absl::StatusOr<std::string> ReadLetter(FileSystem* files, const std::string& pat
   return letter;
 }
 
-TEST_CASE("a reader that has met a file before it was in its place reads it then", "[inspect]") {
+TEST_CASE("CurrentFile returns the current contents even if the writer reuses the replaced file",
+          "[inspect]") {
   MemoryFileSystem disk;
   const auto write = [&disk](const std::string& path, std::string_view letter) {
     auto file = *disk.OpenFile(path, FileSystem::Open::kCreateNew);
@@ -29,7 +30,7 @@ TEST_CASE("a reader that has met a file before it was in its place reads it then
   bool is_first_read = true;
   files.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name != "ReadAt" || !std::exchange(is_first_read, false)) return absl::OkStatus();
-    // The file that the reader has open is replaced, and gets the version after the next.
+    // The file that the reader has open is replaced, and is reused for the version after the next.
     REQUIRE(disk.Rename("/catalog", "/spare").ok());
     write("/catalog", "b");
     return first->WriteAt(0, {"c"});

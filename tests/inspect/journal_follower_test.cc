@@ -16,7 +16,7 @@ namespace {
 struct Fixture {
   Fixture() { Start(); }
   void Start() { follower.Start(ReadCheckpoint(&files, internal::CheckpointPath("log")).value()); }
-  // The first offset of each frame that is new.
+  // Returns the first offset of each new frame.
   std::vector<int64_t> ReadNew() {
     std::vector<int64_t> offsets;
     const auto read = follower.ReadNew();
@@ -35,7 +35,8 @@ struct Fixture {
   JournalFollower follower{&files, "log"};
 };
 
-TEST_CASE("groups of all sizes are read once, from one file to the next", "[inspect]") {
+TEST_CASE("JournalFollower reads groups of any size exactly once, across journal files",
+          "[inspect]") {
   Fixture fixture;
   std::mt19937 random(1);
   int64_t written = 0;
@@ -52,7 +53,7 @@ TEST_CASE("groups of all sizes are read once, from one file to the next", "[insp
   CHECK(fixture.memory.List("log/journal")->size() > 4);
 }
 
-TEST_CASE("files that a checkpoint has freed are read again", "[inspect]") {
+TEST_CASE("JournalFollower reads journal files that are reused after a checkpoint", "[inspect]") {
   Fixture fixture;
   const std::string value(50'000, 'x');
   int64_t next = 0;
@@ -64,18 +65,18 @@ TEST_CASE("files that a checkpoint has freed are read again", "[inspect]") {
     fixture.clock.Advance(absl::Minutes(2));
     REQUIRE(fixture.log.RunMaintenance().ok());
     fixture.Start();
-    fixture.ReadNew();  // what the checkpoint does not have
+    fixture.ReadNew();  // skips the groups that the checkpoint does not cover
   }
 }
 
-TEST_CASE("one reading finds a group that is like the one before", "[inspect]") {
+TEST_CASE("JournalFollower needs one read for a group as large as the previous one", "[inspect]") {
   Fixture fixture;
   for (int i = 0; i < 10; ++i) REQUIRE(fixture.topic.Append({.value = "a"}).ok());
   CHECK(fixture.ReadNew().size() == 10);
   const int64_t before = fixture.files.Count("ReadAt");
   for (int i = 0; i < 20; ++i) REQUIRE(fixture.topic.Append({.value = "a"}).ok());
   CHECK(fixture.ReadNew().size() == 20);
-  // Two more find that there is no other in this file.
+  // Two more reads establish that this file has no further group.
   CHECK(fixture.files.Count("ReadAt") - before == 22);
 }
 

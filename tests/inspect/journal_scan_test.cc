@@ -14,7 +14,7 @@ internal::Uuid LogId() {
   return id;
 }
 
-// A group of one frame, padded to where the next one may begin.
+// Encodes a group with one frame, padded to the alignment of the next group.
 std::string Group(uint64_t generation, uint64_t sequence, uint64_t synced_upto) {
   const auto batch = test::MakeCountedBatch(test::TestIdentity(), 5, 2);
   internal::JournalFrame frame;
@@ -31,7 +31,8 @@ std::string Group(uint64_t generation, uint64_t sequence, uint64_t synced_upto) 
   return bytes;
 }
 
-TEST_CASE("groups are found behind damage and those of other generations are not", "[inspect]") {
+TEST_CASE("FindGroups continues past corruption and skips groups of other generations",
+          "[inspect]") {
   const std::string first = Group(3, 1, 0);
   const std::string bytes = std::string(64, 'x') + first + Group(2, 9, 0) + Group(3, 2, 1);
   const auto groups = FindGroups(bytes, 3, LogId());
@@ -45,7 +46,8 @@ TEST_CASE("groups are found behind damage and those of other generations are not
   CHECK(FindGroups(damaged, 3, LogId()).size() == 1);
 }
 
-TEST_CASE("a group is missing when the checkpoint or a later group proves it", "[inspect]") {
+TEST_CASE("FindMissingGroup reports a missing journal group only if it is known to be fsynced",
+          "[inspect]") {
   internal::Checkpoint checkpoint;
   checkpoint.sequence = 5;
   CHECK(FindMissingGroup(checkpoint, {}) == 0);

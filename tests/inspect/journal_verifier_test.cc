@@ -13,7 +13,7 @@
 namespace eventlog::inspect {
 namespace {
 
-// A closed log's directory.
+// Creates a closed log and returns its directory.
 std::string MakeLog(const test::TempDir& directory) {
   std::string path = directory / "log";
   auto log = Log::Open({.directory = path});
@@ -31,7 +31,8 @@ std::vector<Finding> DamageOf(const std::string& log) {
   return report.damage;
 }
 
-TEST_CASE("a journal must have the files of its list in their size", "[inspect]") {
+TEST_CASE("VerifyJournal reports a listed journal file that is missing or has the wrong size",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory);
   CHECK(DamageOf(log).empty());
@@ -45,7 +46,7 @@ TEST_CASE("a journal must have the files of its list in their size", "[inspect]"
   CHECK(DamageOf(log)[0].what == "the file is missing");
 }
 
-TEST_CASE("a journal's list that is missing or damaged is damage", "[inspect]") {
+TEST_CASE("VerifyJournal reports a missing or corrupt journal file list", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory);
   const std::string list = internal::JournalListPath(log);
@@ -58,12 +59,12 @@ TEST_CASE("a journal's list that is missing or damaged is damage", "[inspect]") 
   CHECK(DamageOf(log)[0].what == "the list of journal files is missing");
 }
 
-TEST_CASE("a synced group that is not in the journal is damage", "[inspect]") {
+TEST_CASE("VerifyJournal reports a synced group that is missing from the journal", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory);
   auto checkpoint = ReadCheckpoint(FileSystem::Posix(), internal::CheckpointPath(log));
   REQUIRE(checkpoint.ok());
-  checkpoint->synced_upto = checkpoint->sequence + 1;  // the opening has marked the first one
+  checkpoint->synced_upto = checkpoint->sequence + 1;  // Open wrote only the first one
   VerifyReport report;
   REQUIRE(VerifyJournal(FileSystem::Posix(), log, *checkpoint, &report).ok());
   REQUIRE(report.damage.size() == 1);

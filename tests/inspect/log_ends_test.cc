@@ -7,7 +7,7 @@
 namespace eventlog::inspect {
 namespace {
 
-TEST_CASE("ends and lags are those of the partitions that are there", "[inspect]") {
+TEST_CASE("LogEnds returns the end offset and lag of existing partitions only", "[inspect]") {
   const test::TempDir directory;
   auto log = Log::Open({.directory = directory / "log"});
   REQUIRE(log.ok());

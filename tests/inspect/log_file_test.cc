@@ -19,7 +19,7 @@ bool Is(const std::string& path) {
   return std::holds_alternative<Contents>(*file);
 }
 
-TEST_CASE("every kind of file is recognised and decoded", "[inspect]") {
+TEST_CASE("ReadLogFile recognizes and decodes every kind of file", "[inspect]") {
   test::StoredFixture fixture(300);
   fixture.Close();
   const std::string& log = fixture.path();
@@ -31,7 +31,7 @@ TEST_CASE("every kind of file is recognised and decoded", "[inspect]") {
   CHECK(Is<IndexFile>(internal::TimeIndexPath(fixture.partition_path(), 0)));
 }
 
-TEST_CASE("a file is read from within its own directory", "[inspect]") {
+TEST_CASE("ReadLogFile accepts a relative path from within the file's directory", "[inspect]") {
   test::StoredFixture fixture(1);
   fixture.Close();
   const auto before = std::filesystem::current_path();
@@ -41,7 +41,8 @@ TEST_CASE("a file is read from within its own directory", "[inspect]") {
   std::filesystem::current_path(before);
 }
 
-TEST_CASE("a file that needs another one names it when it is missing", "[inspect]") {
+TEST_CASE("ReadLogFile names the missing checkpoint or segment that a file depends on",
+          "[inspect]") {
   test::StoredFixture fixture(300);
   fixture.Close();
   const auto message = [](const std::string& path) {
@@ -58,12 +59,12 @@ TEST_CASE("a file that needs another one names it when it is missing", "[inspect
         std::string::npos);
 }
 
-TEST_CASE("a file of no log is refused", "[inspect]") {
+TEST_CASE("ReadLogFile rejects a file that is not an eventlog file", "[inspect]") {
   const test::TempDir directory;
   test::WriteFileText(directory / "letter", "Dear reader");
   const auto letter = ReadLogFile(FileSystem::Posix(), directory / "letter").status();
   CHECK(absl::IsDataLoss(letter));
-  CHECK(letter.message().find("does not begin like a file of a log") != std::string::npos);
+  CHECK(letter.message().find("not an eventlog file") != std::string::npos);
   CHECK(absl::IsNotFound(ReadLogFile(FileSystem::Posix(), directory / "none").status()));
 }
 

@@ -13,7 +13,8 @@
 namespace eventlog::inspect {
 namespace {
 
-TEST_CASE("a log that is being made or deleted is not there and not damaged", "[inspect]") {
+TEST_CASE("a log that is being created or deleted is reported as missing, not as corrupt",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string path = directory / "log";
   FaultFileSystem files(FileSystem::Posix());
@@ -39,7 +40,8 @@ TEST_CASE("a log that is being made or deleted is not there and not damaged", "[
   CHECK(missing > 0);
 }
 
-TEST_CASE("a checkpoint that is missing or of another log is damage", "[inspect]") {
+TEST_CASE("LogMetadata reports a checkpoint that is missing or belongs to another log",
+          "[inspect]") {
   const test::TempDir directory;
   for (const char* const name : {"a", "b"}) {
     auto log = Log::Open({.directory = directory / name});
@@ -55,7 +57,8 @@ TEST_CASE("a checkpoint that is missing or of another log is damage", "[inspect]
   CHECK(reason() == ErrorReason::kDurableDataMissing);
 }
 
-TEST_CASE("a copy in the place of a log is another log to who reads it", "[inspect]") {
+TEST_CASE("LogMetadata::Refresh fails after the log is replaced by a backup or an older copy",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string path = directory / "log";
   const auto write = [&] {
@@ -84,7 +87,7 @@ TEST_CASE("a copy in the place of a log is another log to who reads it", "[inspe
     const absl::Status refreshed = (*metadata)->Refresh();
     INFO(refreshed);
     CHECK(ReasonOf(refreshed) == ErrorReason::kDirectoryNotFound);
-    for (int i = 0; i < 5; ++i) REQUIRE(write().Close().ok());  // it gets ahead of the old one
+    for (int i = 0; i < 5; ++i) REQUIRE(write().Close().ok());  // the copy overtakes the old log
   }
   CHECK(LogMetadata::Open(FileSystem::Posix(), path).ok());
 }

@@ -15,7 +15,7 @@ struct Fixture {
     REQUIRE(disk.Append({.value = "a"}).ok());
     REQUIRE(process.Append({.value = "a"}).ok());
   }
-  // With a clock it syncs.
+  // A tail with a clock exposes only durable records, and syncs if necessary.
   LogTail MakeTail(Clock* tail_clock) {
     return LogTail(LogMetadata::Open(&files, "log").value(), tail_clock);
   }
@@ -31,7 +31,7 @@ struct Fixture {
   Topic process = log.OpenTopic("process", {.durability = Durability::kProcess}).value();
 };
 
-TEST_CASE("without a clock all that is written is there", "[inspect]") {
+TEST_CASE("a LogTail without a clock exposes all written records without syncing", "[inspect]") {
   Fixture fixture;
   LogTail tail = fixture.MakeTail(nullptr);
   REQUIRE(tail.Refresh().ok());
@@ -47,11 +47,12 @@ TEST_CASE("without a clock all that is written is there", "[inspect]") {
   CHECK(fixture.EndOf(tail, 1) == 2);
 }
 
-TEST_CASE("what a power cut could take waits for a later group or for a sync", "[inspect]") {
+TEST_CASE("LogTail hides a record with disk durability until it is known to be fsynced",
+          "[inspect]") {
   Fixture fixture;
   LogTail tail = fixture.MakeTail(&fixture.clock);
   REQUIRE(tail.Refresh().ok());
-  CHECK(fixture.EndOf(tail, 1) == 1);  // the group behind it says so
+  CHECK(fixture.EndOf(tail, 1) == 1);  // the next group proves it durable
   CHECK(fixture.EndOf(tail, 2) == 1);
   CHECK_FALSE(tail.HasUnproven());
 
@@ -64,35 +65,37 @@ TEST_CASE("what a power cut could take waits for a later group or for a sync", "
   CHECK(fixture.EndOf(tail, 1) == 2);
   CHECK(fixture.files.Count("SyncData") == 0);
 
-  fixture.clock.Advance(ReaderSync::kPatience);
+  fixture.clock.Advance(ReaderSync::kWriterSyncTimeout);
   REQUIRE(tail.Refresh().ok());
   CHECK(fixture.EndOf(tail, 1) == 3);
   CHECK_FALSE(tail.HasUnproven());
   CHECK(fixture.files.Count("SyncData") == 1);
 }
 
-TEST_CASE("records whose sync fails are shown when a checkpoint has them", "[inspect]") {
+TEST_CASE("if LogTail's own fsync fails, it hides unconfirmed records until the next checkpoint",
+          "[inspect]") {
   Fixture fixture;
   REQUIRE(fixture.disk.Append({.value = "b"}).ok());
   LogTail tail = fixture.MakeTail(&fixture.clock);
   fixture.files.FailNext("SyncData", FaultFileSystem::Fault::kIoError);
   REQUIRE(tail.Refresh().ok());
   for (int i = 0; i < 3; ++i) {
-    fixture.clock.Advance(ReaderSync::kPatience);
+    fixture.clock.Advance(ReaderSync::kWriterSyncTimeout);
     REQUIRE(tail.Refresh().ok());
     CHECK(fixture.EndOf(tail, 1) == 1);
   }
-  CHECK(fixture.files.Count("SyncData") == 1);  // a second one would prove nothing
+  CHECK(fixture.files.Count("SyncData") == 1);  // a retry would prove nothing
   fixture.clock.Advance(absl::Minutes(2));
   REQUIRE(fixture.log.RunMaintenance().ok());
   REQUIRE(fixture.disk.Append({.value = "c"}).ok());
   REQUIRE(tail.Refresh().ok());
-  fixture.clock.Advance(ReaderSync::kPatience);
+  fixture.clock.Advance(ReaderSync::kWriterSyncTimeout);
   REQUIRE(tail.Refresh().ok());
   CHECK(tail.EndFrom({1, 0}, 2) == 3);
 }
 
-TEST_CASE("where nothing can be written a sync is not missed", "[inspect]") {
+TEST_CASE("LogTail exposes records on a read-only file system that does not support fsync",
+          "[inspect]") {
   Fixture fixture;
   REQUIRE(fixture.disk.Append({.value = "b"}).ok());
   fixture.files.Intercept([](const FaultFileSystem::Call& call) {

@@ -1,13 +1,13 @@
-// A log that is read from outside before each call of its application, which may be the last one:
-// of a kill, or of a power cut, behind which a reader sees what the recovery will find.
-// EVENTLOG_CRASH_SEED=N begins with another seed, EVENTLOG_CRASH_EVERY=1 crashes at each call.
+// Reads a log externally before each file system call of its application. Any call may be the last
+// before a kill or a power loss, after which a reader must see what the recovery will find.
+// EVENTLOG_CRASH_SEED=N starts with another seed, and EVENTLOG_CRASH_EVERY=1 crashes at every call.
 #include <memory>
 #include <random>
 #include <string>
 
 #include "eventlog/testing/fault_file_system.h"
 #include "fmt/format.h"
-#include "inspect/onlooker.h"
+#include "inspect/external_reader.h"
 #include "lab/random_work.h"
 #include "lab/scenarios.h"
 #include "lab/simulated_disk.h"
@@ -23,7 +23,7 @@ class ObservedLog {
       : dice_(seed),
         every_(FromEnvironment("EVENTLOG_CRASH_EVERY", 160)),
         application_(&clock_, seed, [this](const Fact& fact) { oracle_.Learn(fact); }),
-        onlooker_(&disk_, [this](const Fact& fact) { oracle_.Learn(fact); }),
+        external_reader_(&disk_, [this](const Fact& fact) { oracle_.Learn(fact); }),
         subscriber_(&disk_, [this](const Fact& fact) {
           oracle_.Learn(fact);
           read_ += fact.kind == Fact::Kind::kRead ? 1 : 0;
@@ -35,7 +35,7 @@ class ObservedLog {
   }
   ~ObservedLog() { calls_.Heal(); }
 
-  // Returns what was wrong.
+  // Returns a description of the first problem, or an empty string.
   template <typename Work>
   std::string Run(Work work) {
     absl::Status status = application_.Open(application_.Options(&calls_));
@@ -45,25 +45,25 @@ class ObservedLog {
   }
   std::mt19937_64* dice() { return &dice_; }
   int crashes() const { return crashes_; }
-  int read() const { return read_; }  // records, by the subscriber
+  int read() const { return read_; }  // records read by the subscriber
 
  private:
   void Observe(const std::string& when) {
     wrong_ = subscriber_.Follow();
     if (wrong_.empty() && dice_() % every_ == 0) {
       application_.Look();
-      wrong_ = onlooker_.Look(application_);
+      wrong_ = external_reader_.Look(application_);
       if (wrong_.empty()) wrong_ = Crashed(disk_.AfterKill(), Crash::kKill);
       for (const auto survival :
            {SimulatedDisk::Survival::kNothing, SimulatedDisk::Survival::kSome}) {
         if (!wrong_.empty()) break;
-        wrong_ = Crashed(disk_.AfterPowerCut(survival, dice_()), Crash::kPowerCut);
+        wrong_ = Crashed(disk_.AfterPowerLoss(survival, dice_()), Crash::kPowerLoss);
       }
     }
     if (!wrong_.empty()) wrong_ = when + ": " + wrong_;
   }
 
-  // Recovers what a crash has left, beside a reader.
+  // Recovers the crashed disk while a reader observes it.
   std::string Crashed(std::unique_ptr<SimulatedDisk> left, Crash crash) {
     ++crashes_;
     Oracle oracle = oracle_;
@@ -72,21 +72,21 @@ class ObservedLog {
     clock.SetWall(clock_.Now());
     FaultFileSystem calls(left.get());
     Application recovered(&clock, /*seed=*/1, [](const Fact&) {});
-    Onlooker onlooker(left.get(), [&](const Fact& fact) { oracle.Learn(fact); });
-    std::string wrong = onlooker.Look(recovered);
+    ExternalReader external_reader(left.get(), [&](const Fact& fact) { oracle.Learn(fact); });
+    std::string wrong = external_reader.Look(recovered);
     calls.Intercept([&](const FaultFileSystem::Call& call) {
       if (!wrong.empty() || dice_() % 8 != 0) return absl::OkStatus();
-      wrong = onlooker.Look(recovered);
+      wrong = external_reader.Look(recovered);
       if (!wrong.empty()) wrong = fmt::format("call {}, {}: {}", call.number, call.path, wrong);
       return absl::OkStatus();
     });
     const absl::Status opened = recovered.Open(recovered.Options(&calls));
     calls.Heal();
     if (wrong.empty() && !opened.ok()) wrong = opened.ToString();
-    if (wrong.empty()) wrong = onlooker.Compare(recovered);
-    if (wrong.empty()) wrong = oracle.Judge(recovered.log(), crash, clock.Monotonic());
+    if (wrong.empty()) wrong = external_reader.Compare(recovered);
+    if (wrong.empty()) wrong = oracle.Verify(recovered.log(), crash, clock.Monotonic());
     if (wrong.empty()) return "";
-    return (crash == Crash::kKill ? "a kill: " : "a power cut: ") + wrong;
+    return (crash == Crash::kKill ? "a kill: " : "a power loss: ") + wrong;
   }
 
   std::mt19937_64 dice_;
@@ -96,14 +96,14 @@ class ObservedLog {
   ManualClock clock_;
   Oracle oracle_;
   Application application_;
-  Onlooker onlooker_;
+  ExternalReader external_reader_;
   Subscriber subscriber_;
-  std::string wrong_;  // the first
+  std::string wrong_;  // the first problem found
   int crashes_ = 0;
   int read_ = 0;
 };
 
-TEST_CASE("at any moment a reader sees what consumers see, and nothing that a crash takes",
+TEST_CASE("a read-only log sees the same records as the writer, and none that a crash can lose",
           "[inspect][promise:tool-shows-all]") {
   const uint64_t seed = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
   int crashes = 0;
@@ -119,7 +119,8 @@ TEST_CASE("at any moment a reader sees what consumers see, and nothing that a cr
   CHECK(read > 0);
 }
 
-TEST_CASE("so it is beside random work", "[inspect]") {
+TEST_CASE("a read-only log sees only crash-safe, complete data during a random workload",
+          "[inspect]") {
   const uint64_t first = FromEnvironment("EVENTLOG_CRASH_SEED", 1);
   for (uint64_t seed = first; seed < first + 3; ++seed) {
     ObservedLog log(seed);

@@ -53,7 +53,7 @@ std::string IndexBytes(int64_t base_offset, std::size_t segment_bytes) {
                                    test::TestIdentity().Seed());
 }
 
-TEST_CASE("a good segment is counted to its last byte", "[inspect]") {
+TEST_CASE("SegmentVerifier counts all batches, records and bytes of a valid segment", "[inspect]") {
   const TempDir directory;
   test::WriteFileText(internal::SegmentPath(directory.path(), 0), kSegment);
   const Verified verified = VerifySealed(directory);
@@ -65,7 +65,7 @@ TEST_CASE("a good segment is counted to its last byte", "[inspect]") {
   CHECK(verified.report.indexes == 0);
 }
 
-TEST_CASE("a hole is reported and what follows it is read", "[inspect]") {
+TEST_CASE("SegmentVerifier reports a hole and continues with the following batches", "[inspect]") {
   const TempDir directory;
   test::WriteFileText(internal::SegmentPath(directory.path(), 0), kSegment);
   test::FlipByte(internal::SegmentPath(directory.path(), 0), 60);
@@ -76,7 +76,8 @@ TEST_CASE("a hole is reported and what follows it is read", "[inspect]") {
   CHECK(verified.end_offset == 5);
 }
 
-TEST_CASE("an index that is damaged or of another state is useless and no damage", "[inspect]") {
+TEST_CASE("SegmentVerifier reports a corrupt or stale offset index as unusable, not as data loss",
+          "[inspect]") {
   const TempDir directory;
   test::WriteFileText(internal::SegmentPath(directory.path(), 0), kSegment);
   const std::string index = internal::OffsetIndexPath(directory.path(), 0);
@@ -96,11 +97,11 @@ TEST_CASE("an index that is damaged or of another state is useless and no damage
   }
 }
 
-TEST_CASE("a key index that is damaged or of other records is useless", "[inspect]") {
+TEST_CASE("SegmentVerifier reports a corrupt or stale key index as unusable", "[inspect]") {
   const TempDir directory;
   const std::string segment = internal::SegmentPath(directory.path(), 0);
   const std::string index = internal::KeyIndexPath(directory.path(), 0);
-  // The same name and size, and other records.
+  // Writes a segment with the same name and size, but different records.
   const auto write = [&](const std::string& key, int32_t epoch) {
     const std::vector<test::SimpleRecord> records(5, {.key = key});
     const std::string bytes =
@@ -125,12 +126,13 @@ TEST_CASE("a key index that is damaged or of other records is useless", "[inspec
   CHECK(report.useless_indexes[0].file == index);
 }
 
-TEST_CASE("a segment that is not there is an error and counts for nothing", "[inspect]") {
+TEST_CASE("SegmentVerifier returns NotFound for a missing segment and does not count it",
+          "[inspect]") {
   const TempDir directory;
   VerifyReport report;
-  const OnBytes nobody;
-  SegmentVerifier verifier(FileSystem::Posix(), {.partition_directory = directory.path()}, nobody,
-                           &report);
+  const OnBytes no_callback;
+  SegmentVerifier verifier(FileSystem::Posix(), {.partition_directory = directory.path()},
+                           no_callback, &report);
   CHECK(absl::IsNotFound(verifier.Run(std::nullopt).status()));
   CHECK(report.segments == 0);
 }

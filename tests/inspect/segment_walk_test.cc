@@ -17,7 +17,7 @@ const std::string kSecond =
     test::MakeCountedBatch(test::TestIdentity(), 3, 2, 200, CompressionType::kLz4).bytes;
 const std::string kHeader = internal::EncodeSegmentHeader({test::TestIdentity(), 0, 0});
 
-// What a file with these bytes consists of; the parts' records are counted, not kept.
+// The parts of a segment file. Their records are counted, but not retained.
 struct Walked {
   std::vector<SegmentPart> parts = {};
   std::size_t records = 0;
@@ -44,7 +44,8 @@ Walked Walk(std::string_view bytes, const std::string& holder = "") {
   return walked;
 }
 
-TEST_CASE("a whole segment is its batches and then what is not written yet", "[inspect]") {
+TEST_CASE("SegmentWalk returns the batches of a valid segment, then its unwritten space",
+          "[inspect]") {
   const Walked walked = Walk(kHeader + kFirst + kSecond + std::string(1000, '\0'));
   REQUIRE(walked.parts.size() == 3);
   CHECK(walked.records == 5);
@@ -54,7 +55,8 @@ TEST_CASE("a whole segment is its batches and then what is not written yet", "[i
   CHECK(walked.parts[2].kind == Kind::kUnwritten);
 }
 
-TEST_CASE("a batch whose header is damaged is a hole up to the next batch", "[inspect]") {
+TEST_CASE("SegmentWalk reports a corrupt batch header as a hole up to the next batch",
+          "[inspect]") {
   std::string bytes = kHeader + kFirst + kSecond;
   bytes[60] ^= 1;
   const Walked walked = Walk(bytes);
@@ -64,7 +66,8 @@ TEST_CASE("a batch whose header is damaged is a hole up to the next batch", "[in
   CHECK(walked.parts[1].kind == Kind::kBatch);
 }
 
-TEST_CASE("a batch whose body is damaged or cut keeps its header", "[inspect]") {
+TEST_CASE("SegmentWalk returns the header of a batch whose body is corrupt or truncated",
+          "[inspect]") {
   std::string flipped = kHeader + kFirst + kSecond;
   flipped[56 + 100] ^= 1;
   for (const std::string& bytes : {flipped, kHeader + kFirst.substr(0, kFirst.size() - 1)}) {
@@ -75,7 +78,7 @@ TEST_CASE("a batch whose body is damaged or cut keeps its header", "[inspect]") 
   }
 }
 
-TEST_CASE("a damaged file header is an answer without parts", "[inspect]") {
+TEST_CASE("SegmentWalk returns no parts if the segment header is corrupt", "[inspect]") {
   const test::TempDir directory;
   test::WriteFileText(directory / "segment", kHeader + kFirst);
   test::FlipByte(directory / "segment", 30);
@@ -87,7 +90,8 @@ TEST_CASE("a damaged file header is an answer without parts", "[inspect]") {
   CHECK(walk->at_end());
 }
 
-TEST_CASE("what is not whole at the end of a log in use is no damage", "[inspect]") {
+TEST_CASE("SegmentWalk does not report an incomplete last batch of an open log as corrupt",
+          "[inspect]") {
   const std::string torn = kHeader + kFirst + kSecond.substr(0, kSecond.size() - 5) + "zzzzz";
   for (const std::string& bytes : {torn, kHeader + kFirst + std::string(500, '\0')}) {
     const Walked walked = Walk(bytes, "process 7");
@@ -98,7 +102,7 @@ TEST_CASE("what is not whole at the end of a log in use is no damage", "[inspect
   CHECK_FALSE(Walk(torn).parts[1].damage.ok());
   std::string hole = kHeader + kFirst + kSecond;
   hole[kHeader.size() + 20] ^= 1;
-  // The batch behind it shows that it was whole once.
+  // The following batch proves that this one was completely written.
   CHECK(Walk(hole, "process 7").parts[0].kind == Kind::kDamage);
 }
 

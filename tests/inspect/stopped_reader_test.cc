@@ -1,6 +1,6 @@
-// A reader that is stopped between two of its calls, while the log that it reads goes on: it is
-// written, emptied, compacted, killed, cut from power and opened again.
-// EVENTLOG_CRASH_SEED=N stops it before other calls, EVENTLOG_CRASH_EVERY=1 before each in turn.
+// Pauses a reader between two of its file system calls while the log is appended to, emptied,
+// compacted, killed, hit by a power loss or reopened. EVENTLOG_CRASH_SEED=N selects other calls,
+// and EVENTLOG_CRASH_EVERY=1 pauses before every call in turn.
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -26,35 +26,36 @@
 namespace eventlog::inspect {
 namespace {
 
-// Where the log is. A real directory has a lock, by which a reader knows that the log is open.
+// The log's location: a simulated disk or a real directory. Only the latter has a lock, from which
+// a reader can tell that the log is open.
 class Place {
  public:
   explicit Place(bool simulated) : simulated_(simulated) {
-    // Thousands of syncs cost nothing there.
+    // Use tmpfs, where thousands of fsyncs are free.
     if (access("/dev/shm", W_OK) == 0) setenv("TMPDIR", "/dev/shm", /*overwrite=*/0);
     directory_ = std::make_unique<test::TempDir>();
     reads_ = std::make_unique<FaultFileSystem>(files());
   }
 
-  // The call before which the reader is stopped after it was stopped before `call`.
+  // Returns the next call before which to pause the reader, after `call`.
   int64_t NextStop(int64_t call) {
     return call + 1 + static_cast<int64_t>(dice_() % (2 * every_ - 1));
   }
   bool simulated() const { return simulated_; }
   FileSystem* files() { return simulated_ ? disk_.get() : FileSystem::Posix(); }
   std::string directory() const { return simulated_ ? "log" : *directory_ / "log"; }
-  // The same files for the reader.
+  // The reader's view of the same files.
   FaultFileSystem* reads() { return reads_.get(); }
 
   void CutPower() {
-    disk_ = disk_->AfterPowerCut(test::SimulatedDisk::Survival::kSome, ++cuts_);
+    disk_ = disk_->AfterPowerLoss(test::SimulatedDisk::Survival::kSome, ++cuts_);
     reads_ = std::make_unique<FaultFileSystem>(disk_.get());
   }
 
  private:
   const bool simulated_;
   std::mt19937_64 dice_{test::FromEnvironment("EVENTLOG_CRASH_SEED", 1)};
-  // Real files take longer.
+  // Real files are slower, so pause less often.
   const uint64_t every_ = test::FromEnvironment("EVENTLOG_CRASH_EVERY", simulated_ ? 20 : 60);
   std::unique_ptr<test::SimulatedDisk> disk_ = std::make_unique<test::SimulatedDisk>();
   std::unique_ptr<const test::TempDir> directory_;
@@ -63,10 +64,10 @@ class Place {
 };
 
 const std::vector<std::string> kTopics = {"disk", "process", "compacted", "aged"};
-constexpr int64_t kKeys = 7;  // each record is superseded by the one so many behind it
+constexpr int64_t kKeys = 7;  // each record is superseded kKeys offsets later
 
-// A log that is written on one thread, by the reader's calls. The value of each record is its
-// offset.
+// A log that is written from within the reader's intercepted calls, on the same thread. Each
+// record's value is its offset.
 class Writer {
  public:
   explicit Writer(Place* place) : place_(place) {
@@ -76,10 +77,10 @@ class Writer {
   }
   ~Writer() { Kill(); }
 
-  // What is acknowledged, and survives what has happened.
+  // The acknowledged state that must have survived all events so far.
   int64_t end(const std::string& topic) const { return ends_.at(topic); }
   int64_t committed() const { return committed_; }
-  // The queue has done all jobs below.
+  // The queue has accepted all jobs below this offset.
   int64_t done() const { return done_; }
 
   void Append(const std::string& topic, int64_t count, std::size_t bytes = 0) {
@@ -98,7 +99,7 @@ class Writer {
     const std::vector<TopicPartitionOffset> committed = {{"disk", 0, ends_["disk"]}};
     REQUIRE(log_.AlterOffsets("group", committed).ok());
     committed_ = ends_["disk"];
-    // The queue does the oldest job that it has.
+    // The queue completes its oldest job.
     ConsumerRecords jobs;
     REQUIRE(queue_.Poll(absl::ZeroDuration(), &jobs).ok());
     REQUIRE(jobs.size() == 1);
@@ -111,13 +112,13 @@ class Writer {
     REQUIRE(log_.RunMaintenance().ok());
     AppendEverywhere();
   }
-  // Writes directly to segments, and begins new ones.
-  void AppendMuch() {
+  // Appends enough to cause bulk writes and to roll segments.
+  void AppendBulk() {
     for (const std::string& topic : kTopics) Append(topic, 30, 10'000);
     AppendEverywhere();
   }
   void DeleteRecords() {
-    AppendMuch();
+    AppendBulk();
     DeleteOldRecords();
   }
   void DeleteOldRecords() {
@@ -126,18 +127,18 @@ class Writer {
     }
   }
   void Expire() {
-    AppendMuch();
+    AppendBulk();
     clock_.Advance(absl::Hours(2));
     REQUIRE(log_.RunMaintenance().ok());
     AppendEverywhere();
   }
   void Compact() {
     Checkpoint();
-    AppendMuch();
+    AppendBulk();
     Checkpoint();
     REQUIRE(topics_.at("compacted").Compact().ok());
   }
-  // Of the same name. The reader does not know it.
+  // Creates and deletes a topic that the reader does not use, twice under the same name.
   void MakeOtherTopics() {
     for (int i = 0; i < 2; ++i) {
       REQUIRE(log_.OpenTopic("passing")->Append({.value = "v"}).ok());
@@ -216,23 +217,23 @@ class Writer {
 
 struct Step {
   const char* name;
-  void (Writer::*run)();                // while the reader is stopped
-  void (Writer::*prepare)() = nullptr;  // before it begins
+  void (Writer::*run)();                // runs while the reader is paused
+  void (Writer::*prepare)() = nullptr;  // runs before the reader starts
 };
 constexpr Step kSteps[] = {{"append", &Writer::AppendEverywhere},
                            {"checkpoint", &Writer::Checkpoint},
-                           {"append much", &Writer::AppendMuch},
+                           {"append much", &Writer::AppendBulk},
                            {"delete records", &Writer::DeleteRecords},
                            {"expire", &Writer::Expire},
                            {"compact", &Writer::Compact},
                            {"make topics", &Writer::MakeOtherTopics},
                            {"start again", &Writer::StartAgain},
                            {"kill and open", &Writer::KillAndOpen},
-                           {"open behind a close", &Writer::Open, &Writer::Close},
-                           {"open behind a kill", &Writer::Open, &Writer::Kill}};
-constexpr Step kOpenBehindPowerCut = {"open behind a power cut", &Writer::Open, &Writer::CutPower};
+                           {"open after a close", &Writer::Open, &Writer::Close},
+                           {"open after a kill", &Writer::Open, &Writer::Kill}};
+constexpr Step kOpenAfterPowerLoss = {"open after a power loss", &Writer::Open, &Writer::CutPower};
 
-// Reads on from *next to the end, and checks each record.
+// Reads from *next to the end, and checks each record.
 void ReadOn(const Writer& writer, StoredPartition* partition, int64_t* next) {
   const auto skip = [&](int64_t offset) {
     const bool superseded =
@@ -260,13 +261,13 @@ void ReadOn(const Writer& writer, StoredPartition* partition, int64_t* next) {
   }
 }
 
-// Repeats `read`, stops it each time before a later call, and lets the writer do this step.
+// Repeats `read`, pausing it before a later call each time to let the writer run this step.
 template <typename Read>
 void StopEverywhere(const Step& step, Place* place, Writer* writer, Read read) {
   bool stopped = true;
   for (int64_t call = place->NextStop(0); stopped; call = place->NextStop(call)) {
     stopped = false;
-    writer->DeleteOldRecords();  // or each look would take longer than the one before
+    writer->DeleteOldRecords();  // otherwise each read would take longer than the last
     if (step.prepare != nullptr) (writer->*step.prepare)();
     place->reads()->ResetCounts();
     place->reads()->Intercept([&](const FaultFileSystem::Call& next) {
@@ -283,7 +284,7 @@ void StopEverywhere(const Step& step, Place* place, Writer* writer, Read read) {
   }
 }
 
-TEST_CASE("one look sees all that was acknowledged before, whatever the writer does meanwhile",
+TEST_CASE("StoredLog sees all previously acknowledged records despite concurrent changes",
           "[inspect][promise:tool-shows-all]") {
   Place place(GENERATE(true, false));
   Writer writer(&place);
@@ -312,10 +313,10 @@ TEST_CASE("one look sees all that was acknowledged before, whatever the writer d
     }
   };
   for (const Step& step : kSteps) StopEverywhere(step, &place, &writer, look);
-  if (place.simulated()) StopEverywhere(kOpenBehindPowerCut, &place, &writer, look);
+  if (place.simulated()) StopEverywhere(kOpenAfterPowerLoss, &place, &writer, look);
 }
 
-TEST_CASE("who follows sees each record once and in order, whatever the writer does meanwhile",
+TEST_CASE("a tailing read-only consumer sees each record once, in order, despite log changes",
           "[inspect]") {
   Place place(GENERATE(true, false));
   Writer writer(&place);
@@ -331,7 +332,7 @@ TEST_CASE("who follows sees each record once and in order, whatever the writer d
   }
   ConsumerRecords records;
   const auto look = [&] {
-    clock.Advance(ReaderSync::kPatience);
+    clock.Advance(ReaderSync::kWriterSyncTimeout);
     REQUIRE(log->RunMaintenance().ok());
     for (auto& [topic, each] : followed) {
       auto& [consumer, next] = each;
@@ -352,13 +353,13 @@ TEST_CASE("who follows sees each record once and in order, whatever the writer d
   };
   for (const Step& step : kSteps) StopEverywhere(step, &place, &writer, look);
   look();
-  look();  // what was written since waited for its sync
+  look();  // the newest records were waiting for their fsync
   for (const auto& [topic, each] : followed) CHECK(each.second == writer.end(topic));
 }
 
-// --- A log, or a topic, that is deleted and made again.
+// --- A log or a topic that is deleted and recreated.
 
-// A log whose one topic has a few records with this value.
+// Creates a log whose only topic has a few records with this value.
 void MakeLog(Place* place, const char* value) {
   auto log = Log::Open({.directory = place->directory(), .file_system = place->files()});
   REQUIRE(log.ok());
@@ -381,7 +382,7 @@ void MakeOtherTopic(Place* place) {
   MakeLog(place, "new");
 }
 
-// The values of the partition, each once; or why it cannot be read.
+// Returns the partition's distinct values, or the error that prevents reading it.
 std::string Values(const absl::StatusOr<StoredLog>& log, absl::StatusOr<StoredPartition>* opened) {
   if (!log.ok()) return log.status().ToString();
   *opened = log->FindTopic("t").ok()
@@ -399,7 +400,7 @@ std::string Values(const absl::StatusOr<StoredLog>& log, absl::StatusOr<StoredPa
   return opened->ok() ? values : opened->status().ToString();
 }
 
-TEST_CASE("a reader sees the records of one log or topic and never those of the next",
+TEST_CASE("a reader never mixes records of a deleted log or topic with those of its successor",
           "[inspect]") {
   using Change = void (*)(Place*);
   const Change change = GENERATE(as<Change>{}, DeleteLog, MakeOtherLog, MakeOtherTopic);
@@ -425,7 +426,7 @@ TEST_CASE("a reader sees the records of one log or topic and never those of the 
     const std::string values = Values(log, &partition);
     INFO("before call " << call << ": " << values);
     CHECK((values == "old" || values == "new" || is_gone(values)));
-    if (values == "old" && stopped) {  // who goes on is told
+    if (values == "old" && stopped) {  // a reader that continues gets an error
       absl::Status next = log->Refresh();
       if (next.ok()) next = partition->Refresh();
       CHECK(is_gone(next.ToString()));

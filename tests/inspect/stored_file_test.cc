@@ -15,7 +15,7 @@
 namespace eventlog::inspect {
 namespace {
 
-TEST_CASE("a file that changes while it is read is read again", "[inspect]") {
+TEST_CASE("ReadReplacedFile retries if the file changes during the read", "[inspect]") {
   const test::TempDir directory;
   const std::string path = directory / "file";
   test::WriteFileText(path, "old");
@@ -32,8 +32,7 @@ TEST_CASE("a file that changes while it is read is read again", "[inspect]") {
   CHECK(reads == 4);
 }
 
-TEST_CASE("segments are listed in the order of their offsets without those that were replaced",
-          "[inspect]") {
+TEST_CASE("ListSegments returns segments in offset order and omits replaced ones", "[inspect]") {
   const test::TempDir directory;
   for (const char* name :
        {"00000000000000000100.log", "00000000000000000007.log", "00000000000000000007.index",
@@ -46,7 +45,7 @@ TEST_CASE("segments are listed in the order of their offsets without those that 
   CHECK(ListSegments(FileSystem::Posix(), directory / "none").value().empty());
 }
 
-TEST_CASE("a damaged catalog or checkpoint is named", "[inspect]") {
+TEST_CASE("the error for a corrupt catalog or checkpoint starts with its path", "[inspect]") {
   const test::TempDir directory;
   const std::string path = directory / "file";
   CHECK(absl::IsNotFound(ReadCatalog(FileSystem::Posix(), path).status()));
@@ -58,7 +57,7 @@ TEST_CASE("a damaged catalog or checkpoint is named", "[inspect]") {
   }
 }
 
-TEST_CASE("the process that has a log open is found", "[inspect]") {
+TEST_CASE("FindHolder identifies the process that has a log open", "[inspect]") {
   const test::TempDir directory;
   auto log = Log::Open({.directory = directory / "log"});
   REQUIRE(log.ok());

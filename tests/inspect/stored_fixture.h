@@ -1,4 +1,4 @@
-// A log with one topic, and its partition as it is read from the files.
+// A log with one topic, whose partition can be read directly from the files.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace eventlog::test {
 
-// A record's value is its offset, 1000 bytes long, and its timestamp 10 ms for each.
+// A record's value is its offset padded to 1000 bytes, and its timestamp is 10 ms times its offset.
 inline std::string ValueOf(int64_t offset) {
   std::string value = std::to_string(offset);
   return value + std::string(1000 - value.size(), ' ');

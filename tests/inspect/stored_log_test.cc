@@ -15,7 +15,7 @@ namespace {
 
 using Fixture = test::StoredFixture;
 
-TEST_CASE("what is not there is said to be missing", "[inspect]") {
+TEST_CASE("StoredLog reports a missing directory, topic, partition or segment", "[inspect]") {
   const test::TempDir directory;
   const auto reason = [](const absl::Status& status) { return ReasonOf(status); };
   CHECK(reason(StoredLog::Read(FileSystem::Posix(), directory / "none").status()) ==
@@ -42,7 +42,8 @@ TEST_CASE("what is not there is said to be missing", "[inspect]") {
   CHECK(stored->OpenPartition(*topic, 0).ok());
 }
 
-TEST_CASE("a topic that is deleted meanwhile is unknown", "[inspect]") {
+TEST_CASE("OpenPartition fails with kUnknownTopic if the topic was deleted after the log was read",
+          "[inspect]") {
   Fixture fixture(300);
   const auto stored = StoredLog::Read(FileSystem::Posix(), fixture.path());
   REQUIRE(stored.ok());
@@ -52,7 +53,7 @@ TEST_CASE("a topic that is deleted meanwhile is unknown", "[inspect]") {
   CHECK(ReasonOf(stored->OpenPartition(*topic, 0).status()) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("committed offsets are read as the log itself reads them", "[inspect]") {
+TEST_CASE("ReadGroups returns the same committed offsets as the open log", "[inspect]") {
   Fixture fixture(10);
   for (int64_t offset = 1; offset <= 5; ++offset) {
     for (const char* group : {"a", "b"}) {

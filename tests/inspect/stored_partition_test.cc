@@ -17,7 +17,7 @@ namespace {
 
 using Fixture = test::StoredFixture;
 
-// How many records there are from `offset` on; each is checked.
+// Verifies the records from `offset` on, and returns their number.
 int64_t CountFrom(StoredPartition* partition, int64_t offset) {
   int64_t count = 0;
   for (;;) {
@@ -37,7 +37,7 @@ int64_t CountFrom(StoredPartition* partition, int64_t offset) {
   }
 }
 
-TEST_CASE("a closed log is read whole from any offset", "[inspect]") {
+TEST_CASE("StoredPartition reads all records of a closed log from any offset", "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
   StoredPartition partition = fixture.Open();
@@ -51,7 +51,7 @@ TEST_CASE("a closed log is read whole from any offset", "[inspect]") {
   }
 }
 
-TEST_CASE("an open log is read whole and its lock stays with it", "[inspect]") {
+TEST_CASE("StoredPartition reads all records of an open log without taking its lock", "[inspect]") {
   Fixture fixture(300);
   StoredPartition partition = fixture.Open();
   CHECK(partition.end_offset() == 300);
@@ -63,7 +63,7 @@ TEST_CASE("an open log is read whole and its lock stays with it", "[inspect]") {
   fixture.Close();
 }
 
-// The values of the records from *next on, which moves to the end.
+// Returns the concatenated values from *next on, and advances *next to the end.
 std::string ReadOn(StoredPartition* partition, int64_t* next) {
   std::string values;
   while (*next < partition->end_offset()) {
@@ -75,7 +75,8 @@ std::string ReadOn(StoredPartition* partition, int64_t* next) {
   return values;
 }
 
-TEST_CASE("who has read records that a power cut took is told where the log was cut", "[inspect]") {
+TEST_CASE("a reader of records lost in a power loss gets kLogTruncated with the new end offset",
+          "[inspect]") {
   MemoryFileSystem disk;
   const LogOptions options = {.directory = "log", .file_system = &disk};
   auto log = Log::Open(options);
@@ -106,7 +107,7 @@ TEST_CASE("who has read records that a power cut took is told where the log was 
   CHECK(partition->Refresh().ok());
 }
 
-TEST_CASE("behind a hole that a power cut has left is what the log itself finds there",
+TEST_CASE("StoredPartition and recovery both stop at a corrupt batch after the checkpoint",
           "[inspect]") {
   Fixture fixture(300);
   const std::string copy = fixture.path() + ".copy";
@@ -127,7 +128,7 @@ TEST_CASE("behind a hole that a power cut has left is what the log itself finds 
   CHECK(recovered->OpenTopic("t")->GetWatermarks(0)->high_watermark == end);
 }
 
-TEST_CASE("the oldest and the newest timestamp are found", "[inspect]") {
+TEST_CASE("StoredPartition returns the oldest and the newest timestamp", "[inspect]") {
   Fixture fixture(300);
   REQUIRE(fixture.topic().DeleteRecords(0, 100).ok());
   if (GENERATE(true, false)) fixture.Close();
@@ -136,7 +137,8 @@ TEST_CASE("the oldest and the newest timestamp are found", "[inspect]") {
   CHECK(partition.NewestTimestampMs().value() == 2990);
 }
 
-TEST_CASE("after a deletion a read says where the log starts", "[inspect]") {
+TEST_CASE("reading deleted records from a StoredPartition reports the log start offset",
+          "[inspect]") {
   Fixture fixture(300);
   StoredPartition partition = fixture.Open();
   CHECK(CountFrom(&partition, 0) == partition.end_offset());
@@ -147,7 +149,7 @@ TEST_CASE("after a deletion a read says where the log starts", "[inspect]") {
   CHECK(CountFrom(&partition, 200) == partition.end_offset() - 200);
 }
 
-TEST_CASE("a partition all of whose records are deleted is empty", "[inspect]") {
+TEST_CASE("a StoredPartition whose records are all deleted is empty", "[inspect]") {
   Fixture fixture(300);
   REQUIRE(fixture.topic().DeleteRecords(0, 300).ok());
   fixture.Close();
@@ -159,8 +161,7 @@ TEST_CASE("a partition all of whose records are deleted is empty", "[inspect]") 
   CHECK_FALSE(partition.NewestTimestampMs().value().has_value());
 }
 
-TEST_CASE("a damaged header of the newest segment hides nothing that the log itself reads",
-          "[inspect]") {
+TEST_CASE("StoredPartition reads the newest segment even if its header is corrupt", "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
   const auto bases = ListSegments(FileSystem::Posix(), fixture.partition_path());
@@ -170,7 +171,8 @@ TEST_CASE("a damaged header of the newest segment hides nothing that the log its
   CHECK(CountFrom(&partition, 0) == 300);
 }
 
-TEST_CASE("a torn last batch is the end and damage before it is an error", "[inspect]") {
+TEST_CASE("StoredPartition stops at a torn last batch but reports earlier corruption",
+          "[inspect]") {
   Fixture fixture(300);
   fixture.Close();
   const auto bases = ListSegments(FileSystem::Posix(), fixture.partition_path());
@@ -199,7 +201,7 @@ TEST_CASE("a torn last batch is the end and damage before it is an error", "[ins
   CHECK(absl::IsDataLoss(fixture.Open().Read((*bases)[1].base_offset).status()));
 }
 
-TEST_CASE("a compacted partition is read and counted without what it lost", "[inspect]") {
+TEST_CASE("StoredPartition neither returns nor counts records removed by compaction", "[inspect]") {
   Fixture fixture(300);
   REQUIRE(fixture.topic().DeleteRecords(0, 21).ok());
   fixture.Close();

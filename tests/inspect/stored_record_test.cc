@@ -8,7 +8,8 @@
 namespace eventlog::inspect {
 namespace {
 
-TEST_CASE("records have offsets and timestamps counted from their batch's", "[inspect]") {
+TEST_CASE("DecodeRecords adds the batch's base offset and base timestamp to each record",
+          "[inspect]") {
   const std::string bytes = test::MakeCountedBatch(test::TestIdentity(), 0, 3).records;
   const auto records =
       DecodeRecords({.bytes = bytes, .count = 3, .base_offset = 70, .base_timestamp_ms = 1000});
@@ -22,7 +23,7 @@ TEST_CASE("records have offsets and timestamps counted from their batch's", "[in
   CHECK(last.headers.empty());
 }
 
-TEST_CASE("records decode only when they are all of the bytes", "[inspect]") {
+TEST_CASE("DecodeRecords fails if the record count does not match the bytes", "[inspect]") {
   const std::string bytes = test::MakeCountedBatch(test::TestIdentity(), 0, 3).records;
   for (const int32_t count : {2, 4, -1, 1 << 30}) {
     CHECK(absl::IsDataLoss(DecodeRecords({.bytes = bytes, .count = count}).status()));

@@ -26,7 +26,7 @@ VerifyReport Verified(const std::string& log) {
   return *std::move(report);
 }
 
-// A closed log whose only partition has `sessions` batches of `count` records each.
+// Creates a closed log whose only partition has `sessions` batches of `count` records each.
 std::string MakeLog(const test::TempDir& directory, int sessions, int count = 3) {
   std::string path = directory / "log";
   for (int session = 0; session < sessions; ++session) {
@@ -40,7 +40,7 @@ std::string MakeLog(const test::TempDir& directory, int sessions, int count = 3)
   return path;
 }
 
-TEST_CASE("a good log is counted and nothing is found", "[inspect]") {
+TEST_CASE("Verify counts the contents of a valid log and reports no findings", "[inspect]") {
   const test::TempDir directory;
   const VerifyReport report = Verified(MakeLog(directory, 2));
   CHECK(report.damage.empty());
@@ -51,7 +51,7 @@ TEST_CASE("a good log is counted and nothing is found", "[inspect]") {
   CHECK(report.records == 6);
 }
 
-TEST_CASE("every damaged batch is found with its bytes and offsets", "[inspect]") {
+TEST_CASE("Verify reports every corrupt batch with its byte and offset ranges", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 4);
   const auto size = static_cast<int64_t>(test::ReadFileText(FirstSegment(log)).size());
@@ -74,7 +74,8 @@ TEST_CASE("every damaged batch is found with its bytes and offsets", "[inspect]"
   CHECK(report.records == 6);
 }
 
-TEST_CASE("bytes behind the proven end are an unproven tail and no damage", "[inspect]") {
+TEST_CASE("Verify reports garbage after the checkpointed end separately from corruption",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
   const std::string good = test::ReadFileText(FirstSegment(log));
@@ -88,7 +89,7 @@ TEST_CASE("bytes behind the proven end are an unproven tail and no damage", "[in
   CHECK(Verified(log).unproven_tails.empty());
 }
 
-TEST_CASE("a file that is too short or zeroed or missing is damage", "[inspect]") {
+TEST_CASE("Verify reports a segment that is truncated, zeroed or missing", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 2);
   const std::string good = test::ReadFileText(FirstSegment(log));
@@ -110,7 +111,7 @@ TEST_CASE("a file that is too short or zeroed or missing is damage", "[inspect]"
   CHECK(first_damage().end_offset == 6);
 }
 
-TEST_CASE("a segment missing among others is damage", "[inspect]") {
+TEST_CASE("Verify reports a segment that is missing between other segments", "[inspect]") {
   const test::TempDir directory;
   test::StoredFixture fixture(300);
   fixture.Close();
@@ -131,12 +132,12 @@ TEST_CASE("a segment missing among others is damage", "[inspect]") {
   CHECK(Verified(path).damage[0].end_offset > Verified(path).damage[0].first_offset);
   test::WriteFileText(segments[1], test::ReadFileText(directory / "aside") + "x");
   REQUIRE(Verified(path).damage.size() == 1);
-  CHECK(Verified(path).damage[0].what == "bytes behind the last batch");
+  CHECK(Verified(path).damage[0].what == "unexpected bytes after the last batch");
   std::filesystem::remove(segments[0]);
   CHECK(Verified(path).damage[0].file == segments[0]);
 }
 
-TEST_CASE("what a crash left below the log start is no damage", "[inspect]") {
+TEST_CASE("Verify ignores files that a crash left below the log start offset", "[inspect]") {
   const test::TempDir directory;
   test::StoredFixture fixture(300);
   const std::string& path = fixture.path();
@@ -148,13 +149,14 @@ TEST_CASE("what a crash left below the log start is no damage", "[inspect]") {
   const int64_t segments = Verified(path).segments;
   REQUIRE_FALSE(std::filesystem::exists(FirstSegment(path)));
   std::string leftover = test::ReadFileText(directory / "aside/1-0/00000000000000000000.log");
-  leftover[100] ^= 1;  // nobody will read it
+  leftover[100] ^= 1;  // it is never read
   test::WriteFileText(FirstSegment(path), leftover);
   CHECK(Verified(path).damage.empty());
   CHECK(Verified(path).segments == segments);
 }
 
-TEST_CASE("damage of catalog and checkpoint and journal is found", "[inspect]") {
+TEST_CASE("Verify reports a corrupt catalog, a corrupt checkpoint and a missing journal",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
   test::FlipByte(log + "/catalog", 30);
@@ -173,7 +175,7 @@ TEST_CASE("damage of catalog and checkpoint and journal is found", "[inspect]") 
   CHECK(Verified(log).damage[0].file == log + "/journal");
 }
 
-TEST_CASE("a segment of another partition is damage however good its bytes", "[inspect]") {
+TEST_CASE("Verify reports a valid segment that belongs to another partition", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
   test::WriteFileText(FirstSegment(log),
@@ -185,7 +187,8 @@ TEST_CASE("a segment of another partition is damage however good its bytes", "[i
   CHECK(report.records == 0);
 }
 
-TEST_CASE("records that do not decode under good checksums are damage", "[inspect]") {
+TEST_CASE("Verify reports records that cannot be decoded although their checksums match",
+          "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
   const auto catalog = internal::DecodeCatalog(test::ReadFileText(log + "/catalog"));
@@ -199,10 +202,10 @@ TEST_CASE("records that do not decode under good checksums are damage", "[inspec
   test::WriteFileText(FirstSegment(log), internal::EncodeSegmentHeader({identity, 0, 0}) + batch);
   const VerifyReport report = Verified(log);
   REQUIRE_FALSE(report.damage.empty());
-  CHECK(report.damage[0].what.find("do not decode") != std::string::npos);
+  CHECK(report.damage[0].what.find("cannot be decoded") != std::string::npos);
 }
 
-TEST_CASE("verifying changes no file", "[inspect]") {
+TEST_CASE("Verify modifies no file", "[inspect]") {
   const test::TempDir directory;
   const std::string log = MakeLog(directory, 1);
   const auto state = [&] {
@@ -218,13 +221,13 @@ TEST_CASE("verifying changes no file", "[inspect]") {
   CHECK(state() == before);
 }
 
-TEST_CASE("a directory without log is not found", "[inspect]") {
+TEST_CASE("Verify returns NotFound for a directory without a log", "[inspect]") {
   const test::TempDir directory;
   CHECK(absl::IsNotFound(Verify(directory.path()).status()));
   CHECK(absl::IsNotFound(Verify(directory / "none").status()));
 }
 
-TEST_CASE("a compacted log is good, also with files that were replaced", "[inspect]") {
+TEST_CASE("Verify accepts a compacted log, even if replaced segments still exist", "[inspect]") {
   test::StoredFixture fixture(300);
   fixture.Close();
   const std::string first = FirstSegment(fixture.path());

@@ -8,12 +8,12 @@
 namespace eventlog::inspect {
 namespace {
 
-TEST_CASE("a message loses the path that its finding has", "[inspect]") {
+TEST_CASE("MessageWithout strips the leading path from an error message", "[inspect]") {
   CHECK(MessageWithout("a/b", absl::DataLossError("a/b: too short")) == "too short");
   CHECK(MessageWithout("a/b", absl::DataLossError("too short")) == "too short");
 }
 
-TEST_CASE("a file that is missing or does not decode is a finding", "[inspect]") {
+TEST_CASE("DecodeOrReport adds a finding for a missing or undecodable file", "[inspect]") {
   VerifyReport report;
   const auto decoded = [&](const absl::StatusOr<std::string>& bytes) {
     return DecodeOrReport("f", "the catalog", bytes, internal::DecodeCatalog, &report);

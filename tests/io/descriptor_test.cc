@@ -23,7 +23,7 @@ namespace {
 using test::ReportOfChild;
 using test::TempDir;
 
-TEST_CASE("a descriptor leaves the numbers of closed standard streams free", "[io]") {
+TEST_CASE("a new descriptor never gets the number of a closed standard stream", "[io]") {
   const TempDir directory;
   const int closed = GENERATE(range(1, 8));  // a bit for each stream
   CAPTURE(closed);
@@ -33,8 +33,9 @@ TEST_CASE("a descriptor leaves the numbers of closed standard streams free", "[i
     }
     const int file = OpenDescriptor(AT_FDCWD, directory / "file", O_RDWR | O_CREAT | O_EXCL);
     const int event = NewEventDescriptor();
-    if (file < 3 || event < 3) return "a low number";
-    if ((fcntl(file, F_GETFD) & fcntl(event, F_GETFD) & FD_CLOEXEC) == 0) return "exec keeps it";
+    if (file < 3 || event < 3) return "got a descriptor below 3";
+    if ((fcntl(file, F_GETFD) & fcntl(event, F_GETFD) & FD_CLOEXEC) == 0)
+      return "FD_CLOEXEC is not set";
     for (int fd = 0; fd < 3; ++fd) {
       const bool is_closed = fcntl(fd, F_GETFD) == -1;
       if (is_closed != ((closed >> fd & 1) != 0)) return "a standard stream changed";
@@ -45,7 +46,7 @@ TEST_CASE("a descriptor leaves the numbers of closed standard streams free", "[i
   CHECK(report.empty());
 }
 
-TEST_CASE("text for a closed standard stream never lands in a file that is being opened", "[io]") {
+TEST_CASE("output to a closed standard stream never ends up in a file being opened", "[io]") {
   const TempDir directory;
   const std::string path = directory / "file";
   std::ofstream(path) << "what the file has";
@@ -71,14 +72,14 @@ TEST_CASE("text for a closed standard stream never lands in a file that is being
     second.join();
     stop = true;
     printer.join();
-    return low == 0 ? "" : "a low number";
+    return low == 0 ? "" : "got a descriptor below 3";
   });
   CHECK(report.empty());
   std::ifstream file(path);
   CHECK(std::string(std::istreambuf_iterator<char>(file), {}) == "what the file has");
 }
 
-TEST_CASE("a descriptor is moved when a standard stream closes while it is made", "[io]") {
+TEST_CASE("a new descriptor is moved above 2 if a standard stream closes concurrently", "[io]") {
   const std::string report = ReportOfChild([]() -> std::string {
     const int null = open("/dev/null", O_RDWR);
     constexpr int kRounds = 500;
@@ -87,7 +88,7 @@ TEST_CASE("a descriptor is moved when a standard stream closes while it is made"
     std::thread closing([&] {
       for (int round = 1; round <= kRounds; ++round) {
         while (begun < round) std::this_thread::yield();
-        for (int i = 0; i < round % 50; ++i) static_cast<void>(begun.load());  // now and then later
+        for (int i = 0; i < round % 50; ++i) static_cast<void>(begun.load());  // vary the timing
         close(0);
         closed = round;
       }
@@ -102,7 +103,7 @@ TEST_CASE("a descriptor is moved when a standard stream closes while it is made"
       close(event);
     }
     closing.join();
-    return low == 0 ? "" : std::to_string(low) + " low numbers";
+    return low == 0 ? "" : std::to_string(low) + " descriptors below 3";
   });
   CHECK(report.empty());
 }

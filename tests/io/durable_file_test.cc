@@ -21,7 +21,7 @@ FaultFileSystem::Interceptor FailAt(std::string_view failing, int nth = 1) {
 
 }  // namespace
 
-TEST_CASE("a replaced file is durable when the call returns", "[io]") {
+TEST_CASE("a file is durable when ReplaceFile returns", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(ReplaceFile(&disk, "/a", "one").ok());
   disk.CutPower();
@@ -32,7 +32,7 @@ TEST_CASE("a replaced file is durable when the call returns", "[io]") {
   CHECK(disk.List("/")->size() == 1);
 }
 
-TEST_CASE("a file is whole whichever step of its replacement fails",
+TEST_CASE("a file remains intact whichever step of ReplaceFile fails",
           "[io][promise:whole-checkpoint]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
@@ -42,7 +42,7 @@ TEST_CASE("a file is whole whichever step of its replacement fails",
     failing.Intercept(FailAt(call));
     CHECK(absl::IsInternal(ReplaceFile(&failing, "/a", "new")));
     CHECK(Contents(&disk, "/a") == "old");
-    CHECK(disk.List("/")->size() == 1);  // no litter
+    CHECK(disk.List("/")->size() == 1);  // no temporary file is left
   }
   failing.Intercept(FailAt("SyncDirectory"));
   CHECK(absl::IsInternal(ReplaceFile(&failing, "/a", "new")));
@@ -51,7 +51,7 @@ TEST_CASE("a file is whole whichever step of its replacement fails",
   CHECK(Contents(&disk, "/a") == "old");
 }
 
-TEST_CASE("what a killed replacement left does not hinder the next", "[io]") {
+TEST_CASE("a temporary file left by a killed process does not block ReplaceFile", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(test::MakeFile(&disk, "/a.tmp", "a longer text of before") != nullptr);
   REQUIRE(ReplaceFile(&disk, "/a", "new").ok());
@@ -59,7 +59,7 @@ TEST_CASE("what a killed replacement left does not hinder the next", "[io]") {
   CHECK(disk.List("/")->size() == 1);
 }
 
-TEST_CASE("a file that is replaced keeps the space for its next replacement",
+TEST_CASE("ReplacedFile can replace its file on a full disk by reusing the previous version",
           "[io][promise:last-page]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
@@ -70,10 +70,10 @@ TEST_CASE("a file that is replaced keeps the space for its next replacement",
   CHECK(Contents(&disk, "/a") == "second");
   REQUIRE(file.Replace("third").ok());
   CHECK(Contents(&disk, "/a") == "third");
-  CHECK(Contents(&disk, "/a.tmp") == "second");  // the space of the one before
+  CHECK(Contents(&disk, "/a.tmp") == "second");  // the previous version is the spare
   CHECK(disk.List("/")->size() == 2);
 
-  // No byte more: a file cannot be made nor grow.
+  // Simulate a full disk: files can be neither created nor extended.
   failing.Intercept([&](const FaultFileSystem::Call& call) {
     const bool full = call.name == "Allocate" ||
                       (call.name == "OpenFile" && !disk.OpenFile(call.path, kFind).ok());
@@ -89,7 +89,7 @@ TEST_CASE("a file that is replaced keeps the space for its next replacement",
   CHECK(disk.List("/")->size() == 1);
 }
 
-TEST_CASE("a replacement for which there is no space changes nothing and later succeeds", "[io]") {
+TEST_CASE("a replacement that fails on a full disk changes nothing and can be retried", "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   ReplacedFile file(&failing, "/a");
@@ -105,8 +105,9 @@ TEST_CASE("a replacement for which there is no space changes nothing and later s
   CHECK(Contents(&disk, "/a") == "new");
 }
 
-// What its blocks hold nobody knows: a sync of them that succeeds says nothing.
-TEST_CASE("a spare whose sync failed is made anew", "[io]") {
+// After a failed fsync the file's blocks are unknown, and a later successful one proves nothing.
+TEST_CASE("ReplacedFile recreates its temporary file after an fsync of that file has failed",
+          "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   ReplacedFile file(&failing, "/a");
@@ -119,11 +120,12 @@ TEST_CASE("a spare whose sync failed is made anew", "[io]") {
   CHECK_FALSE(file.Replace("lost").ok());
   CHECK(Contents(&disk, "/a") == "three");
   REQUIRE(file.Replace("four").ok());
-  CHECK(failing.Count("Remove") == 2);  // the spare, and what it is made of
+  CHECK(failing.Count("Remove") == 2);  // the spare and the temporary link
   CHECK(Contents(&disk, "/a") == "four");
 }
 
-TEST_CASE("where a file has one name only its replacement takes new space", "[io]") {
+TEST_CASE("without hard link support, ReplacedFile allocates a new temporary file each time",
+          "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   failing.Intercept([](const FaultFileSystem::Call& call) {
@@ -137,7 +139,8 @@ TEST_CASE("where a file has one name only its replacement takes new space", "[io
   }
 }
 
-TEST_CASE("what somebody did to a spare does not hinder the next replacement", "[io]") {
+TEST_CASE("ReplacedFile works if its temporary file was removed or is a hard link to the target",
+          "[io]") {
   MemoryFileSystem disk;
   {
     ReplacedFile file(&disk, "/a");
@@ -146,7 +149,7 @@ TEST_CASE("what somebody did to a spare does not hinder the next replacement", "
     REQUIRE(file.Replace("two").ok());
   }
   REQUIRE(disk.Remove("/a.tmp").ok());
-  REQUIRE(disk.Link("/a", "/a.tmp").ok());  // of a rename that a crash kept by half
+  REQUIRE(disk.Link("/a", "/a.tmp").ok());  // as after a rename that a crash half persisted
   REQUIRE(disk.Link("/a", "/a.old.tmp").ok());
   FaultFileSystem failing(&disk);
   ReplacedFile file(&failing, "/a");
@@ -158,7 +161,7 @@ TEST_CASE("what somebody did to a spare does not hinder the next replacement", "
   CHECK(disk.List("/")->size() == 2);
 }
 
-TEST_CASE("a replaced file is whole after a crash at any call", "[io]") {
+TEST_CASE("a replaced file is intact after a crash at any file system call", "[io]") {
   const bool power = GENERATE(false, true);
   int calls = -1;
   for (int failing_from = 0; calls < 0 || failing_from <= calls; ++failing_from) {
@@ -193,7 +196,7 @@ TEST_CASE("a replaced file is whole after a crash at any call", "[io]") {
   CHECK(calls > 20);
 }
 
-TEST_CASE("a rename in doubt is no full disk that changed nothing", "[io]") {
+TEST_CASE("a failed directory fsync after a rename is never reported as kDiskFull", "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   ReplacedFile file(&failing, "/a");
@@ -208,7 +211,7 @@ TEST_CASE("a rename in doubt is no full disk that changed nothing", "[io]") {
   CHECK(absl::IsInternal(DurableRename(&failing, "/b", "/c")));
 }
 
-TEST_CASE("a whole file is read up to its bound", "[io]") {
+TEST_CASE("ReadWholeFile reads files up to the size limit and rejects larger ones", "[io]") {
   MemoryFileSystem disk;
   CHECK(absl::IsNotFound(ReadWholeFile(&disk, "/a", 10).status()));
   REQUIRE(ReplaceFile(&disk, "/a", "12345").ok());
@@ -220,7 +223,7 @@ TEST_CASE("a whole file is read up to its bound", "[io]") {
   CHECK(absl::IsFailedPrecondition(ReadWholeFile(&disk, "/", 10).status()));
 }
 
-TEST_CASE("directories are created with their parents and durably", "[io]") {
+TEST_CASE("CreateDirectories creates missing parents durably", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(CreateDirectories(&disk, "/a/b/c").ok());
   disk.CutPower();
@@ -234,15 +237,16 @@ TEST_CASE("directories are created with their parents and durably", "[io]") {
   CHECK(disk.List("/relative/e").ok());
 }
 
-TEST_CASE("a directory that a killed process made becomes durable", "[io]") {
+TEST_CASE("CreateDirectories makes a directory left by a killed process durable", "[io]") {
   MemoryFileSystem disk;
-  REQUIRE(disk.CreateDirectory("/a").ok());  // and killed before the sync
+  REQUIRE(disk.CreateDirectory("/a").ok());  // as if killed before the fsync
   REQUIRE(CreateDirectories(&disk, "/a").ok());
   disk.CutPower();
   CHECK(disk.List("/a").ok());
 }
 
-TEST_CASE("a directory is created under a parent that may not be opened", "[io]") {
+TEST_CASE("CreateDirectories ignores a denied fsync of the parent only if the directory existed",
+          "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   REQUIRE(CreateDirectories(&failing, "/a").ok());
@@ -252,12 +256,12 @@ TEST_CASE("a directory is created under a parent that may not be opened", "[io]"
   };
   failing.Intercept(deny);
   CHECK(CreateDirectories(&failing, "/a").ok());
-  CHECK(absl::IsPermissionDenied(CreateDirectories(&failing, "/b")));  // not durable: say so
+  CHECK(absl::IsPermissionDenied(CreateDirectories(&failing, "/b")));  // not durable, so it fails
   failing.Intercept(FailAt("SyncDirectory"));
   CHECK(absl::IsInternal(CreateDirectories(&failing, "/a")));
 }
 
-TEST_CASE("a file that may be missing is removed", "[io]") {
+TEST_CASE("RemoveIfExists ignores a missing file but reports other errors", "[io]") {
   MemoryFileSystem disk;
   FaultFileSystem failing(&disk);
   CHECK(RemoveIfExists(&failing, "/a").ok());
@@ -268,7 +272,7 @@ TEST_CASE("a file that may be missing is removed", "[io]") {
   CHECK(absl::IsInternal(RemoveIfExists(&failing, "/a")));
 }
 
-TEST_CASE("a parent is what comes before the last name", "[io]") {
+TEST_CASE("ParentDirectory strips the last path component", "[io]") {
   CHECK(ParentDirectory("a/b/c") == "a/b");
   CHECK(ParentDirectory("a/b/c/") == "a/b");
   CHECK(ParentDirectory("a//b") == "a");

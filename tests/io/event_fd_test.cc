@@ -20,7 +20,7 @@ bool IsReadable(int fd) {
   return poll(&polled, 1, 0) == 1;
 }
 
-TEST_CASE("an event descriptor is readable from its raising to its lowering", "[io]") {
+TEST_CASE("an EventFd is readable between Raise and Lower", "[io]") {
   auto event = EventFd::Create();
   REQUIRE(event.ok());
   CHECK_FALSE(IsReadable(event->fd()));
@@ -34,7 +34,7 @@ TEST_CASE("an event descriptor is readable from its raising to its lowering", "[
   CHECK_FALSE(IsReadable(event->fd()));
 }
 
-TEST_CASE("an event descriptor is closed by its last owner and not inherited by exec", "[io]") {
+TEST_CASE("an EventFd is close-on-exec and is closed by its last owner", "[io]") {
   int fd = -1;
   {
     auto event = EventFd::Create();
@@ -46,13 +46,14 @@ TEST_CASE("an event descriptor is closed by its last owner and not inherited by 
   CHECK(fcntl(fd, F_GETFD) == -1);
 }
 
-TEST_CASE("an event descriptor that the process has no room for is refused as such", "[io]") {
+TEST_CASE("EventFd::Create returns ResourceExhausted at the descriptor limit", "[io]") {
   rlimit before{};
   REQUIRE(getrlimit(RLIMIT_NOFILE, &before) == 0);
   const int lowest_free = dup(0);
   REQUIRE(lowest_free >= 0);
   close(lowest_free);
-  // UndefinedBehaviorSanitizer looks once at what formats a message, and needs a descriptor for it.
+  // Warm up UndefinedBehaviorSanitizer, whose first check of the formatting code needs a
+  // descriptor.
   CHECK_FALSE(ErrnoError(EMFILE, "eventfd", "").ok());
   const rlimit none{static_cast<rlim_t>(lowest_free), before.rlim_max};
   REQUIRE(setrlimit(RLIMIT_NOFILE, &none) == 0);

@@ -16,7 +16,8 @@ namespace {
 using test::Contents;
 using test::Write;
 
-// A cache of two places over a disk that counts, fails and forgets.
+// A cache, of two files by default, on a disk that counts calls and simulates errors and power
+// loss.
 struct Fixture {
   explicit Fixture(std::size_t max_open_files = 2) : Fixture(max_open_files, max_open_files) {}
   Fixture(std::size_t max_open_files, std::size_t max_dirty_files)
@@ -24,13 +25,13 @@ struct Fixture {
 
   std::string Path(int number) const { return fmt::format("/{}", number); }
 
-  // Makes an empty file of that name, durably, and closes it.
+  // Creates an empty file with this number durably, and closes it.
   std::string Make(int number) {
     REQUIRE(test::MakeFile(&disk, Path(number), "")->SyncData().ok());
     REQUIRE(disk.SyncDirectory("/").ok());
     return Path(number);
   }
-  // As a segment writes: the file is held from the mark to the write's end.
+  // Writes as a segment does, holding the file from MarkDirty until the write ends.
   void WriteDirty(const std::string& path, std::string_view bytes) {
     auto file = cache.Open(path);
     REQUIRE(file.ok());
@@ -52,7 +53,7 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE("a file is opened once while it has a place", "[io]") {
+TEST_CASE("a cached file is opened only once", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   CHECK(f.cache.Open(a).ok());
@@ -64,7 +65,7 @@ TEST_CASE("a file is opened once while it has a place", "[io]") {
   CHECK(f.cache.open_files() == 1);
 }
 
-TEST_CASE("a file is created once and stays open", "[io]") {
+TEST_CASE("FileCache::Create fails for an existing file and caches a new one", "[io]") {
   Fixture f;
   CHECK(f.cache.Create("/a").ok());
   CHECK(absl::IsAlreadyExists(f.cache.Create("/a").status()));
@@ -73,7 +74,7 @@ TEST_CASE("a file is created once and stays open", "[io]") {
   CHECK(f.cache.open_files() == 1);
 }
 
-TEST_CASE("the file that was not used for longest makes room", "[io]") {
+TEST_CASE("the file cache evicts the least recently used file", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   const std::string b = f.Make(2);
@@ -90,7 +91,7 @@ TEST_CASE("the file that was not used for longest makes room", "[io]") {
   CHECK(f.syncs() == 0);
 }
 
-TEST_CASE("held files are not closed and count beyond the bound", "[io]") {
+TEST_CASE("the file cache does not evict files that are in use, even above its limit", "[io]") {
   Fixture f;
   std::vector<std::shared_ptr<File>> held;
   for (int i = 0; i < 4; ++i) held.push_back(*f.cache.Open(f.Make(i)));
@@ -100,7 +101,7 @@ TEST_CASE("held files are not closed and count beyond the bound", "[io]") {
   CHECK(f.cache.open_files() == 2);
 }
 
-TEST_CASE("a dirty file is synced before it is closed", "[io][promise:power-cut]") {
+TEST_CASE("a dirty file is fsynced before it is evicted", "[io][promise:power-cut]") {
   Fixture f(1);
   const std::string a = f.Make(1);
   f.WriteDirty(a, "text");
@@ -114,7 +115,8 @@ TEST_CASE("a dirty file is synced before it is closed", "[io][promise:power-cut]
   CHECK(Contents(&f.disk, a) == "text");
 }
 
-TEST_CASE("dirty files have places of their own until they are synced", "[io]") {
+TEST_CASE("the file cache has a separate limit on the number of files with unsynced writes",
+          "[io]") {
   Fixture f(1, 3);
   for (int i = 1; i <= 3; ++i) f.WriteDirty(f.Make(i), "text");
   CHECK(f.cache.open_files() == 3);
@@ -127,7 +129,7 @@ TEST_CASE("dirty files have places of their own until they are synced", "[io]") 
   CHECK(f.cache.open_files() == 1);
 }
 
-TEST_CASE("a process without descriptors gives up those of dirty files", "[io]") {
+TEST_CASE("the file cache evicts dirty files if the process is out of descriptors", "[io]") {
   Fixture f(1, 3);
   for (int i = 1; i <= 2; ++i) f.WriteDirty(f.Make(i), "text");
   f.failing.FailNext("OpenFile", FaultFileSystem::Fault::kTooManyOpenFiles);
@@ -136,7 +138,7 @@ TEST_CASE("a process without descriptors gives up those of dirty files", "[io]")
   CHECK(f.syncs() == 1);
 }
 
-TEST_CASE("a dirty file is synced before a created one takes its place", "[io]") {
+TEST_CASE("a dirty file is fsynced before FileCache::Create evicts it", "[io]") {
   Fixture f(1);
   const std::string a = f.Make(1);
   f.WriteDirty(a, "text");
@@ -145,7 +147,7 @@ TEST_CASE("a dirty file is synced before a created one takes its place", "[io]")
   CHECK(Contents(&f.disk, a) == "text");
 }
 
-TEST_CASE("a clean file makes room before a dirty one", "[io]") {
+TEST_CASE("the file cache evicts clean files before dirty ones", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   f.WriteDirty(a, "text");
@@ -155,7 +157,7 @@ TEST_CASE("a clean file makes room before a dirty one", "[io]") {
   CHECK(f.cache.IsDirty(a));
 }
 
-TEST_CASE("a sync covers what was written and a clean file needs none", "[io]") {
+TEST_CASE("FileCache::Sync makes writes durable and skips clean files", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   CHECK(f.cache.Sync(a).ok());
@@ -169,14 +171,13 @@ TEST_CASE("a sync covers what was written and a clean file needs none", "[io]") 
   CHECK(Contents(&f.disk, a) == "text");
 }
 
-TEST_CASE("a write that was announced before a sync and made after it is synced by the next",
-          "[io]") {
+TEST_CASE("a file stays dirty if another thread syncs it between MarkDirty and the write", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   {
     auto file = f.cache.Open(a);
     f.cache.MarkDirty(a);
-    CHECK(f.cache.Sync(a).ok());  // another thread's
+    CHECK(f.cache.Sync(a).ok());  // as if on another thread
     REQUIRE(Write(file->get(), 0, "text").ok());
   }
   CHECK(f.cache.IsDirty(a));
@@ -186,7 +187,7 @@ TEST_CASE("a write that was announced before a sync and made after it is synced 
   CHECK(Contents(&f.disk, a) == "text");
 }
 
-TEST_CASE("a failed sync fails the later ones without another try", "[io]") {
+TEST_CASE("after a failed fsync, later Syncs of the file fail without retrying", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   const std::string b = f.Make(2);
@@ -199,7 +200,7 @@ TEST_CASE("a failed sync fails the later ones without another try", "[io]") {
   CHECK(f.cache.IsDirty(a));
   CHECK(f.syncs() == 1);
   CHECK(f.cache.Sync(b).ok());
-  f.WriteDirty(a, "more");  // dirt on top of it does not help either
+  f.WriteDirty(a, "more");  // another write does not clear the error
   CHECK(absl::IsInternal(f.cache.Sync(a)));
   f.cache.Forget(a);
   CHECK(f.cache.Sync(a).ok());
@@ -207,7 +208,8 @@ TEST_CASE("a failed sync fails the later ones without another try", "[io]") {
   CHECK(f.cache.Sync(a).ok());
 }
 
-TEST_CASE("a failure to make room fails the file's own syncs and nothing else", "[io]") {
+TEST_CASE("if an fsync fails during eviction, later Syncs of that file fail but Open succeeds",
+          "[io]") {
   Fixture f(1);
   const std::string a = f.Make(1);
   const std::string b = f.Make(2);
@@ -223,7 +225,7 @@ TEST_CASE("a failure to make room fails the file's own syncs and nothing else", 
   CHECK(absl::IsInternal(f.cache.Sync(a)));
 }
 
-TEST_CASE("a failure that Sync has answered does not fail an Open", "[io]") {
+TEST_CASE("evicting a file whose fsync has failed does not fail FileCache::Open", "[io]") {
   Fixture f(1);
   const std::string a = f.Make(1);
   f.WriteDirty(a, "text");
@@ -234,7 +236,7 @@ TEST_CASE("a failure that Sync has answered does not fail an Open", "[io]") {
   CHECK(absl::IsInternal(f.cache.Sync(a)));
 }
 
-TEST_CASE("a forgotten file is closed without a sync", "[io]") {
+TEST_CASE("FileCache::Forget closes a file without an fsync", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   const std::string b = f.Make(2);
@@ -250,7 +252,7 @@ TEST_CASE("a forgotten file is closed without a sync", "[io]") {
   CHECK(f.syncs() == 0);
 }
 
-TEST_CASE("a file made anew under a removed one's name is the one that is opened", "[io]") {
+TEST_CASE("the file cache returns the new file after a path is removed and recreated", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   REQUIRE(f.cache.Open(a).ok());
@@ -262,7 +264,7 @@ TEST_CASE("a file made anew under a removed one's name is the one that is opened
   CHECK(f.cache.open_files() == 1);
 }
 
-TEST_CASE("dirt on a file that is not open is synced all the same", "[io]") {
+TEST_CASE("FileCache::Sync fsyncs a dirty file that is no longer cached", "[io]") {
   Fixture f;
   const std::string a = f.Make(1);
   {
@@ -276,7 +278,7 @@ TEST_CASE("dirt on a file that is not open is synced all the same", "[io]") {
   CHECK(Contents(&f.disk, a) == "text");
 }
 
-TEST_CASE("a sync waits for one that is under way and others do not", "[io]") {
+TEST_CASE("an fsync in progress blocks only Syncs of the same file", "[io]") {
   Fixture f(4);
   const std::string a = f.Make(1);
   const std::string b = f.Make(2);
@@ -310,7 +312,7 @@ TEST_CASE("a sync waits for one that is under way and others do not", "[io]") {
   CHECK(f.syncs() == 2);
 }
 
-TEST_CASE("threads that open and write and sync lose nothing", "[io]") {
+TEST_CASE("concurrent opens, writes and Syncs through the file cache lose no data", "[io]") {
   constexpr int kFiles = 6;
   constexpr int kRounds = 300;
   Fixture f(2);

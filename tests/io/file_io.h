@@ -1,4 +1,4 @@
-// Short words for reading and writing in the tests of io/.
+// Helpers for reading and writing files in the tests of io/.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ inline absl::Status Write(File* file, int64_t offset, std::string_view bytes) {
   return file->WriteAt(offset, absl::MakeConstSpan(&bytes, 1));
 }
 
-// Up to `size` bytes, or "error: ...".
+// Returns up to `size` bytes, or "error: ...".
 inline std::string Read(File* file, int64_t offset, std::size_t size) {
   std::string bytes(size, '?');
   const auto got = file->ReadAt(offset, absl::MakeSpan(bytes.data(), bytes.size()));
@@ -22,7 +22,7 @@ inline std::string Read(File* file, int64_t offset, std::size_t size) {
   return bytes.substr(0, *got);
 }
 
-// A new file with these bytes, not synced; null when it could not be made.
+// Creates a file with these bytes, without an fsync. Returns null on failure.
 inline std::unique_ptr<File> MakeFile(FileSystem* file_system, const std::string& path,
                                       std::string_view bytes) {
   auto file = file_system->OpenFile(path, FileSystem::Open::kCreateNew);
@@ -30,7 +30,7 @@ inline std::unique_ptr<File> MakeFile(FileSystem* file_system, const std::string
   return *std::move(file);
 }
 
-// The whole file by its path, or "error: ...".
+// Returns the whole file at `path`, or "error: ...".
 inline std::string Contents(FileSystem* file_system, const std::string& path) {
   auto file = file_system->OpenFile(path, FileSystem::Open::kReadOnly);
   if (!file.ok()) return "error: " + file.status().ToString();

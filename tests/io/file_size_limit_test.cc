@@ -5,7 +5,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("the limit of a file's size is the process's present one", "[io]") {
+TEST_CASE("FileSizeLimit returns the current RLIMIT_FSIZE", "[io]") {
   CHECK(FileSizeLimit() == std::numeric_limits<int64_t>::max());
   const int answer = test::RunInChild([] {
     for (const rlim_t bytes : {rlim_t{1} << 40, rlim_t{4096}, rlim_t{0}}) {

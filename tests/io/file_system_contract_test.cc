@@ -1,5 +1,5 @@
-// What include/eventlog/file_system.h promises, of both file systems of the library and of the
-// laboratory's.
+// Tests the contract of include/eventlog/file_system.h on the library's two file systems and on the
+// simulated disk of tests/lab.
 #include <algorithm>
 #include <memory>
 #include <thread>
@@ -69,7 +69,7 @@ TEMPLATE_TEST_CASE("a file reads back what was written to it", "[io]", PosixForT
   CHECK(Read(file.get(), 0, 5) == "hello");
 }
 
-TEMPLATE_TEST_CASE("pieces are written one after another however many", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("WriteAt writes any number of buffers contiguously", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", "");
@@ -87,8 +87,8 @@ TEMPLATE_TEST_CASE("pieces are written one after another however many", "[io]", 
   CHECK(file->Size().value() == static_cast<int64_t>(all.size()));
 }
 
-TEMPLATE_TEST_CASE("a gap and a grown end read as zeros", "[io]", PosixForTest, MemoryForTest,
-                   SimulatedForTest) {
+TEMPLATE_TEST_CASE("holes and extended parts of a file read as zeros", "[io]", PosixForTest,
+                   MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", "x");
   REQUIRE(file != nullptr);
@@ -101,8 +101,8 @@ TEMPLATE_TEST_CASE("a gap and a grown end read as zeros", "[io]", PosixForTest, 
   CHECK(Contents(disk.file_system(), disk / "a") == std::string("x\0\0\0", 4));
 }
 
-TEMPLATE_TEST_CASE("bytes that were cut do not come back", "[io]", PosixForTest, MemoryForTest,
-                   SimulatedForTest) {
+TEMPLATE_TEST_CASE("truncated bytes do not reappear when a file grows again", "[io]", PosixForTest,
+                   MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", std::string(150000, 'x'));
   REQUIRE(file != nullptr);
@@ -114,7 +114,7 @@ TEMPLATE_TEST_CASE("bytes that were cut do not come back", "[io]", PosixForTest,
   CHECK(Read(file.get(), 0, 70000) == std::string(70000, '\0'));
 }
 
-TEMPLATE_TEST_CASE("allocation grows a file and keeps what it has", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("Allocate extends a file and preserves its contents", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", "abc");
@@ -126,7 +126,7 @@ TEMPLATE_TEST_CASE("allocation grows a file and keeps what it has", "[io]", Posi
   CHECK(file->Size().value() == 10);
 }
 
-TEMPLATE_TEST_CASE("a file opens as it was asked to", "[io]", PosixForTest, MemoryForTest,
+TEMPLATE_TEST_CASE("OpenFile honors the open mode", "[io]", PosixForTest, MemoryForTest,
                    SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
@@ -151,8 +151,8 @@ TEMPLATE_TEST_CASE("a file opens as it was asked to", "[io]", PosixForTest, Memo
   CHECK(Contents(fs, disk / "a") == "Text");
 }
 
-TEMPLATE_TEST_CASE("offsets that no file has are refused", "[io]", PosixForTest, MemoryForTest,
-                   SimulatedForTest) {
+TEMPLATE_TEST_CASE("negative and overflowing file offsets are rejected", "[io]", PosixForTest,
+                   MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", "abc");
   REQUIRE(file != nullptr);
@@ -166,7 +166,7 @@ TEMPLATE_TEST_CASE("offsets that no file has are refused", "[io]", PosixForTest,
   CHECK(Contents(disk.file_system(), disk / "a") == "abc");
 }
 
-TEMPLATE_TEST_CASE("directories are made and listed and removed", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("directories can be created, listed and removed", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
@@ -189,7 +189,7 @@ TEMPLATE_TEST_CASE("directories are made and listed and removed", "[io]", PosixF
   CHECK(SortedList(fs, disk.root()).empty());
 }
 
-TEMPLATE_TEST_CASE("a directory syncs and what is none does not", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("SyncDirectory succeeds only for a directory", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   CHECK(disk.file_system()->SyncDirectory(disk.root()).ok());
@@ -198,7 +198,7 @@ TEMPLATE_TEST_CASE("a directory syncs and what is none does not", "[io]", PosixF
   CHECK(absl::IsFailedPrecondition(disk.file_system()->SyncDirectory(disk / "f")));
 }
 
-TEMPLATE_TEST_CASE("a rename replaces and leaves open files open", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("Rename replaces the target, and open files remain usable", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
@@ -217,8 +217,8 @@ TEMPLATE_TEST_CASE("a rename replaces and leaves open files open", "[io]", Posix
   CHECK(Contents(fs, disk / "to") == "newer");
 }
 
-TEMPLATE_TEST_CASE("directories are renamed as POSIX has it", "[io]", PosixForTest, MemoryForTest,
-                   SimulatedForTest) {
+TEMPLATE_TEST_CASE("renaming directories follows POSIX semantics", "[io]", PosixForTest,
+                   MemoryForTest, SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
   for (const char* name : {"a", "empty", "full"}) REQUIRE(fs->CreateDirectory(disk / name).ok());
@@ -236,8 +236,8 @@ TEMPLATE_TEST_CASE("directories are renamed as POSIX has it", "[io]", PosixForTe
   CHECK(SortedList(fs, disk.root()) == Names{"file", "full"});
 }
 
-TEMPLATE_TEST_CASE("a link is a second name for the same file", "[io]", PosixForTest, MemoryForTest,
-                   SimulatedForTest) {
+TEMPLATE_TEST_CASE("Link creates a second name for the same file", "[io]", PosixForTest,
+                   MemoryForTest, SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
   auto file = MakeFile(fs, disk / "a", "one");
@@ -265,8 +265,8 @@ TEMPLATE_TEST_CASE("a removed file stays readable while it is open", "[io]", Pos
   CHECK(Contents(disk.file_system(), disk / "a") == "other");
 }
 
-TEMPLATE_TEST_CASE("a lock holds off a second one until it is dropped", "[io]", PosixForTest,
-                   MemoryForTest, SimulatedForTest) {
+TEMPLATE_TEST_CASE("a directory lock excludes a second one until it is released", "[io]",
+                   PosixForTest, MemoryForTest, SimulatedForTest) {
   TestType disk;
   FileSystem* const fs = disk.file_system();
   REQUIRE(fs->CreateDirectory(disk / "other").ok());
@@ -285,7 +285,7 @@ TEMPLATE_TEST_CASE("a lock holds off a second one until it is dropped", "[io]", 
   CHECK(absl::IsNotFound(fs->LockDirectory(disk / "no").status()));
 }
 
-TEMPLATE_TEST_CASE("threads read and write and sync one file at once", "[io]", PosixForTest,
+TEMPLATE_TEST_CASE("threads can read, write and fsync one file concurrently", "[io]", PosixForTest,
                    MemoryForTest, SimulatedForTest) {
   TestType disk;
   auto file = MakeFile(disk.file_system(), disk / "a", std::string(400000, '-'));

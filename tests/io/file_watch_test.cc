@@ -11,7 +11,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("changes of files are told with their directory, and each once", "[io]") {
+TEST_CASE("FileWatch reports each change once, for the right directory", "[io]") {
   const test::TempDir directory;
   for (const char* const name : {"a", "b"}) std::filesystem::create_directory(directory / name);
   FileWatch watch;
@@ -29,7 +29,7 @@ TEST_CASE("changes of files are told with their directory, and each once", "[io]
   }
 }
 
-TEST_CASE("who writes all the time does not wake its reader all the time", "[io]") {
+TEST_CASE("FileWatch rate-limits wakeups under continuous writes", "[io]") {
   const test::TempDir directory;
   FileWatch watch;
   watch.Add(directory.path());
@@ -39,7 +39,7 @@ TEST_CASE("who writes all the time does not wake its reader all the time", "[io]
     test::WriteFileText(directory / "file", "bytes");
     watch.Wait(absl::Minutes(1));
   }
-  CHECK(absl::Now() - begun >= (kWaits - 1) * FileWatch::kRest);
+  CHECK(absl::Now() - begun >= (kWaits - 1) * FileWatch::kMinInterval);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("a lock is neither read nor written", "[io]") {
+TEST_CASE("a lock handle rejects all file operations", "[io]") {
   LockHandle lock;
   char byte;
   CHECK(absl::IsFailedPrecondition(lock.ReadAt(0, absl::MakeSpan(&byte, 1)).status()));

@@ -16,7 +16,7 @@ std::string All(const MemoryContents& contents) {
 
 }  // namespace
 
-TEST_CASE("contents go back to the last sync", "[io]") {
+TEST_CASE("MemoryContents reverts to the last Sync on power loss", "[io]") {
   MemoryContents contents;
   contents.Write(0, "abc");
   contents.Sync();
@@ -29,14 +29,14 @@ TEST_CASE("contents go back to the last sync", "[io]") {
   CHECK(All(contents) == std::string("abc\0\0", 5));
 }
 
-TEST_CASE("contents that were never synced are gone", "[io]") {
+TEST_CASE("MemoryContents that was never synced is empty after power loss", "[io]") {
   MemoryContents contents;
   contents.Write(100000, "abc");
   contents.CutPower();
   CHECK(contents.size() == 0);
 }
 
-TEST_CASE("contents behave like two strings whatever is done to them", "[io]") {
+TEST_CASE("MemoryContents matches a simple model under random operations", "[io]") {
   const auto seed = Catch::rngSeed();  // --rng-seed
   CAPTURE(seed);
   std::mt19937 random(seed);

@@ -11,7 +11,7 @@ namespace eventlog::test {
 
 using Open = FileSystem::Open;
 
-TEST_CASE("a power cut forgets the bytes that were not synced", "[io]") {
+TEST_CASE("MemoryFileSystem loses unsynced bytes on power loss", "[io]") {
   MemoryFileSystem disk;
   auto file = MakeFile(&disk, "/a", "synced");
   REQUIRE(file != nullptr);
@@ -22,19 +22,19 @@ TEST_CASE("a power cut forgets the bytes that were not synced", "[io]") {
   CHECK(Contents(&disk, "/a") == "synced");
 }
 
-TEST_CASE("a power cut forgets a size that was not synced", "[io]") {
+TEST_CASE("MemoryFileSystem loses an unsynced size change on power loss", "[io]") {
   MemoryFileSystem disk;
   auto file = MakeFile(&disk, "/a", "synced");
   REQUIRE(file->SyncData().ok());
   REQUIRE(disk.SyncDirectory("/").ok());
-  SECTION("cut") { REQUIRE(file->Truncate(1).ok()); }
+  SECTION("truncated") { REQUIRE(file->Truncate(1).ok()); }
   SECTION("grown") { REQUIRE(file->Truncate(100000).ok()); }
   SECTION("allocated") { REQUIRE(file->Allocate(0, 100000).ok()); }
   disk.CutPower();
   CHECK(Contents(&disk, "/a") == "synced");
 }
 
-TEST_CASE("a power cut empties a file that has a durable name only", "[io]") {
+TEST_CASE("an unsynced file with a durable name is empty after power loss", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(MakeFile(&disk, "/a", "never synced") != nullptr);
   REQUIRE(disk.SyncDirectory("/").ok());
@@ -42,7 +42,7 @@ TEST_CASE("a power cut empties a file that has a durable name only", "[io]") {
   CHECK(Contents(&disk, "/a").empty());
 }
 
-TEST_CASE("a power cut forgets names that were not synced", "[io]") {
+TEST_CASE("MemoryFileSystem loses unsynced directory entries on power loss", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("/d").ok());
   for (const char* path : {"/d/removed", "/d/old", "/d/replaced", "/d/linked"}) {
@@ -57,14 +57,14 @@ TEST_CASE("a power cut forgets names that were not synced", "[io]") {
   REQUIRE(disk.Link("/d/linked", "/d/second").ok());
   REQUIRE(MakeFile(&disk, "/d/created", "x")->SyncData().ok());
   REQUIRE(disk.CreateDirectory("/d/made").ok());
-  SECTION("without a sync the old names are back") {
+  SECTION("without SyncDirectory, the old names are restored") {
     disk.CutPower();
     CHECK(Contents(&disk, "/d/removed") == "/d/removed");
     CHECK(Contents(&disk, "/d/old") == "/d/old");
     CHECK(Contents(&disk, "/d/replaced") == "/d/replaced");
     CHECK(disk.List("/d")->size() == 4);
   }
-  SECTION("with one the new names are there") {
+  SECTION("with SyncDirectory, the new names survive") {
     REQUIRE(disk.SyncDirectory("/d").ok());
     disk.CutPower();
     CHECK(*disk.List("/d") ==
@@ -74,7 +74,7 @@ TEST_CASE("a power cut forgets names that were not synced", "[io]") {
   }
 }
 
-TEST_CASE("a power cut takes a directory whose own name was not synced", "[io]") {
+TEST_CASE("power loss removes a directory whose parent was not synced", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("/d").ok());
   REQUIRE(MakeFile(&disk, "/d/a", "x")->SyncData().ok());
@@ -83,7 +83,7 @@ TEST_CASE("a power cut takes a directory whose own name was not synced", "[io]")
   CHECK(disk.List("/")->empty());
 }
 
-TEST_CASE("files open at a power cut are unavailable and new ones are not", "[io]") {
+TEST_CASE("files opened before power loss are unavailable, but can be reopened", "[io]") {
   MemoryFileSystem disk;
   auto file = MakeFile(&disk, "/a", "text");
   REQUIRE(file->SyncData().ok());
@@ -102,7 +102,7 @@ TEST_CASE("files open at a power cut are unavailable and new ones are not", "[io
   CHECK(Write(file.get(), 0, "next").ok());
 }
 
-TEST_CASE("a power cut releases locks and an old one's end does not", "[io]") {
+TEST_CASE("power loss releases locks, and a stale handle cannot release a new lock", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("/d").ok());
   REQUIRE(disk.SyncDirectory("/").ok());
@@ -115,7 +115,7 @@ TEST_CASE("a power cut releases locks and an old one's end does not", "[io]") {
   CHECK(ReasonOf(disk.LockDirectory("/d").status()) == ErrorReason::kLocked);
 }
 
-TEST_CASE("paths start at the root with or without a slash", "[io]") {
+TEST_CASE("MemoryFileSystem resolves relative paths from the root", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("d").ok());
   REQUIRE(MakeFile(&disk, "d/a", "text") != nullptr);
@@ -125,7 +125,7 @@ TEST_CASE("paths start at the root with or without a slash", "[io]") {
   CHECK(absl::IsNotFound(disk.OpenFile("", Open::kExisting).status()));
 }
 
-TEST_CASE("the root is neither renamed nor removed", "[io]") {
+TEST_CASE("the root of a MemoryFileSystem cannot be renamed or removed", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("/d").ok());
   CHECK_FALSE(disk.Rename("/", "/d/e").ok());
@@ -134,7 +134,7 @@ TEST_CASE("the root is neither renamed nor removed", "[io]") {
   CHECK(disk.List("/")->size() == 1);
 }
 
-TEST_CASE("a file larger than memory files get is a full disk", "[io]") {
+TEST_CASE("exceeding the maximum size of an in-memory file fails with kDiskFull", "[io]") {
   MemoryFileSystem disk;
   auto file = MakeFile(&disk, "/a", "text");
   CHECK(ReasonOf(file->Truncate(int64_t{1} << 50)) == ErrorReason::kDiskFull);
@@ -142,13 +142,13 @@ TEST_CASE("a file larger than memory files get is a full disk", "[io]") {
   CHECK(file->Size().value() == 4);
 }
 
-TEST_CASE("a file in memory is not mapped", "[io]") {
+TEST_CASE("mapping an in-memory file fails with Unimplemented", "[io]") {
   MemoryFileSystem disk;
   auto file = MakeFile(&disk, "/a", "text");
   CHECK(absl::IsUnimplemented(file->MapShared(4).status()));
 }
 
-TEST_CASE("no write of before lands after a power cut", "[io]") {
+TEST_CASE("a write that races with power loss never modifies the restored file", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(MakeFile(&disk, "/a", "old")->SyncData().ok());
   REQUIRE(disk.SyncDirectory("/").ok());

@@ -6,11 +6,11 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("network file systems are known by their numbers", "[io]") {
+TEST_CASE("network file systems are recognized by their statfs type", "[io]") {
   CHECK(NetworkFileSystemName(0x6969) == "NFS");
   CHECK(NetworkFileSystemName(0xff534d42) == "SMB");
   CHECK(NetworkFileSystemName(static_cast<int32_t>(0xff534d42)) ==
-        "SMB");  // as 32-bit f_type has it
+        "SMB");  // as a signed 32-bit f_type
   CHECK(NetworkFileSystemName(0x00c36400) == "CephFS");
   CHECK(NetworkFileSystemName(0x01161970) == "GFS2");
   CHECK(NetworkFileSystemName(0xef53).empty());      // ext4
@@ -19,7 +19,7 @@ TEST_CASE("network file systems are known by their numbers", "[io]") {
   CHECK(NetworkFileSystemName(0x794c7630).empty());  // overlayfs
 }
 
-TEST_CASE("file systems in user space are known by the names of their mounts", "[io]") {
+TEST_CASE("FUSE network file systems are recognized by their mountinfo entry", "[io]") {
   const std::string mounts =
       "22 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw\n"
       "60 22 0:50 / /srv/with\\040space rw - fuse.sshfs ann@host:/srv rw,user_id=0\n"
@@ -37,9 +37,9 @@ TEST_CASE("file systems in user space are known by the names of their mounts", "
   CHECK(name(53) == "curlftpfs");
   CHECK(name(54).empty());
   CHECK(name(5) == "s3fs");
-  CHECK(name(55).empty());  // mounted since, or in another place
+  CHECK(name(55).empty());  // mounted later, or in another namespace
   for (std::size_t size = 0; size < mounts.size(); ++size) {
-    NetworkFuseName(std::string_view(mounts).substr(0, size), makedev(0, 5));  // cut anywhere
+    NetworkFuseName(std::string_view(mounts).substr(0, size), makedev(0, 5));  // truncated input
   }
 }
 

@@ -1,6 +1,6 @@
-// What only the operating system's files have. The common contract is in
-// file_system_contract_test.cc. This file stands in for some functions of the C library, in the
-// whole test program, to interrupt them and to cut them short.
+// Tests behavior that is specific to POSIX files. The common contract is in
+// file_system_contract_test.cc. This file overrides some C library functions for the whole test
+// executable, to inject EINTR and short reads and writes.
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -24,8 +24,8 @@
 namespace {
 
 std::atomic<int> interruptions{0};              // calls that are still to fail with EINTR
-std::atomic<std::size_t> most_bytes{SIZE_MAX};  // that one call reads or writes
-std::atomic<int> drops{0};                      // of all pages of a file
+std::atomic<std::size_t> most_bytes{SIZE_MAX};  // limit for one read or write
+std::atomic<int> drops{0};                      // calls that drop a whole file's pages
 
 bool Interrupted() {
   if (interruptions == 0) return false;
@@ -36,7 +36,7 @@ bool Interrupted() {
 
 }  // namespace
 
-// NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): the system's are reserved
+// NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc's names are reserved
 extern "C" {
 
 ssize_t pread(int fd, void* to, size_t size, off_t offset) {
@@ -82,7 +82,7 @@ mode_t ModeOf(const std::string& path) {
   return stat(path.c_str(), &status) == 0 ? status.st_mode & 07777 : 0;
 }
 
-// In a forked child: no file may become larger. Whoever tries is killed by SIGXFSZ.
+// Limits the file size in a forked child. Exceeding the limit kills it with SIGXFSZ.
 void LimitFileBytes(rlim_t bytes) {
   const rlimit limit = {bytes, RLIM_INFINITY};
   signal(SIGXFSZ, SIG_DFL);
@@ -91,7 +91,7 @@ void LimitFileBytes(rlim_t bytes) {
 
 constexpr int kSkipped = 99;
 
-// Runs `body` in a child that has a file system which cannot reserve space at `path`.
+// Runs `body` in a child process with ramfs, which does not support fallocate, mounted at `path`.
 template <typename Body>
 int RunOnRamfs(const std::string& path, Body body) {
   return RunInChild([&] {
@@ -105,7 +105,8 @@ int RunOnRamfs(const std::string& path, Body body) {
 
 }  // namespace
 
-TEST_CASE("files and directories are their owner's only", "[io][promise:owner-only]") {
+TEST_CASE("new files and directories are accessible only to their owner",
+          "[io][promise:owner-only]") {
   TempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   CHECK(fs == FileSystem::Posix());
@@ -115,7 +116,7 @@ TEST_CASE("files and directories are their owner's only", "[io][promise:owner-on
   CHECK(ModeOf(directory / "d") == 0700);
 }
 
-TEST_CASE("a symbolic link and a pipe and a device are no files", "[io]") {
+TEST_CASE("OpenFile rejects symbolic links, FIFOs and devices", "[io]") {
   TempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   REQUIRE(MakeFile(fs, directory / "a", "") != nullptr);
@@ -129,7 +130,7 @@ TEST_CASE("a symbolic link and a pipe and a device are no files", "[io]") {
   CHECK(absl::IsAlreadyExists(fs->OpenFile(directory / "link", Open::kCreateNew).status()));
 }
 
-TEST_CASE("descriptors do not pass exec and are closed with their File", "[io]") {
+TEST_CASE("descriptors are close-on-exec and are closed with their File", "[io]") {
   TempDir directory;
   // The lowest free descriptor is the one that the next open takes.
   const int next = open("/dev/null", O_RDONLY);
@@ -149,7 +150,7 @@ TEST_CASE("descriptors do not pass exec and are closed with their File", "[io]")
   close(after);
 }
 
-TEST_CASE("a file that reaches its limit is a full disk and no signal", "[io]") {
+TEST_CASE("reaching RLIMIT_FSIZE fails with kDiskFull instead of raising a signal", "[io]") {
   TempDir directory;
   const std::string path = directory / "a";
   const int answer = RunInChild([&] {
@@ -160,7 +161,7 @@ TEST_CASE("a file that reaches its limit is a full disk and no signal", "[io]") 
     if (ReasonOf(file->Allocate(0, 11)) != ErrorReason::kDiskFull) return 2;
     if (ReasonOf(file->Truncate(11)) != ErrorReason::kDiskFull) return 3;
     if (!file->WriteAt(0, {"1234567890"}).ok()) return 4;
-    LimitFileBytes(12);  // the present limit counts
+    LimitFileBytes(12);  // the current limit applies
     if (!file->WriteAt(10, {"12"}).ok()) return 5;
     return ReasonOf(file->WriteAt(12, {"3"})) == ErrorReason::kDiskFull ? 0 : 6;
   });
@@ -168,7 +169,7 @@ TEST_CASE("a file that reaches its limit is a full disk and no signal", "[io]") 
   CHECK(Contents(FileSystem::Posix(), path) == "123456789012");
 }
 
-TEST_CASE("a file that is larger than the limit is opened and read and not written", "[io]") {
+TEST_CASE("a file larger than RLIMIT_FSIZE can be read, but not written beyond the limit", "[io]") {
   TempDir directory;
   const std::string path = directory / "a";
   const int answer = RunInChild([&] {
@@ -184,7 +185,7 @@ TEST_CASE("a file that is larger than the limit is opened and read and not writt
   CHECK(Contents(FileSystem::Posix(), path) == "x23");
 }
 
-TEST_CASE("allocated space is there before it is written", "[io]") {
+TEST_CASE("Allocate reserves disk blocks before they are written", "[io]") {
   TempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "");
   REQUIRE(file->Allocate(0, 1 << 20).ok());
@@ -194,7 +195,7 @@ TEST_CASE("allocated space is there before it is written", "[io]") {
   CHECK(status.st_blocks * 512 >= 1 << 20);
 }
 
-TEST_CASE("where space cannot be reserved zeros are written beyond the end", "[io]") {
+TEST_CASE("without fallocate, Allocate extends the file with zeros", "[io]") {
   TempDir directory;
   const int answer = RunOnRamfs(directory.path(), [&] {
     auto file = MakeFile(FileSystem::Posix(), directory / "a", "abc");
@@ -213,7 +214,7 @@ TEST_CASE("where space cannot be reserved zeros are written beyond the end", "[i
   CHECK(answer == 0);
 }
 
-TEST_CASE("the kernel is asked to forget all pages of a file", "[io]") {
+TEST_CASE("DropCache asks the kernel to drop all pages of the file", "[io]") {
   TempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "abc");
   REQUIRE(file != nullptr);
@@ -236,7 +237,7 @@ TEST_CASE("a mapping is shared with the file", "[io]") {
   CHECK((*mapped)[1] == 'u');
 }
 
-TEST_CASE("a mapping is refused beyond the end and a second time and for reading", "[io]") {
+TEST_CASE("MapShared rejects an invalid size, a second mapping and a read-only file", "[io]") {
   TempDir directory;
   FileSystem* const fs = FileSystem::Posix();
   auto file = MakeFile(fs, directory / "a", "hello");
@@ -250,7 +251,7 @@ TEST_CASE("a mapping is refused beyond the end and a second time and for reading
   CHECK(absl::IsPermissionDenied((*readable)->MapShared(5).status()));
 }
 
-TEST_CASE("a forked child does not have the mapping", "[io]") {
+TEST_CASE("a forked child does not inherit a file mapping", "[io]") {
   TempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "hello");
   auto mapped = file->MapShared(5);
@@ -264,7 +265,8 @@ TEST_CASE("a forked child does not have the mapping", "[io]") {
   CHECK(answer == 0);
 }
 
-TEST_CASE("interrupted calls are made again and short ones gone on with", "[io]") {
+TEST_CASE("interrupted system calls are retried, and short reads and writes are continued",
+          "[io]") {
   TempDir directory;
   const std::string texts[] = {"", "abcdefg", "", "hi", std::string(3000, 'x')};
   const std::vector<std::string_view> pieces(std::begin(texts), std::end(texts));
@@ -294,7 +296,7 @@ TEST_CASE("interrupted calls are made again and short ones gone on with", "[io]"
   CHECK(Contents(FileSystem::Posix(), directory / "a").substr(0, all.size()) == all);
 }
 
-TEST_CASE("a write that makes no progress is an error and no endless loop", "[io]") {
+TEST_CASE("a write that makes no progress fails instead of looping forever", "[io]") {
   TempDir directory;
   auto file = MakeFile(FileSystem::Posix(), directory / "a", "");
   REQUIRE(file != nullptr);
@@ -304,7 +306,7 @@ TEST_CASE("a write that makes no progress is an error and no endless loop", "[io
   CHECK(absl::IsInternal(written));
 }
 
-TEST_CASE("an error names the call and the path and the cause", "[io]") {
+TEST_CASE("a file error names the call, the path and the cause", "[io]") {
   TempDir directory;
   const auto status = FileSystem::Posix()->OpenFile(directory / "a", Open::kExisting).status();
   CHECK(status.ToString().find("open " + (directory / "a") + ": No such file") !=

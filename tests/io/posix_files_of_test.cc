@@ -32,10 +32,10 @@ struct RootedFiles {
   std::unique_ptr<FileSystem> files;
 };
 
-TEST_CASE("a directory that is moved is the same to who has it open", "[io]") {
+TEST_CASE("PosixFilesOf keeps using its directory after that is moved", "[io]") {
   RootedFiles log;
   REQUIRE(rename(log.path.c_str(), (log.directory / "moved").c_str()) == 0);
-  REQUIRE(mkdir(log.path.c_str(), 0700) == 0);  // another one takes its place
+  REQUIRE(mkdir(log.path.c_str(), 0700) == 0);  // a new directory at the old path
 
   CHECK(Contents(log.files.get(), log.path + "/old") == "of the log");
   REQUIRE(MakeFile(log.files.get(), log.path + "/new", "") != nullptr);
@@ -53,19 +53,20 @@ TEST_CASE("a directory that is moved is the same to who has it open", "[io]") {
   CHECK(std::filesystem::is_empty(log.path));
 }
 
-TEST_CASE("paths beside the directory are as they always were", "[io]") {
+TEST_CASE("PosixFilesOf resolves paths outside its directory normally", "[io]") {
   RootedFiles log;
   REQUIRE(MakeFile(log.files.get(), log.path + ".txt", "beside") != nullptr);
   CHECK(Contents(FileSystem::Posix(), log.path + ".txt") == "beside");
 }
 
-TEST_CASE("a directory that was removed is named as the cause", "[io]") {
+TEST_CASE("creating a file after the log's directory was removed fails and names that cause",
+          "[io]") {
   RootedFiles log;
   std::filesystem::remove_all(log.path);
   const absl::Status status =
       log.files->OpenFile(log.path + "/new", FileSystem::Open::kCreateNew).status();
   CHECK(absl::IsNotFound(status));
-  CHECK(status.ToString().find("the directory of the log was removed") != std::string::npos);
+  CHECK(status.ToString().find("the log's directory was removed") != std::string::npos);
 }
 
 TEST_CASE("a forked child keeps no file of the log open", "[io]") {
@@ -88,7 +89,7 @@ TEST_CASE("a forked child keeps no file of the log open", "[io]") {
   CHECK(open_below() == 4);
   char byte = 0;
   CHECK((*file)->ReadAt(0, absl::MakeSpan(&byte, 1)).ok());
-  // What the child opens with the same numbers stays open when the inherited objects end.
+  // Destroying inherited objects must not close descriptor numbers that the child has reused.
   CHECK(RunInChild([&] {
           const int own = open("/dev/null", O_RDONLY);
           log.files.reset();

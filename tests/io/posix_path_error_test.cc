@@ -4,7 +4,7 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("what is of the wrong kind is a failed precondition and the rest is as everywhere",
+TEST_CASE("PathError maps a wrong file type to FailedPrecondition, and others like ErrnoError",
           "[io]") {
   for (const int error : {ENOTDIR, EISDIR, ENOTEMPTY, ELOOP}) {
     CHECK(absl::IsFailedPrecondition(PathError(error, "open", "/x")));

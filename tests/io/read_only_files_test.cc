@@ -15,7 +15,7 @@ namespace {
 using test::Contents;
 using test::MakeFile;
 
-TEST_CASE("what was there is read and never changed", "[io]") {
+TEST_CASE("ReadOnlyFiles reads existing files and rejects modifications", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("log").ok());
   REQUIRE(MakeFile(&disk, "log/old", "old bytes") != nullptr);
@@ -31,7 +31,7 @@ TEST_CASE("what was there is read and never changed", "[io]") {
   CHECK(*disk.List("log") == std::vector<std::string>{"old"});
 }
 
-TEST_CASE("a new file is there for this reader only", "[io]") {
+TEST_CASE("a file created through ReadOnlyFiles exists only in memory", "[io]") {
   MemoryFileSystem disk;
   REQUIRE(disk.CreateDirectory("log").ok());
   ReadOnlyFiles files(&disk);

@@ -9,7 +9,7 @@
 namespace eventlog::internal {
 namespace {
 
-TEST_CASE("a password is the same from every editor", "[io]") {
+TEST_CASE("ReadSecret strips a BOM and line endings, and requires one line of UTF-8", "[io]") {
   const test::TempDir directory;
   const std::string file = directory / "password";
   const auto read = [&file](const std::string& text) {
@@ -26,7 +26,8 @@ TEST_CASE("a password is the same from every editor", "[io]") {
   for (const std::string& text : {""s, "\n"s, "a\nb\n"s,
                                   "\xff\xfe"
                                   "a\0b\0"s}) {
-    CHECK(read(text) == "refused: " + file + " must have one line of UTF-8 text, the password");
+    CHECK(read(text) ==
+          "refused: " + file + " must contain only the password, as one line of UTF-8 text");
   }
 }
 

@@ -18,7 +18,7 @@ std::string ContentsOf(File* file) {
   return contents;
 }
 
-TEST_CASE("zeros are written from a place up to another and nowhere else", "[io]") {
+TEST_CASE("WriteZeros zeroes exactly the given range", "[io]") {
   MemoryFileSystem files;
   const auto file = files.OpenFile("zeros", FileSystem::Open::kCreateNew).value();
   const int64_t begin = GENERATE(0, 1, 4096);
@@ -32,8 +32,7 @@ TEST_CASE("zeros are written from a place up to another and nowhere else", "[io]
   CHECK((ContentsOf(file.get()) == expected));
 }
 
-TEST_CASE("zeros take a call for a quarter of a megabyte and stop at the first that fails",
-          "[io]") {
+TEST_CASE("WriteZeros writes 256 KiB per call and stops at the first failure", "[io]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   const auto file = files.OpenFile("zeros", FileSystem::Open::kCreateNew).value();

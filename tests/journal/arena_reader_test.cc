@@ -16,13 +16,13 @@ void Overwrite(const std::string& path, std::size_t at, std::string_view bytes) 
   file << bytes;
 }
 
-TEST_CASE("a log without an arena has nothing in it", "[journal]") {
+TEST_CASE("ReadArena returns nothing for a log without an arena", "[journal]") {
   const ArenaFixture fixture;
   CHECK(fixture.Read().frames.empty());
   CHECK(fixture.Read().files.empty());
 }
 
-TEST_CASE("a chunk whose records are damaged is told of with its place", "[journal]") {
+TEST_CASE("ReadArena reports a chunk with corrupt records by file and slot", "[journal]") {
   ArenaFixture fixture;
   const auto good = fixture.Publish(7, {"a"});
   const auto bad = fixture.Publish(30, {"b"});
@@ -36,7 +36,7 @@ TEST_CASE("a chunk whose records are damaged is told of with its place", "[journ
   CHECK_THAT(contents.damaged[0].what, Catch::Contains("00000000.arena: slot 4"));
 }
 
-TEST_CASE("a slot that cannot be read belongs to nobody", "[journal]") {
+TEST_CASE("an arena slot with a corrupt header is attributed to no topic", "[journal]") {
   ArenaFixture fixture;
   const auto chunk = fixture.Publish(7, {"a"});
   Overwrite(internal::ArenaPath(fixture.directory.path(), 0), 20, "x");
@@ -46,7 +46,7 @@ TEST_CASE("a slot that cannot be read belongs to nobody", "[journal]") {
   CHECK(contents.damaged[0].header.topic_id == 0);
 }
 
-TEST_CASE("a file that was cut is told of and has the chunks that are whole", "[journal]") {
+TEST_CASE("ReadArena reports a truncated file and returns its intact chunks", "[journal]") {
   ArenaFixture fixture;
   const auto kept = fixture.Publish(7, {"a"});
   const auto cut = fixture.Publish(30, {"b"});
@@ -60,7 +60,7 @@ TEST_CASE("a file that was cut is told of and has the chunks that are whole", "[
   CHECK(contents.damaged[1].header.base_offset == 30);
 }
 
-TEST_CASE("a file that was made longer has all its chunks", "[journal]") {
+TEST_CASE("ReadArena returns all chunks of an oversized file", "[journal]") {
   ArenaFixture fixture;
   const auto chunk = fixture.Publish(7, {"a"});
   const std::string path = internal::ArenaPath(fixture.directory.path(), 0);
@@ -69,7 +69,7 @@ TEST_CASE("a file that was made longer has all its chunks", "[journal]") {
   CHECK(fixture.Read().damaged.empty());
 }
 
-TEST_CASE("a file that was being made is no damage", "[journal]") {
+TEST_CASE("a partially created arena file is not reported as corrupt", "[journal]") {
   const ArenaFixture fixture;
   std::filesystem::create_directory(internal::ArenaDirectory(fixture.directory.path()));
   std::ofstream(internal::ArenaPath(fixture.directory.path(), 0)) << std::string(5000, '\0');
@@ -77,7 +77,7 @@ TEST_CASE("a file that was being made is no damage", "[journal]") {
   CHECK(fixture.Read().damaged.empty());
 }
 
-TEST_CASE("other files beside the arena's are left alone", "[journal]") {
+TEST_CASE("ReadArena ignores unrelated files in the arena directory", "[journal]") {
   ArenaFixture fixture;
   const auto chunk = fixture.Publish(7, {"a"});
   const std::string directory = internal::ArenaDirectory(fixture.directory.path());

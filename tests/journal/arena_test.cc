@@ -21,7 +21,7 @@ std::vector<std::unique_ptr<ArenaChunk>> TakeAll(ArenaFixture* fixture) {
   return chunks;
 }
 
-TEST_CASE("an arena has no file before it is asked for a chunk", "[journal]") {
+TEST_CASE("the arena creates no file until a chunk is requested", "[journal]") {
   ArenaFixture fixture;
   CHECK_FALSE(std::filesystem::exists(internal::ArenaDirectory(fixture.directory.path())));
   const auto chunk = fixture.Take();
@@ -30,7 +30,7 @@ TEST_CASE("an arena has no file before it is asked for a chunk", "[journal]") {
         internal::kArenaFileBytes);
 }
 
-TEST_CASE("chunks that are out never overlap and all of them are given out", "[journal]") {
+TEST_CASE("arena chunks never overlap and together use the whole arena", "[journal]") {
   ArenaFixture fixture;
   const auto chunks = TakeAll(&fixture);
   std::size_t bytes = 0;
@@ -47,7 +47,8 @@ TEST_CASE("chunks that are out never overlap and all of them are given out", "[j
   }
 }
 
-TEST_CASE("chunks are large until half is taken and small from then on", "[journal]") {
+TEST_CASE("the arena allocates large chunks until it is half full, and then small ones",
+          "[journal]") {
   ArenaFixture fixture;
   const auto chunks = TakeAll(&fixture);
   const std::size_t half = Arena::kMaxFiles * internal::kArenaSlots * internal::kArenaUnitBytes / 2;
@@ -60,7 +61,7 @@ TEST_CASE("chunks are large until half is taken and small from then on", "[journ
   CHECK(fixture.arena.is_scarce());
 }
 
-TEST_CASE("a chunk that is given back can be taken again", "[journal]") {
+TEST_CASE("a released arena chunk can be reused", "[journal]") {
   ArenaFixture fixture;
   auto chunks = TakeAll(&fixture);
   REQUIRE(fixture.Take() == nullptr);
@@ -74,7 +75,8 @@ TEST_CASE("a chunk that is given back can be taken again", "[journal]") {
   CHECK(fixture.Take()->capacity() == Arena::kLargeChunkBytes);
 }
 
-TEST_CASE("who has had a chunk for longest is known", "[journal]") {
+TEST_CASE("Arena::LongestUser returns the holder of the oldest chunk that is still in use",
+          "[journal]") {
   ArenaFixture fixture;
   CHECK(fixture.arena.LongestUser() == nullptr);
   const auto other = std::make_shared<TestUser>();
@@ -85,7 +87,7 @@ TEST_CASE("who has had a chunk for longest is known", "[journal]") {
   CHECK(fixture.arena.LongestUser() == other);
 }
 
-TEST_CASE("published records are found by recovery and others are not", "[journal]") {
+TEST_CASE("recovery finds published arena records, but not unpublished ones", "[journal]") {
   ArenaFixture fixture;
   const auto chunk = fixture.Publish(7, {"a", "bb"});
   const std::size_t end = ArenaFixture::Encode(chunk.get(), 0, "a", 0);
@@ -96,17 +98,17 @@ TEST_CASE("published records are found by recovery and others are not", "[journa
   CHECK(contents.frames[0].record_count == 2);
 }
 
-TEST_CASE("a chunk that is begun anew has nothing of before", "[journal][rule:R18]") {
+TEST_CASE("a reused arena chunk has none of its old records", "[journal][rule:R18]") {
   ArenaFixture fixture;
   fixture.Publish(7, {"a", "bb"}).reset();
-  CHECK(fixture.Read().frames.size() == 1);  // given back is not gone
+  CHECK(fixture.Read().frames.size() == 1);  // releasing a chunk does not erase it
   const auto chunk = fixture.Take();
   chunk->Begin({.topic_id = 1, .base_offset = 9});
   CHECK(fixture.Read().frames.empty());
   CHECK(fixture.Read().damaged.empty());
 }
 
-TEST_CASE("chunks of a generation count in that one only", "[journal][rule:R18]") {
+TEST_CASE("arena chunks are valid only in their own generation", "[journal][rule:R18]") {
   ArenaFixture fixture;
   fixture.Publish(7, {"a"}).reset();
   fixture.arena.Start(fixture.log_id, 2);
@@ -116,7 +118,7 @@ TEST_CASE("chunks of a generation count in that one only", "[journal][rule:R18]"
   CHECK(absl::IsDataLoss(fixture.TryRead(1).status()));
 }
 
-TEST_CASE("an arena that is opened again takes the files that are there", "[journal]") {
+TEST_CASE("a restarted arena reuses its existing files", "[journal]") {
   ArenaFixture fixture;
   fixture.Publish(7, {"a"}).reset();
   fixture.arena.Close();
@@ -127,7 +129,7 @@ TEST_CASE("an arena that is opened again takes the files that are there", "[jour
   CHECK_FALSE(std::filesystem::exists(internal::ArenaPath(fixture.directory.path(), 1)));
 }
 
-TEST_CASE("a file of another size is made as large as it has to be", "[journal]") {
+TEST_CASE("an arena file with the wrong size is resized", "[journal]") {
   ArenaFixture fixture;
   REQUIRE(fixture.Take() != nullptr);
   fixture.arena.Close();
@@ -140,7 +142,7 @@ TEST_CASE("a file of another size is made as large as it has to be", "[journal]"
   }
 }
 
-TEST_CASE("a file system that maps nothing has no arena and says why", "[journal]") {
+TEST_CASE("the arena is disabled, with a reason, on a file system without mmap", "[journal]") {
   MemoryFileSystem memory;
   REQUIRE(memory.CreateDirectory("/log").ok());
   Arena arena(&memory, "/log");
@@ -152,7 +154,7 @@ TEST_CASE("a file system that maps nothing has no arena and says why", "[journal
   CHECK(memory.List(internal::ArenaDirectory("/log"))->empty());
 }
 
-TEST_CASE("a full disk is no reason to do without for ever", "[journal]") {
+TEST_CASE("a full disk does not disable the arena permanently", "[journal]") {
   FaultFileSystem disk(FileSystem::Posix());
   ArenaFixture fixture(&disk);
   disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);

@@ -33,7 +33,7 @@ struct FilesFixture {
   JournalFiles files;
   uint64_t sequence = 0;
 
-  // Whether the current file was left for this group.
+  // Writes a group, and returns whether that switched to another file.
   bool Write(int64_t bytes, bool sync = false) {
     bool left = false;
     bool sync_failed = false;
@@ -60,7 +60,8 @@ struct FilesFixture {
   }
 };
 
-TEST_CASE("the first file is whole and durable before its use", "[journal][rule:R3]") {
+TEST_CASE("the first journal file is complete and durable before it is used",
+          "[journal][rule:R3]") {
   FilesFixture fixture;
   fixture.memory.CutPower();
   CHECK(fixture.Size(0) == kFirstJournalFileBytes);
@@ -68,7 +69,8 @@ TEST_CASE("the first file is whole and durable before its use", "[journal][rule:
 
 using Files = std::vector<std::pair<uint64_t, int64_t>>;
 
-TEST_CASE("a file is durably in the list before its use", "[journal]") {
+TEST_CASE("a new journal file is durably added to the journal file list before it is used",
+          "[journal]") {
   FilesFixture fixture;
   CHECK(fixture.Listed() == Files{{0, kFirstJournalFileBytes}});
   while (!fixture.Write(100 << 10)) {
@@ -79,8 +81,9 @@ TEST_CASE("a file is durably in the list before its use", "[journal]") {
   CHECK(fixture.Size(1) == 2 * kFirstJournalFileBytes);
 }
 
-// A list of what is not there would keep the log from opening.
-TEST_CASE("a file is whole and durable before the list has it", "[journal]") {
+// A list that names a missing file would prevent the log from opening.
+TEST_CASE("a new journal file is complete and durable before it is added to the file list",
+          "[journal]") {
   FilesFixture fixture;
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name == "Rename") fixture.memory.CutPower();
@@ -92,9 +95,10 @@ TEST_CASE("a file is whole and durable before the list has it", "[journal]") {
   CHECK(fixture.Size(1) == 2 * kFirstJournalFileBytes);
 }
 
-TEST_CASE("a file that is not in the list was never used and is made anew", "[journal]") {
+TEST_CASE("if updating the journal file list fails, the next write creates the new file again",
+          "[journal]") {
   FilesFixture fixture;
-  const auto full = GENERATE(true, false);  // of an error that leaves either list, or the old one
+  const auto full = GENERATE(true, false);  // false: an error that may leave either list
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name != "Rename" || call.path != JournalListPath("/log") + ".tmp") {
       return absl::OkStatus();
@@ -114,8 +118,8 @@ TEST_CASE("a file that is not in the list was never used and is made anew", "[jo
   CHECK(fixture.Listed().size() == 2);
 }
 
-// Else each attempt to list one that failed would leave a file for ever.
-TEST_CASE("an opening removes files that are not in the list", "[journal]") {
+// Otherwise each failed attempt to list a file would leak it.
+TEST_CASE("JournalFiles::Open removes files that are not in the list", "[journal]") {
   FilesFixture fixture;
   auto unlisted = fixture.memory.OpenFile(JournalPath("/log", 3), FileSystem::Open::kCreateNew);
   REQUIRE((*unlisted)->Truncate(8192).ok());
@@ -124,7 +128,8 @@ TEST_CASE("an opening removes files that are not in the list", "[journal]") {
   CHECK(fixture.Size(0) == kFirstJournalFileBytes);
 }
 
-TEST_CASE("a list that cannot be read for a moment is not taken for a missing one", "[journal]") {
+TEST_CASE("a transient error reading the journal list is not treated as a missing list",
+          "[journal]") {
   FilesFixture fixture;
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
     return call.name == "OpenFile" && call.path == JournalListPath("/log")
@@ -137,7 +142,7 @@ TEST_CASE("a list that cannot be read for a moment is not taken for a missing on
   CHECK(fixture.Listed() == Files{{0, kFirstJournalFileBytes}});
 }
 
-TEST_CASE("a list that is missing or another log's is written from what is there", "[journal]") {
+TEST_CASE("a missing or foreign journal list is rebuilt from the existing files", "[journal]") {
   FilesFixture fixture;
   const std::string path = JournalListPath("/log");
   const std::string other = internal::EncodeJournalList({{}, {{0, kFirstJournalFileBytes}}});
@@ -147,7 +152,8 @@ TEST_CASE("a list that is missing or another log's is written from what is there
   CHECK(fixture.Listed() == Files{{0, kFirstJournalFileBytes}});
 }
 
-TEST_CASE("files that a killed creation left are durable before they are listed", "[journal]") {
+TEST_CASE("journal files left by a killed process are fsynced before being added to the file list",
+          "[journal]") {
   FilesFixture fixture;
   REQUIRE(fixture.memory.Remove(JournalListPath("/log")).ok());
   auto left = fixture.memory.OpenFile(JournalPath("/log", 1), FileSystem::Open::kCreateNew);
@@ -161,14 +167,14 @@ TEST_CASE("files that a killed creation left are durable before they are listed"
   CHECK(fixture.Size(1) == 8192);
 }
 
-TEST_CASE("a list that is right is left alone", "[journal]") {
+TEST_CASE("the journal file list is not rewritten if it is already correct", "[journal]") {
   FilesFixture fixture;
   fixture.disk.ResetCounts();
   REQUIRE(fixture.files.Open(kLogId).ok());
   CHECK(fixture.disk.Count("Rename") == 0);
 }
 
-TEST_CASE("each new file is twice as large as the largest", "[journal]") {
+TEST_CASE("each new journal file is twice as large as the largest existing one", "[journal]") {
   FilesFixture fixture;
   for (int i = 0; i < 3; ++i) {
     while (!fixture.Write(60 << 10)) {
@@ -179,7 +185,8 @@ TEST_CASE("each new file is twice as large as the largest", "[journal]") {
   CHECK(fixture.Size(3) == 8 * kFirstJournalFileBytes);
 }
 
-TEST_CASE("files stop growing at a quarter of the journal but for a larger group", "[journal]") {
+TEST_CASE("new journal files are at most a quarter of journal_bytes, unless one write needs more",
+          "[journal]") {
   FilesFixture fixture(2 << 20);
   for (int i = 0; i < 3; ++i) {
     while (!fixture.Write(60 << 10)) {
@@ -191,7 +198,8 @@ TEST_CASE("files stop growing at a quarter of the journal but for a larger group
   CHECK(fixture.Size(4) % 4096 == 0);
 }
 
-TEST_CASE("a file with unsynced bytes is synced before another is written", "[journal][rule:R3]") {
+TEST_CASE("a journal file with unsynced bytes is fsynced before the next file is written",
+          "[journal][rule:R3]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);
   std::vector<std::string> calls;
@@ -208,7 +216,7 @@ TEST_CASE("a file with unsynced bytes is synced before another is written", "[jo
   CHECK(byte == 'g');
 }
 
-TEST_CASE("a file whose bytes are synced is left without another sync", "[journal]") {
+TEST_CASE("switching from an already fsynced journal file needs no further fsync", "[journal]") {
   FilesFixture fixture;
   fixture.Write(200 << 10, /*sync=*/true);
   int syncs = 0;
@@ -220,7 +228,8 @@ TEST_CASE("a file whose bytes are synced is left without another sync", "[journa
   CHECK(syncs == 0);
 }
 
-TEST_CASE("a sync that fails while a file is left is told from a full disk", "[journal]") {
+TEST_CASE("JournalFiles::Reserve sets sync_failed if the fsync of the previous file fails",
+          "[journal]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
@@ -235,7 +244,8 @@ TEST_CASE("a sync that fails while a file is left is told from a full disk", "[j
   CHECK_FALSE(left);
 }
 
-TEST_CASE("a file that cannot be made changes nothing and leaves nothing behind", "[journal]") {
+TEST_CASE("failing to create a journal file changes nothing and leaves no file behind",
+          "[journal]") {
   const std::string full =
       GENERATE(as<std::string>{}, "OpenFile", "Allocate", "WriteAt", "SyncData", "SyncDirectory");
   CAPTURE(full);
@@ -258,7 +268,7 @@ TEST_CASE("a file that cannot be made changes nothing and leaves nothing behind"
   CHECK(fixture.Write(200 << 10));
 }
 
-TEST_CASE("a refused group that is in the file all the same is a failure and no refusal",
+TEST_CASE("a journal write that reports kDiskFull after storing all bytes fails with Internal",
           "[journal]") {
   FilesFixture fixture;
   bool left = false;
@@ -273,7 +283,8 @@ TEST_CASE("a refused group that is in the file all the same is a failure and no 
   CHECK(absl::IsInternal(written) == whole);
 }
 
-TEST_CASE("the files of a log that was copied get their space again", "[journal]") {
+TEST_CASE("opening the journal preallocates its files again, in case they were reflink-copied",
+          "[journal]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);
   fixture.Write(200 << 10);
@@ -288,7 +299,7 @@ TEST_CASE("the files of a log that was copied get their space again", "[journal]
   CHECK(allocated == std::vector<std::string>{JournalPath("/log", 0), JournalPath("/log", 1)});
 }
 
-TEST_CASE("a file is used again when a checkpoint covers its last group and not before",
+TEST_CASE("a journal file is reused only after a checkpoint covers its last group",
           "[journal][rule:R4]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);  // 1, file 0
@@ -307,7 +318,7 @@ TEST_CASE("a file is used again when a checkpoint covers its last group and not 
   CHECK(fixture.files.place().position == 200 << 10);
 }
 
-TEST_CASE("the current file is never free", "[journal]") {
+TEST_CASE("the current journal file is never freed", "[journal]") {
   FilesFixture fixture;
   fixture.Write(10 << 10);
   fixture.files.FreeBelow(100, fixture.files.place());
@@ -320,7 +331,7 @@ TEST_CASE("the current file is never free", "[journal]") {
   CHECK(fixture.files.place().file == 1);
 }
 
-TEST_CASE("live bytes are those that no checkpoint covers", "[journal]") {
+TEST_CASE("live_bytes counts the journal bytes that no checkpoint covers", "[journal]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);
   CHECK(fixture.files.live_bytes() == 200 << 10);
@@ -330,7 +341,8 @@ TEST_CASE("live bytes are those that no checkpoint covers", "[journal]") {
   CHECK(fixture.files.live_bytes() == 200 << 10);
 }
 
-TEST_CASE("a spare is made when half of the current file is used and none is there", "[journal]") {
+TEST_CASE("a spare journal file is created when the current one is half full and none is free",
+          "[journal]") {
   FilesFixture fixture;
   CHECK_FALSE(fixture.files.WantsSpare());
   REQUIRE(fixture.files.PrepareSpare().ok());
@@ -349,7 +361,7 @@ TEST_CASE("a spare is made when half of the current file is used and none is the
   CHECK(fixture.disk.Count("OpenFile") == 0);
 }
 
-TEST_CASE("no spare is made beyond the journal's size or on a full disk", "[journal]") {
+TEST_CASE("no spare journal file is created beyond the size limit or on a full disk", "[journal]") {
   FilesFixture small(512 << 10);
   small.Write(200 << 10);
   small.Write(200 << 10);
@@ -366,7 +378,7 @@ TEST_CASE("no spare is made beyond the journal's size or on a full disk", "[jour
   CHECK_FALSE(full.Write(8 << 10));
 }
 
-TEST_CASE("a file is made for a group that would need one", "[journal]") {
+TEST_CASE("PrepareRoom creates a journal file only if the group would not fit", "[journal]") {
   FilesFixture fixture;
   fixture.Write(100 << 10);
   CHECK(fixture.files.room() == (256 - 100) << 10);
@@ -374,14 +386,15 @@ TEST_CASE("a file is made for a group that would need one", "[journal]") {
   CHECK(fixture.Size(1) == -1);
   REQUIRE(fixture.files.PrepareRoom(157 << 10).ok());
   CHECK(fixture.Size(1) == 2 * kFirstJournalFileBytes);
-  REQUIRE(fixture.files.PrepareRoom(600 << 10).ok());  // no file of the usual size has it
+  REQUIRE(fixture.files.PrepareRoom(600 << 10).ok());  // larger than a file of the usual size
   CHECK(fixture.files.room() >= 600 << 10);
   fixture.disk.ResetCounts();
   CHECK(fixture.Write(600 << 10));
   CHECK(fixture.disk.Count("OpenFile") == 0);
 }
 
-TEST_CASE("a reserve as large as the journal is kept until it is released", "[journal]") {
+TEST_CASE("the reserve file that sets aside disk space for recovery is as large as the journal",
+          "[journal]") {
   FilesFixture fixture;
   const std::string reserve = JournalReservePath("/log");
   CHECK(fixture.Size(reserve) == kFirstJournalFileBytes);
@@ -402,7 +415,7 @@ TEST_CASE("a reserve as large as the journal is kept until it is released", "[jo
   CHECK(fixture.Size(reserve) == 7 * kFirstJournalFileBytes);
 }
 
-TEST_CASE("a journal without space for its reserve does without", "[journal]") {
+TEST_CASE("the journal works without its reserve file if there is no space for it", "[journal]") {
   FilesFixture fixture;
   REQUIRE(fixture.files.ReleaseReserve());
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -416,7 +429,7 @@ TEST_CASE("a journal without space for its reserve does without", "[journal]") {
   CHECK(fixture.Size(1) == 2 * kFirstJournalFileBytes);
 }
 
-TEST_CASE("a journal that a burst has made too large goes back to its size", "[journal]") {
+TEST_CASE("the journal shrinks back to its size limit after a burst", "[journal]") {
   FilesFixture fixture(1 << 20);
   for (int i = 0; i < 20; ++i) fixture.Write(200 << 10);
   fixture.Write(3 << 20);
@@ -444,7 +457,8 @@ TEST_CASE("a journal that a burst has made too large goes back to its size", "[j
   REQUIRE(fixture.files.Open(kLogId).ok());
 }
 
-TEST_CASE("files that are there are all free and the lowest comes first", "[journal]") {
+TEST_CASE("a reopened journal reuses its existing files, starting with the lowest-numbered one",
+          "[journal]") {
   FilesFixture fixture;
   fixture.Write(200 << 10);
   fixture.Write(200 << 10);
@@ -459,7 +473,7 @@ TEST_CASE("files that are there are all free and the lowest comes first", "[jour
   CHECK(fixture.Size(2) == -1);
 }
 
-TEST_CASE("a file too short for a group is not used", "[journal]") {
+TEST_CASE("a journal file that is too short for a group is not used", "[journal]") {
   FilesFixture fixture;
   fixture.files.Close();
   auto file = fixture.memory.OpenFile(JournalPath("/log", 0), FileSystem::Open::kExisting);

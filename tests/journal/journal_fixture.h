@@ -1,4 +1,4 @@
-// A journal in memory, members that want one record each in it, and what is in its files.
+// An in-memory journal, members that each write one record, and helpers to inspect its files.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +21,7 @@
 
 namespace eventlog::test {
 
-// Wants one record with this offset in the journal, once.
+// A journal client that contributes one record with this offset, once.
 class TestMember final : public internal::JournalClient {
  public:
   explicit TestMember(int64_t offset, std::size_t value_bytes = 10)
@@ -73,7 +73,7 @@ struct JournalFixture {
   }
 
   MemoryFileSystem memory;
-  FaultFileSystem disk{&memory};  // what the journal sees
+  FaultFileSystem disk{&memory};  // the file system that the journal uses
   internal::Health health;
   internal::Uuid log_id;
   internal::Journal journal;
@@ -101,7 +101,7 @@ struct JournalFixture {
                                                  RecoveryMode mode = RecoveryMode::kRefuse) {
     return internal::ReadJournal(&disk, "/log", checkpoint, mode);
   }
-  // The offsets that replay.
+  // Returns the offsets that recovery replays.
   std::vector<int64_t> Replay(const internal::Checkpoint& checkpoint,
                               RecoveryMode mode = RecoveryMode::kRefuse) {
     const auto contents = Read(checkpoint, mode);
@@ -116,7 +116,7 @@ struct JournalFixture {
     EVENTLOG_ASSERT(bytes.ok());
     return *std::move(bytes);
   }
-  // Every whole group of the generation, by sequence.
+  // Returns every intact group of the generation, sorted by sequence.
   std::vector<FoundGroup> Groups(uint64_t generation = 1) {
     std::vector<FoundGroup> found;
     for (uint64_t file = 0; Exists(file); ++file) {
@@ -135,7 +135,7 @@ struct JournalFixture {
   bool Exists(uint64_t file) {
     return memory.OpenFile(internal::JournalPath("/log", file), FileSystem::Open::kReadOnly).ok();
   }
-  // Writes over bytes of a journal file, durably.
+  // Overwrites bytes of a journal file durably.
   void Overwrite(uint64_t file, std::size_t position, std::string_view bytes) {
     auto opened = memory.OpenFile(internal::JournalPath("/log", file), FileSystem::Open::kExisting);
     EVENTLOG_ASSERT(opened.ok());

@@ -18,34 +18,33 @@ TEST_CASE("an empty journal replays nothing", "[journal]") {
   CHECK(contents->damage.empty());
 }
 
-TEST_CASE("groups of an earlier generation never replay",
+TEST_CASE("journal groups of an earlier generation are never replayed",
           "[journal][promise:foreign-bytes][rule:R2]") {
   JournalFixture fixture;
   for (int i = 0; i < 5; ++i) fixture.Write(i, true);
   REQUIRE(fixture.journal.Start(fixture.log_id, 2).ok());
   CHECK(fixture.Replay(fixture.Start(2)).empty());
   fixture.Write(100, true);
-  CHECK(fixture.Groups(1).size() == 4);  // still there, behind the new one
+  CHECK(fixture.Groups(1).size() == 4);  // the old groups remain, after the new one
   CHECK(fixture.Replay(fixture.Start(2)) == std::vector<int64_t>{100});
   for (int i = 101; i < 104; ++i) fixture.Write(i, true);
   CHECK(fixture.Replay(fixture.Start(2)) == std::vector<int64_t>{100, 101, 102, 103});
 }
 
-TEST_CASE("groups of another log never replay", "[journal][promise:foreign-bytes]") {
+TEST_CASE("journal groups of another log are never replayed", "[journal][promise:foreign-bytes]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   internal::Checkpoint other = fixture.Start();
   other.log_id.bytes.fill('o');
   CHECK(ReasonOf(fixture.Read(other).status()) == ErrorReason::kCorruptData);
-  // Not even beside that log's list of files.
+  // Not even if the file list belongs to that log.
   const std::string list =
       internal::EncodeJournalList({other.log_id, {{0, std::ssize(fixture.Bytes(0))}}});
   REQUIRE(internal::ReplaceFile(&fixture.memory, internal::JournalListPath("/log"), list).ok());
   CHECK(fixture.Replay(other).empty());
 }
 
-TEST_CASE("groups that a checkpoint covers never replay though their file is used again",
-          "[journal]") {
+TEST_CASE("checkpointed groups are not replayed, even from a reused journal file", "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 8; ++i) fixture.Write(i, true, 30 << 10);  // file 0
   fixture.Write(8, true, 30 << 10);                              // file 1
@@ -58,15 +57,16 @@ TEST_CASE("groups that a checkpoint covers never replay though their file is use
   checkpoint.journal_position = static_cast<uint64_t>(mark->place.position);
   checkpoint.synced_upto = mark->synced_upto;
   std::vector<int64_t> expected;
-  for (int64_t i = 9; fixture.Groups().back().file != 0; ++i) {  // until file 0 is used again
+  for (int64_t i = 9; fixture.Groups().back().file != 0; ++i) {  // until file 0 is reused
     fixture.Write(i, true, 30 << 10);
     expected.push_back(i);
     REQUIRE(i < 100);
   }
-  CHECK(fixture.Replay(checkpoint) == expected);  // from file 1 to file 0, stale ones around
+  CHECK(fixture.Replay(checkpoint) == expected);  // from file 1 to file 0, among stale groups
 }
 
-TEST_CASE("a torn last group is absent and no damage", "[journal][rule:R1]") {
+TEST_CASE("a torn last journal group is dropped and not reported as corruption",
+          "[journal][rule:R1]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, true);
   fixture.Damage(fixture.Groups()[2]);
@@ -76,15 +76,17 @@ TEST_CASE("a torn last group is absent and no damage", "[journal][rule:R1]") {
   CHECK(contents->damage.empty());
 }
 
-TEST_CASE("valid groups behind an unproven hole do not replay", "[journal][rule:R2]") {
+TEST_CASE("valid journal groups that follow a torn, unsynced group are not replayed",
+          "[journal][rule:R2]") {
   JournalFixture fixture;
-  for (int i = 0; i < 4; ++i) fixture.Write(i, false);  // nothing says that any was synced
+  for (int i = 0; i < 4; ++i) fixture.Write(i, false);  // none is proven durable
   fixture.Damage(fixture.Groups()[1]);
   CHECK(fixture.Replay(fixture.Start()) == std::vector<int64_t>{0});
   CHECK_THAT(fixture.Read(fixture.Start())->torn, Catch::Contains("group 2"));
 }
 
-TEST_CASE("what skips damage does not skip a hole that nothing proves", "[journal]") {
+TEST_CASE("kSkipDamaged ends journal replay at a corrupt group that is not known to be fsynced",
+          "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   for (int i = 1; i < 4; ++i) fixture.Write(i, false);
@@ -97,7 +99,7 @@ TEST_CASE("what skips damage does not skip a hole that nothing proves", "[journa
   CHECK(fixture.Replay(fixture.Start(), RecoveryMode::kSkipDamaged).empty());
 }
 
-TEST_CASE("damage of a group that a later one proves is told with its place",
+TEST_CASE("a corrupt journal group followed by a synced one fails with DataLoss naming the file",
           "[journal][promise:journal-gap][rule:R2]") {
   JournalFixture fixture;
   for (int i = 0; i < 4; ++i) fixture.Write(i, true);
@@ -110,7 +112,8 @@ TEST_CASE("damage of a group that a later one proves is told with its place",
   CHECK_THAT(Message(contents.status()), Catch::Contains("00000000.journal"));
 }
 
-TEST_CASE("damage of a group that the checkpoint proves is told", "[journal][rule:R2]") {
+TEST_CASE("reading the journal fails on a corrupt group that the checkpoint records as fsynced",
+          "[journal][rule:R2]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   internal::Checkpoint checkpoint = fixture.Start();
@@ -120,7 +123,8 @@ TEST_CASE("damage of a group that the checkpoint proves is told", "[journal][rul
   CHECK(ReasonOf(fixture.Read(checkpoint).status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a proven group whose file is missing is damage", "[journal]") {
+TEST_CASE("a missing journal file that contained a durable group is reported as data loss",
+          "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true, 200 << 10);
   fixture.Write(1, true, 200 << 10);
@@ -134,8 +138,8 @@ TEST_CASE("a proven group whose file is missing is damage", "[journal]") {
   CHECK_THAT(skipped->damage, Catch::Contains("group 1"));
 }
 
-// Nothing that is left says what was in it.
-TEST_CASE("a journal file that is missing or cut is missed", "[journal]") {
+// The remaining files have no reference to its contents.
+TEST_CASE("a missing or truncated journal file is detected", "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   const std::string path = internal::JournalPath("/log", 0);
@@ -155,7 +159,8 @@ TEST_CASE("a journal file that is missing or cut is missed", "[journal]") {
   }
 }
 
-TEST_CASE("a journal without its list or with another log's is refused", "[journal]") {
+TEST_CASE("a journal whose file list is missing or belongs to another log is rejected",
+          "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   const std::string path = internal::JournalListPath("/log");
@@ -173,8 +178,7 @@ TEST_CASE("a journal without its list or with another log's is refused", "[journ
   CHECK(fixture.Replay(fixture.Start(), RecoveryMode::kTruncate) == std::vector<int64_t>{0});
 }
 
-TEST_CASE("a list of files that is damaged is told and one of a newer format is refused",
-          "[journal]") {
+TEST_CASE("kSkipDamaged tolerates a corrupt journal list, but not a newer format", "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   const std::string path = internal::JournalListPath("/log");
@@ -191,12 +195,13 @@ TEST_CASE("a list of files that is damaged is told and one of a newer format is 
   const absl::Status refused = fixture.Read(fixture.Start()).status();
   CHECK(ReasonOf(refused) == (is_newer ? ErrorReason::kNewerFormat : ErrorReason::kCorruptData));
   CHECK_THAT(Message(refused), Catch::Contains(path));
-  const auto mended = fixture.Read(fixture.Start(), RecoveryMode::kSkipDamaged);
-  CHECK(mended.ok() != is_newer);
-  if (mended.ok()) CHECK_THAT(mended->damage, Catch::Contains(path));
+  const auto repaired = fixture.Read(fixture.Start(), RecoveryMode::kSkipDamaged);
+  CHECK(repaired.ok() != is_newer);
+  if (repaired.ok()) CHECK_THAT(repaired->damage, Catch::Contains(path));
 }
 
-TEST_CASE("a checkpoint that is older than a group of the journal is refused", "[journal]") {
+TEST_CASE("reading the journal fails if it has a newer generation than the checkpoint",
+          "[journal]") {
   JournalFixture fixture;
   REQUIRE(fixture.journal.Start(fixture.log_id, 2).ok());
   fixture.Write(0, true);
@@ -208,8 +213,8 @@ TEST_CASE("a checkpoint that is older than a group of the journal is refused", "
   CHECK(fixture.Replay(fixture.Start(2)) == std::vector<int64_t>{0});
 }
 
-// It may have been synced, and acknowledged: nothing that came later says so.
-TEST_CASE("a last group that is not whole is told when something is left of its header",
+// The group may have been fsynced and acknowledged, but no later group proves that.
+TEST_CASE("a torn last journal group is reported if part of its header is still recognizable",
           "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
@@ -227,7 +232,7 @@ TEST_CASE("a last group that is not whole is told when something is left of its 
   CHECK(contents->damage.empty());
 }
 
-TEST_CASE("a last group that is not whole is told where it shares a block with the one before",
+TEST_CASE("a torn last journal group is reported even if it starts in the previous group's block",
           "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, false);
@@ -238,7 +243,8 @@ TEST_CASE("a last group that is not whole is told where it shares a block with t
   CHECK_THAT(fixture.Read(fixture.Start())->torn, Catch::Contains("group 3"));
 }
 
-TEST_CASE("what older groups left where the next one goes is not told", "[journal]") {
+TEST_CASE("leftover groups from earlier use of a journal file are not reported as torn writes",
+          "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, true);
   REQUIRE(fixture.journal.Start(fixture.log_id, 2).ok());
@@ -247,7 +253,7 @@ TEST_CASE("what older groups left where the next one goes is not told", "[journa
   CHECK(fixture.Read(fixture.Start(2))->torn.empty());
 }
 
-TEST_CASE("the truncating mode ends the journal at the damage and says so", "[journal]") {
+TEST_CASE("kTruncate ends the journal at the first corrupt group and reports it", "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 4; ++i) fixture.Write(i, true);
   fixture.Damage(fixture.Groups()[1]);
@@ -257,7 +263,7 @@ TEST_CASE("the truncating mode ends the journal at the damage and says so", "[jo
   CHECK_THAT(contents->damage, Catch::Contains("group 2"));
 }
 
-TEST_CASE("the skipping mode goes on behind every damage", "[journal]") {
+TEST_CASE("kSkipDamaged continues after each corrupt journal group", "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 7; ++i) fixture.Write(i, true);
   const auto groups = fixture.Groups();
@@ -268,7 +274,7 @@ TEST_CASE("the skipping mode goes on behind every damage", "[journal]") {
   CHECK_FALSE(fixture.Read(fixture.Start(), RecoveryMode::kSkipDamaged)->damage.empty());
 }
 
-TEST_CASE("the skipping mode ends at a last group that is damaged", "[journal]") {
+TEST_CASE("kSkipDamaged reports a corrupt last group and ends the journal there", "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, true);
   fixture.Damage(fixture.Groups()[2]);
@@ -280,7 +286,8 @@ TEST_CASE("the skipping mode ends at a last group that is damaged", "[journal]")
   CHECK_THAT(contents->damage, Catch::Contains("group 3"));
 }
 
-TEST_CASE("records that look like groups are none", "[journal]") {
+TEST_CASE("record data that resembles a journal group header is not parsed as a group",
+          "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 2; ++i) fixture.Write(i, true);
   std::string imitation(internal::kGroupHeaderBytes, 'x');
@@ -288,14 +295,15 @@ TEST_CASE("records that look like groups are none", "[journal]") {
   internal::StoreLe(imitation.data() + 8, GENERATE(uint64_t{1}, uint64_t{2}));  // generation
   const std::size_t behind = fixture.Groups()[1].position + (64 << 10);
   fixture.Overwrite(0, behind, imitation);
-  fixture.Overwrite(0, behind + 1003, imitation);  // where no group begins
+  fixture.Overwrite(0, behind + 1003, imitation);  // at an unaligned position
   const auto contents = fixture.Read(fixture.Start());
   REQUIRE(contents.ok());
   CHECK(contents->groups == 2);
   CHECK(contents->torn.empty());
 }
 
-TEST_CASE("a group of a newer format is refused as such", "[journal][promise:newer-format]") {
+TEST_CASE("reading a journal with a newer group version fails with kNewerFormat",
+          "[journal][promise:newer-format]") {
   JournalFixture fixture;
   const uint64_t file = GENERATE(0u, 1u);
   for (uint64_t i = 0; i <= file; ++i) fixture.Write(static_cast<int64_t>(i), true, 200 << 10);
@@ -311,7 +319,7 @@ TEST_CASE("a group of a newer format is refused as such", "[journal][promise:new
   CHECK(ReasonOf(fixture.Read(fixture.Start()).status()) == ErrorReason::kNewerFormat);
 }
 
-TEST_CASE("what replays is durable before it is believed", "[journal][rule:R14]") {
+TEST_CASE("recovery fsyncs the journal before it replays it", "[journal][rule:R14]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, false);
   CHECK(fixture.Replay(fixture.Start()).size() == 3);  // as after a kill
@@ -319,7 +327,7 @@ TEST_CASE("what replays is durable before it is believed", "[journal][rule:R14]"
   CHECK(fixture.Replay(fixture.Start()).size() == 3);
 }
 
-TEST_CASE("a journal file that cannot be synced or read is not believed", "[journal][rule:R14]") {
+TEST_CASE("ReadJournal fails if a journal file cannot be fsynced or read", "[journal][rule:R14]") {
   const std::string broken = GENERATE(as<std::string>{}, "OpenFile", "SyncData", "DropCache",
                                       "ReadAt", "SyncDirectory", "List");
   JournalFixture fixture;
@@ -330,7 +338,7 @@ TEST_CASE("a journal file that cannot be synced or read is not believed", "[jour
   CHECK(absl::IsInternal(fixture.Read(fixture.Start()).status()));
 }
 
-TEST_CASE("a position beyond the file is the end of it and no crash", "[journal]") {
+TEST_CASE("a checkpoint position beyond the end of the journal file replays nothing", "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
   internal::Checkpoint checkpoint = fixture.Start();

@@ -12,13 +12,13 @@ namespace {
 
 using internal::Journal;
 
-TEST_CASE("one group and one sync serve all who wait", "[journal]") {
+TEST_CASE("group commit serves all waiting threads with one write and one fsync", "[journal]") {
   JournalFixture fixture;
   constexpr int kThreads = 16;
   std::atomic<int> started{0};
   std::atomic<int> syncs{0};
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
-    if (call.name == "SyncData" && syncs.fetch_add(1) == 0) {  // until everybody else is waiting
+    if (call.name == "SyncData" && syncs.fetch_add(1) == 0) {  // block until all other threads wait
       while (started < kThreads) std::this_thread::yield();
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
@@ -42,12 +42,12 @@ TEST_CASE("one group and one sync serve all who wait", "[journal]") {
     CHECK(members[i]->synced);
     sequences.insert(members[i]->sequence);
   }
-  CHECK(sequences.size() <= 3);  // the first one's, and that of all others; one for a late riser
+  CHECK(sequences.size() <= 3);  // the first thread, all the others, and maybe a straggler
   CHECK(syncs == static_cast<int>(sequences.size()));
   CHECK(fixture.Replay(fixture.Start()).size() == kThreads);
 }
 
-TEST_CASE("many threads committing at once all get their record in once", "[journal]") {
+TEST_CASE("concurrent commits each store their record exactly once", "[journal]") {
   JournalFixture fixture;
   constexpr int kThreads = 8;
   constexpr int kEach = 60;
@@ -72,7 +72,8 @@ TEST_CASE("many threads committing at once all get their record in once", "[jour
   CHECK(offsets == expected);
 }
 
-TEST_CASE("groups are numbered from one without gaps and replay in order", "[journal][rule:R1]") {
+TEST_CASE("journal groups are numbered from 1 without gaps and replay in order",
+          "[journal][rule:R1]") {
   JournalFixture fixture;
   for (int i = 0; i < 6; ++i) {
     CHECK(fixture.Write(i, i % 2 == 0) == static_cast<uint64_t>(i) + 1);
@@ -80,7 +81,8 @@ TEST_CASE("groups are numbered from one without gaps and replay in order", "[jou
   CHECK(fixture.Replay(fixture.Start()) == std::vector<int64_t>{0, 1, 2, 3, 4, 5});
 }
 
-TEST_CASE("a group names only syncs that have returned", "[journal][rule:R1]") {
+TEST_CASE("each journal group records in synced_upto the last group whose fsync has completed",
+          "[journal][rule:R1]") {
   JournalFixture fixture;
   const bool sync_after[] = {true, true, false, false, true, false};
   for (int i = 0; i < 6; ++i) fixture.Write(i, sync_after[i]);
@@ -90,7 +92,8 @@ TEST_CASE("a group names only syncs that have returned", "[journal][rule:R1]") {
   CHECK(fixture.journal.synced_upto() == 5);
 }
 
-TEST_CASE("only the group after a sync begins a block of its own", "[journal]") {
+TEST_CASE("a journal group is aligned to a new disk block only if it follows an fsync",
+          "[journal]") {
   JournalFixture fixture;
   const bool sync_after[] = {false, false, true, false, false, false};
   for (int i = 0; i < 6; ++i) fixture.Write(i, sync_after[i]);
@@ -102,7 +105,8 @@ TEST_CASE("only the group after a sync begins a block of its own", "[journal]") 
   CHECK(fixture.Replay(fixture.Start()).size() == 6);
 }
 
-TEST_CASE("nothing is written for who has nothing to wait for", "[journal]") {
+TEST_CASE("Journal::Commit performs no I/O if the caller's completion predicate is already true",
+          "[journal]") {
   JournalFixture fixture;
   const auto member = std::make_shared<TestMember>(0);
   const std::shared_ptr<internal::JournalClient> members[] = {member};
@@ -111,12 +115,13 @@ TEST_CASE("nothing is written for who has nothing to wait for", "[journal]") {
   CHECK(fixture.disk.Count("SyncData") == 0);
 }
 
-TEST_CASE("a log that was stopped meanwhile writes no group", "[journal]") {
+TEST_CASE("a group commit writes nothing if the log is poisoned just before the write",
+          "[journal]") {
   JournalFixture fixture;
   const std::shared_ptr<internal::JournalClient> members[] = {std::make_shared<TestMember>(0)};
   int asked = 0;
   const auto done = [&] {
-    if (++asked == 2) {  // by the leader, which had found the log well
+    if (++asked == 2) {  // called by the leader, after its health check
       static_cast<void>(fixture.health.Poison(internal::Health::Failure::kSegment,
                                               absl::InternalError("broken")));
     }
@@ -126,7 +131,7 @@ TEST_CASE("a log that was stopped meanwhile writes no group", "[journal]") {
   CHECK(fixture.disk.Count("WriteAt") == 0);
 }
 
-TEST_CASE("a failed write or sync stops the journal and wakes everybody", "[journal]") {
+TEST_CASE("a failed journal write or fsync poisons the log and wakes all waiters", "[journal]") {
   const std::string broken = GENERATE(as<std::string>{}, "WriteAt", "SyncData");
   CAPTURE(broken);
   JournalFixture fixture;
@@ -151,14 +156,15 @@ TEST_CASE("a failed write or sync stops the journal and wakes everybody", "[jour
   CHECK(fixture.disk.Count("WriteAt") == 1);
   CHECK(fixture.journal.synced_upto() == 1);
 
-  fixture.disk.Heal();  // the device is well again, but nobody knows what it holds
+  fixture.disk.Heal();  // the device works again, but its contents are unknown
   CHECK(ReasonOf(fixture.Commit(std::make_shared<TestMember>(9), true)) == ErrorReason::kPoisoned);
   CHECK(ReasonOf(fixture.journal.SyncAndMark().status()) == ErrorReason::kPoisoned);
   CHECK(fixture.disk.Count("WriteAt") == 1);
   CHECK(fixture.disk.Count("SyncData") <= 1);
 }
 
-TEST_CASE("what a full disk refuses is not acknowledged and the journal goes on", "[journal]") {
+TEST_CASE("a journal write that fails on a full disk is not acknowledged, and later ones succeed",
+          "[journal]") {
   const std::string full = GENERATE(as<std::string>{}, "OpenFile", "Allocate", "WriteAt");
   CAPTURE(full);
   JournalFixture fixture;
@@ -181,7 +187,7 @@ TEST_CASE("what a full disk refuses is not acknowledged and the journal goes on"
   CHECK(fixture.Replay(fixture.Start()) == std::vector<int64_t>{0, 2, 3});
 }
 
-TEST_CASE("a group that finds no space in its file is refused and the next one has its place",
+TEST_CASE("after a journal write fails on a full disk, the next write uses the same file position",
           "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, true);
@@ -195,7 +201,7 @@ TEST_CASE("a group that finds no space in its file is refused and the next one h
   CHECK(fixture.Replay(fixture.Start()) == std::vector<int64_t>{0, 2});
 }
 
-TEST_CASE("a file that a broken device keeps from being made stops the journal", "[journal]") {
+TEST_CASE("an I/O error while creating a journal file poisons the log", "[journal]") {
   const std::string broken = GENERATE(as<std::string>{}, "OpenFile", "WriteAt", "SyncData");
   CAPTURE(broken);
   JournalFixture fixture;
@@ -211,7 +217,8 @@ TEST_CASE("a file that a broken device keeps from being made stops the journal",
   CHECK(fixture.health.failure() == internal::Health::Failure::kJournal);
 }
 
-TEST_CASE("a spare that a broken device keeps from being made stops the journal", "[journal]") {
+TEST_CASE("creating a spare journal file poisons the log on an I/O error, not on a full disk",
+          "[journal]") {
   const bool full = GENERATE(true, false);
   JournalFixture fixture;
   fixture.Write(0, true, 200 << 10);
@@ -222,7 +229,8 @@ TEST_CASE("a spare that a broken device keeps from being made stops the journal"
   CHECK(fixture.health.poisoned() == !full);
 }
 
-TEST_CASE("a mark is made though records were refused for space", "[journal]") {
+TEST_CASE("SyncAndMark succeeds even if a concurrent journal write fails on a full disk",
+          "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, false);
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -241,7 +249,8 @@ TEST_CASE("a mark is made though records were refused for space", "[journal]") {
   CHECK(mark->synced_upto == 1);
 }
 
-TEST_CASE("a mark stands behind all that was written and makes it durable", "[journal][rule:R11]") {
+TEST_CASE("SyncAndMark fsyncs all journal groups and returns the position after the last one",
+          "[journal][rule:R11]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, false);
   const auto mark = fixture.journal.SyncAndMark();
@@ -269,7 +278,7 @@ internal::Checkpoint From(const JournalFixture& fixture, const Journal::Mark& ma
   return checkpoint;
 }
 
-// Carries over one record with this offset, and as many bytes.
+// Returns a Carry that adds one record with this offset and value size.
 Journal::Carry CarryOf(int64_t offset, std::size_t value_bytes, int64_t* room = nullptr) {
   return [=](internal::GroupBuilder* group, int64_t room_now) {
     if (room != nullptr) *room = room_now;
@@ -277,7 +286,8 @@ Journal::Carry CarryOf(int64_t offset, std::size_t value_bytes, int64_t* room = 
   };
 }
 
-TEST_CASE("a mark stands at the group that has what was carried over", "[journal][rule:R11]") {
+TEST_CASE("SyncAndMark returns the position of the journal group that holds re-journaled records",
+          "[journal][rule:R11]") {
   JournalFixture fixture;
   for (int i = 0; i < 3; ++i) fixture.Write(i, i == 1);
   int64_t room = 0;
@@ -295,7 +305,8 @@ TEST_CASE("a mark stands at the group that has what was carried over", "[journal
   CHECK(absl::IsDataLoss(fixture.Read(From(fixture, *mark)).status()));
 }
 
-TEST_CASE("a mark for a checkpoint is a group whose loss is damage", "[journal]") {
+TEST_CASE("each checkpoint writes a journal group, so that a zeroed journal is seen as corrupt",
+          "[journal]") {
   JournalFixture fixture;
   const bool first = GENERATE(true, false);
   if (!first) fixture.Write(0, true);
@@ -315,7 +326,8 @@ TEST_CASE("a mark for a checkpoint is a group whose loss is damage", "[journal]"
   CHECK(lost.message().find(internal::JournalPath("/log", 0)) != absl::string_view::npos);
 }
 
-TEST_CASE("a journal that has no space for its first mark does without", "[journal]") {
+TEST_CASE("WriteFirstMark succeeds on a full disk by omitting the empty first journal group",
+          "[journal]") {
   JournalFixture fixture;
   fixture.disk.FailNext("WriteAt", FaultFileSystem::Fault::kDiskFull);
   const auto mark = fixture.journal.WriteFirstMark();
@@ -326,7 +338,8 @@ TEST_CASE("a journal that has no space for its first mark does without", "[journ
   CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{0});
 }
 
-TEST_CASE("what is carried over may begin another file", "[journal]") {
+TEST_CASE("the journal group with a checkpoint's re-journaled records can start a new file",
+          "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 8; ++i) fixture.Write(i, true, 30 << 10);
   const auto mark = fixture.journal.SyncAndMark(CarryOf(70, 60 << 10));
@@ -340,7 +353,7 @@ TEST_CASE("what is carried over may begin another file", "[journal]") {
   CHECK(replayed.size() == 17);
 }
 
-TEST_CASE("a mark whose group is refused carries nothing over", "[journal]") {
+TEST_CASE("SyncAndMark succeeds without re-journaling records if the disk is full", "[journal]") {
   JournalFixture fixture;
   fixture.Write(0, false);
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -356,7 +369,7 @@ TEST_CASE("a mark whose group is refused carries nothing over", "[journal]") {
   CHECK(fixture.Replay(From(fixture, *mark)) == std::vector<int64_t>{1});
 }
 
-TEST_CASE("a power cut keeps what was acknowledged as synced", "[journal]") {
+TEST_CASE("fsynced journal groups survive power loss", "[journal]") {
   JournalFixture fixture;
   for (int i = 0; i < 40; ++i) fixture.Write(i, i % 3 == 0, 20 << 10);  // over several files
   fixture.memory.CutPower();
@@ -365,7 +378,8 @@ TEST_CASE("a power cut keeps what was acknowledged as synced", "[journal]") {
   CHECK(std::is_sorted(offsets.begin(), offsets.end()));
 }
 
-TEST_CASE("who does not fit into a group any more is in the next", "[journal]") {
+TEST_CASE("records that do not fit into a full journal group are written in the next group",
+          "[journal]") {
   JournalFixture fixture(256 << 20);
   std::vector<std::shared_ptr<TestMember>> made;
   std::vector<std::shared_ptr<internal::JournalClient>> members;
@@ -382,7 +396,7 @@ TEST_CASE("who does not fit into a group any more is in the next", "[journal]") 
   CHECK(made[2]->sequence == 2);
 }
 
-TEST_CASE("a sync that fails while a file is left stops the journal", "[journal]") {
+TEST_CASE("a failed fsync while switching journal files poisons the log", "[journal]") {
   const absl::Status broken =
       GENERATE(absl::InternalError("broken"), internal::MakeError(ErrorReason::kDiskFull, "full"));
   JournalFixture fixture;

@@ -1,6 +1,5 @@
-// The server of the tests with the tag [as-kafka]: ours, or the one that the environment names in
-// EVENTLOG_KAFKA_ADDRESS. The tests know it by its answers only, so Apache Kafka has to pass them
-// as well: apache_kafka_test.sh runs them against it.
+// The broker for tests tagged [as-kafka]: ours, or the one at EVENTLOG_KAFKA_ADDRESS. These tests
+// use only the wire protocol, so Apache Kafka must pass them too; apache_kafka_test.sh checks that.
 #pragma once
 
 #include <cstdlib>
@@ -20,7 +19,7 @@
 
 namespace eventlog::kafka {
 
-// Calls `succeeds` until it returns true. Brokers of a cluster take a moment for many things.
+// Polls `succeeds` until it returns true. A real cluster applies many changes asynchronously.
 template <typename Function>
 void Await(const Function& succeeds) {
   const absl::Time deadline = absl::Now() + absl::Seconds(30);
@@ -49,7 +48,7 @@ class AnyBroker {
   Response Call(Request request, int16_t version) {
     return client_->Call<Response>(std::move(request), version);
   }
-  // Each test has topics of its own: Apache Kafka keeps them for the next one.
+  // Each test must use its own topic names, because topics persist in Apache Kafka between tests.
   void CreateTopic(const std::string& name, int32_t partitions = 1,
                    std::vector<Config> configs = {}) {
     CreateTopicsRequest request;
@@ -67,7 +66,7 @@ class AnyBroker {
     request.topics = {{topic, {{partition, leader_epoch, timestamp}}}};
     return Call<ListOffsetsResponse>(request, version).topics.at(0).partitions.at(0);
   }
-  // Call it before requests about groups and transactions.
+  // Waits until the coordinators are ready. Call it before group and transaction requests.
   void AwaitCoordinators() {
     for (const CoordinatorType type : {CoordinatorType::kGroup, CoordinatorType::kTransaction}) {
       FindCoordinatorRequest request;

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Runs the tests with the tag [as-kafka] against Apache Kafka: what they expect of this server has
-# to be what a broker answers. Arguments: kafka_tests, and a directory for the broker.
+# Runs the tests tagged [as-kafka] against Apache Kafka, to verify that their expectations match a
+# real broker. Arguments: kafka_tests, and a directory for the broker.
 set -eu
 skip() {
   echo "skipped: $1"
@@ -8,11 +8,11 @@ skip() {
 }
 tests=$1
 work=$2
-command -v java >/dev/null || skip "there is no java"
+command -v java >/dev/null || skip "java is not installed"
 libs=${KAFKA_HOME:-$HOME/.cache/eventlog/kafka-4.4.0}/libs
-[ -d "$libs" ] || skip "./dev setup servers gets Apache Kafka, or KAFKA_HOME names one"
+[ -d "$libs" ] || skip "Apache Kafka not found: run ./dev setup servers, or set KAFKA_HOME"
 
-# Below the ports that the kernel gives to other programs' connections.
+# Stay below the kernel's ephemeral port range.
 port=$((20000 + $$ % 6000))
 controller=$((port + 6000))
 rm -rf "$work/data"

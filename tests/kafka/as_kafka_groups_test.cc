@@ -1,4 +1,4 @@
-// Groups: what Apache Kafka answers, too (any_broker.h).
+// Group tests. Those tagged [as-kafka] also run against Apache Kafka (see any_broker.h).
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -14,7 +14,7 @@
 namespace eventlog::kafka {
 namespace {
 
-// A member by the newer protocol that reads one topic.
+// A KIP-848 group member that subscribes to one topic.
 class Member {
  public:
   Member(AnyBroker* broker, std::string group, std::string id,
@@ -33,9 +33,9 @@ class Member {
     if (!regex.empty()) request.subscribed_topic_regex = regex;
     return Send(std::move(request));
   }
-  // With the member's epoch and what it has, as clients do after a change.
-  ConsumerGroupHeartbeatResponse Beat() { return BeatWith(epoch, partitions); }
-  ConsumerGroupHeartbeatResponse BeatWith(int32_t its_epoch, std::vector<int32_t> reads) {
+  // Sends a heartbeat with the current epoch and partitions, as clients do after a change.
+  ConsumerGroupHeartbeatResponse SendHeartbeat() { return SendHeartbeatWith(epoch, partitions); }
+  ConsumerGroupHeartbeatResponse SendHeartbeatWith(int32_t its_epoch, std::vector<int32_t> reads) {
     ConsumerGroupHeartbeatRequest request = request_;
     request.member_epoch = its_epoch;
     request.topic_partitions.emplace();
@@ -48,7 +48,7 @@ class Member {
   }
   void AwaitPartitions(std::size_t count) {
     Await([&] {
-      CHECK(Beat().error_code == ErrorCode::kNone);
+      CHECK(SendHeartbeat().error_code == ErrorCode::kNone);
       return partitions.size() == count;
     });
   }
@@ -65,7 +65,7 @@ class Member {
   }
 
   int32_t epoch = 0;
-  std::vector<int32_t> partitions = {};  // as the member was told last
+  std::vector<int32_t> partitions = {};  // the last assignment received
 
  private:
   ConsumerGroupHeartbeatResponse Send(ConsumerGroupHeartbeatRequest request) {
@@ -102,7 +102,7 @@ std::size_t CountIn(const ConsumerGroupDescribeResponse::Assignment& assignment)
 
 }  // namespace
 
-TEST_CASE("a request to leave that names nobody removes nobody", "[kafka][as-kafka]") {
+TEST_CASE("LeaveGroup without a member id fails and removes no member", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("leaves");
@@ -116,10 +116,11 @@ TEST_CASE("a request to leave that names nobody removes nobody", "[kafka][as-kaf
     const auto left = broker.Call<LeaveGroupResponse>(request, 3);
     CHECK(left.members.at(0).error_code == ErrorCode::kUnknownMemberId);
   }
-  CHECK(member.Beat().error_code == ErrorCode::kNone);
+  CHECK(member.SendHeartbeat().error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("a member commits and claims nothing that it has given away", "[kafka][as-kafka]") {
+TEST_CASE("a member with a stale epoch cannot commit or claim partitions that it has released",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("given", 4);
@@ -137,7 +138,7 @@ TEST_CASE("a member commits and claims nothing that it has given away", "[kafka]
   CHECK(waiting.authorized_operations == 0b1101'0100'1000);
 
   Await([&] {
-    first.BeatWith(before, {0, 1, 2, 3});
+    first.SendHeartbeatWith(before, {0, 1, 2, 3});
     return first.partitions.size() == 2;
   });
   std::vector<int32_t> given;
@@ -145,17 +146,18 @@ TEST_CASE("a member commits and claims nothing that it has given away", "[kafka]
     const auto& kept = first.partitions;
     if (std::find(kept.begin(), kept.end(), number) == kept.end()) given.push_back(number);
   }
-  CHECK(first.Commit(before, "given", given) == ErrorCode::kNone);  // before it lets go of them
-  Await([&] { return first.Beat().error_code == ErrorCode::kNone && first.epoch > before; });
+  CHECK(first.Commit(before, "given", given) == ErrorCode::kNone);  // not released yet
+  Await(
+      [&] { return first.SendHeartbeat().error_code == ErrorCode::kNone && first.epoch > before; });
   second.AwaitPartitions(2);
   CHECK(first.Commit(before, "given", given) == ErrorCode::kStaleMemberEpoch);
   CHECK(first.Commit(before, "given", first.partitions) == ErrorCode::kNone);
-  CHECK(first.BeatWith(before, {0, 1, 2, 3}).error_code == ErrorCode::kFencedMemberEpoch);
-  CHECK(first.BeatWith(before, first.partitions).error_code == ErrorCode::kNone);
+  CHECK(first.SendHeartbeatWith(before, {0, 1, 2, 3}).error_code == ErrorCode::kFencedMemberEpoch);
+  CHECK(first.SendHeartbeatWith(before, first.partitions).error_code == ErrorCode::kNone);
   CHECK(Describe(&broker, "giving").group_state == "Stable");
 }
 
-TEST_CASE("a member that another one has replaced is told so", "[kafka][as-kafka]") {
+TEST_CASE("a replaced static member receives FENCED_INSTANCE_ID", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("held");
@@ -165,12 +167,13 @@ TEST_CASE("a member that another one has replaced is told so", "[kafka][as-kafka
   CHECK(first.Leave(-2) == ErrorCode::kNone);
   Member second(&broker, "holding", kSecond, "instance");
   REQUIRE(second.Join("held").error_code == ErrorCode::kNone);
-  CHECK(first.BeatWith(epoch, {}).error_code == ErrorCode::kFencedInstanceId);
+  CHECK(first.SendHeartbeatWith(epoch, {}).error_code == ErrorCode::kFencedInstanceId);
   CHECK(first.Leave(-1) == ErrorCode::kFencedInstanceId);
-  CHECK(second.Beat().error_code == ErrorCode::kNone);
+  CHECK(second.SendHeartbeat().error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("a new topic is divided among all whose pattern it matches", "[kafka][as-kafka]") {
+TEST_CASE("a new topic is balanced across all members whose regex matches it",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   Member first(&broker, "patterns", kFirst);
@@ -180,15 +183,15 @@ TEST_CASE("a new topic is divided among all whose pattern it matches", "[kafka][
   broker.CreateTopic("matched-1", 4);
   std::size_t most = 0;
   Await([&] {
-    first.Beat();
+    first.SendHeartbeat();
     most = std::max(most, first.partitions.size());
-    second.Beat();
+    second.SendHeartbeat();
     return first.partitions.size() + second.partitions.size() == 4;
   });
   CHECK(most == 2);
 }
 
-TEST_CASE("a group without offsets is there until it is deleted", "[kafka][as-kafka]") {
+TEST_CASE("a group whose offsets were all deleted exists until DeleteGroups", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("kept");
@@ -208,7 +211,8 @@ TEST_CASE("a group without offsets is there until it is deleted", "[kafka][as-ka
   CHECK(remove() == ErrorCode::kGroupIdNotFound);
 }
 
-TEST_CASE("offsets of topics that nobody reads can be deleted", "[kafka][as-kafka]") {
+TEST_CASE("OffsetDelete deletes only offsets of topics that the group does not subscribe to",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("read-before");
@@ -262,7 +266,8 @@ TEST_CASE("offsets of topics that nobody reads can be deleted", "[kafka][as-kafk
   CHECK(committed("moved-classic") == -1);
 }
 
-TEST_CASE("a share group gives out less of what has often failed", "[kafka]") {
+TEST_CASE("a share group delivers smaller batches of records that were released repeatedly",
+          "[kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("fails");
@@ -288,7 +293,8 @@ TEST_CASE("a share group gives out less of what has often failed", "[kafka]") {
   CHECK(sizes == std::vector<int64_t>{100, 100, 100, 50, 1});
 }
 
-TEST_CASE("coordinators are found for what has one", "[kafka][as-kafka]") {
+TEST_CASE("FindCoordinator rejects unknown key types and malformed share group keys",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   const auto find = [&](int8_t type, const std::string& key, int16_t version) {
@@ -304,7 +310,7 @@ TEST_CASE("coordinators are found for what has one", "[kafka][as-kafka]") {
   CHECK(find(3, "g", 6) == ErrorCode::kInvalidRequest);
 }
 
-TEST_CASE("a reset group begins at the end or the beginning", "[kafka]") {
+TEST_CASE("committing offset -1 or -2 moves a group to the end or the beginning", "[kafka]") {
   AnyBroker broker;
   broker.CreateTopic("reset");
   for (int i = 0; i < 3; ++i) Produce(broker.client(), "reset", BatchOf({"a"}));
@@ -323,7 +329,7 @@ TEST_CASE("a reset group begins at the end or the beginning", "[kafka]") {
   CHECK(position_after(-2) == 0);
 }
 
-TEST_CASE("members come soon only while something is due", "[kafka]") {
+TEST_CASE("the heartbeat interval is short only while a rebalance is in progress", "[kafka]") {
   AnyBroker broker;
   broker.CreateTopic("beats", 2);
   Member first(&broker, "beating", kFirst);
@@ -332,10 +338,10 @@ TEST_CASE("members come soon only while something is due", "[kafka]") {
   CHECK(first.Join("beats").heartbeat_interval_ms == kLater);
   Member second(&broker, "beating", kSecond);
   CHECK(second.Join("beats").heartbeat_interval_ms == kSoon);
-  CHECK(first.Beat().heartbeat_interval_ms == kSoon);  // has to give one up
-  first.Beat();
-  CHECK(second.Beat().heartbeat_interval_ms == kLater);
-  CHECK(first.Beat().heartbeat_interval_ms == kLater);
+  CHECK(first.SendHeartbeat().heartbeat_interval_ms == kSoon);  // must release a partition
+  first.SendHeartbeat();
+  CHECK(second.SendHeartbeat().heartbeat_interval_ms == kLater);
+  CHECK(first.SendHeartbeat().heartbeat_interval_ms == kLater);
 }
 
 }  // namespace eventlog::kafka

@@ -1,4 +1,4 @@
-// Records and transactions: what Apache Kafka answers, too (any_broker.h).
+// Record and transaction tests that also run against Apache Kafka (see any_broker.h).
 #include <lz4frame.h>
 #include <zlib.h>
 #include <zstd.h>
@@ -19,11 +19,11 @@
 namespace eventlog::kafka {
 namespace {
 
-constexpr int32_t kMuch = 1 << 20;
+constexpr int32_t kLargeLimit = 1 << 20;
 constexpr std::size_t kHeaderBytes = 61;
 using Compressor = std::function<std::string(const std::string&)>;
 
-// Kafka fills an answer up with a part of the next batch, which clients ignore.
+// Counts complete batches. Kafka may end a response with a partial batch, which clients ignore.
 int CountWhole(std::string_view records) {
   int count = 0;
   while (records.size() >= kHeaderBytes) {
@@ -87,7 +87,7 @@ std::string Compressed(const std::string& batch, internal::Codec codec,
   return WithGoodCrc(std::move(sent));
 }
 
-// The batch of BatchOf at another time.
+// Changes the timestamp of a batch from BatchOf.
 std::string At(int64_t timestamp_ms, std::string batch) {
   SetNumber(27, timestamp_ms, &batch);
   SetNumber(35, timestamp_ms, &batch);
@@ -115,10 +115,15 @@ TEST_CASE("only the first batch of a fetch may exceed its limits", "[kafka][as-k
     int32_t of_partition;
     std::vector<int> batches;
   };
-  const std::vector<Case> cases = {
-      {0, 0, {1, 0}},           {one, kMuch, {1, 0}},     {2 * one - 1, kMuch, {1, 0}},
-      {2 * one, kMuch, {2, 0}}, {kMuch, one - 1, {1, 0}}, {kMuch, one, {1, 1}},
-      {kMuch, one + 1, {1, 1}}, {7 * one, kMuch, {5, 2}}, {kMuch, kMuch, {5, 5}}};
+  const std::vector<Case> cases = {{0, 0, {1, 0}},
+                                   {one, kLargeLimit, {1, 0}},
+                                   {2 * one - 1, kLargeLimit, {1, 0}},
+                                   {2 * one, kLargeLimit, {2, 0}},
+                                   {kLargeLimit, one - 1, {1, 0}},
+                                   {kLargeLimit, one, {1, 1}},
+                                   {kLargeLimit, one + 1, {1, 1}},
+                                   {7 * one, kLargeLimit, {5, 2}},
+                                   {kLargeLimit, kLargeLimit, {5, 5}}};
   for (const Case& each : cases) {
     CAPTURE(one, each.max_bytes, each.of_partition);
     FetchRequest fetch = FetchFrom("limits", 0, 10'000);
@@ -135,7 +140,8 @@ TEST_CASE("only the first batch of a fetch may exceed its limits", "[kafka][as-k
   }
 }
 
-TEST_CASE("clients may compress a batch in parts that others can read", "[kafka][as-kafka]") {
+TEST_CASE("Produce accepts multi-frame gzip and zstd, but not multi-frame or linked LZ4",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("parts");
   const std::string batch = BatchOf({std::string(100'000, 'x'), std::string(100'000, 'y')});
@@ -150,7 +156,7 @@ TEST_CASE("clients may compress a batch in parts that others can read", "[kafka]
   CHECK(send(Codec::kLz4, LinkedLz4) == ErrorCode::kUnknownServerError);
 }
 
-TEST_CASE("records may have times before 1970", "[kafka][as-kafka]") {
+TEST_CASE("records may have timestamps before 1970", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("old");
   constexpr int64_t kYear1 = -62'135'596'800'000;
@@ -162,14 +168,14 @@ TEST_CASE("records may have times before 1970", "[kafka][as-kafka]") {
   constexpr int64_t kNewest = -3;
   CHECK(broker.FindOffset("old", kNewest, 7).offset == 2);
   CHECK(broker.FindOffset("old", 0, 7).offset == 2);  // the first one since 1970
-  // Numbers below 0 are no times in this request.
+  // In ListOffsets, negative values are not timestamps.
   for (const int64_t time : {kYear1, int64_t{-5000}, int64_t{-7}}) {
     CHECK(broker.FindOffset("old", time, 11).error_code == ErrorCode::kUnsupportedVersion);
   }
   CHECK(broker.FindOffset("old", kNewest, 6).error_code == ErrorCode::kUnsupportedVersion);
 }
 
-TEST_CASE("all invalid records of a batch are named", "[kafka][as-kafka]") {
+TEST_CASE("a Produce error lists every invalid record of the batch", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("keys", 1, {{"cleanup.policy", "compact"}});
   const auto answer = Produce(broker.client(), "keys", BatchOf({"a", "b"}));  // without keys
@@ -182,7 +188,8 @@ TEST_CASE("all invalid records of a batch are named", "[kafka][as-kafka]") {
   CHECK(late.record_errors.size() == 2);
 }
 
-TEST_CASE("a leader says whether the client knows a later one", "[kafka][as-kafka]") {
+TEST_CASE("a request with a future leader epoch fails with UNKNOWN_LEADER_EPOCH",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("epochs");
   constexpr int32_t kUnknown = 1000;
@@ -195,7 +202,8 @@ TEST_CASE("a leader says whether the client knows a later one", "[kafka][as-kafk
   CHECK(response.topics.at(0).partitions.at(0).error_code == ErrorCode::kUnknownLeaderEpoch);
 }
 
-TEST_CASE("the topics of groups and transactions are read by their ids", "[kafka][as-kafka]") {
+TEST_CASE("the internal offsets and transaction topics can be fetched by topic id",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("read");
@@ -222,7 +230,7 @@ TEST_CASE("the topics of groups and transactions are read by their ids", "[kafka
   CHECK(found == 2);
 }
 
-TEST_CASE("no two idempotent producers have one id", "[kafka][as-kafka]") {
+TEST_CASE("InitProducerId gives every idempotent producer a unique id", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("ids");
@@ -241,14 +249,15 @@ TEST_CASE("no two idempotent producers have one id", "[kafka][as-kafka]") {
     return given.producer_id;
   };
   const int64_t first = add(-1, -1);
-  add(0, 0);  // some clients name 0 where others name nothing
+  add(0, 0);  // some clients send 0 instead of -1
   add(0, 0);
   add(first, 0);
   CHECK(init(-1, 0).error_code == ErrorCode::kInvalidRequest);
   CHECK(init(7, -1).error_code == ErrorCode::kInvalidRequest);
 }
 
-TEST_CASE("a fenced producer gets a code that its version knows", "[kafka][as-kafka]") {
+TEST_CASE("a fenced producer receives an error code that its API version supports",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("fences");
@@ -279,7 +288,7 @@ TEST_CASE("a fenced producer gets a code that its version knows", "[kafka][as-ka
   }
 }
 
-TEST_CASE("a transaction begins with sequence 0", "[kafka][as-kafka]") {
+TEST_CASE("the first batch of a transactional producer must have sequence 0", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("sequences");

@@ -1,4 +1,4 @@
-// Topics, configs and the cluster: what Apache Kafka answers, too (any_broker.h).
+// Topic, config and cluster tests that also run against Apache Kafka (see any_broker.h).
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -21,7 +21,8 @@ std::vector<CreateTopicsResponse::Topic> Create(AnyBroker* broker, std::vector<T
 
 }  // namespace
 
-TEST_CASE("a topic that would be created is described", "[kafka][as-kafka]") {
+TEST_CASE("CreateTopics with validate_only returns the topic's partition count and configs",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   const auto answer = Create(&broker, {{"planned", 3, 1, {}, {{"retention.ms", "7000"}}}}, true);
   REQUIRE(answer.size() == 1);
@@ -33,7 +34,8 @@ TEST_CASE("a topic that would be created is described", "[kafka][as-kafka]") {
   }));
 }
 
-TEST_CASE("a topic that is named twice is refused once", "[kafka][as-kafka]") {
+TEST_CASE("a topic listed twice in an admin request gets a single INVALID_REQUEST",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   const Topic twice = {"twice", 1, 1};
   auto created = Create(&broker, {twice, twice, {"once", 1, 1}});
@@ -52,7 +54,8 @@ TEST_CASE("a topic that is named twice is refused once", "[kafka][as-kafka]") {
   CHECK(removed[0].error_code == ErrorCode::kInvalidRequest);
 }
 
-TEST_CASE("an assignment has all partitions and nothing beside it", "[kafka][as-kafka]") {
+TEST_CASE("CreateTopics rejects a replica assignment with gaps or with explicit partition counts",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   const auto create = [&](int32_t partitions, int16_t replicas,
                           std::vector<CreateTopicsRequest::Assignment> assignments) {
@@ -68,7 +71,7 @@ TEST_CASE("an assignment has all partitions and nothing beside it", "[kafka][as-
   CHECK(create(-1, -1, {{0, {1}}, {1, {}}}) == ErrorCode::kInvalidReplicaAssignment);
 }
 
-TEST_CASE("the configs of Kafka 4.4 are taken", "[kafka][as-kafka]") {
+TEST_CASE("the topic, broker and group configs of Kafka 4.4 are accepted", "[kafka][as-kafka]") {
   AnyBroker broker;
   const auto create = [&](const std::string& name, std::optional<std::string> value) {
     const Topic topic = {"configured", 1, 1, {}, {{name, std::move(value)}}};
@@ -94,7 +97,7 @@ TEST_CASE("the configs of Kafka 4.4 are taken", "[kafka][as-kafka]") {
         {{type, resource, {{name, operation, std::move(value)}}}}, false};
     return broker.Call<AlterConfigsResponse>(request, 1).results.at(0).error_code;
   };
-  // kafka-reassign-partitions deletes configs that nobody has set.
+  // kafka-reassign-partitions deletes configs that were never set.
   CHECK(change(ResourceType::kBroker, "1", "no.such", std::nullopt) == ErrorCode::kNone);
   CHECK(change(ResourceType::kGroup, "g", "no.such", std::nullopt) == ErrorCode::kNone);
   CHECK(change(ResourceType::kBroker, "1", "leader.replication.throttled.rate", "1000") ==
@@ -107,7 +110,7 @@ TEST_CASE("the configs of Kafka 4.4 are taken", "[kafka][as-kafka]") {
   CHECK(change(ResourceType::kGroup, "g", locks, "99") == ErrorCode::kInvalidConfig);
 }
 
-TEST_CASE("configs are read as they were set", "[kafka][as-kafka]") {
+TEST_CASE("DescribeConfigs returns config values exactly as they were set", "[kafka][as-kafka]") {
   AnyBroker broker;
   const std::vector<Config> configs = {
       {"cleanup.policy", "delete,compact"},  {"retention.ms", "9223372036854775807"},
@@ -142,7 +145,7 @@ TEST_CASE("configs are read as they were set", "[kafka][as-kafka]") {
   CHECK(policy[1].value == "delete");
   CHECK(describe("delete.retention.ms").synonyms.at(0).name == "log.cleaner.delete.retention.ms");
 
-  // A topic that deletes nothing keeps its limits for later.
+  // A topic without the delete policy keeps its retention limits for later.
   set("retention.ms", "86400000");
   for (const std::string other : {"compact", ""}) {
     CAPTURE(other);
@@ -155,17 +158,18 @@ TEST_CASE("configs are read as they were set", "[kafka][as-kafka]") {
   }
 }
 
-TEST_CASE("a list of no configs means all", "[kafka][as-kafka]") {
+TEST_CASE("DescribeConfigs with an empty key list returns all configs", "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("described");
   DescribeConfigsRequest request;
   request.resources = {{ResourceType::kTopic, "described", std::vector<std::string>()}};
   CHECK(broker.Call<DescribeConfigsResponse>(request, 4).results.at(0).configs.size() > 20);
   const auto metrics = broker.Call<ListConfigResourcesResponse>(ListConfigResourcesRequest(), 0);
-  CHECK(metrics.config_resources.empty());  // the oldest version asks for clients' metrics
+  CHECK(metrics.config_resources.empty());  // version 0 lists client metrics resources
 }
 
-TEST_CASE("clients learn what they may do if they ask", "[kafka][as-kafka]") {
+TEST_CASE("Metadata and DescribeCluster return authorized operations only on request",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   broker.CreateTopic("allowed");
   constexpr int32_t kNotAsked = INT32_MIN;
@@ -183,7 +187,8 @@ TEST_CASE("clients learn what they may do if they ask", "[kafka][as-kafka]") {
   }
 }
 
-TEST_CASE("a client that wants another cluster is sent away", "[kafka][as-kafka]") {
+TEST_CASE("ApiVersions rejects a client that expects another cluster or broker",
+          "[kafka][as-kafka]") {
   AnyBroker broker;
   const auto metadata = broker.Call<MetadataResponse>(MetadataRequest(), 9);
   const auto greet = [&](std::optional<std::string> cluster, int32_t node) {

@@ -1,4 +1,4 @@
-// Requests of HTTP to a test broker.
+// HTTP requests to a test broker.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -10,7 +10,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Asks a broker, and expects an answer with this status.
+// Sends an HTTP request to the broker, checks the status, and returns the JSON response.
 inline nlohmann::json Ask(const TestBroker& broker, const std::string& what,
                           const std::string& body = "", int expected = 200) {
   int status = 0;

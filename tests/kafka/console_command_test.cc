@@ -1,4 +1,4 @@
-// The tool's command `console`, beside this process, which has the log open.
+// Tests `eventlog console` on a log that the test process has open for writing.
 #include <atomic>
 #include <filesystem>
 #include <string>
@@ -46,7 +46,7 @@ class RunningConsole {
   RunningConsole& operator=(const RunningConsole&) = delete;
 
   const std::string& address() const { return address_; }
-  // As Ctrl-C does. Returns the exit code.
+  // Sends SIGINT, like Ctrl-C, and returns the exit code.
   int End() {
     kill(tool_, SIGINT);
     return WaitForEnd();
@@ -59,10 +59,11 @@ class RunningConsole {
   std::string address_;
 };
 
-// Whether the console shows something in time. What another process stores comes a moment later.
-bool Comes(absl::FunctionRef<bool()> is_there) {
+// Polls until the condition holds or times out. The console sees other processes' writes with a
+// delay.
+bool Eventually(absl::FunctionRef<bool()> condition) {
   for (const absl::Time end = absl::Now() + absl::Seconds(30); absl::Now() < end;) {
-    if (is_there()) return true;
+    if (condition()) return true;
     absl::SleepFor(absl::Milliseconds(5));
   }
   return false;
@@ -80,18 +81,18 @@ TEST_CASE("the console shows a log that another process has open", "[kafka]") {
   const json begin = Post(console.address(), "records?older");
   CHECK(ValuesIn(begin) == "old ");
   REQUIRE(topic.Append({.value = "new"}).ok());
-  CHECK(
-      Comes([&] { return ValuesIn(Post(console.address(), "records", begin["seen"])) == "new "; }));
+  CHECK(Eventually(
+      [&] { return ValuesIn(Post(console.address(), "records", begin["seen"])) == "new "; }));
   REQUIRE(log.OpenTopic("later")->Append({.value = "later"}).ok());
-  CHECK(Comes([&] { return Post(console.address(), "log")["topics"]["all"] == 2; }));
-  CHECK(Comes(
+  CHECK(Eventually([&] { return Post(console.address(), "log")["topics"]["all"] == 2; }));
+  CHECK(Eventually(
       [&] { return ValuesIn(Post(console.address(), "records?topic=later&older")) == "later "; }));
   REQUIRE(log.DeleteTopic("t").ok());
-  CHECK(Comes([&] { return Post(console.address(), "log")["topics"]["all"] == 1; }));
+  CHECK(Eventually([&] { return Post(console.address(), "log")["topics"]["all"] == 1; }));
   CHECK(console.End() == 0);
 }
 
-TEST_CASE("the console beside a program leaves the groups to it", "[kafka]") {
+TEST_CASE("eventlog console shows groups but cannot reset their offsets", "[kafka]") {
   const TempDir directory;
   Log log = *Log::Open({.directory = directory / "log"});
   const Topic topic = *log.OpenTopic("t");
@@ -109,11 +110,11 @@ TEST_CASE("the console beside a program leaves the groups to it", "[kafka]") {
   CHECK(group["active"].is_null());
   const std::string move = R"({"group": "g", "topic": "t", "partitions": [[0, 1, 0]]})";
   const std::string why = Post(console.address(), "move", move, 403)["error"];
-  CHECK(why.find("the program that has the log open") != std::string::npos);
+  CHECK(why.find("cannot reset offsets in a read-only log") != std::string::npos);
   CHECK(log.CommittedOffsets("g")->front().offset == 1);
 }
 
-TEST_CASE("the console gets through all segments of another process", "[kafka]") {
+TEST_CASE("eventlog console pages and searches through all segments of a log", "[kafka]") {
   const TempDir directory;
   Log log = *Log::Open({.directory = directory / "log"});
   const Topic topic = *log.OpenTopic("t", {.partitions = 2,
@@ -144,7 +145,7 @@ TEST_CASE("the console gets through all segments of another process", "[kafka]")
   CHECK(answer["searched"] == kRecords);
 }
 
-TEST_CASE("the console finds its way beside a process that changes everything", "[kafka]") {
+TEST_CASE("eventlog console tolerates concurrent appends, deletions and checkpoints", "[kafka]") {
   const TempDir directory;
   Log log = *Log::Open(
       {.directory = directory / "log", .tuning = {.checkpoint_interval = absl::Milliseconds(10)}});
@@ -176,7 +177,7 @@ TEST_CASE("the console finds its way beside a process that changes everything", 
   worker.join();
 }
 
-TEST_CASE("the console ends when its log is deleted", "[kafka]") {
+TEST_CASE("eventlog console exits when its log is deleted", "[kafka]") {
   const TempDir directory;
   REQUIRE(RunTool({"topic", "create", directory / "log", "t"}).exit_code == 0);
   RunningConsole console(directory / "log");
@@ -184,7 +185,8 @@ TEST_CASE("the console ends when its log is deleted", "[kafka]") {
   CHECK(console.WaitForEnd() == 1);
 }
 
-TEST_CASE("the console alone is for browsers on this machine", "[kafka]") {
+TEST_CASE("eventlog console accepts only same-origin HTTP requests on a loopback address",
+          "[kafka]") {
   const TempDir directory;
   const std::string log = directory / "log";
   CHECK(RunTool({"console", log}).err.find("DIRECTORY_NOT_FOUND") != std::string::npos);

@@ -1,4 +1,4 @@
-// What the console's page asks the server for.
+// Sends the requests that the console's page would send.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -19,7 +19,7 @@ inline nlohmann::json Post(const std::string& address, const std::string& what,
   return answer;
 }
 
-// The values of an answer's records, in its order.
+// Returns the values of the records in a response, in order.
 inline std::string ValuesIn(const nlohmann::json& answer) {
   std::string values;
   for (const auto& record : answer["records"]) values += record["value"].get<std::string>() + " ";

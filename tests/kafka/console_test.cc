@@ -1,4 +1,4 @@
-// What the console's page gets from the server. tests/clients/console.mjs tries the page itself.
+// Tests the console's HTTP API. tests/clients/console.mjs tests the page itself.
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ namespace {
 
 using nlohmann::json;
 
-// A record whose time is its value.
+// Appends a record whose value is its timestamp in seconds.
 void AppendAt(TestBroker* broker, const std::string& topic, const std::string& second,
               int32_t partition) {
   const std::string key = "k" + second;
@@ -40,7 +40,7 @@ TEST_CASE("the console shows the newest records of all partitions first", "[kafk
   const json newest = Post(address, "records?older&limit=3");
   CHECK(ValuesIn(newest) == "6 5 4 ");
   CHECK(newest["older"] == 3);
-  // The next answers begin where this one has ended, at both ends.
+  // Later requests continue from this cursor, in both directions.
   AppendAt(&broker, "b", "7", 0);
   const json newer = Post(address, "records", newest["seen"]);
   CHECK(ValuesIn(newer) == "7 ");
@@ -50,7 +50,7 @@ TEST_CASE("the console shows the newest records of all partitions first", "[kafk
   CHECK(ValuesIn(Post(address, "records?topic=a&time_ms=3500")) == "6 4 ");
 }
 
-TEST_CASE("the console finds the newest records of very many topics", "[kafka]") {
+TEST_CASE("the console pages through the newest records of many topics", "[kafka]") {
   TestBroker broker;
   for (int i = 100; i < 140; ++i) AppendAt(&broker, "t" + std::to_string(i), std::to_string(i), 0);
   AppendAt(&broker, "t100", "200", 0);
@@ -64,7 +64,7 @@ TEST_CASE("the console finds the newest records of very many topics", "[kafka]")
   CHECK(count == 41);
 }
 
-TEST_CASE("the console gets to the beginning though times fall", "[kafka]") {
+TEST_CASE("the console pages through all records even if timestamps decrease", "[kafka]") {
   TestBroker broker;
   broker.CreateTopic("t", {.partitions = 2});
   for (int i = 99; i > 0; --i) AppendAt(&broker, "t", std::to_string(i), i % 2);
@@ -78,7 +78,7 @@ TEST_CASE("the console gets to the beginning though times fall", "[kafka]") {
   CHECK(count == 99);
 }
 
-TEST_CASE("a long search of the console goes on where its time was over", "[kafka]") {
+TEST_CASE("a console search that hits its deadline resumes from the cursor", "[kafka]") {
   Log log = *Log::Open({.memory = true});
   const Topic topic = *log.CreateTopic("t");
   REQUIRE(topic.Append({.value = "wanted"}).ok());
@@ -119,7 +119,7 @@ TEST_CASE("the console searches keys, values and headers", "[kafka]") {
   CHECK(nothing["older"] == 0);
 }
 
-TEST_CASE("the console finds letters in each way they are stored", "[kafka]") {
+TEST_CASE("console search ignores case and matches JSON-escaped characters", "[kafka]") {
   TestBroker broker;
   const std::string plain = "Zo\u00eb M\u00dcLLER";
   const std::string escaped =
@@ -131,7 +131,7 @@ TEST_CASE("the console finds letters in each way they are stored", "[kafka]") {
   };
   CHECK(count("zo%C3%8B%20m%C3%BCller") == 3);
   CHECK(count("a/b") == 1);
-  CHECK(count("%F0%9F%8E%89") == 1);  // a letter of two escapes
+  CHECK(count("%F0%9F%8E%89") == 1);  // a surrogate pair
   CHECK(count("\"who\":") == 2);
   CHECK(count("m%C3%BCllerin") == 0);
   const std::string filler(5000, '.');
@@ -141,7 +141,7 @@ TEST_CASE("the console finds letters in each way they are stored", "[kafka]") {
   CHECK(record["value"].get<std::string>().find(R"(\u00fcber)") == 200);
 }
 
-TEST_CASE("a page of the console waits for new records", "[kafka]") {
+TEST_CASE("a console request with wait_ms long-polls for new records", "[kafka]") {
   TestBroker broker;
   broker.Append("t", {.value = "old"});
   const json begin = Post(broker.address(), "records?older");
@@ -153,13 +153,13 @@ TEST_CASE("a page of the console waits for new records", "[kafka]") {
   absl::SleepFor(absl::Milliseconds(20));
   broker.Append("new", {.value = "in a topic that is new"});
   CHECK(page.ReadAll().find("in a topic that is new") != std::string::npos);
-  // After a reset, a topic of the same name is another one.
+  // After a reset, a topic with the same name counts as a new topic.
   broker.Reset();
   broker.Append("t", {.value = "first"});
   CHECK(ValuesIn(Post(broker.address(), "records?topic=t", seen)) == "first ");
 }
 
-TEST_CASE("the console's list has the beginning of long records", "[kafka]") {
+TEST_CASE("the console truncates long records unless the whole record is requested", "[kafka]") {
   TestBroker broker;
   std::string text;
   for (int i = 0; i < 50'000; ++i) text += "\u20ac";
@@ -193,7 +193,8 @@ TEST_CASE("the console marks the record count of a compacted topic as an upper b
   CHECK(log["topic"]["gaps"] == true);
 }
 
-TEST_CASE("the console moves a group where somebody has seen that it would go", "[kafka]") {
+TEST_CASE("the console resets offsets only for an inactive group, and only to previewed values",
+          "[kafka]") {
   TestBroker broker;
   broker.CreateTopic("t", {.partitions = 2});
   for (const char* const second : {"1", "2", "3"}) AppendAt(&broker, "t", second, 0);
@@ -206,7 +207,7 @@ TEST_CASE("the console moves a group where somebody has seen that it would go", 
   CHECK(log["group"]["partitions"][0]["next"] == 2);
   CHECK(log["group"]["active"] == false);
 
-  // The plan as a request for the move.
+  // Returns the preview as the body of a move request.
   const auto plan = [&address](const std::string& to) {
     const std::string what = R"({"group": "g", "topic": "t", "to": )" + to + "}";
     json move = Post(address, "plan", what);
@@ -222,7 +223,7 @@ TEST_CASE("the console moves a group where somebody has seen that it would go", 
   Post(address, "move", move);
   CHECK(broker.log().CommittedOffsets("g")->front().offset == 0);
   CHECK(broker.log().CommittedOffsets("g")->size() == 2);
-  Post(address, "move", move, 409);  // it is not where it was
+  Post(address, "move", move, 409);  // the offsets have changed since the preview
 
   const Consumer consumer = *broker.log().NewConsumer({.group = "g", .topics = {"t"}});
   CHECK(Post(address, "log?group=g")["group"]["active"] == true);
@@ -243,7 +244,7 @@ TEST_CASE("the console shows a group that has consumers and has committed nothin
   CHECK(broker.log().ListGroups()->empty());
 }
 
-TEST_CASE("a log has a console when its owner wants one", "[kafka]") {
+TEST_CASE("a server serves the console only if its console option is set", "[kafka]") {
   Log log = *Log::Open({.memory = true});
   int status = 0;
   {
@@ -263,7 +264,7 @@ TEST_CASE("a log has a console when its owner wants one", "[kafka]") {
   CHECK(status == 404);
 }
 
-TEST_CASE("only super users see the console where clients log in", "[kafka]") {
+TEST_CASE("with authentication enabled, only super users can read data in the console", "[kafka]") {
   Log log = *Log::Open({.memory = true});
   const KafkaServer server = *KafkaServer::Start(
       log, {.security = {{{"ada", "a"}, {"bob", "b"}}, {"ada"}}, .console = true});
@@ -278,7 +279,8 @@ TEST_CASE("only super users see the console where clients log in", "[kafka]") {
   Post(server.address(), "log", "", 200, as("ada:a"));
 }
 
-TEST_CASE("what is wrong with a request of the console is said", "[kafka]") {
+TEST_CASE("invalid console requests fail with a status and a message that names the problem",
+          "[kafka]") {
   TestBroker broker;
   broker.Append("t", {.value = "v"});
   REQUIRE(broker.log().AlterOffsets("g", {{"t", 0, 1}}).ok());
@@ -289,19 +291,20 @@ TEST_CASE("what is wrong with a request of the console is said", "[kafka]") {
     std::string why;
   };
   for (const auto& [what, body, status, why] : std::vector<Wrong>{
-           {"log?color=red", "", 400, "no parameter color"},
-           {"records?color=red", "", 400, "color cannot be red"},
-           {"records?limit=0", "", 400, "limit cannot be 0"},
-           {"records?topic=no", "", 404, "no topic no"},
+           {"log?color=red", "", 400, "unknown parameter: color"},
+           {"records?color=red", "", 400, "invalid value: color=red"},
+           {"records?limit=0", "", 400, "invalid value: limit=0"},
+           {"records?topic=no", "", 404, "topic no does not exist"},
            {"records?topic=t&partition=1", "", 404, "no partition 1"},
            {"records?partition=4294967296", "", 400, "partition"},
            {"plan", "[]", 400, "JSON object"},
            {"plan", R"({"group": 1})", 400, "group has the wrong type"},
            {"plan", R"({"group": "g", "topic": "t", "to": "mars"})", 400, "not mars"},
-           {"plan", R"({"group": "h", "topic": "t", "to": "end"})", 404, "committed nothing"},
-           {"move", R"({"group": "g", "topic": "t", "partitions": [[0, 1]]})", 400, "partitions"},
+           {"plan", R"({"group": "h", "topic": "t", "to": "end"})", 404, "no committed offsets"},
+           {"move", R"({"group": "g", "topic": "t", "partitions": [[0, 1]]})", 400,
+            "each partition must be"},
            {"move", R"({"group": "g", "topic": "t", "partitions": [[7, 1, 0]]})", 409, "again"},
-           {"move", R"({"group": "g", "topic": "t", "color": 1})", 400, "no field color"}}) {
+           {"move", R"({"group": "g", "topic": "t", "color": 1})", 400, "unknown field: color"}}) {
     const std::string said = Post(broker.address(), what, body, status)["error"];
     INFO(what << " " << body << ": " << said);
     CHECK(said.find(why) != std::string::npos);
@@ -310,7 +313,7 @@ TEST_CASE("what is wrong with a request of the console is said", "[kafka]") {
   REQUIRE(seen.ends_with(":0:1-1 "));
   for (const char* const wrong : {"x", "1", "1:", "1:0:2-1 ", "1:0:-1-1 ", "9999999999:0:0-0 "}) {
     const json refused = Post(broker.address(), "records", seen + wrong, 400);
-    CHECK(refused["error"] == "seen is damaged");
+    CHECK(refused["error"] == "the search cursor is malformed");
   }
   Post(broker.address(), "log", "", 403, "origin: http://evil.example\r\n");
 }

@@ -1,4 +1,4 @@
-// What senders of events see that know HTTP and nothing of Kafka.
+// Tests HTTP event ingestion, as used by senders without a Kafka client.
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -21,10 +21,10 @@ using nlohmann::json;
 
 constexpr const char* kLines = "Content-Type: application/x-ndjson\r\n";
 
-// A log that takes events in the topic "clicks".
-class Door {
+// A log with a server that accepts HTTP events for the topic "clicks".
+class EventServer {
  public:
-  explicit Door(KafkaServerOptions options = {}) {
+  explicit EventServer(KafkaServerOptions options = {}) {
     if (options.http_topics.empty()) options.http_topics = {{"clicks", ""}};
     server_ = *KafkaServer::Start(log_, options);
   }
@@ -37,7 +37,7 @@ class Door {
     CHECK(status == expected);
     return answer;
   }
-  // "key=value" of each record.
+  // Returns each record as "key=value".
   std::vector<std::string> Records(const std::string& topic = "clicks") {
     std::vector<std::string> texts;
     Consumer consumer =
@@ -64,37 +64,38 @@ using Texts = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("an event is one JSON value and stays as it was sent", "[kafka]") {
-  Door door;
-  CHECK(door.Post("clicks", "{\"page\": 1.50}\n") ==
+TEST_CASE("an HTTP event is one JSON value and is stored unchanged", "[kafka]") {
+  EventServer server;
+  CHECK(server.Post("clicks", "{\"page\": 1.50}\n") ==
         json::parse(R"([{"partition":0,"offset":0}])"));
-  door.Post("clicks", "[1, 2]", 200, "Content-Type: application/x-www-form-urlencoded\r\n");
-  door.Post("clicks", "1e400");
-  CHECK(door.Records() == Texts{"{\"page\": 1.50}\n", "[1, 2]", "1e400"});
+  server.Post("clicks", "[1, 2]", 200, "Content-Type: application/x-www-form-urlencoded\r\n");
+  server.Post("clicks", "1e400");
+  CHECK(server.Records() == Texts{"{\"page\": 1.50}\n", "[1, 2]", "1e400"});
 }
 
-TEST_CASE("lines of JSON are events that are stored together", "[kafka]") {
-  Door door;
-  CHECK(door.Post("clicks", "{\"a\":1}\r\n\n{\"a\":2}\n\"c\"", 200, kLines).size() == 3);
-  CHECK(door.Records() == Texts{"{\"a\":1}", "{\"a\":2}", "\"c\""});
-  const json refused = door.Post("clicks", "{\"a\":3}\n{\"a\":\n", 400, kLines);
+TEST_CASE("an NDJSON request appends one event per line, atomically", "[kafka]") {
+  EventServer server;
+  CHECK(server.Post("clicks", "{\"a\":1}\r\n\n{\"a\":2}\n\"c\"", 200, kLines).size() == 3);
+  CHECK(server.Records() == Texts{"{\"a\":1}", "{\"a\":2}", "\"c\""});
+  const json refused = server.Post("clicks", "{\"a\":3}\n{\"a\":\n", 400, kLines);
   CHECK_THAT(refused["error"].get<std::string>(), Catch::StartsWith("record 2 of 2: "));
-  CHECK(door.Records().size() == 3);
+  CHECK(server.Records().size() == 3);
 }
 
-TEST_CASE("the key comes from the value", "[kafka]") {
-  Door door;
-  door.Post("clicks?key=/customer/id", R"({"id": 1, "customer": {"name": "x", "id": "al\"ice"}})");
-  door.Post("clicks?key=/0/a~1b", "[{\"a/b\":7}]\n[{\"a/b\":true}]", 200, kLines);
-  CHECK(door.Records() == Texts{R"(al"ice={"id": 1, "customer": {"name": "x", "id": "al\"ice"}})",
-                                "7=[{\"a/b\":7}]", "true=[{\"a/b\":true}]"});
+TEST_CASE("the key parameter extracts the record key from the event by JSON pointer", "[kafka]") {
+  EventServer server;
+  server.Post("clicks?key=/customer/id",
+              R"({"id": 1, "customer": {"name": "x", "id": "al\"ice"}})");
+  server.Post("clicks?key=/0/a~1b", "[{\"a/b\":7}]\n[{\"a/b\":true}]", 200, kLines);
+  CHECK(server.Records() == Texts{R"(al"ice={"id": 1, "customer": {"name": "x", "id": "al\"ice"}})",
+                                  "7=[{\"a/b\":7}]", "true=[{\"a/b\":true}]"});
 }
 
-TEST_CASE("headers of a webhook come along when its address asks for them", "[kafka]") {
-  Door door;
-  door.Post("clicks?header=X-GitHub-Event&header=X-Missing", "{}", 200,
-            "x-github-event: push\r\nX-Other: 1\r\n");
-  Consumer consumer = *door.log().NewConsumer({.assignment = {{"clicks", 0}}});
+TEST_CASE("the header parameter copies request headers into the record", "[kafka]") {
+  EventServer server;
+  server.Post("clicks?header=X-GitHub-Event&header=X-Missing", "{}", 200,
+              "x-github-event: push\r\nX-Other: 1\r\n");
+  Consumer consumer = *server.log().NewConsumer({.assignment = {{"clicks", 0}}});
   ConsumerRecords records;
   REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
   REQUIRE(records.size() == 1);
@@ -102,8 +103,8 @@ TEST_CASE("headers of a webhook come along when its address asks for them", "[ka
   CHECK(records[0].headers().Last("X-GitHub-Event") == "push");
 }
 
-TEST_CASE("a sender is told what is wrong", "[kafka]") {
-  Door door;
+TEST_CASE("invalid HTTP events are rejected with a status and an explanation", "[kafka]") {
+  EventServer server;
   struct Wrong {
     std::string what;
     std::string body;
@@ -115,7 +116,7 @@ TEST_CASE("a sender is told what is wrong", "[kafka]") {
   for (int i = 0; i <= 10'000; ++i) many += "1\n";
   for (const auto& [what, body, status, why, header] : std::vector<Wrong>{
            {"clicks", "", 400, "at byte"},
-           {"clicks", "page=1", 400, "not one JSON value"},
+           {"clicks", "page=1", 400, "not a single JSON value"},
            {"clicks", "{}\n{}", 400, "application/x-ndjson"},
            {"clicks", many, 413, "more than 10000", kLines},
            {"clicks", "\"" + std::string(1 << 20, 'x') + "\"", 413, "max_record_bytes"},
@@ -125,44 +126,44 @@ TEST_CASE("a sender is told what is wrong", "[kafka]") {
            {"clicks?key=/id", "{}", 400, "at /id"},
            {"clicks?key=/id", "{\"id\":null}", 400, "at /id"},
            {"clicks?key=/id", "{\"id\":1}\n{\"id\":[]}", 400, "record 2 of 2", kLines},
-           {"clicks?header=authorization", "{}", 400, "never"},
-           {"clicks?partition=1", "{}", 400, "no parameter partition"},
+           {"clicks?header=authorization", "{}", 400, "cannot be copied"},
+           {"clicks?partition=1", "{}", 400, "unknown parameter 'partition'"},
            {"orders", "{}", 404, "POST /topics/clicks"},
-           {"clicks", "{}", 403, "another server", "Origin: http://evil.example\r\n"}}) {
-    const std::string said = door.Post(what, body, status, header)["error"];
+           {"clicks", "{}", 403, "cross-origin", "Origin: http://evil.example\r\n"}}) {
+    const std::string said = server.Post(what, body, status, header)["error"];
     INFO(what << ": " << said);
     CHECK(said.find(why) != std::string::npos);
   }
-  CHECK(*door.log().ListTopics() == Texts{"clicks"});  // made for the record that was too large
-  CHECK(door.Records().empty());
+  CHECK(*server.log().ListTopics() == Texts{"clicks"});  // created by the oversized record
+  CHECK(server.Records().empty());
   int status = 0;
-  Http(door.address(), "GET /topics/clicks", "", &status);
+  Http(server.address(), "GET /topics/clicks", "", &status);
   CHECK(status == 405);
 }
 
-TEST_CASE("a topic with a token takes events from those who know it", "[kafka]") {
-  Door door({.security = {.passwords = {{"alice", "secret"}}},
-             .http_topics = {{"clicks", "a:token"}, {"orders", ""}}});
+TEST_CASE("an HTTP topic with a token accepts only requests that present the token", "[kafka]") {
+  EventServer server({.security = {.passwords = {{"alice", "secret"}}},
+                      .http_topics = {{"clicks", "a:token"}, {"orders", ""}}});
   const std::string page = "Origin: https://shop.example\r\n";
-  door.Post("clicks", "1", 200, "Authorization: Bearer a:token\r\n" + page);
-  door.Post("clicks", "2", 200, "Authorization: Basic ZXZlbnRzOmE6dG9rZW4=\r\n");
+  server.Post("clicks", "1", 200, "Authorization: Bearer a:token\r\n" + page);
+  server.Post("clicks", "2", 200, "Authorization: Basic ZXZlbnRzOmE6dG9rZW4=\r\n");
   for (const std::string wrong :
        {"", "Authorization: Bearer a\r\n", "Authorization: Bearer a:tokem\r\n",
         "Authorization: Basic YWxpY2U6c2VjcmV0\r\n", "Authorization: a:token\r\n"}) {
-    CHECK_THAT(door.Post("clicks", "3", 401, wrong)["error"].get<std::string>(),
+    CHECK_THAT(server.Post("clicks", "3", 401, wrong)["error"].get<std::string>(),
                Catch::Contains("token"));
   }
-  CHECK(door.Records() == Texts{"1", "2"});
-  // Without a token it is for users who may write.
-  door.Post("orders", "1", 401);
-  door.Post("orders", "1", 401, "Authorization: Bearer a:token\r\n");
-  door.Post("orders", "1", 403, "Authorization: Basic YWxpY2U6c2VjcmV0\r\n");
+  CHECK(server.Records() == Texts{"1", "2"});
+  // A topic without a token requires a user with Write permission.
+  server.Post("orders", "1", 401);
+  server.Post("orders", "1", 401, "Authorization: Bearer a:token\r\n");
+  server.Post("orders", "1", 403, "Authorization: Basic YWxpY2U6c2VjcmV0\r\n");
 }
 
-TEST_CASE("a browser lets any page use a topic with a token", "[kafka]") {
-  Door door({.http_topics = {{"clicks", "t"}, {"orders", ""}}});
-  const auto ask = [&door](const std::string& request) {
-    test::Socket client(door.address());
+TEST_CASE("an HTTP topic with a token allows cross-origin requests", "[kafka]") {
+  EventServer server({.http_topics = {{"clicks", "t"}, {"orders", ""}}});
+  const auto ask = [&server](const std::string& request) {
+    test::Socket client(server.address());
     client.Write(request + "Host: log.example\r\nOrigin: https://shop.example\r\n\r\n");
     return client.ReadUntil("\r\n\r\n");
   };
@@ -170,14 +171,14 @@ TEST_CASE("a browser lets any page use a topic with a token", "[kafka]") {
   CHECK_THAT(allowed, Catch::StartsWith("HTTP/1.1 200"));
   CHECK_THAT(allowed, Catch::Contains("Access-Control-Allow-Origin: *\r\n"));
   CHECK_THAT(allowed, Catch::Contains("Access-Control-Allow-Headers: Authorization"));
-  // The page can read why it was refused.
+  // The error response also has CORS headers, so that the page can read it.
   const std::string refused = ask("POST /topics/clicks HTTP/1.1\r\n");
   CHECK_THAT(refused, Catch::StartsWith("HTTP/1.1 401"));
   CHECK_THAT(refused, Catch::Contains("Access-Control-Allow-Origin: *\r\n"));
   CHECK_THAT(ask("OPTIONS /topics/orders HTTP/1.1\r\n"), Catch::StartsWith("HTTP/1.1 403"));
 }
 
-TEST_CASE("a broker for tests takes events where its options say so", "[kafka]") {
+TEST_CASE("a test broker treats POST bodies as events only for its http_topics", "[kafka]") {
   const auto broker = *TestBroker::Start({.http_topics = {{"clicks", ""}}});
   int status = 0;
   Http(broker->address(), "POST /topics/clicks", R"({"value": 1})", &status);
@@ -186,7 +187,7 @@ TEST_CASE("a broker for tests takes events where its options say so", "[kafka]")
   CHECK(broker->Records("orders").at(0).value == "1");
 }
 
-TEST_CASE("names of topics for events are checked", "[kafka]") {
+TEST_CASE("KafkaServer::Start rejects invalid and reserved names in http_topics", "[kafka]") {
   Log log = *Log::Open({.memory = true});
   CHECK(ReasonOf(KafkaServer::Start(log, {.http_topics = {{"*", ""}}}).status()) ==
         ErrorReason::kInvalidTopicName);
@@ -194,7 +195,7 @@ TEST_CASE("names of topics for events are checked", "[kafka]") {
         ErrorReason::kReservedTopic);
 }
 
-TEST_CASE("serve takes events with the token of a file", "[kafka]") {
+TEST_CASE("serve --http-topic reads the topic's token from a file", "[kafka]") {
   const test::TempDir directory;
   const std::string file = directory / "token";
   const std::string post =

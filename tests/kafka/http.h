@@ -1,4 +1,4 @@
-// Requests of HTTP to a server.
+// A minimal HTTP client for tests.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -8,8 +8,8 @@
 
 namespace eventlog::inline v1::kafka {
 
-// What the server answers. `header`: one more, with its line end. By HTTP 1.0, where a long answer
-// has no chunks.
+// Returns the response body. `header` is an extra header, including its line ending. Uses HTTP 1.0,
+// so that long responses are not chunked.
 inline std::string HttpText(const std::string& address, const std::string& what,
                             const std::string& body, int* status, const std::string& header = "") {
   test::Socket client(address);

@@ -2,7 +2,7 @@
 # kcat, which uses librdkafka, against `eventlog serve`. Arguments: eventlog and kcat.
 set -eu
 if [ $# -eq 2 ]; then
-  # The tool reads what clients have compressed.
+  # The CLI can read batches that clients have compressed.
   log=$(mktemp -d)
   trap 'rm -rf "$log"' EXIT
   timeout 50 "$1" serve "$log/log" -- sh -c \
@@ -30,9 +30,9 @@ echo 'key:value' | "$kcat" -b "$broker" -P -t keys -K: -H color=blue
 expect "key, value and headers" \
   "$("$kcat" -b "$broker" -C -t keys -e -q -f '%k %s %h %p %o')" "key value color=blue 0 0"
 
-# A group goes on where it has stopped.
+# A group resumes from its committed offsets.
 seq 1 400 | "$kcat" -b "$broker" -P -t shared
 group() { "$kcat" -b "$broker" -G readers -X auto.offset.reset=earliest "$@" -q shared; }
-expect "the group's first reading" "$(group -e | wc -l)" 400
+expect "the group's first run" "$(group -e | wc -l)" 400
 seq 1 5 | "$kcat" -b "$broker" -P -t shared
-expect "its second" "$(group -e | wc -l)" 5
+expect "the group's second run" "$(group -e | wc -l)" 5

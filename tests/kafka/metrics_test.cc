@@ -1,4 +1,4 @@
-// What Prometheus gets on the port of Kafka's clients.
+// Tests the Prometheus endpoint on the Kafka port.
 #include "eventlog/metrics.h"
 
 #include <string>
@@ -24,7 +24,7 @@ test::Samples Scrape(const std::string& address) {
 
 }  // namespace
 
-TEST_CASE("a server shows the metrics of its log", "[kafka]") {
+TEST_CASE("GET /metrics returns the log's metrics, or 503 once it is closed", "[kafka]") {
   const test::TempDir directory;
   Log log = *Log::Open({.directory = directory / "log"});
   const KafkaServer server = *KafkaServer::Start(log);
@@ -45,7 +45,7 @@ TEST_CASE("a server shows the metrics of its log", "[kafka]") {
   CHECK(status == 503);
 }
 
-TEST_CASE("metrics are for users who may describe the cluster", "[kafka]") {
+TEST_CASE("GET /metrics requires the Describe permission on the cluster", "[kafka]") {
   const auto broker = *TestBroker::Start(
       {.security = {.passwords = {{"admin", "a"}, {"alice", "secret"}}, .super_users = {"admin"}}});
   const auto ask = [&broker](const std::string& header) {

@@ -1,4 +1,4 @@
-"""Reads the metrics of a broker for tests by the reader of Prometheus' client. `eventlog serve` starts it."""
+"""Parses a test broker's metrics with the Prometheus client library. Run by `eventlog serve`."""
 
 import json
 import os
@@ -18,7 +18,7 @@ def text(value: str) -> bytes:
 
 
 def commit(topic: str, partition: int, offset: int) -> None:
-    """OffsetCommit of Kafka's protocol, version 2."""
+    """Sends a Kafka OffsetCommit request, version 2."""
     request = struct.pack(">hhi", 8, 2, 1) + text("test") + text(GROUP) + struct.pack(">i", -1) + text("")
     request += struct.pack(">qi", -1, 1) + text(topic) + struct.pack(">iiq", 1, partition, offset) + text("")
     host, port = ADDRESS.split(":")
@@ -36,7 +36,7 @@ commit("orders", 2, 58)
 with urlopen(f"http://{ADDRESS}/metrics") as answer:
     families = {family.name: family for family in text_string_to_metric_families(answer.read().decode())}
 
-appended = families["eventlog_records_appended"]  # a counter's name is without _total there
+appended = families["eventlog_records_appended"]  # the parser strips _total from counter names
 assert appended.type == "counter"
 assert {int(sample.labels["partition"]): sample.value for sample in appended.samples} == RECORDS, appended
 lag = families["eventlog_group_lag_records"]

@@ -1,4 +1,4 @@
-// The topics and records of a test as a file of JSON Lines.
+// Loading and saving a test broker's topics and records as JSON Lines.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -17,7 +17,7 @@ std::string Saved(const TestBroker& broker, const std::string& query = "") {
   return file;
 }
 
-TEST_CASE("a file brings topics with their records", "[kafka]") {
+TEST_CASE("POST /records.jsonl creates topics and appends records", "[kafka]") {
   TestBroker broker;
   Ask(broker, "POST /records.jsonl",
       R"({"topic": "orders", "key": "order-1", "value": {"total": 1.50}, "headers": {"by": "me"}})"
@@ -29,7 +29,7 @@ TEST_CASE("a file brings topics with their records", "[kafka]") {
       R"({"topic": "empty"})");
   CHECK(broker.log().DescribeTopic("orders")->options.cleanup_policy == CleanupPolicy::kCompact);
   const Record order = broker.Records("orders").at(0);
-  CHECK(order.partition == 2);  // of four, by its key
+  CHECK(order.partition == 2);  // chosen by key among the four
   CHECK(order.value == R"({"total":1.50})");
   CHECK_THAT(Saved(broker), Catch::Contains(R"("headers":[["by","me"]])"));
   CHECK(broker.log().DescribeTopic("bills")->partitions.size() == 3);
@@ -37,7 +37,7 @@ TEST_CASE("a file brings topics with their records", "[kafka]") {
   CHECK(broker.log().DescribeTopic("empty")->partitions.size() == 1);
 }
 
-TEST_CASE("the records of a test come back from their file as they were", "[kafka]") {
+TEST_CASE("records round-trip through GET and POST /records.jsonl", "[kafka]") {
   TestBroker broker;
   CHECK(Saved(broker).empty());
   broker.CreateTopic("orders", {.partitions = 8});
@@ -52,14 +52,14 @@ TEST_CASE("the records of a test come back from their file as they were", "[kafk
 
   broker.Reset();
   Ask(broker, "POST /records.jsonl", file);
-  broker.Advance(absl::Minutes(1));  // retention does not count from timestamps
+  broker.Advance(absl::Minutes(1));  // retention ignores record timestamps
   CHECK(Saved(broker) == file);
   CHECK(broker.log().DescribeTopic("orders")->partitions.size() == 8);
   Ask(broker, "POST /records.jsonl", file);
   CHECK(broker.Records("orders").size() == 4);
 }
 
-TEST_CASE("a file may be saved as Windows does it", "[kafka]") {
+TEST_CASE("POST /records.jsonl accepts CRLF, a byte order mark and UTF-16", "[kafka]") {
   const std::string line = R"({"topic":"a","value":"b"})"
                            "\r\n";
   std::string wide = "\xff\xfe";
@@ -72,17 +72,17 @@ TEST_CASE("a file may be saved as Windows does it", "[kafka]") {
   }
 }
 
-TEST_CASE("a wrong line is named", "[kafka]") {
+TEST_CASE("POST /records.jsonl reports the number of an invalid line", "[kafka]") {
   TestBroker broker;
   const auto refusal = [&broker](const std::string& line, int status = 400) -> std::string {
     return Ask(broker, "POST /records.jsonl", "{\"topic\":\"a\",\"value\":\"b\"}\n\n" + line,
                status)["error"];
   };
   const std::pair<std::string, std::string> wrong[] = {
-      {R"({"topic": "a", "value": )", "no JSON"},
+      {R"({"topic": "a", "value": )", "invalid JSON"},
       {std::string(R"({"topic": "a", "value": "b"})") + '\0' + R"("\q": 1)", "a NUL"},
-      {R"({"value": "b"})", "names its topic"},
-      {R"([{"topic": "a", "value": "b"}])", "names its topic"},
+      {R"({"value": "b"})", "an object with a topic"},
+      {R"([{"topic": "a", "value": "b"}])", "an object with a topic"},
       {R"({"topic": "a b", "value": "b"})", "a b"},
       {R"({"topic": "a", "valeu": "b"})", "valeu"},
       {R"({"topic": "a", "key": "b"})", "value"},

@@ -1,4 +1,4 @@
-// The Schema Registry of a test broker. tests/clients has it with the clients of Confluent.
+// Tests the test broker's Schema Registry. tests/clients tests it with Confluent's clients.
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -13,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-// An order with these fields of type int. Capital ones have a default.
+// Returns an Order schema with one int field per letter. Upper-case letters have a default.
 std::string OrderWith(const std::string& letters) {
   json fields = json::array();
   for (const char letter : letters) {
@@ -62,7 +62,7 @@ TEST_CASE("a schema has one id in all subjects and a version in each", "[kafka]"
   CHECK(CodeOf(broker, "GET /schemas/ids/4") == 40403);
 }
 
-TEST_CASE("a registry refuses what is no schema and what it would not keep", "[kafka]") {
+TEST_CASE("the registry rejects invalid schemas and unsupported fields", "[kafka]") {
   const TestBroker broker;
   for (const char* const body :
        {"", "[]", "{}", R"({"schema": 1})", R"({"schema": "{"})", R"({"schema": "\"text\""})",
@@ -80,7 +80,8 @@ TEST_CASE("a registry refuses what is no schema and what it would not keep", "[k
                R"({"schema": "\"int\"", "references": null, "metadata": null})") == 200);
 }
 
-TEST_CASE("a new schema has to fit those that its level names", "[kafka]") {
+TEST_CASE("the compatibility level determines which earlier versions a new schema must match",
+          "[kafka]") {
   const auto [level, takes] =
       GENERATE(table<std::string, std::string>({{"NONE", "+++"},
                                                 {"BACKWARD", "+-+"},
@@ -103,21 +104,22 @@ TEST_CASE("a new schema has to fit those that its level names", "[kafka]") {
   CHECK(taken == takes);
 }
 
-TEST_CASE("a registry says why a schema does not fit", "[kafka]") {
+TEST_CASE("a verbose compatibility check explains why a schema is incompatible", "[kafka]") {
   const TestBroker broker;
   const std::string check = "POST /compatibility/subjects/a/versions/latest?verbose=True";
   CHECK(Ask(broker, check, OrderWith("x"))["is_compatible"] == true);
   Ask(broker, "POST /subjects/a/versions", OrderWith("x"));
   CHECK(Ask(broker, check, OrderWith("xy"))["messages"][0] ==
-        "the schema is incompatible with version 1 of a, which is BACKWARD: it cannot read old "
-        "records: field y: it was not written, and has no default");
+        "the schema is incompatible with version 1 of a (compatibility BACKWARD): it cannot read "
+        "old records: field y: it is missing from the writer's schema, and has no default");
   CHECK(Ask(broker, "GET /config")["compatibilityLevel"] == "BACKWARD");
   CHECK(CodeOf(broker, "GET /config/a") == 40408);
   CHECK(Ask(broker, "GET /config/a?defaultToGlobal=true")["compatibilityLevel"] == "BACKWARD");
   CHECK(CodeOf(broker, "PUT /config/a", R"({"compatibility": "SOME"})") == 42203);
 }
 
-TEST_CASE("JSON Schema and Protobuf are kept and nobody is told that they fit", "[kafka]") {
+TEST_CASE("JSON Schema and Protobuf can be registered but not checked for compatibility",
+          "[kafka]") {
   const TestBroker broker;
   const std::string type = GENERATE("JSON", "PROTOBUF");
   const auto schema = [&type](const char* text) {
@@ -130,7 +132,7 @@ TEST_CASE("JSON Schema and Protobuf are kept and nobody is told that they fit", 
   CHECK(CodeOf(broker, "POST /subjects/a/versions", OrderWith("x")) == 409);
 }
 
-TEST_CASE("a schema may use the names of those that it refers to", "[kafka]") {
+TEST_CASE("a schema can use the named types of the schemas that it references", "[kafka]") {
   const TestBroker broker;
   Ask(broker, "POST /subjects/order/versions", OrderWith("x"));
   const std::string orders = R"({"schema": "{\"type\": \"array\", \"items\": \"Order\"}",
@@ -144,7 +146,7 @@ TEST_CASE("a schema may use the names of those that it refers to", "[kafka]") {
   CHECK(CodeOf(broker, "POST /subjects/orders/versions", orders) == 409);
 }
 
-TEST_CASE("a deleted schema can be read until it is deleted for good", "[kafka]") {
+TEST_CASE("a soft-deleted schema is readable by id until it is permanently deleted", "[kafka]") {
   const TestBroker broker;
   for (const char* const fields : {"x", "xY"})
     Ask(broker, "POST /subjects/a/versions", OrderWith(fields));
@@ -159,7 +161,7 @@ TEST_CASE("a deleted schema can be read until it is deleted for good", "[kafka]"
   CHECK(CodeOf(broker, "GET /schemas/ids/1") == 40403);
 }
 
-TEST_CASE("a reset forgets all schemas and gives no id to another one", "[kafka]") {
+TEST_CASE("Reset deletes all schemas and does not reuse their ids for other schemas", "[kafka]") {
   TestBroker broker;
   Ask(broker, "POST /subjects/a/versions", OrderWith("x"));
   Ask(broker, "PUT /config", R"({"compatibility": "FULL"})");
@@ -171,7 +173,7 @@ TEST_CASE("a reset forgets all schemas and gives no id to another one", "[kafka]
   CHECK(Ask(broker, "POST /subjects/b/versions", OrderWith("x"))["id"] == 1);
 }
 
-TEST_CASE("only a broker for tests has a registry", "[kafka]") {
+TEST_CASE("only a test broker serves the Schema Registry", "[kafka]") {
   Log log = *Log::Open({.memory = true});
   const KafkaServer server = *KafkaServer::Start(log, {});
   int status = 0;

@@ -1,12 +1,13 @@
 #!/bin/sh
-# kcat logs in with each mechanism, over TLS and without. Arguments: eventlog, kcat and openssl.
+# kcat authenticates with each SASL mechanism, with and without TLS. Arguments: eventlog, kcat and
+# openssl.
 set -eu
 if [ $# -eq 3 ]; then
   script=$(readlink -f "$0")
   files=$(mktemp -d)
   trap 'rm -rf "$files"' EXIT
   cd "$files"
-  printf 'admin:a-secret\r\nalice:has:a colon\r\n' >users.txt # as Windows saves it
+  printf 'admin:a-secret\r\nalice:has:a colon\r\n' >users.txt # Windows line endings
   timeout 50 "$1" serve --memory --topic t --users users.txt --super-user admin -- \
     "$script" "$2" sasl_plaintext
   "$3" req -newkey rsa:2048 -nodes -keyout server.key -subj /CN=server -x509 -days 2 \
@@ -34,7 +35,7 @@ for mechanism in PLAIN SCRAM-SHA-256 SCRAM-SHA-512; do
   for wrong in "admin wrong" "nobody a-secret"; do
     # shellcheck disable=SC2086
     if as $wrong "$mechanism" -L -m 2 >answer.txt 2>&1; then
-      echo "$wrong got in by $mechanism" >&2 && exit 1
+      echo "$wrong was accepted with $mechanism" >&2 && exit 1
     fi
   done
 done

@@ -1,4 +1,4 @@
-// Who clients are and what they may do.
+// Authentication and authorization.
 #include <memory>
 #include <string>
 #include <thread>
@@ -32,9 +32,10 @@ namespace {
 
 constexpr char kAdmin[] = "admin";
 
-// A server where `admin` may do everything, and `alice` what she is allowed.
-struct Guarded {
-  explicit Guarded(LogOptions options = {.memory = true}) : log(*Log::Open(std::move(options))) {
+// A server with the super user `admin`, and the user `alice`, who is subject to ACLs.
+struct SecureServer {
+  explicit SecureServer(LogOptions options = {.memory = true})
+      : log(*Log::Open(std::move(options))) {
     const KafkaSecurityOptions security = {
         .passwords = {{kAdmin, "a-secret"}, {"alice", "alice's"}}, .super_users = {kAdmin}};
     server = *KafkaServer::Start(log, {.security = security});
@@ -54,9 +55,9 @@ SaslAuthenticateResponse LogIn(Client* client, const std::string& user,
   return SendToken(client, std::string(1, '\0') + user + std::string(1, '\0') + password);
 }
 
-std::unique_ptr<Client> ClientOf(const Guarded& guarded, const std::string& user,
+std::unique_ptr<Client> ClientOf(const SecureServer& secure, const std::string& user,
                                  const std::string& password) {
-  auto client = std::make_unique<Client>(guarded.server.address());
+  auto client = std::make_unique<Client>(secure.server.address());
   REQUIRE(LogIn(client.get(), user, password).error_code == ErrorCode::kNone);
   return client;
 }
@@ -73,56 +74,57 @@ MetadataRequest AllTopics() { return {}; }
 
 }  // namespace
 
-TEST_CASE("a client has to log in", "[kafka]") {
-  Guarded guarded;
-  Client stranger(guarded.server.address());
-  CHECK(stranger.Call<ApiVersionsResponse>(ApiVersionsRequest(), 3).error_code == ErrorCode::kNone);
-  stranger.Send(AllTopics(), 9);
-  CHECK(stranger.IsClosed());
+TEST_CASE("a client must authenticate before it can send a Metadata request", "[kafka]") {
+  SecureServer secure;
+  Client anonymous(secure.server.address());
+  CHECK(anonymous.Call<ApiVersionsResponse>(ApiVersionsRequest(), 3).error_code ==
+        ErrorCode::kNone);
+  anonymous.Send(AllTopics(), 9);
+  CHECK(anonymous.IsClosed());
 
-  Client client(guarded.server.address());
+  Client client(secure.server.address());
   CHECK(LogIn(&client, kAdmin, "a-secret").error_code == ErrorCode::kNone);
   CHECK(client.Call<MetadataResponse>(AllTopics(), 9).brokers.size() == 1);
   CHECK(SendToken(&client, "again").error_code == ErrorCode::kIllegalSaslState);
 }
 
-TEST_CASE("a wrong password and an unknown user get the same answer", "[kafka]") {
-  Guarded guarded;
+TEST_CASE("a wrong password and an unknown user produce the same authentication error", "[kafka]") {
+  SecureServer secure;
   const std::string user = GENERATE("alice", "nobody", "");
-  Client client(guarded.server.address());
+  Client client(secure.server.address());
   const auto refused = LogIn(&client, user, "wrong");
   CHECK(refused.error_code == ErrorCode::kSaslAuthenticationFailed);
   CHECK(refused.error_message == "Authentication failed: Invalid username or password");
   CHECK(client.IsClosed());
 }
 
-TEST_CASE("an unknown mechanism is refused with those that there are", "[kafka]") {
-  Guarded guarded;
-  Client client(guarded.server.address());
+TEST_CASE("SaslHandshake rejects an unknown mechanism and lists the supported ones", "[kafka]") {
+  SecureServer secure;
+  Client client(secure.server.address());
   const auto refused = client.Call<SaslHandshakeResponse>(SaslHandshakeRequest{"GSSAPI"}, 1);
   CHECK(refused.error_code == ErrorCode::kUnsupportedSaslMechanism);
   CHECK(refused.mechanisms == std::vector<std::string>{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"});
   CHECK(client.IsClosed());
 }
 
-TEST_CASE("old clients log in without headers", "[kafka]") {
-  Guarded guarded;
-  Client client(guarded.server.address());
+TEST_CASE("old clients authenticate with raw SASL tokens after SaslHandshake v0", "[kafka]") {
+  SecureServer secure;
+  Client client(secure.server.address());
   client.Call<SaslHandshakeResponse>(SaslHandshakeRequest{"PLAIN"}, 0);
   client.Write(std::string("\0\0\0\x0f\0admin\0a-secret", 19));
   CHECK(client.Read(4) == std::string(4, '\0'));
   CHECK(client.Call<MetadataResponse>(AllTopics(), 9).brokers.size() == 1);
 }
 
-TEST_CASE("a stranger cannot send much", "[kafka]") {
-  Guarded guarded;
-  Client client(guarded.server.address());
+TEST_CASE("a large frame from an unauthenticated client closes the connection", "[kafka]") {
+  SecureServer secure;
+  Client client(secure.server.address());
   client.Write(std::string("\0\x01\0\x01", 4));
   CHECK(client.IsClosed());
 }
 
 // The example of RFC 7677.
-TEST_CASE("SCRAM does what its standard says", "[kafka]") {
+TEST_CASE("SCRAM matches the example of RFC 7677 and rejects altered proofs", "[kafka]") {
   constexpr ScramMechanism kMechanism = ScramMechanism::kSha256;
   std::string salt;
   REQUIRE(absl::Base64Unescape("W22ZaJ0SNY7soEsUEjb6gQ==", &salt));
@@ -137,7 +139,7 @@ TEST_CASE("SCRAM does what its standard says", "[kafka]") {
       "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,"
       "p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
   CHECK(exchange.Finish(proof) == "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
-  for (std::size_t i = 0; i + 1 < proof.size(); ++i) {  // the last '=' says nothing
+  for (std::size_t i = 0; i + 1 < proof.size(); ++i) {  // the final '=' is only padding
     std::string other = proof;
     other[i] = other[i] == 'A' ? 'B' : 'A';
     CHECK_FALSE(exchange.Finish(other).has_value());
@@ -145,7 +147,7 @@ TEST_CASE("SCRAM does what its standard says", "[kafka]") {
   }
 }
 
-TEST_CASE("a first message of SCRAM names the user", "[kafka]") {
+TEST_CASE("ScramExchange parses the user name and rejects malformed first messages", "[kafka]") {
   const auto user = [](std::string_view message) {
     return ScramExchange(ScramMechanism::kSha256).Begin(message);
   };
@@ -158,11 +160,11 @@ TEST_CASE("a first message of SCRAM names the user", "[kafka]") {
   }
 }
 
-TEST_CASE("users whom clients have added are there after a restart", "[kafka]") {
+TEST_CASE("users and ACLs that clients create survive a restart", "[kafka]") {
   const test::TempDir directory;
   {
-    Guarded guarded({.directory = directory.path()});
-    const auto admin = ClientOf(guarded, kAdmin, "a-secret");
+    SecureServer secure({.directory = directory.path()});
+    const auto admin = ClientOf(secure, kAdmin, "a-secret");
     AlterUserScramCredentialsRequest request;
     const std::string salted(64, 'x');
     request.upsertions = {{"bob", ScramMechanism::kSha512, 8192, {"salt"}, {salted}},
@@ -173,8 +175,8 @@ TEST_CASE("users whom clients have added are there after a restart", "[kafka]") 
     CHECK(altered.results[1].error_code == ErrorCode::kUnacceptableCredential);
     Allow(admin.get(), AclResource::kTopic, "t", AclOperation::kRead);
   }
-  Guarded guarded({.directory = directory.path()});
-  const auto admin = ClientOf(guarded, kAdmin, "a-secret");
+  SecureServer secure({.directory = directory.path()});
+  const auto admin = ClientOf(secure, kAdmin, "a-secret");
   DescribeUserScramCredentialsRequest request;
   request.users = {{{"bob"}, {"eve"}}};
   const auto users = admin->Call<DescribeUserScramCredentialsResponse>(request, 0);
@@ -188,12 +190,12 @@ TEST_CASE("users whom clients have added are there after a restart", "[kafka]") 
   CHECK(acls.resources[0].acls[0].principal == "User:alice");
 }
 
-TEST_CASE("a user does what ACLs allow", "[kafka]") {
-  Guarded guarded;
-  REQUIRE(guarded.log.CreateTopic("mine").ok());
-  REQUIRE(guarded.log.CreateTopic("other").ok());
-  const auto admin = ClientOf(guarded, kAdmin, "a-secret");
-  const auto alice = ClientOf(guarded, "alice", "alice's");
+TEST_CASE("ACLs control which topics a user can see, write and read", "[kafka]") {
+  SecureServer secure;
+  REQUIRE(secure.log.CreateTopic("mine").ok());
+  REQUIRE(secure.log.CreateTopic("other").ok());
+  const auto admin = ClientOf(secure, kAdmin, "a-secret");
+  const auto alice = ClientOf(secure, "alice", "alice's");
   const std::string batch = BatchOf({"a"});
   CHECK(Produce(alice.get(), "mine", batch).error_code == ErrorCode::kTopicAuthorizationFailed);
   CHECK(alice->Call<MetadataResponse>(AllTopics(), 9).topics.empty());
@@ -204,7 +206,7 @@ TEST_CASE("a user does what ACLs allow", "[kafka]") {
   REQUIRE(seen.topics.size() == 1);
   CHECK(seen.topics[0].name == "mine");
 
-  // A part that is refused does not stop the others.
+  // An unauthorized topic does not fail the other topics of the request.
   ProduceRequest both = ProduceTo("mine", batch);
   both.topics.push_back(ProduceTo("other", batch).topics[0]);
   const auto answer = alice->Call<ProduceResponse>(both, 9);
@@ -212,17 +214,17 @@ TEST_CASE("a user does what ACLs allow", "[kafka]") {
   CHECK(answer.topics[0].partitions[0].base_offset == 1);
   CHECK(answer.topics[1].name == "other");
   CHECK(answer.topics[1].partitions[0].error_code == ErrorCode::kTopicAuthorizationFailed);
-  CHECK(guarded.log.OpenTopic("other")->GetWatermarks(0)->high_watermark == 0);
+  CHECK(secure.log.OpenTopic("other")->GetWatermarks(0)->high_watermark == 0);
 
   Allow(admin.get(), AclResource::kTopic, "*", AclOperation::kWrite, AclPermission::kDeny);
   CHECK(Produce(alice.get(), "mine", batch).error_code == ErrorCode::kTopicAuthorizationFailed);
   CHECK(ValuesOf(alice->Call<FetchResponse>(FetchFrom("mine", 0, 0), 11)) == "a a ");
 }
 
-TEST_CASE("each kind of resource is refused by its own error", "[kafka]") {
-  Guarded guarded;
-  REQUIRE(guarded.log.CreateTopic("t").ok());
-  const auto alice = ClientOf(guarded, "alice", "alice's");
+TEST_CASE("each resource type has its own authorization error code", "[kafka]") {
+  SecureServer secure;
+  REQUIRE(secure.log.CreateTopic("t").ok());
+  const auto alice = ClientOf(secure, "alice", "alice's");
   HeartbeatRequest heartbeat;
   heartbeat.group_id = "g";
   CHECK(alice->Call<HeartbeatResponse>(heartbeat, 4).error_code ==
@@ -251,11 +253,11 @@ TEST_CASE("each kind of resource is refused by its own error", "[kafka]") {
   CHECK(committed.topics[0].partitions[0].error_code == ErrorCode::kGroupAuthorizationFailed);
 }
 
-TEST_CASE("a share session belongs to its user and needs his rights", "[kafka]") {
-  Guarded guarded;
-  const Topic topic = *guarded.log.CreateTopic("t");
-  const auto admin = ClientOf(guarded, kAdmin, "a-secret");
-  const auto alice = ClientOf(guarded, "alice", "alice's");
+TEST_CASE("a share session is bound to its user and rechecks that user's ACLs", "[kafka]") {
+  SecureServer secure;
+  const Topic topic = *secure.log.CreateTopic("t");
+  const auto admin = ClientOf(secure, kAdmin, "a-secret");
+  const auto alice = ClientOf(secure, "alice", "alice's");
   Allow(admin.get(), AclResource::kGroup, "g", AclOperation::kRead);
   ShareFetchRequest request;
   request.group_id = "g";
@@ -286,14 +288,14 @@ TEST_CASE("a share session belongs to its user and needs his rights", "[kafka]")
         ErrorCode::kTopicAuthorizationFailed);
 }
 
-TEST_CASE("ACLs are found by prefix, host and what they imply", "[kafka]") {
+TEST_CASE("ACLs match by prefix and host and grant implied operations", "[kafka]") {
   const Log log = *Log::Open({.memory = true});
   Acls acls(internal::HandleAccess::State(log).get());
   const Principal alice = {"alice", "10.0.0.1"};
   const auto allows = [&](AclOperation operation, std::string_view topic) {
     return acls.Allow(alice, operation, AclResource::kTopic, topic);
   };
-  CHECK(allows(AclOperation::kWrite, "t"));  // nobody has to log in
+  CHECK(allows(AclOperation::kWrite, "t"));  // ACLs are not enforced yet
   acls.Enforce({"admin"});
   CHECK_FALSE(allows(AclOperation::kWrite, "t"));
   CHECK(acls.Allow({"admin", ""}, AclOperation::kWrite, AclResource::kTopic, "t"));
@@ -308,19 +310,19 @@ TEST_CASE("ACLs are found by prefix, host and what they imply", "[kafka]") {
   CHECK_FALSE(allows(AclOperation::kWrite, "logs"));
   CHECK(acls.AllowSome(alice, AclOperation::kWrite, AclResource::kTopic));
   for (const char* const other : {"logs-aa", "logs-b", "logs", "log", "z"}) {
-    Acl beside = acl;
-    beside.resource_name = other;
-    beside.operation = AclOperation::kRead;
-    CHECK(add(beside) == ErrorCode::kNone);
+    Acl similar = acl;
+    similar.resource_name = other;
+    similar.operation = AclOperation::kRead;
+    CHECK(add(similar) == ErrorCode::kNone);
   }
-  CHECK(allows(AclOperation::kWrite, "logs-ab"));  // those beside it are not in its way
+  CHECK(allows(AclOperation::kWrite, "logs-ab"));  // similar prefixes do not hide "logs-"
   CHECK(allows(AclOperation::kRead, "logs-ab"));
   CHECK_FALSE(allows(AclOperation::kRead, "lo"));
   acl.host = "10.0.0.1";
   acl.permission_type = AclPermission::kDeny;
   CHECK(add(acl) == ErrorCode::kNone);
   CHECK_FALSE(allows(AclOperation::kWrite, "logs-a"));
-  CHECK(allows(AclOperation::kDescribe, "logs-a"));  // who may not write may still look
+  CHECK(allows(AclOperation::kDescribe, "logs-a"));  // denying Write does not deny Describe
   CHECK(acls.Allow({"alice", "10.0.0.2"}, AclOperation::kWrite, AclResource::kTopic, "logs-a"));
 
   AclFilter filter;
@@ -336,7 +338,8 @@ TEST_CASE("ACLs are found by prefix, host and what they imply", "[kafka]") {
   }
 }
 
-TEST_CASE("damaged users and ACLs are refused", "[kafka]") {
+TEST_CASE("decoding rejects truncated, oversized and newer-format credentials and ACLs",
+          "[kafka]") {
   const Acl acl = {
       AclResource::kTopic,  "t", AclPattern::kLiteral, "User:a", "*", AclOperation::kRead,
       AclPermission::kAllow};
@@ -359,14 +362,14 @@ TEST_CASE("damaged users and ACLs are refused", "[kafka]") {
   refuses(EncodeScramKey(key), DecodeScramKey);
 }
 
-TEST_CASE("clients cannot read what is known of passwords", "[kafka]") {
-  Guarded guarded;
-  const auto admin = ClientOf(guarded, kAdmin, "a-secret");
+TEST_CASE("even a super user cannot fetch the topic that stores credentials", "[kafka]") {
+  SecureServer secure;
+  const auto admin = ClientOf(secure, kAdmin, "a-secret");
   const auto answer = admin->Call<FetchResponse>(FetchFrom(std::string(kUsersTopic), 0, 0), 11);
   CHECK(answer.topics.at(0).partitions.at(0).error_code == ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_CASE("who does not log in is disconnected", "[kafka]") {
+TEST_CASE("a client that does not authenticate in time is disconnected", "[kafka]") {
   net::Loop loop;
   net::FrameServerOptions options;
   options.host = "127.0.0.1";

@@ -1,4 +1,4 @@
-// What a test does with topics without a client of Kafka: over HTTP and in C++.
+// Using a test broker's topics without a Kafka client: over HTTP and from C++.
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -15,7 +15,7 @@ namespace {
 
 using nlohmann::json;
 
-// The values of records that have such.
+// Returns the records' values, which must be strings.
 std::string Values(const json& records) {
   std::string values;
   for (const json& record : records) values += record["value"].get<std::string>() + " ";
@@ -24,7 +24,7 @@ std::string Values(const json& records) {
 
 }  // namespace
 
-TEST_CASE("a test creates a topic and fills it and reads it over HTTP", "[kafka]") {
+TEST_CASE("a test can create, append to and read a topic over HTTP", "[kafka]") {
   TestBroker broker;
   Ask(broker, "POST /topics",
       R"({"name": "orders", "partitions": 4,
@@ -32,7 +32,7 @@ TEST_CASE("a test creates a topic and fills it and reads it over HTTP", "[kafka]
   const TopicDescription topic = *broker.log().DescribeTopic("orders");
   CHECK(topic.partitions.size() == 4);
   CHECK(topic.options.cleanup_policy == CleanupPolicy::kCompact);
-  // Java's clients choose the same partitions.
+  // Java clients choose the same partitions.
   CHECK(Ask(broker, "POST /topics/orders",
             R"({"key": "order-1", "value": "placed", "headers": {"by": "alice"},
                 "timestamp_ms": 1700000000123})") ==
@@ -50,7 +50,7 @@ TEST_CASE("a test creates a topic and fills it and reads it over HTTP", "[kafka]
   CHECK(records[2]["value"] == R"({"total":1.50})");
 }
 
-TEST_CASE("what was read over HTTP can be sent again", "[kafka]") {
+TEST_CASE("records from GET /records can be posted to another topic unchanged", "[kafka]") {
   TestBroker broker;
   broker.Append("a", {.key = "\xff", .value = "1", .headers = {{"h", nullptr}}});
   broker.Append("a", {.value = nullptr});
@@ -60,7 +60,7 @@ TEST_CASE("what was read over HTTP can be sent again", "[kafka]") {
   CHECK(Ask(broker, "GET /records?topic=b") == records);
 }
 
-TEST_CASE("an append creates its topic and clients read it", "[kafka]") {
+TEST_CASE("an HTTP append auto-creates its topic, and Kafka clients can read it", "[kafka]") {
   const auto broker = *TestBroker::Start({.num_partitions = 3});
   CHECK(Ask(*broker, "GET /records?topic=a.b").empty());
   CHECK(broker->Records("a.b").empty());
@@ -73,7 +73,7 @@ TEST_CASE("an append creates its topic and clients read it", "[kafka]") {
   CHECK(Ask(*broker, "GET /records?topic=b").empty());
 }
 
-TEST_CASE("records are read from an offset and up to a limit", "[kafka]") {
+TEST_CASE("GET /records honors the partition, offset and limit parameters", "[kafka]") {
   TestBroker broker;
   broker.CreateTopic("t", {.partitions = 2});
   for (const char* const value : {"a", "b", "c"})
@@ -92,7 +92,8 @@ TEST_CASE("records are read from an offset and up to a limit", "[kafka]") {
   CHECK(read("&partition=1&offset=1") == "c ");
 }
 
-TEST_CASE("a long answer comes whole or as no JSON", "[kafka]") {
+TEST_CASE("a GET /records response that fails midway is invalid JSON, so it cannot look complete",
+          "[kafka]") {
   TestBroker broker;
   constexpr int kRecords = 32;
   const std::string value(1'000'000, 'v');
@@ -108,7 +109,8 @@ TEST_CASE("a long answer comes whole or as no JSON", "[kafka]") {
   if (!is_lost) CHECK(json::parse(answer).size() == kRecords);
 }
 
-TEST_CASE("what is wrong with a request about topics is said", "[kafka]") {
+TEST_CASE("invalid HTTP topic requests fail with a status and a message that names the problem",
+          "[kafka]") {
   TestBroker broker;
   broker.CreateTopic("t");
   struct Wrong {
@@ -127,7 +129,7 @@ TEST_CASE("what is wrong with a request about topics is said", "[kafka]") {
            {"GET /records?topic=t&from=1", "", 400, "no parameter from"},
            {"GET /records?topic=t&limit=-1", "", 400, "limit"},
            {"GET /records?topic=t&partition=4294967296", "", 400, "partition"},
-           {"POST /topics/new", "", 400, "no JSON"},
+           {"POST /topics/new", "", 400, "not valid JSON"},
            {"POST /topics/new", "{\"value\": ", 400, "at byte"},
            {"POST /topics/new", "7", 400, "not a JSON object"},
            {"POST /topics/new", R"({"key": "k"})", 400, "no \"value\""},
@@ -139,9 +141,10 @@ TEST_CASE("what is wrong with a request about topics is said", "[kafka]") {
            {"POST /topics/t", "{\"value\": \"" + long_value + "\"}", 413, "max_record_bytes"},
            {"POST /topics", R"({"name": "t"})", 409, "exists"},
            {"POST /topics", R"({"name": "a b"})", 400, "a b"},
-           {"POST /topics", R"({"name": "new", "partitions": 0})", 400, "partitions"},
+           {"POST /topics", R"({"name": "new", "partitions": 0})", 400, "partition count"},
            {"POST /topics", R"({"name": "new", "partitions": "2"})", 400, "partitions"},
-           {"POST /topics", R"({"name": "new", "replicas": 2})", 400, "no field replicas"},
+           {"POST /topics", R"({"name": "new", "replicas": 2})", 400,
+            "unknown field in the topic definition: replicas"},
            {"POST /topics", R"({"name": "new", "configs": {"color": "red"}})", 400, "color"},
            {"POST /topics", R"({"name": "new", "configs": {"segment.ms": null}})", 400, "segment"},
            {"POST /topics", R"({"name": "new", "configs": []})", 400, "configs"},
@@ -154,7 +157,7 @@ TEST_CASE("what is wrong with a request about topics is said", "[kafka]") {
   CHECK(broker.Records("t").empty());
 }
 
-TEST_CASE("a test in C++ fills a topic and reads it", "[kafka]") {
+TEST_CASE("TestBroker::Append and Records write and read topics from C++", "[kafka]") {
   const auto broker = *TestBroker::Start({.num_partitions = 2});
   broker->CreateTopic("orders", {.partitions = 4});
   CHECK(broker->Append("orders", {.key = "order-1", .value = "placed"}).partition == 2);

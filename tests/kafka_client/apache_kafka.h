@@ -1,5 +1,5 @@
-// A cluster of Apache Kafka of its own for one test: in a temporary directory, on this machine
-// only.
+// A private Apache Kafka cluster for one test. It runs in a temporary directory and listens only on
+// the loopback interface.
 #pragma once
 
 #include <arpa/inet.h>
@@ -35,7 +35,7 @@ inline bool IsListening(int port) {
 
 class ApacheKafka {
  public:
-  // Returns when all brokers answer.
+  // Blocks until all brokers accept connections.
   explicit ApacheKafka(int brokers) : brokers_(static_cast<std::size_t>(brokers)) {
     std::string voters;
     for (std::size_t i = 0; i < brokers_.size(); ++i) {
@@ -114,7 +114,7 @@ class ApacheKafka {
         << "\ntransaction.state.log.num.partitions=1\ntransaction.state.log.replication.factor="
         << copies << "\ntransaction.state.log.min.isr="
         << (copies + 1) / 2
-        // It sees sooner who is gone.
+        // Detect dead brokers sooner.
         << "\nbroker.session.timeout.ms=3000\nbroker.heartbeat.interval.ms=500"
         << "\nauto.create.topics.enable=false\ngroup.initial.rebalance.delay.ms=0\n";
   }

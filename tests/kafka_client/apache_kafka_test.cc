@@ -1,4 +1,5 @@
-// A mirror into a real cluster, while the application and brokers are killed at random moments.
+// Tests of the mirror against a real Kafka cluster, including random kills of the application and
+// of brokers.
 #include "kafka_client/apache_kafka.h"
 
 #include <algorithm>
@@ -11,7 +12,7 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/kafka_client.h"
 #include "eventlog/kafka_mirror.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/kafka_cluster.h"
 #include "support/catch.h"
@@ -23,13 +24,13 @@ namespace {
 
 constexpr int32_t kPartitions = 3;
 
-struct There {
+struct RemoteRecord {
   int64_t offset = 0;
   std::string value;
 };
 
-// What a consumer of committed records gets from a partition.
-std::vector<There> ReadThere(const KafkaClientOptions& options, int32_t partition) {
+// Reads a partition of the cluster with read_committed isolation.
+std::vector<RemoteRecord> ReadRemote(const KafkaClientOptions& options, int32_t partition) {
   const auto client = *kafka_client::Client::Open(RD_KAFKA_CONSUMER, options,
                                                   {{"group.id", "judge"},
                                                    {"enable.auto.commit", "false"},
@@ -40,7 +41,7 @@ std::vector<There> ReadThere(const KafkaClientOptions& options, int32_t partitio
   rd_kafka_topic_partition_list_add(list.get(), "orders", partition)->offset =
       RD_KAFKA_OFFSET_BEGINNING;
   REQUIRE(rd_kafka_assign(client.get(), list.get()) == RD_KAFKA_RESP_ERR_NO_ERROR);
-  std::vector<There> records;
+  std::vector<RemoteRecord> records;
   for (int idle = 0; idle < 60;) {
     rd_kafka_message_t* const message = rd_kafka_consumer_poll(client.get(), 1'000);
     if (message == nullptr) {
@@ -55,11 +56,11 @@ std::vector<There> ReadThere(const KafkaClientOptions& options, int32_t partitio
     rd_kafka_message_destroy(message);
     if (is_end) return records;
   }
-  FAIL("the cluster does not answer");
+  FAIL("timed out reading from the cluster");
   return records;
 }
 
-std::vector<std::string> ReadHere(Log& log, int32_t partition) {
+std::vector<std::string> ReadLocal(Log& log, int32_t partition) {
   auto consumer = *log.NewConsumer({.assignment = {{"orders", partition}}});
   std::vector<std::string> values;
   ConsumerRecords records;
@@ -70,30 +71,31 @@ std::vector<std::string> ReadHere(Log& log, int32_t partition) {
   return values;
 }
 
-// Everything is there once and in order, and the group goes on at the very next record.
+// Checks that the cluster has each record once and in order, and that the group resumes at exactly
+// the next record.
 void Compare(const std::string& directory, const KafkaClientOptions& options) {
   Log log = *Log::Open({.directory = directory});
   const auto client = *kafka_client::Client::Open(RD_KAFKA_PRODUCER, options, {});
   const auto committed = *log.CommittedOffsets("billing");
-  const auto committed_there = *kafka_client::CommittedThere(client, "billing");
+  const auto remote_committed = *kafka_client::RemoteCommittedOffsets(client, "billing");
   std::size_t count = 0;
   for (int32_t partition = 0; partition < kPartitions; ++partition) {
-    const std::vector<std::string> here = ReadHere(log, partition);
-    const std::vector<There> there = ReadThere(options, partition);
+    const std::vector<std::string> local = ReadLocal(log, partition);
+    const std::vector<RemoteRecord> remote = ReadRemote(options, partition);
     std::vector<std::string> values;
-    for (const There& record : there) values.push_back(record.value);
-    CHECK(here.size() == values.size());
-    CHECK((here == values));
-    count += here.size();
+    for (const RemoteRecord& record : remote) values.push_back(record.value);
+    CHECK(local.size() == values.size());
+    CHECK((local == values));
+    count += local.size();
     for (const TopicPartitionOffset& billing : committed) {
       if (billing.partition != partition) continue;
       const auto next = std::find_if(
-          committed_there.begin(), committed_there.end(), [partition](const auto& offset) {
+          remote_committed.begin(), remote_committed.end(), [partition](const auto& offset) {
             return offset.topic == "orders" && offset.partition == partition;
           });
-      REQUIRE(next != committed_there.end());
-      std::size_t before = 0;  // so many records has the group read there
-      while (before < there.size() && there[before].offset < next->offset) ++before;
+      REQUIRE(next != remote_committed.end());
+      std::size_t before = 0;  // number of records that the group has consumed in the cluster
+      while (before < remote.size() && remote[before].offset < next->offset) ++before;
       CHECK(before == static_cast<std::size_t>(billing.offset));
     }
   }
@@ -109,7 +111,7 @@ pid_t StartProgram(const std::string& brokers, const std::string& directory, con
   _exit(127);
 }
 
-// Waits until the mirror says these words about its error.
+// Waits until the mirror's error contains `words`.
 void AwaitError(const KafkaMirror& mirror, const std::string& words) {
   std::string error;
   for (int i = 0; i < 18'000 && error.find(words) == std::string::npos; ++i) {
@@ -126,7 +128,7 @@ void AwaitRecords(const KafkaMirror& mirror, int64_t count) {
   CHECK(mirror.Describe().connector.records == count);
 }
 
-TEST_CASE("a cluster has each record once, whoever is killed") {
+TEST_CASE("Apache Kafka receives each record once despite application and broker kills") {
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 8);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
@@ -153,7 +155,7 @@ TEST_CASE("a cluster has each record once, whoever is killed") {
   Compare(directory / "log", {.bootstrap_servers = cluster.addresses()});
 }
 
-TEST_CASE("a record that is too large for the cluster holds up what is behind it, and is named") {
+TEST_CASE("a record that is too large for the cluster blocks later records and is reported") {
   const ApacheKafka cluster(1);
   const KafkaMirrorOptions options = {
       .kafka = {.bootstrap_servers = cluster.addresses()}, .name = "shop", .topics = {"orders"}};
@@ -167,14 +169,14 @@ TEST_CASE("a record that is too large for the cluster holds up what is behind it
     REQUIRE(orders.Append({.value = i == 100 ? std::string(3'000, 'x') : "fits"}).ok());
   }
   const KafkaMirror mirror = *KafkaMirror::Start(log, options);
-  AwaitError(mirror, "refuses orders-0 offset 100");
-  CHECK(ReadThere(options.kafka, 0).size() == 100);
+  AwaitError(mirror, "rejected orders-0 offset 100");
+  CHECK(ReadRemote(options.kafka, 0).size() == 100);
   const auto obstacles = KafkaMirror::FindObstacles(log, options);
   REQUIRE(obstacles.ok());
   CHECK_THAT(obstacles->back(), Catch::Contains("orders-0 offset 100 has about 3093 bytes"));
 }
 
-TEST_CASE("what Apache Kafka does with names and timestamps is known before") {
+TEST_CASE("FindObstacles reports topic names that collide in Kafka and records it would expire") {
   const ApacheKafka cluster(1);
   const TempDir directory;
   const KafkaMirrorOptions options = {
@@ -204,7 +206,7 @@ TEST_CASE("what Apache Kafka does with names and timestamps is known before") {
   CHECK(Log::Open({.directory = directory / "log"}).ok());
 }
 
-TEST_CASE("a topic whose broker is gone holds up no other") {
+TEST_CASE("a topic whose broker is down does not block the mirroring of other topics") {
   ApacheKafka cluster(3);
   const KafkaMirrorOptions options = {
       .kafka = {.bootstrap_servers = cluster.addresses()}, .name = "shop", .topics = {"*"}};
@@ -221,11 +223,11 @@ TEST_CASE("a topic whose broker is gone holds up no other") {
   for (int i = 0; i < 3; ++i) REQUIRE(alone.Append({.value = "", .partition = i}).ok());
   REQUIRE(orders.Append({.value = "1"}).ok());
   AwaitError(mirror, "topic alone is not copied");
-  // The partitions of "alone" whose brokers live may have their records too, so no count tells.
-  for (int i = 0; i < 1'800 && ReadThere(options.kafka, 0).empty(); ++i) {
+  // Partitions of "alone" on live brokers may also be copied, so the record count is unreliable.
+  for (int i = 0; i < 1'800 && ReadRemote(options.kafka, 0).empty(); ++i) {
     absl::SleepFor(absl::Milliseconds(100));
   }
-  CHECK(ReadThere(options.kafka, 0).size() == 1);
+  CHECK(ReadRemote(options.kafka, 0).size() == 1);
   cluster.Start(2);
   cluster.Await(2);
   CHECK(mirror.CatchUp(absl::Minutes(3)).ok());

@@ -1,4 +1,4 @@
-// eventlog mirror and eventlog hand-over, with a cluster in this process.
+// Tests of `eventlog mirror` and `eventlog hand-over` against an in-process cluster.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -33,7 +33,7 @@ struct Move {
   KafkaServer server = *KafkaServer::Start(cluster);
 };
 
-TEST_CASE("the tool mirrors a log beside the program that writes it") {
+TEST_CASE("the CLI mirrors a log while an application has it open for writing") {
   Move move;
   for (const char* count : {"copied 10 records\n", "copied 0 records\n"}) {
     const ToolResult copied = move.Run({"mirror", "--until", "end"});
@@ -45,7 +45,7 @@ TEST_CASE("the tool mirrors a log beside the program that writes it") {
   CHECK(move.cluster.DescribeTopic("eventlog-mirror-shop").ok());
 }
 
-TEST_CASE("a dry run lists what the cluster would not take, and changes nothing") {
+TEST_CASE("a mirror dry run lists what the cluster would reject and changes nothing") {
   Move move;
   const ToolResult good = move.Run({"mirror", "--dry-run"});
   CHECK(good.exit_code == 0);
@@ -55,11 +55,11 @@ TEST_CASE("a dry run lists what the cluster would not take, and changes nothing"
   REQUIRE(move.cluster.OpenTopic("orders", {.partitions = 2, .retention = absl::Hours(1)}).ok());
   const ToolResult bad = move.Run({"mirror", "--dry-run"});
   CHECK(bad.exit_code == 1);
-  CHECK_THAT(bad.out, Contains("topic orders has 2 partitions in the cluster, and 1 here\n"));
-  CHECK_THAT(bad.out, Contains("topic orders has retention.ms=3600000 in the cluster, and needs"));
+  CHECK_THAT(bad.out, Contains("topic orders has 2 partitions in the cluster, but 1 in the log\n"));
+  CHECK_THAT(bad.out, Contains("topic orders has retention.ms=3600000 in the cluster, but needs"));
 }
 
-TEST_CASE("a dry run knows what Kafka does with names and timestamps") {
+TEST_CASE("a mirror dry run reports name collisions and timestamp problems") {
   Move move;
   REQUIRE(move.cluster.OpenTopic("jobs").ok());
   const Topic jobs = *move.log.OpenTopic("jobs");
@@ -71,12 +71,12 @@ TEST_CASE("a dry run knows what Kafka does with names and timestamps") {
   const ToolResult found = move.Run({"mirror", "--dry-run"});
   CHECK(found.exit_code == 1);
   CHECK_THAT(found.out, Contains("message.timestamp.after.max.ms"));
-  CHECK_THAT(found.out, Contains("one of the topics orders.eu and orders_eu only"));
+  CHECK_THAT(found.out, Contains("the topic names orders.eu and orders_eu collide"));
   CHECK_THAT(found.out, Contains("history-0 offset 0"));
   CHECK(std::count(found.out.begin(), found.out.end(), '\n') == 3);
 }
 
-TEST_CASE("the tool hands a log over when nobody writes it any more") {
+TEST_CASE("the CLI hands over a log only after its writer has closed it") {
   Move move;
   const ToolResult early = move.Run({"hand-over"});
   CHECK(early.exit_code == 1);

@@ -1,4 +1,4 @@
-// The cluster takes the place of a log.
+// Tests of the hand-over, which permanently migrates a log to a cluster.
 #include <string>
 
 #include "absl/time/clock.h"
@@ -11,7 +11,7 @@
 namespace eventlog::test {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(60);
+constexpr absl::Duration kTimeout = absl::Seconds(60);
 
 struct Shop {
   Shop() {
@@ -21,7 +21,7 @@ struct Shop {
     const TopicPartitionOffset next = {.topic = "orders", .offset = 7};
     REQUIRE(log.AlterOffsets("billing", {&next, 1}).ok());
   }
-  absl::Status HandOver(absl::Duration timeout = kPatience) const {
+  absl::Status HandOver(absl::Duration timeout = kTimeout) const {
     return KafkaMirror::HandOver(directory,
                                  {.kafka = {.bootstrap_servers = server.address()},
                                   .name = "shop",
@@ -37,7 +37,7 @@ struct Shop {
   KafkaServer server = *KafkaServer::Start(cluster);
 };
 
-TEST_CASE("a log that was handed over can only be read, and its groups go on in the cluster") {
+TEST_CASE("after a hand-over the log is read-only and its groups resume in the cluster") {
   Shop shop;
   REQUIRE(shop.HandOver() == absl::OkStatus());
   CHECK(shop.Reopen() == ErrorReason::kReadOnly);
@@ -49,17 +49,17 @@ TEST_CASE("a log that was handed over can only be read, and its groups go on in 
   const auto reader = Log::Open({.directory = shop.directory, .open_mode = OpenMode::kReadOnly});
   REQUIRE(reader.ok());
   CHECK(reader->DescribeTopic("orders")->partitions[0].watermarks.high_watermark == 10);
-  CHECK(shop.HandOver() == absl::OkStatus());  // it was already
+  CHECK(shop.HandOver() == absl::OkStatus());  // a repeated hand-over succeeds
   CHECK(absl::IsFailedPrecondition(KafkaMirror::CancelHandOver(shop.directory)));
   CHECK(shop.Reopen() == ErrorReason::kReadOnly);
 }
 
-TEST_CASE("a hand-over that has not ended can go on, or be cancelled") {
+TEST_CASE("an incomplete hand-over can be resumed or cancelled") {
   Shop shop;
-  REQUIRE(shop.cluster.OpenTopic("orders", {.partitions = 2}).ok());  // it does not fit
+  REQUIRE(shop.cluster.OpenTopic("orders", {.partitions = 2}).ok());  // wrong partition count
   CHECK(ReasonOf(shop.HandOver(absl::Seconds(3))) == ErrorReason::kTimedOut);
   CHECK(shop.Reopen() == ErrorReason::kReadOnly);
-  SECTION("go on") {
+  SECTION("resume") {
     REQUIRE(shop.cluster.DeleteTopic("orders").ok());
     CHECK(shop.HandOver() == absl::OkStatus());
   }
@@ -69,7 +69,7 @@ TEST_CASE("a hand-over that has not ended can go on, or be cancelled") {
   }
 }
 
-TEST_CASE("a log is not handed to a cluster that would delete its records") {
+TEST_CASE("a log is not handed over to a cluster that would delete its records") {
   Shop shop;
   {
     Log log = *Log::Open({.directory = shop.directory});
@@ -80,26 +80,26 @@ TEST_CASE("a log is not handed to a cluster that would delete its records") {
   const absl::Status refused = shop.HandOver();
   CHECK(absl::IsFailedPrecondition(refused));
   CHECK_THAT(refused.ToString(), Catch::Contains("history-0 offset 0"));
-  CHECK(shop.Reopen() == ErrorReason::kNone);       // it was not begun
-  REQUIRE(shop.cluster.OpenTopic("history").ok());  // there it is kept for ever
+  CHECK(shop.Reopen() == ErrorReason::kNone);       // the hand-over has not begun
+  REQUIRE(shop.cluster.OpenTopic("history").ok());  // with infinite retention
   CHECK(shop.HandOver() == absl::OkStatus());
 }
 
-TEST_CASE("nobody may write a log that is handed over") {
+TEST_CASE("a hand-over fails with kLocked while the log is open for writing") {
   const Shop shop;
   const Log writer = *Log::Open({.directory = shop.directory});
   CHECK(ReasonOf(shop.HandOver()) == ErrorReason::kLocked);
   CHECK(writer.DescribeTopic("orders").ok());
 }
 
-TEST_CASE("a group that is in use in the cluster is not handed over") {
+TEST_CASE("a hand-over fails if one of its groups already has offsets in the Kafka cluster") {
   Shop shop;
   REQUIRE(shop.cluster.OpenTopic("orders")->Append({.value = "theirs"}).ok());
   const TopicPartitionOffset next = {.topic = "orders", .offset = 1};
   REQUIRE(shop.cluster.AlterOffsets("billing", {&next, 1}).ok());
   const absl::Status refused = shop.HandOver();
   CHECK(absl::IsFailedPrecondition(refused));
-  CHECK_THAT(refused.ToString(), Catch::Contains("group billing cannot be moved"));
+  CHECK_THAT(refused.ToString(), Catch::Contains("cannot move group billing to the cluster"));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
-// An application whose log is mirrored, for tests that kill it: mirror_program BROKERS DIRECTORY.
-// It appends orders and reads them as the group `billing` until it is killed. With a third argument
-// it waits instead until the cluster has everything.
+// An application with a mirrored log, which the crash test kills: mirror_program BROKERS DIRECTORY.
+// It appends orders and consumes them as the group `billing` until it is killed. With a third
+// argument, it instead waits until the mirror has caught up.
 #include <iostream>
 #include <string>
 #include <thread>

@@ -1,4 +1,5 @@
-// A mirror in another log, which speaks Kafka's protocol: what arrives there can be looked at.
+// Tests of the mirror. The cluster is a second log behind a KafkaServer, so the tests can inspect
+// it directly.
 #include <algorithm>
 #include <fstream>
 #include <string>
@@ -16,7 +17,7 @@ namespace eventlog::test {
 namespace {
 
 using State = ConnectorDescription::State;
-constexpr absl::Duration kPatience = absl::Seconds(60);
+constexpr absl::Duration kTimeout = absl::Seconds(60);
 
 // A cluster of one broker.
 struct Cluster {
@@ -32,12 +33,12 @@ struct Cluster {
 };
 
 void CatchUp(KafkaMirror& mirror) {
-  const absl::Status caught_up = mirror.CatchUp(kPatience);
+  const absl::Status caught_up = mirror.CatchUp(kTimeout);
   INFO(caught_up);
   REQUIRE(caught_up.ok());
 }
 
-// Waits until the mirror says these words about its error.
+// Waits until the mirror's error contains `words`.
 void AwaitError(const KafkaMirror& mirror, const std::string& words) {
   std::string error;
   for (int i = 0; i < 3'000 && error.find(words) == std::string::npos; ++i) {
@@ -47,7 +48,7 @@ void AwaitError(const KafkaMirror& mirror, const std::string& words) {
   CHECK_THAT(error, Catch::Contains(words));
 }
 
-// All records of a topic, partition by partition, without their offsets.
+// Returns all records of a topic as text, by partition and without offsets.
 std::vector<std::string> Records(Log& log, const std::string& topic) {
   auto consumer =
       *log.NewConsumer({.topics = {topic}, .isolation_level = IsolationLevel::kReadCommitted});
@@ -73,7 +74,7 @@ std::vector<std::string> Records(Log& log, const std::string& topic) {
   return texts;
 }
 
-// The next record that the group reads.
+// Returns the value of the next record that the group would read.
 std::string NextOf(Log& log, const std::string& group) {
   auto consumer = *log.NewConsumer({.group = group, .topics = {"orders"}, .max_poll_records = 1});
   ConsumerRecords records;
@@ -90,7 +91,7 @@ void AppendOrders(Log& log, int count, int32_t partitions = 1) {
   }
 }
 
-TEST_CASE("the cluster gets the same topics and records") {
+TEST_CASE("a mirror copies all topics and records to the cluster") {
   Log log = *Log::Open({.memory = true});
   const Cluster cluster;
   AppendOrders(log, 1'000, 3);
@@ -108,28 +109,28 @@ TEST_CASE("the cluster gets the same topics and records") {
 
   KafkaMirror mirror = *KafkaMirror::Start(log, cluster.Options());
   CatchUp(mirror);
-  Log& there = const_cast<Log&>(cluster.log);
+  Log& remote = const_cast<Log&>(cluster.log);
   for (const std::string topic : {"orders", "odd"})
-    CHECK(Records(there, topic) == Records(log, topic));
-  CHECK(there.DescribeTopic("empty")->partitions.size() == 5);
-  CHECK(there.DescribeTopic("odd")->options.retention == absl::Hours(3));
-  CHECK(there.DescribeTopic("table")->options.cleanup_policy == CleanupPolicy::kCompact);
+    CHECK(Records(remote, topic) == Records(log, topic));
+  CHECK(remote.DescribeTopic("empty")->partitions.size() == 5);
+  CHECK(remote.DescribeTopic("odd")->options.retention == absl::Hours(3));
+  CHECK(remote.DescribeTopic("table")->options.cleanup_policy == CleanupPolicy::kCompact);
   CHECK(mirror.Describe().connector.state == State::kRunning);
   CHECK(mirror.Describe().connector.records == 1'004);
   CHECK(mirror.Describe().connector.lag == 0);
 
-  // Topics that grow, and new ones.
+  // Added partitions and new topics are mirrored too.
   REQUIRE(log.AlterTopic("orders", {.partitions = 4}).ok());
   AppendOrders(log, 50, 4);
   REQUIRE(log.OpenTopic("new")->Append({.value = "1"}).ok());
   CatchUp(mirror);
   for (const std::string topic : {"orders", "new"})
-    CHECK(Records(there, topic) == Records(log, topic));
+    CHECK(Records(remote, topic) == Records(log, topic));
   CHECK(mirror.Close().ok());
   CHECK(mirror.Close().ok());
 }
 
-TEST_CASE("a mirror goes on where the last one has ended") {
+TEST_CASE("a restarted mirror resumes where the previous one stopped") {
   const TempDir directory;
   const Cluster cluster;
   for (int i = 0; i < 3; ++i) {
@@ -142,7 +143,7 @@ TEST_CASE("a mirror goes on where the last one has ended") {
   }
 }
 
-TEST_CASE("groups go on in the cluster at the very next record") {
+TEST_CASE("a mirrored consumer group resumes in the Kafka cluster at its first unread record") {
   Log log = *Log::Open({.memory = true});
   Cluster cluster;
   const auto commit = [&](int64_t offset) {
@@ -170,24 +171,25 @@ TEST_CASE("groups go on in the cluster at the very next record") {
   CHECK(NextOf(cluster.log, "billing") == "500");
   CHECK(mirror.Describe().groups_left.empty());
 
-  SECTION("until somebody uses them there") {
+  SECTION("a group that is in use in the cluster is no longer moved") {
     auto offset = cluster.log.CommittedOffsets("billing")->at(0);
     offset.offset -= 3;
     REQUIRE(cluster.log.AlterOffsets("billing", {&offset, 1}).ok());
     commit(501);
     CatchUp(mirror);
     CHECK(cluster.log.CommittedOffsets("billing")->at(0).offset == offset.offset);
-    CHECK_THAT(mirror.Describe().groups_left["billing"], Catch::Contains("somebody uses it"));
+    CHECK_THAT(mirror.Describe().groups_left["billing"],
+               Catch::Contains("the group is in use in the cluster"));
   }
-  SECTION("unless they go back to where no group was expected") {
+  SECTION("a group that is rewound before the known offset mapping is not moved") {
     commit(10);
     CatchUp(mirror);
     CHECK(NextOf(cluster.log, "billing") == "500");
-    CHECK_THAT(mirror.Describe().groups_left["billing"], Catch::Contains("gone back"));
+    CHECK_THAT(mirror.Describe().groups_left["billing"], Catch::Contains("was rewound"));
   }
 }
 
-TEST_CASE("all groups are mirrored but work queues and the mirror itself") {
+TEST_CASE("the group pattern * mirrors all groups except work queues and the mirror's own") {
   Log log = *Log::Open({.memory = true});
   const Cluster cluster;
   AppendOrders(log, 10);
@@ -205,7 +207,7 @@ TEST_CASE("all groups are mirrored but work queues and the mirror itself") {
   CHECK(*cluster.log.ListGroups() == std::vector<std::string>{"a", "b"});
 }
 
-TEST_CASE("a log that is only read can be mirrored beside its writer") {
+TEST_CASE("a read-only log can be mirrored while its writer is active") {
   const TempDir directory;
   const Cluster cluster;
   Log writer = *Log::Open({.directory = directory / "log"});
@@ -222,29 +224,29 @@ TEST_CASE("a log that is only read can be mirrored beside its writer") {
   CHECK(Records(const_cast<Log&>(cluster.log), "orders") == Records(writer, "orders"));
 }
 
-TEST_CASE("a mirror that cannot go on says why") {
+TEST_CASE("a blocked mirror reports the cause") {
   Log log = *Log::Open({.memory = true});
   Cluster cluster;
   AppendOrders(log, 10);
-  SECTION("other partitions") {
+  SECTION("different partition count") {
     REQUIRE(cluster.log.OpenTopic("orders", {.partitions = 2}).ok());
     const KafkaMirror mirror = *KafkaMirror::Start(log, cluster.Options());
-    AwaitError(mirror, "topic orders has 2 partitions in the cluster, and 1 here");
+    AwaitError(mirror, "topic orders has 2 partitions in the cluster, but 1 in the log");
     CHECK(mirror.Describe().connector.state == State::kRetrying);
-    REQUIRE(log.AlterTopic("orders", {.partitions = 2}).ok());  // it goes on by itself
+    REQUIRE(log.AlterTopic("orders", {.partitions = 2}).ok());  // the mirror then resumes
     CatchUp(const_cast<KafkaMirror&>(mirror));
   }
-  SECTION("another log of the same name") {
+  SECTION("another log uses the same mirror name") {
     KafkaMirror first = *KafkaMirror::Start(log, cluster.Options());
     CatchUp(first);
     Log other = *Log::Open({.memory = true});
     REQUIRE(other.OpenTopic("t").ok());
     const KafkaMirror second = *KafkaMirror::Start(other, cluster.Options());
-    AwaitError(second, "a mirror of another log by the name shop");
+    AwaitError(second, "a mirror named shop that belongs to another log");
     AppendOrders(log, 10);
     CatchUp(first);
   }
-  SECTION("a cluster that has lost records") {
+  SECTION("the cluster has lost records") {
     KafkaMirror mirror = *KafkaMirror::Start(log, cluster.Options());
     CatchUp(mirror);
     REQUIRE(mirror.Close().ok());
@@ -257,7 +259,7 @@ TEST_CASE("a mirror that cannot go on says why") {
     CatchUp(mirror);
     CHECK(Records(cluster.log, "orders") == Records(log, "orders"));
   }
-  SECTION("no cluster") {
+  SECTION("the cluster is unreachable") {
     KafkaMirrorOptions options = cluster.Options();
     cluster.server = KafkaServer();
     const KafkaMirror mirror = *KafkaMirror::Start(log, options);
@@ -266,7 +268,7 @@ TEST_CASE("a mirror that cannot go on says why") {
   }
 }
 
-// The value of a metric of the mirror.
+// Returns the value of one of the mirror's metrics.
 std::string Metric(const Log& log, const std::string& name) {
   const std::string line = name + "{connector=\"shop\"} ";
   const std::string all = PrometheusText(log);
@@ -274,7 +276,7 @@ std::string Metric(const Log& log, const std::string& name) {
   return found == std::string::npos ? "none" : all.substr(found + line.size(), 1);
 }
 
-TEST_CASE("a topic that the cluster does not take holds up no other") {
+TEST_CASE("a topic that the cluster rejects does not block the mirroring of other topics") {
   Log log = *Log::Open({.memory = true});
   Cluster cluster;
   const Topic jobs = *log.OpenTopic("jobs");
@@ -283,13 +285,13 @@ TEST_CASE("a topic that the cluster does not take holds up no other") {
   REQUIRE(jobs.Append({.value = "later"}).ok());
   AppendOrders(log, 100);
   std::string why;
-  SECTION("because of a record") {
-    REQUIRE(cluster.log.OpenTopic("jobs").ok());  // with Kafka's default: an hour ahead
+  SECTION("because of a record's timestamp") {
+    REQUIRE(cluster.log.OpenTopic("jobs").ok());  // by default, at most an hour ahead
     why = "jobs-0 offset 1";
   }
-  SECTION("because of its partitions") {
+  SECTION("because of its partition count") {
     REQUIRE(cluster.log.OpenTopic("jobs", {.partitions = 2}).ok());
-    why = "topic jobs has 2 partitions in the cluster, and 1 here";
+    why = "topic jobs has 2 partitions in the cluster, but 1 in the log";
   }
   KafkaMirror mirror = *KafkaMirror::Start(log, cluster.Options());
   AwaitError(mirror, "topic jobs is not copied");
@@ -313,7 +315,7 @@ TEST_CASE("a topic that the cluster does not take holds up no other") {
   CHECK(Metric(log, "eventlog_connector_running") == "1");
 }
 
-TEST_CASE("a mirror says when the cluster will delete what it copies") {
+TEST_CASE("a mirror warns when the cluster will delete the records that it copies") {
   Log log = *Log::Open({.memory = true});
   const Cluster cluster;
   const Topic live = *log.OpenTopic("live", {.retention = absl::Hours(24)});
@@ -327,15 +329,15 @@ TEST_CASE("a mirror says when the cluster will delete what it copies") {
   CHECK_THAT(deleted.at("imported"), Catch::Contains("imported-0 offset 0"));
 }
 
-TEST_CASE("a mirror logs in, and says which rights it lacks") {
+TEST_CASE("a mirror authenticates, and reports authentication and authorization failures") {
   const TempDir directory;
   std::ofstream(directory / "password") << "secret\n";
   Log log = *Log::Open({.memory = true});
   AppendOrders(log, 10);
-  Log there = *Log::Open({.memory = true});
+  Log remote = *Log::Open({.memory = true});
   const KafkaServer server = *KafkaServer::Start(
-      there, {.security = {.passwords = {{"boss", "secret"}, {"guest", "secret"}},
-                           .super_users = {"boss"}}});
+      remote, {.security = {.passwords = {{"boss", "secret"}, {"guest", "secret"}},
+                            .super_users = {"boss"}}});
   const auto start = [&](const std::string& user) {
     return *KafkaMirror::Start(log,
                                {.kafka = {.bootstrap_servers = server.address(),
@@ -355,10 +357,10 @@ TEST_CASE("a mirror logs in, and says which rights it lacks") {
   }
   KafkaMirror boss = start("boss");
   CatchUp(boss);
-  CHECK(Records(there, "orders") == Records(log, "orders"));
+  CHECK(Records(remote, "orders") == Records(log, "orders"));
 }
 
-TEST_CASE("a newer mirror of the same name shuts out the older one") {
+TEST_CASE("a newer mirror with the same name fences the older one") {
   const TempDir directory;
   const Cluster cluster;
   Log writer = *Log::Open({.directory = directory / "log"});
@@ -376,7 +378,7 @@ TEST_CASE("a newer mirror of the same name shuts out the older one") {
   CHECK(Records(const_cast<Log&>(cluster.log), "orders") == Records(writer, "orders"));
 }
 
-TEST_CASE("options of a mirror are checked") {
+TEST_CASE("invalid mirror options are rejected") {
   Log log = *Log::Open({.memory = true});
   const auto message = [&](const KafkaMirrorOptions& options) {
     const absl::Status status = KafkaMirror::Start(log, options).status();
@@ -387,13 +389,13 @@ TEST_CASE("options of a mirror are checked") {
       .kafka = {.bootstrap_servers = "127.0.0.1:1"}, .name = "shop", .topics = {"*"}};
   KafkaMirrorOptions wrong = options;
   wrong.name = "a/b";
-  CHECK_THAT(message(wrong), Catch::Contains("name must be of"));
+  CHECK_THAT(message(wrong), Catch::Contains("name must consist of"));
   wrong = options;
   wrong.name = "";
   CHECK_THAT(message(wrong), Catch::Contains("name must not be empty"));
   wrong = options;
   wrong.topics = {};
-  CHECK_THAT(message(wrong), Catch::Contains("topics must not be empty"));
+  CHECK_THAT(message(wrong), Catch::Contains("'topics' must not be empty"));
   wrong = options;
   wrong.replication_factor = 0;
   CHECK_THAT(message(wrong), Catch::Contains("replication_factor"));
@@ -404,9 +406,10 @@ TEST_CASE("options of a mirror are checked") {
                              {"no.such", "1"},
                              {"socket.timeout.ms", "x"}}};
   const std::string all = message(wrong);
-  for (const std::string part : {"bootstrap_servers must be set", "a user needs a password_file",
-                                 "belongs into the password", "transactional.id is set by eventlog",
-                                 "\"no.such\"", "\"socket.timeout.ms\""}) {
+  for (const std::string part :
+       {"bootstrap_servers must be set", "user and password_file must be set together",
+        "sasl.password must not be set; use password_file", "transactional.id is set by eventlog",
+        "\"no.such\"", "\"socket.timeout.ms\""}) {
     CHECK_THAT(all, Catch::Contains(part));
   }
   CHECK_THAT(all, !Catch::Contains("secret"));

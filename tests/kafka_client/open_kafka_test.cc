@@ -1,4 +1,5 @@
-// A Log of a cluster does what one in a directory does, or says that Kafka cannot.
+// Tests that a Log from OpenKafka behaves like a local log, or reports that Kafka lacks the
+// feature.
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -17,13 +18,13 @@
 namespace eventlog::test {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
-// The values of the next `count` records, or of those that came in time.
+// Returns the values of the next `count` records, or fewer after a timeout.
 std::vector<std::string> Read(Consumer* consumer, std::size_t count) {
   std::vector<std::string> values;
   ConsumerRecords records;
-  const absl::Time deadline = absl::Now() + kPatience;
+  const absl::Time deadline = absl::Now() + kTimeout;
   while (values.size() < count && absl::Now() < deadline) {
     const absl::Status polled = consumer->Poll(absl::Seconds(1), &records);
     INFO(polled);
@@ -33,7 +34,7 @@ std::vector<std::string> Read(Consumer* consumer, std::size_t count) {
   return values;
 }
 
-TEST_CASE("records go to the cluster and come back whole", "[as-kafka]") {
+TEST_CASE("records appended to a cluster are read back unchanged", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("orders");
@@ -82,13 +83,13 @@ TEST_CASE("records go to the cluster and come back whole", "[as-kafka]") {
   CHECK(std::count_if(all.begin(), all.end(), [](auto& r) { return !r.key.has_value(); }) == 1);
 }
 
-TEST_CASE("a key goes to the partition that it has in a directory", "[as-kafka]") {
+TEST_CASE("a key maps to the same partition in a cluster as in a local log", "[as-kafka]") {
   const Cluster cluster;
-  Log there = cluster.Open();
-  Log here = *Log::Open({.memory = true});
+  Log remote = cluster.Open();
+  Log local = *Log::Open({.memory = true});
   const std::string name = cluster.Unique("keys");
-  const Topic a = *there.OpenTopic(name, {.partitions = 7});
-  const Topic b = *here.OpenTopic(name, {.partitions = 7});
+  const Topic a = *remote.OpenTopic(name, {.partitions = 7});
+  const Topic b = *local.OpenTopic(name, {.partitions = 7});
   for (int i = 0; i < 20; ++i) {
     const std::string key = std::to_string(i);
     CHECK(a.Append({.key = key, .value = ""})->partition ==
@@ -96,7 +97,7 @@ TEST_CASE("a key goes to the partition that it has in a directory", "[as-kafka]"
   }
 }
 
-TEST_CASE("a group goes on behind its last commit", "[as-kafka]") {
+TEST_CASE("a group in a cluster resumes after its last commit", "[as-kafka]") {
   const Cluster cluster;
   const std::string name = cluster.Unique("orders");
   const std::string group = cluster.Unique("billing");
@@ -117,7 +118,7 @@ TEST_CASE("a group goes on behind its last commit", "[as-kafka]") {
   }
   Log log = cluster.Open();
   CHECK(log.CommittedOffsets(group)->at(0).offset == 2);
-  CHECK(log.DescribeGroup(group)->members.empty());  // it has left, and was not only missed
+  CHECK(log.DescribeGroup(group)->members.empty());  // the member left without timing out
   CHECK(log.DescribeGroup(group)->partitions.at(0).lag == 2);
   Consumer consumer = *log.NewConsumer({.group = group, .topics = {name}});
   CHECK(Read(&consumer, 2) == std::vector<std::string>{"3", "4"});
@@ -131,7 +132,7 @@ TEST_CASE("a group goes on behind its last commit", "[as-kafka]") {
   CHECK(ReasonOf(log.DescribeGroup(group).status()) == ErrorReason::kUnknownGroup);
 }
 
-TEST_CASE("consumers of a group share its partitions", "[as-kafka]") {
+TEST_CASE("consumers of a group in a cluster share its partitions", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("shared");
@@ -152,7 +153,7 @@ TEST_CASE("consumers of a group share its partitions", "[as-kafka]") {
     if (!records.revoked().empty()) {
       CHECK(records.empty());
       revoked.assign(records.revoked().begin(), records.revoked().end());
-      CHECK(first.Commit().ok());  // they are still its own
+      CHECK(first.Commit().ok());  // it still owns the revoked partitions
     }
     REQUIRE(second.Poll(absl::Milliseconds(100), &records).ok());
     CHECK(records.empty());  // everything was committed
@@ -162,7 +163,7 @@ TEST_CASE("consumers of a group share its partitions", "[as-kafka]") {
   CHECK(second.Assignment() == revoked);
 }
 
-TEST_CASE("a Write has all its records and offsets or none", "[as-kafka]") {
+TEST_CASE("a Write to a cluster stores all its records and offsets, or none", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string from = cluster.Unique("orders");
@@ -188,7 +189,7 @@ TEST_CASE("a Write has all its records and offsets or none", "[as-kafka]") {
   }
   CHECK(log.CommittedOffsets(group)->at(0).offset == 10);
 
-  // An element that cannot be written keeps the others out.
+  // One invalid element prevents the whole write.
   batch.Clear();
   batch.Append(invoices, {.value = "lost"})
       .CommitOffsets({.group = group}, {{"no-such-topic", 0, 1}});
@@ -202,10 +203,11 @@ TEST_CASE("a Write has all its records and offsets or none", "[as-kafka]") {
     REQUIRE(reader.Poll(absl::Milliseconds(100), &records).ok());
     CHECK(records.empty());
   }
-  CHECK(*reader.Lag() == 0);  // the end of the transaction counts as read
+  CHECK(*reader.Lag() == 0);  // the transaction marker counts as read
 }
 
-TEST_CASE("a topic that takes small batches only gets many of them", "[as-kafka]") {
+TEST_CASE("large appends are split into batches that fit the topic's max.message.bytes",
+          "[as-kafka]") {
   const Cluster cluster;
   const std::string name = cluster.Unique("small");
   const auto client = *kafka_client::Client::Open(RD_KAFKA_PRODUCER, cluster.Options(), {});
@@ -228,7 +230,7 @@ TEST_CASE("a topic that takes small batches only gets many of them", "[as-kafka]
         ErrorReason::kRecordTooLarge);
 }
 
-TEST_CASE("a record may have any time", "[as-kafka]") {
+TEST_CASE("a topic created in a cluster accepts any record timestamp", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const Topic jobs = *log.OpenTopic(cluster.Unique("jobs"));
@@ -236,7 +238,8 @@ TEST_CASE("a record may have any time", "[as-kafka]") {
   CHECK(jobs.Append({.value = "", .timestamp = absl::FromUnixSeconds(1)}).ok());
 }
 
-TEST_CASE("a second process with the name takes over", "[as-kafka]") {
+TEST_CASE("a second OpenKafka with the same name fences the Write calls of the first",
+          "[as-kafka]") {
   const Cluster cluster;
   Log old = cluster.Open("billing");
   const Topic orders = *old.OpenTopic(cluster.Unique("orders"));
@@ -251,7 +254,7 @@ TEST_CASE("a second process with the name takes over", "[as-kafka]") {
   CHECK(orders.Append({.value = "2"}).ok());
 }
 
-TEST_CASE("positions move as in a directory", "[as-kafka]") {
+TEST_CASE("seeking, pausing and offset lookups work in a cluster as in a local log", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("numbers");
@@ -271,7 +274,7 @@ TEST_CASE("positions move as in a directory", "[as-kafka]") {
       *log.NewConsumer({.topics = {name}, .from = OffsetSpec::At(2), .until = OffsetSpec::At(5)});
   CHECK(Read(&consumer, 3) == std::vector<std::string>{"2", "3", "4"});
   ConsumerRecords records;
-  REQUIRE(consumer.Poll(absl::InfiniteDuration(), &records).ok());  // does not wait at the end
+  REQUIRE(consumer.Poll(absl::InfiniteDuration(), &records).ok());  // returns at `until`
   CHECK(records.caught_up());
   CHECK(*consumer.Position({name, 0}) == 5);
   REQUIRE(consumer.Seek(OffsetSpec::At(3)).ok());
@@ -293,7 +296,7 @@ TEST_CASE("positions move as in a directory", "[as-kafka]") {
   CHECK(topic.GetWatermarks(0)->log_start_offset == 8);
 }
 
-TEST_CASE("a producer calls back in order, and Flush waits for it", "[as-kafka]") {
+TEST_CASE("a cluster producer runs callbacks in order, and Flush waits for them", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const Topic topic = *log.OpenTopic(cluster.Unique("clicks"));
@@ -316,7 +319,7 @@ TEST_CASE("a producer calls back in order, and Flush waits for it", "[as-kafka]"
   CHECK(ReasonOf(producer.Send(topic, {.value = "late"})) == ErrorReason::kClosed);
 }
 
-TEST_CASE("an event loop sees that there are records", "[as-kafka]") {
+TEST_CASE("the ReadyFd of a cluster consumer becomes readable when records arrive", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("events");
@@ -335,7 +338,7 @@ TEST_CASE("an event loop sees that there are records", "[as-kafka]") {
   CHECK(ReasonOf(consumer.Poll(absl::InfiniteDuration(), &records)) == ErrorReason::kWokenUp);
 }
 
-TEST_CASE("topics keep what they were created with", "[as-kafka]") {
+TEST_CASE("topics in a cluster can be created, described, altered and deleted", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("prices");
@@ -344,9 +347,9 @@ TEST_CASE("topics keep what they were created with", "[as-kafka]") {
   CHECK(log.OpenTopic(name, {.partitions = 2, .retention = absl::Hours(3)}).ok());
   CHECK(ReasonOf(log.OpenTopic(name, {.partitions = 3}).status()) == ErrorReason::kConfigMismatch);
   REQUIRE(log.AlterTopic(name, {.partitions = 3, .retention = absl::Hours(4)}).ok());
-  const TopicDescription there = *log.DescribeTopic(name);
-  CHECK(there.partitions.size() == 3);
-  CHECK(there.options.retention == absl::Hours(4));
+  const TopicDescription remote = *log.DescribeTopic(name);
+  CHECK(remote.partitions.size() == 3);
+  CHECK(remote.options.retention == absl::Hours(4));
   const auto topics = *log.ListTopics();
   CHECK(std::find(topics.begin(), topics.end(), name) != topics.end());
   REQUIRE(log.DeleteTopic(name).ok());
@@ -354,7 +357,8 @@ TEST_CASE("topics keep what they were created with", "[as-kafka]") {
   CHECK(ReasonOf(log.NewConsumer({.topics = {cluster.Unique("none")}}).status()) ==
         ErrorReason::kUnknownTopic);
 
-  const std::string forever = cluster.Unique("forever");  // as in a directory, whatever Kafka does
+  // the default retention is that of a local log, not Kafka's
+  const std::string forever = cluster.Unique("forever");
   REQUIRE(log.OpenTopic(forever).ok());
   CHECK(log.DescribeTopic(forever)->options.retention == absl::InfiniteDuration());
   const Topic compacted =
@@ -362,7 +366,8 @@ TEST_CASE("topics keep what they were created with", "[as-kafka]") {
   CHECK(absl::IsInvalidArgument(compacted.Append({.value = "no key"}).status()));
 }
 
-TEST_CASE("what Kafka does not have is refused by name", "[as-kafka]") {
+TEST_CASE("features that Kafka lacks fail with Unimplemented and are named in the error",
+          "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const Topic topic = *log.OpenTopic(cluster.Unique("orders"));
@@ -388,7 +393,7 @@ TEST_CASE("what Kafka does not have is refused by name", "[as-kafka]") {
   refuses(KafkaServer::Start(log).status(), "KafkaServer");
 }
 
-TEST_CASE("a closed cluster refuses all calls", "[as-kafka]") {
+TEST_CASE("calls on a closed cluster log fail with kClosed", "[as-kafka]") {
   const Cluster cluster;
   Log log = cluster.Open();
   const std::string name = cluster.Unique("orders");
@@ -408,10 +413,10 @@ TEST_CASE("a closed cluster refuses all calls", "[as-kafka]") {
   CHECK(log.Close().ok());
 }
 
-// A port of this process that refuses connections.
-class DeafPort {
+// A bound port that does not listen, so connections to it are refused.
+class ClosedPort {
  public:
-  DeafPort() : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
+  ClosedPort() : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in address = {};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -420,7 +425,7 @@ class DeafPort {
     REQUIRE(getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
     address_ = "127.0.0.1:" + std::to_string(ntohs(address.sin_port));
   }
-  ~DeafPort() { close(socket_); }
+  ~ClosedPort() { close(socket_); }
   const std::string& address() const { return address_; }
 
  private:
@@ -428,8 +433,8 @@ class DeafPort {
   std::string address_;
 };
 
-TEST_CASE("a cluster that is not there is an error that names it") {
-  const DeafPort port;
+TEST_CASE("OpenKafka reports the address of an unreachable cluster") {
+  const ClosedPort port;
   const absl::Status away = OpenKafka({.bootstrap_servers = port.address()}, "test").status();
   INFO(away);
   CHECK(absl::IsUnavailable(away));

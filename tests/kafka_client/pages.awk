@@ -1,7 +1,8 @@
-# Makes functions of cpp blocks of Markdown pages, to run them. `want` names the blocks, such as
-# "event_loop:2": the second of event-loop.md. A block with an #include is a file, and its functions
-# are in the namespace event_loop2. Any other is a piece of a function, event_loop2::Piece, in which
-# `log`, `orders` and `producer` are there. One line is replaced: the one that opens the directory.
+# Converts the cpp blocks of Markdown pages to runnable functions. `want` lists the blocks, such as
+# "event_loop:2" for the second block of event-loop.md. A block with an #include is a whole file,
+# and its functions go into the namespace event_loop2. Any other block becomes the body of
+# event_loop2::Piece, where `log`, `orders` and `producer` are in scope. Only the line that opens
+# the log directory is replaced.
 FNR == 1 {
   page = FILENAME
   gsub(/.*\/|\.md$/, "", page)

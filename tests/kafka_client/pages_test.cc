@@ -1,5 +1,5 @@
-// What the README and three how-to pages print runs on a directory and on a cluster as it is. One
-// line decides which of them it is.
+// Runs the examples of the README and three how-to pages on a local log and on a cluster. Only the
+// line that opens the log differs.
 #include "kafka_client/pages.inc"
 
 #include <sstream>
@@ -12,7 +12,7 @@
 
 namespace {
 
-std::string brokers;  // empty: a directory
+std::string brokers;  // empty: use a local log
 const eventlog::test::TempDir* directory = nullptr;
 
 }  // namespace
@@ -25,9 +25,9 @@ absl::StatusOr<eventlog::Log> OpenShop() {
 namespace eventlog::test {
 namespace {
 
-constexpr absl::Duration kPatience = absl::Seconds(60);
+constexpr absl::Duration kTimeout = absl::Seconds(60);
 
-// What README1::Run prints.
+// Returns the output of README1::Run.
 std::string RunReadme() {
   std::ostringstream printed;
   std::streambuf* const before = std::cout.rdbuf(printed.rdbuf());
@@ -40,7 +40,7 @@ std::string RunReadme() {
 
 // Waits until the group has read everything in the topic.
 void AwaitGroup(const Log& log, const std::string& group, const std::string& topic) {
-  const absl::Time deadline = absl::Now() + kPatience;
+  const absl::Time deadline = absl::Now() + kTimeout;
   int64_t lag = 1;
   while (lag != 0 && absl::Now() < deadline) {
     const auto described = log.DescribeGroup(group);
@@ -53,7 +53,7 @@ void AwaitGroup(const Log& log, const std::string& group, const std::string& top
   CHECK(lag == 0);
 }
 
-TEST_CASE("the programs of the pages run on a directory and on a cluster") {
+TEST_CASE("the documentation examples run on a local log and on a cluster") {
   const TempDir scratch;
   directory = &scratch;
   const Cluster cluster;

@@ -1,4 +1,4 @@
-// What a mirror knows about itself, as the cluster keeps it.
+// Tests of the mirror's offset mapping and of its stored form.
 #include "kafka_client/positions.h"
 
 #include <limits>
@@ -10,11 +10,11 @@
 namespace eventlog::kafka_client {
 namespace {
 
-constexpr int64_t kNobody = std::numeric_limits<int64_t>::max();
+constexpr int64_t kNoneNeeded = std::numeric_limits<int64_t>::max();
 const TopicPartition kOrders = {"orders", 2};
 
-// A compacted topic.
-class Kept {
+// A fake compacted topic.
+class CompactedTopic {
  public:
   void Take(Positions* positions) {
     for (auto& [key, value] : positions->TakeChanges()) {
@@ -33,9 +33,9 @@ class Kept {
   std::map<std::string, std::string> records_;
 };
 
-// As many records from this offset on, each one in the place behind the last.
-void Mirror(Positions* positions, int64_t offset, int64_t there, int64_t count, int64_t needed) {
-  for (int64_t i = 0; i < count; ++i) positions->Add(kOrders, offset + i, there + i);
+// Records that `count` consecutive records, starting at `offset`, were mirrored.
+void Mirror(Positions* positions, int64_t offset, int64_t remote, int64_t count, int64_t needed) {
+  for (int64_t i = 0; i < count; ++i) positions->Add(kOrders, offset + i, remote + i);
   positions->SetNext({.topic = "orders",
                       .partition = 2,
                       .offset = offset + count,
@@ -44,56 +44,56 @@ void Mirror(Positions* positions, int64_t offset, int64_t there, int64_t count, 
                      needed);
 }
 
-TEST_CASE("a record is found where it is in the cluster") {
+TEST_CASE("the mirror translates log offsets to cluster offsets") {
   Positions written;
-  Kept kept;
+  CompactedTopic kept;
   Mirror(&written, 10, 100, 5, 0);
-  Mirror(&written, 15, 106, 5, 0);  // behind the end of a transaction
-  Mirror(&written, 30, 112, 2, 0);  // behind records that are gone
+  Mirror(&written, 15, 106, 5, 0);  // after a transaction marker
+  Mirror(&written, 30, 112, 2, 0);  // after a gap of deleted records
   kept.Take(&written);
   for (const Positions& positions : {written, kept.Read()}) {
-    const Place& place = positions.places().at(kOrders);
-    CHECK(place.Find(0) == 100);  // the first record
-    CHECK(place.Find(10) == 100);
-    CHECK(place.Find(14) == 104);
-    CHECK(place.Find(15) == 106);
-    CHECK(place.Find(19) == 110);
-    CHECK(place.Find(20) == 112);
-    CHECK(place.Find(31) == 113);
-    CHECK(place.Find(32) == 114);  // the next one
-    CHECK(place.Find(99) == 114);
-    CHECK(place.next == 32);
-    CHECK(place.leader_epoch == 7);
-    CHECK(place.topic_id == "id");
+    const OffsetMapping& mapping = positions.mappings().at(kOrders);
+    CHECK(mapping.Find(0) == 100);  // the first record
+    CHECK(mapping.Find(10) == 100);
+    CHECK(mapping.Find(14) == 104);
+    CHECK(mapping.Find(15) == 106);
+    CHECK(mapping.Find(19) == 110);
+    CHECK(mapping.Find(20) == 112);
+    CHECK(mapping.Find(31) == 113);
+    CHECK(mapping.Find(32) == 114);  // the next record to be mirrored
+    CHECK(mapping.Find(99) == 114);
+    CHECK(mapping.next == 32);
+    CHECK(mapping.leader_epoch == 7);
+    CHECK(mapping.topic_id == "id");
   }
 }
 
-TEST_CASE("what no group needs is forgotten, there too") {
+TEST_CASE("the mirror discards log-to-cluster offset mappings that no consumer group needs") {
   Positions written;
-  Kept kept;
+  CompactedTopic kept;
   for (int64_t i = 0; i < 100; ++i) {
     Mirror(&written, i * 10, i * 11, 10, i * 10 - 15);
     kept.Take(&written);
   }
   CHECK(kept.size() < 6);
   for (const Positions& positions : {written, kept.Read()}) {
-    const Place& place = positions.places().at(kOrders);
-    CHECK(place.Find(975) == 97 * 11 + 5);
-    CHECK(place.Find(100) == std::nullopt);
+    const OffsetMapping& mapping = positions.mappings().at(kOrders);
+    CHECK(mapping.Find(975) == 97 * 11 + 5);
+    CHECK(mapping.Find(100) == std::nullopt);
   }
-  Mirror(&written, 1000, 1100, 10, kNobody);
+  Mirror(&written, 1000, 1100, 10, kNoneNeeded);
   kept.Take(&written);
   CHECK(kept.size() == 1);
-  CHECK(kept.Read().places().at(kOrders).Find(1009) == std::nullopt);
-  CHECK(kept.Read().places().at(kOrders).Find(1010) == 1110);
+  CHECK(kept.Read().mappings().at(kOrders).Find(1009) == std::nullopt);
+  CHECK(kept.Read().mappings().at(kOrders).Find(1010) == 1110);
 }
 
-TEST_CASE("groups and the log are kept by their names") {
+TEST_CASE("the positions topic stores the log ID and the offsets of groups") {
   Positions written;
   written.SetLog("a log");
   written.SetGroup("group with blanks", kOrders, 12);
   written.SetGroup("group with blanks", kOrders, 13);
-  Kept kept;
+  CompactedTopic kept;
   kept.Take(&written);
   const Positions positions = kept.Read();
   CHECK(positions.log() == "a log");
@@ -102,7 +102,7 @@ TEST_CASE("groups and the log are kept by their names") {
   CHECK(positions.FindGroup("group", kOrders) == nullptr);
 }
 
-TEST_CASE("a record that no mirror wrote is refused") {
+TEST_CASE("malformed records in the positions topic are rejected") {
   Positions positions;
   const std::pair<const char*, const char*> records[] = {
       {"", ""},

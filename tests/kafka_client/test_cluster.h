@@ -1,5 +1,5 @@
-// A cluster for a test: Apache Kafka where EVENTLOG_KAFKA_ADDRESS says so, else a log of this
-// process, which speaks Kafka's protocol.
+// A cluster for tests: the Apache Kafka at EVENTLOG_KAFKA_ADDRESS if that is set, or else an
+// in-process KafkaServer.
 #pragma once
 
 #include <cstdlib>
@@ -28,7 +28,7 @@ class Cluster {
 
   KafkaClientOptions Options() const { return {.bootstrap_servers = address_}; }
   Log Open(std::string_view name = "test") const { return *OpenKafka(Options(), name); }
-  // Apache Kafka keeps what other tests have made.
+  // Returns a unique name, because an external cluster retains the topics of other tests.
   std::string Unique(std::string_view name) const {
     static int count = 0;
     return fmt::format("{}-{}-{}", name, absl::GetCurrentTimeNanos(), ++count);

@@ -13,10 +13,10 @@ namespace eventlog::test {
 namespace {
 
 constexpr int kThreads = 4;
-constexpr int32_t kPartitions = 2;  // of each of the two topics
+constexpr int32_t kPartitions = 2;  // per topic
 constexpr int64_t kNumbersPerProcess = 10'000'000;
 
-// What the threads share.
+// State shared by the threads.
 class Appenders {
  public:
   Appenders(int64_t number, SharedFacts* facts) : number_(number), facts_(facts) {}
@@ -26,9 +26,9 @@ class Appenders {
   void Check(const absl::Status& status);
 
  private:
-  void Tell(const Fact& fact) {
+  void Report(const Fact& fact) {
     internal::MutexLock lock(&mutex_);
-    facts_->Tell(fact);
+    facts_->Report(fact);
   }
   std::string Try(const TopicPartition& place, std::size_t bytes);
   absl::Status AppendAll(Topic* topic, const TopicPartition& place, std::size_t count,
@@ -36,7 +36,7 @@ class Appenders {
   absl::Status Send(Topic* topic, const TopicPartition& place, int count);
   absl::Status Commit(const TopicPartition& place);
   absl::Status DeleteAll(Topic* topic, const TopicPartition& place);
-  absl::Status Work(Topic* topic, const TopicPartition& place, uint64_t dice);
+  absl::Status Work(Topic* topic, const TopicPartition& place, uint64_t rng);
 
   const int64_t number_;
   SharedFacts* const facts_;
@@ -52,13 +52,13 @@ absl::Status Appenders::Open(Log* log) {
        {std::pair{"disk", Durability::kDisk}, {"process", Durability::kProcess}}) {
     if (std::find(names.begin(), names.end(), name) != names.end()) continue;
     const bool disk = durability == Durability::kDisk;
-    Tell({.kind = Fact::Kind::kTopicTried, .disk = disk, .place = {name}, .number = kPartitions});
+    Report({.kind = Fact::Kind::kTopicTried, .disk = disk, .place = {name}, .number = kPartitions});
     EVENTLOG_RETURN_IF_ERROR(log->CreateTopic(name, {.partitions = kPartitions,
                                                      .durability = durability,
                                                      .segment_bytes = 256 << 10,
                                                      .batch_bytes = 4 << 10})
                                  .status());
-    Tell({.kind = Fact::Kind::kTopicMade, .place = {name}});
+    Report({.kind = Fact::Kind::kTopicMade, .place = {name}});
   }
   return absl::OkStatus();
 }
@@ -66,7 +66,7 @@ absl::Status Appenders::Open(Log* log) {
 std::string Appenders::Try(const TopicPartition& place, std::size_t bytes) {
   const int64_t number = number_ * kNumbersPerProcess + next_value_++;
   std::string value = LabelledValue(number, Clock::System()->Now(), bytes);
-  Tell({.kind = Fact::Kind::kAppendTried, .place = place, .value = value});
+  Report({.kind = Fact::Kind::kAppendTried, .place = place, .value = value});
   return value;
 }
 
@@ -81,10 +81,10 @@ absl::Status Appenders::AppendAll(Topic* topic, const TopicPartition& place, std
   std::vector<RecordMetadata> metadata;
   EVENTLOG_RETURN_IF_ERROR(topic->AppendAll(records, &metadata));
   for (std::size_t i = 0; i < count; ++i) {
-    Tell({.kind = Fact::Kind::kAppended,
-          .place = place,
-          .value = values[i],
-          .offset = metadata[i].offset});
+    Report({.kind = Fact::Kind::kAppended,
+            .place = place,
+            .value = values[i],
+            .offset = metadata[i].offset});
   }
   return absl::OkStatus();
 }
@@ -94,8 +94,8 @@ absl::Status Appenders::Send(Topic* topic, const TopicPartition& place, int coun
   for (int i = 0; i < count; ++i) {
     const std::string value = Try(place, 200);
     const auto completed = [this, place, value](const absl::StatusOr<RecordMetadata>& at) {
-      if (!at.ok()) return;  // Close says it too
-      Tell({.kind = Fact::Kind::kAppended, .place = place, .value = value, .offset = at->offset});
+      if (!at.ok()) return;  // Close reports the error too
+      Report({.kind = Fact::Kind::kAppended, .place = place, .value = value, .offset = at->offset});
     };
     EVENTLOG_RETURN_IF_ERROR(
         producer.Send(*topic, LabelledRecord(value, place.partition).view(), completed));
@@ -103,7 +103,7 @@ absl::Status Appenders::Send(Topic* topic, const TopicPartition& place, int coun
   return producer.Close();
 }
 
-// What is there counts as read.
+// Commits the current end of the partition.
 absl::Status Appenders::Commit(const TopicPartition& place) {
   const std::string group = fmt::format("{}-{}", place.topic, place.partition);
   EVENTLOG_ASSIGN_OR_RETURN(auto consumer,
@@ -115,10 +115,10 @@ absl::Status Appenders::Commit(const TopicPartition& place) {
                  .place = place,
                  .group = group,
                  .offset = position};
-  Tell(commit);
+  Report(commit);
   EVENTLOG_RETURN_IF_ERROR(consumer.Commit());
   commit.kind = Fact::Kind::kCommitted;
-  Tell(commit);
+  Report(commit);
   return absl::OkStatus();
 }
 
@@ -126,17 +126,17 @@ absl::Status Appenders::DeleteAll(Topic* topic, const TopicPartition& place) {
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks marks, topic->GetWatermarks(place.partition));
   Fact deletion = {
       .kind = Fact::Kind::kDeleteTried, .place = place, .offset = marks.high_watermark};
-  Tell(deletion);
+  Report(deletion);
   EVENTLOG_RETURN_IF_ERROR(topic->DeleteRecords(place.partition, marks.high_watermark));
   deletion.kind = Fact::Kind::kDeleted;
-  Tell(deletion);
+  Report(deletion);
   return absl::OkStatus();
 }
 
-absl::Status Appenders::Work(Topic* topic, const TopicPartition& place, uint64_t dice) {
-  switch (dice % 32) {
+absl::Status Appenders::Work(Topic* topic, const TopicPartition& place, uint64_t rng) {
+  switch (rng % 32) {
     case 0:
-      return AppendAll(topic, place, 35, 8 << 10);  // straight to the segment
+      return AppendAll(topic, place, 35, 8 << 10);  // a bulk write, which bypasses the journal
     case 1:
       return DeleteAll(topic, place);
     case 2:
@@ -145,7 +145,7 @@ absl::Status Appenders::Work(Topic* topic, const TopicPartition& place, uint64_t
     case 4:
       return Send(topic, place, 20);
     default:
-      return AppendAll(topic, place, 1 + dice / 32 % 3, dice / 128 % 900);
+      return AppendAll(topic, place, 1 + rng / 32 % 3, rng / 128 % 900);
   }
 }
 
@@ -158,8 +158,8 @@ void Appenders::Run(int thread, uint64_t seed) {
   const TopicPartition place = {thread % 2 == 0 ? "disk" : "process", thread / kPartitions};
   auto topic = log_->OpenTopic(place.topic);
   absl::Status status = topic.status();
-  std::mt19937_64 dice(seed + static_cast<uint64_t>(thread));
-  while (status.ok()) status = Work(&*topic, place, dice());
+  std::mt19937_64 rng(seed + static_cast<uint64_t>(thread));
+  while (status.ok()) status = Work(&*topic, place, rng());
   Check(status);
 }
 

@@ -57,18 +57,18 @@ void Application::Abandon() {
   log_ = Log();
 }
 
-void Application::Tell(Fact::Kind kind, const TopicPartition& place, int64_t offset,
-                       const std::string& value) {
-  tell_(
+void Application::Report(Fact::Kind kind, const TopicPartition& place, int64_t offset,
+                         const std::string& value) {
+  report_(
       {.kind = kind, .place = place, .value = value, .offset = offset, .at = clock_->Monotonic()});
 }
 
-// `undone`: the call promises to have left nothing when the disk is full.
+// Reports a failed call. `undone` means that the call guarantees a rollback if the disk is full.
 absl::Status Application::Refused(const absl::Status& status,
                                   const std::vector<TopicPartition>& places, bool undone) {
   undone = undone && ReasonOf(status) == ErrorReason::kDiskFull;
   for (const TopicPartition& place : places) {
-    Tell(undone ? Fact::Kind::kUndone : Fact::Kind::kRefused, place);
+    Report(undone ? Fact::Kind::kUndone : Fact::Kind::kRefused, place);
   }
   Look();
   return status;
@@ -80,40 +80,40 @@ std::string Application::NewValue(std::size_t bytes) {
 
 absl::Status Application::CreateTopic(const std::string& name, const TopicOptions& options) {
   const bool disk = options.durability.value_or(Durability::kDisk) == Durability::kDisk;
-  tell_({.kind = Fact::Kind::kTopicTried,
-         .disk = disk,
-         .place = {name},
-         .number = std::max(options.partitions, 1),
-         .retention = options.retention.value_or(absl::InfiniteDuration()),
-         .retention_bytes = options.retention_bytes > 0 ? options.retention_bytes : -1});
+  report_({.kind = Fact::Kind::kTopicTried,
+           .disk = disk,
+           .place = {name},
+           .number = std::max(options.partitions, 1),
+           .retention = options.retention.value_or(absl::InfiniteDuration()),
+           .retention_bytes = options.retention_bytes > 0 ? options.retention_bytes : -1});
   EVENTLOG_ASSIGN_OR_RETURN(topics_[name], log_.CreateTopic(name, options));
-  Tell(Fact::Kind::kTopicMade, {name});
+  Report(Fact::Kind::kTopicMade, {name});
   return absl::OkStatus();
 }
 
 absl::Status Application::AddPartitions(const std::string& name, int32_t partitions) {
-  tell_({.kind = Fact::Kind::kPartitionsTried, .place = {name}, .number = partitions});
+  report_({.kind = Fact::Kind::kPartitionsTried, .place = {name}, .number = partitions});
   EVENTLOG_RETURN_IF_ERROR(log_.AlterTopic(name, {.partitions = partitions}));
-  Tell(Fact::Kind::kTopicMade, {name});
+  Report(Fact::Kind::kTopicMade, {name});
   return absl::OkStatus();
 }
 
 absl::Status Application::DeleteTopic(const std::string& name) {
-  Tell(Fact::Kind::kTopicDoomed, {name});
+  Report(Fact::Kind::kTopicDoomed, {name});
   EVENTLOG_RETURN_IF_ERROR(log_.DeleteTopic(name));
   topics_.erase(name);
   std::erase_if(seen_, [&](const auto& seen) { return seen.first.topic == name; });
-  Tell(Fact::Kind::kTopicDeleted, {name});
+  Report(Fact::Kind::kTopicDeleted, {name});
   return absl::OkStatus();
 }
 
 absl::Status Application::Append(const TopicPartition& place, std::size_t value_bytes) {
   const std::string value = NewValue(value_bytes);
-  Tell(Fact::Kind::kAppendTried, place, -1, value);
+  Report(Fact::Kind::kAppendTried, place, -1, value);
   const auto appended =
       topics_.at(place.topic).Append(LabelledRecord(value, place.partition).WithoutTimestamp());
   if (!appended.ok()) return Refused(appended.status(), {place}, /*undone=*/true);
-  Tell(Fact::Kind::kAppended, place, appended->offset, value);
+  Report(Fact::Kind::kAppended, place, appended->offset, value);
   Look();
   return absl::OkStatus();
 }
@@ -124,7 +124,7 @@ absl::Status Application::AppendAll(const TopicPartition& place, std::size_t cou
   std::vector<LabelledRecord> labelled;
   for (std::size_t i = 0; i < count; ++i) values.push_back(NewValue(value_bytes));
   for (const std::string& value : values) {
-    Tell(Fact::Kind::kAppendTried, place, -1, value);
+    Report(Fact::Kind::kAppendTried, place, -1, value);
     labelled.emplace_back(value, place.partition);
   }
   std::vector<ProducerRecord> records;
@@ -134,7 +134,7 @@ absl::Status Application::AppendAll(const TopicPartition& place, std::size_t cou
     return Refused(status, {place}, /*undone=*/false);
   }
   for (std::size_t i = 0; i < count; ++i) {
-    Tell(Fact::Kind::kAppended, place, metadata[i].offset, values[i]);
+    Report(Fact::Kind::kAppended, place, metadata[i].offset, values[i]);
   }
   Look();
   return absl::OkStatus();
@@ -146,10 +146,10 @@ absl::Status Application::SendAll(const std::vector<TopicPartition>& places,
   absl::Status status;
   for (const TopicPartition& place : places) {
     const std::string value = NewValue(value_bytes);
-    Tell(Fact::Kind::kAppendTried, place, -1, value);
+    Report(Fact::Kind::kAppendTried, place, -1, value);
     const auto completed = [this, place, value, &status](const absl::StatusOr<RecordMetadata>& at) {
       if (at.ok()) {
-        Tell(Fact::Kind::kAppended, place, at->offset, value);
+        Report(Fact::Kind::kAppended, place, at->offset, value);
       } else {
         status.Update(Refused(at.status(), {place}, /*undone=*/false));
       }
@@ -172,20 +172,20 @@ absl::Status Application::Write(const std::vector<TopicPartition>& places, std::
   const int64_t write = next_write_++;
   for (const TopicPartition& place : places) {
     values.push_back(NewValue(value_bytes));
-    tell_({.kind = Fact::Kind::kAppendTried,
-           .place = place,
-           .value = values.back(),
-           .number = write});
+    report_({.kind = Fact::Kind::kAppendTried,
+             .place = place,
+             .value = values.back(),
+             .number = write});
     batch.Append(topics_.at(place.topic), LabelledRecord(values.back(), place.partition).view());
   }
   const int64_t cursor = group.empty() ? 0 : next_cursor_++;
   if (cursor > 0) {
-    tell_({.kind = Fact::Kind::kCommitTried,
-           .disk = true,
-           .place = stream,
-           .group = group,
-           .offset = cursor,
-           .number = write});
+    report_({.kind = Fact::Kind::kCommitTried,
+             .disk = true,
+             .place = stream,
+             .group = group,
+             .offset = cursor,
+             .number = write});
     batch.CommitOffsets({.group = group},
                         {{.topic = stream.topic, .partition = 0, .offset = cursor}});
   }
@@ -194,21 +194,21 @@ absl::Status Application::Write(const std::vector<TopicPartition>& places, std::
     return Refused(status, places, /*undone=*/true);
   }
   for (std::size_t i = 0; i < places.size(); ++i) {
-    Tell(Fact::Kind::kAppended, places[i], metadata[i].offset, values[i]);
+    Report(Fact::Kind::kAppended, places[i], metadata[i].offset, values[i]);
   }
   if (cursor > 0) {
-    tell_({.kind = Fact::Kind::kCommitted, .place = stream, .group = group, .offset = cursor});
+    report_({.kind = Fact::Kind::kCommitted, .place = stream, .group = group, .offset = cursor});
   }
   Look();
   return absl::OkStatus();
 }
 
-void Application::TellCommits(Fact::Kind kind, const std::string& group, const Consumer& consumer,
-                              bool disk) {
+void Application::ReportCommits(Fact::Kind kind, const std::string& group, const Consumer& consumer,
+                                bool disk) {
   for (const TopicPartition& place : consumer.Assignment()) {
     const auto position = consumer.Position(place);
     if (!position.ok()) continue;
-    tell_({.kind = kind, .disk = disk, .place = place, .group = group, .offset = *position});
+    report_({.kind = kind, .disk = disk, .place = place, .group = group, .offset = *position});
   }
 }
 
@@ -223,33 +223,33 @@ absl::Status Application::Consume(const std::string& group, const std::string& t
     }
     EVENTLOG_RETURN_IF_ERROR(polled);
     for (const auto& record : records) {
-      Tell(Fact::Kind::kRead, {std::string(record.topic()), record.partition()}, record.offset(),
-           std::string(record.value()));
+      Report(Fact::Kind::kRead, {std::string(record.topic()), record.partition()}, record.offset(),
+             std::string(record.value()));
     }
   } while (!records.caught_up());
   EVENTLOG_ASSIGN_OR_RETURN(const auto described, log_.DescribeTopic(topic));
   const bool disk = described.options.durability == Durability::kDisk;
-  TellCommits(Fact::Kind::kCommitTried, group, consumer, disk);
+  ReportCommits(Fact::Kind::kCommitTried, group, consumer, disk);
   EVENTLOG_RETURN_IF_ERROR(consumer.Commit());
-  TellCommits(Fact::Kind::kCommitted, group, consumer, disk);
+  ReportCommits(Fact::Kind::kCommitted, group, consumer, disk);
   return absl::OkStatus();
 }
 
 absl::Status Application::DeleteRecords(const TopicPartition& place, int64_t offset) {
-  Tell(Fact::Kind::kDeleteTried, place, offset);
+  Report(Fact::Kind::kDeleteTried, place, offset);
   EVENTLOG_RETURN_IF_ERROR(topics_.at(place.topic).DeleteRecords(place.partition, offset));
-  Tell(Fact::Kind::kDeleted, place, offset);
+  Report(Fact::Kind::kDeleted, place, offset);
   return absl::OkStatus();
 }
 
 absl::Status Application::Maintain(absl::Duration later) {
   clock_->Advance(later);
-  Tell(Fact::Kind::kTimePassed, {});
+  Report(Fact::Kind::kTimePassed, {});
   EVENTLOG_RETURN_IF_ERROR(log_.RunMaintenance());
   Look();
   for (const auto& [name, topic] : topics_) {
     for (int32_t i = 0; i < topic.partitions(); ++i) {
-      Tell(Fact::Kind::kDeleted, {name, i}, MarksOf({name, i}).log_start_offset);
+      Report(Fact::Kind::kDeleted, {name, i}, MarksOf({name, i}).log_start_offset);
     }
   }
   return absl::OkStatus();
@@ -263,7 +263,7 @@ void Application::Look() {
       int64_t& seen = seen_[place];
       if (end <= seen) continue;
       seen = end;
-      Tell(Fact::Kind::kSeen, place, end);
+      Report(Fact::Kind::kSeen, place, end);
     }
   }
 }

@@ -24,12 +24,12 @@ TopicOptions CompactedTopic() {
 }  // namespace
 
 CompactionHistory::CompactionHistory(uint64_t seed)
-    : dice_(seed),
+    : rng_(seed),
       disk_(std::make_unique<SimulatedDisk>()),
       application_(&clock_, seed, [](const Fact&) {}) {}
 
 CompactionHistory::~CompactionHistory() {
-  if (left_ == nullptr) CrashNow();  // so that nothing is left to be written
+  if (left_ == nullptr) CrashNow();  // so that closing the log writes nothing
 }
 
 void CompactionHistory::ArmCrash(int calls) {
@@ -41,8 +41,8 @@ void CompactionHistory::CrashNow() {
   const auto survival =
       Below(4) == 0 ? SimulatedDisk::Survival::kNothing : SimulatedDisk::Survival::kSome;
   const bool kill = Below(4) == 0;
-  left_ = kill ? disk_->AfterKill() : disk_->AfterPowerCut(survival, dice_());
-  ++(kill ? figures_.kills : figures_.power_cuts);
+  left_ = kill ? disk_->AfterKill() : disk_->AfterPowerLoss(survival, rng_());
+  ++(kill ? stats_.kills : stats_.power_losses);
 }
 
 std::string CompactionHistory::Run(int crashes, int operations) {
@@ -52,7 +52,8 @@ std::string CompactionHistory::Run(int crashes, int operations) {
     if (Below(3) == 0) disk_->SetCapacity(disk_->Bytes() + Below(SimulatedDisk::kLittleRoom));
     const absl::Status status = Work(operations);
     if (!wrong_.empty()) return wrong_;
-    if (!status.ok() && left_ == nullptr) return "an error without a crash: " + status.ToString();
+    if (!status.ok() && left_ == nullptr)
+      return "unexpected error without a crash: " + status.ToString();
     if (left_ == nullptr) CrashNow();  // between two calls
   }
   return Recover();
@@ -62,7 +63,7 @@ absl::Status CompactionHistory::Work(int operations) {
   for (int i = 0; i < operations && wrong_.empty() && left_ == nullptr; ++i) {
     absl::Status status = Operate();
     if (ReasonOf(status) == ErrorReason::kDiskFull && left_ == nullptr) {
-      ++figures_.disk_full;
+      ++stats_.disk_full;
       disk_->SetCapacity(SimulatedDisk::kNoCapacity);
       status = application_.log()->RunMaintenance();
     }
@@ -91,7 +92,7 @@ absl::Status CompactionHistory::Operate() {
   }
 }
 
-// It goes on in small steps, for which time has to pass.
+// Compaction proceeds in small steps, each of which needs the clock to advance.
 absl::Status CompactionHistory::Compact() {
   for (int steps = 1 + Below(12); steps > 0; --steps) {
     EVENTLOG_RETURN_IF_ERROR(application_.Maintain(absl::Milliseconds(100)));
@@ -107,7 +108,7 @@ absl::Status CompactionHistory::Append() {
   for (int i = 0; i < count; ++i) {
     Written record = {fmt::format("key {}", Below(kKeys)), std::nullopt, clock_.Monotonic()};
     if (Below(6) != 0) {
-      record.value = fmt::format("{} ", dice_());
+      record.value = fmt::format("{} ", rng_());
       record.value->resize(record.value->size() + static_cast<std::size_t>(value_bytes), '.');
     }
     tried_.push_back(std::move(record));
@@ -117,16 +118,16 @@ absl::Status CompactionHistory::Append() {
     if (record.value.has_value()) records.back().value = *record.value;
   }
   absl::Status appended = topic_.AppendAll(records);
-  if (left_ != nullptr) return appended;  // the dead learn nothing; the recovery shows the rest
+  if (left_ != nullptr) return appended;  // crashed: only recovery reveals the outcome
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks marks, topic_.GetWatermarks(0));
   if (appended.ok() && marks.high_watermark != std::ssize(written_) + count) {
-    wrong_ = "an append of other records than it was given";
+    wrong_ = "an append stored a different number of records than it was given";
   }
   TakeTried(marks.high_watermark);
   return appended;
 }
 
-// The log ends there: the records below are written, the others do not exist.
+// Moves the attempted records below `end_offset` into the model, and discards the others.
 void CompactionHistory::TakeTried(int64_t end_offset) {
   tried_.resize(static_cast<std::size_t>(end_offset) - written_.size());
   written_.insert(written_.end(), tried_.begin(), tried_.end());
@@ -136,7 +137,7 @@ void CompactionHistory::TakeTried(int64_t end_offset) {
 std::string CompactionHistory::Check(const RecordView& record) {
   const auto offset = static_cast<std::size_t>(record.offset());
   if (offset >= written_.size() + tried_.size()) {
-    return fmt::format("offset {} has a record that nobody wrote", offset);
+    return fmt::format("offset {} has a record that was never written", offset);
   }
   const Written& expected =
       offset < written_.size() ? written_[offset] : tried_[offset - written_.size()];
@@ -144,11 +145,11 @@ std::string CompactionHistory::Check(const RecordView& record) {
                     record.is_tombstone() == !expected.value.has_value() &&
                     record.value() == expected.value.value_or("");
   if (same) return "";
-  return fmt::format("offset {} has another record: {}, not {}", offset, record.key(),
+  return fmt::format("offset {} has the wrong record: key {}, expected {}", offset, record.key(),
                      expected.key);
 }
 
-// Goes on from where the reader stood, and compares what it knows when it has everything.
+// Continues reading, and compares the reader's state with the model once it has caught up.
 absl::Status CompactionHistory::Read() {
   ConsumerRecords records;
   for (int polls = 1 + Below(8); polls > 0 && wrong_.empty(); --polls) {
@@ -170,9 +171,9 @@ absl::Status CompactionHistory::Read() {
         expected.erase(record.key);
       }
     }
-    // A reader that takes longer than tombstones stay may miss one.
+    // A reader that is slower than the tombstone retention may miss a tombstone.
     const bool in_time = clock_.Monotonic() - read_begun_ < kTombstonesStay;
-    if (in_time && read_ != expected) wrong_ = "a reader ends with another state than the log";
+    if (in_time && read_ != expected) wrong_ = "a reader's final state differs from the log";
     read_begun_ = clock_.Monotonic();
     if (in_time) break;
     read_.clear();
@@ -198,17 +199,17 @@ std::string CompactionHistory::Recover() {
     ArmCrash(again > 0 ? Below(100) : -1);
     opened = application_.Open(application_.Options(calls_.get()));
     if (left_ == nullptr) break;
-    ++figures_.nested;
+    ++stats_.nested;
   }
   ArmCrash(-1);
-  if (!opened.ok()) return "recovery refused: " + opened.ToString();
+  if (!opened.ok()) return "recovery failed: " + opened.ToString();
   auto topic = application_.log()->OpenTopic(kTopic, CompactedTopic());
   if (!topic.ok()) return topic.status().ToString();
   topic_ = *std::move(topic);
-  return Judge();
+  return Verify();
 }
 
-std::string CompactionHistory::Judge() {
+std::string CompactionHistory::Verify() {
   const auto marks = topic_.GetWatermarks(0);
   if (!marks.ok()) return marks.status().ToString();
   const auto end = static_cast<std::size_t>(marks->high_watermark);
@@ -216,7 +217,7 @@ std::string CompactionHistory::Judge() {
     return fmt::format("the log ends at {}, but {} records were acknowledged", end,
                        written_.size());
   }
-  if (end > written_.size() + tried_.size()) return "the log has records that nobody wrote";
+  if (end > written_.size() + tried_.size()) return "the log has records that were never written";
   TakeTried(marks->high_watermark);
   auto reader = application_.log()->NewConsumer({.topics = {kTopic}});
   if (!reader.ok()) return reader.status().ToString();
@@ -236,16 +237,16 @@ std::string CompactionHistory::Judge() {
       ++count;
     }
   } while (!records.caught_up());
-  figures_.records_judged += count;
+  stats_.records_verified += count;
   compacted_ = static_cast<int64_t>(written_.size()) - count;
   reader_ = *std::move(reader);
-  if (!reader_.Seek(OffsetSpec::Earliest()).ok()) return "a reader cannot go back";
+  if (!reader_.Seek(OffsetSpec::Earliest()).ok()) return "a reader cannot seek to the start";
   read_.clear();
   read_begun_ = clock_.Monotonic();
-  return JudgeKeys(found);
+  return VerifyKeys(found);
 }
 
-std::string CompactionHistory::JudgeKeys(const std::map<std::string, int64_t>& found) {
+std::string CompactionHistory::VerifyKeys(const std::map<std::string, int64_t>& found) {
   std::map<std::string, int64_t> newest;
   for (std::size_t offset = 0; offset < written_.size(); ++offset) {
     newest[written_[offset].key] = static_cast<int64_t>(offset);
@@ -258,11 +259,12 @@ std::string CompactionHistory::JudgeKeys(const std::map<std::string, int64_t>& f
       return fmt::format("the newest record of {}, offset {}, is lost", key, offset);
     }
     if (last != found.end()) {
-      return fmt::format("the tombstone of {} at offset {} is gone, and offset {} is back", key,
-                         offset, last->second);
+      return fmt::format(
+          "the tombstone of {} at offset {} was removed, but older offset {} remains", key, offset,
+          last->second);
     }
     if (clock_.Monotonic() - record.at < kTombstonesStay) {
-      return fmt::format("the tombstone of {} at offset {} is gone too early", key, offset);
+      return fmt::format("the tombstone of {} at offset {} was removed too early", key, offset);
     }
   }
   return "";

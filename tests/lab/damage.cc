@@ -13,8 +13,8 @@
 
 #include "fmt/format.h"
 #include "format/segment_header.h"
-#include "lab/damage_dice.h"
-#include "lab/damage_judge.h"
+#include "lab/damage_generator.h"
+#include "lab/damage_verifier.h"
 #include "lab/damaged_log.h"
 
 namespace eventlog::test {
@@ -22,13 +22,13 @@ namespace {
 
 constexpr std::array kSignals = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 
-// Says what was under way when a signal kills the process.
-class LastWords {
+// Prints the current test case if a fatal signal kills the process.
+class SignalReporter {
  public:
-  LastWords() {
+  SignalReporter() {
     for (std::size_t i = 0; i < kSignals.size(); ++i) before_[i] = signal(kSignals[i], Speak);
   }
-  ~LastWords() {
+  ~SignalReporter() {
     for (std::size_t i = 0; i < kSignals.size(); ++i) signal(kSignals[i], before_[i]);
   }
   void Set(std::string_view text) {
@@ -50,8 +50,8 @@ class LastWords {
 
 class DamageCampaign {
  public:
-  DamageCampaign(const DamageOptions& options, DamageFigures* figures)
-      : options_(options), figures_(figures), dice_(options.seed) {}
+  DamageCampaign(const DamageOptions& options, DamageStats* stats)
+      : options_(options), stats_(stats), rng_(options.seed) {}
 
   std::string Run();
 
@@ -65,14 +65,14 @@ class DamageCampaign {
   void Count(DamageOutcome outcome);
 
   const DamageOptions& options_;
-  DamageFigures* const figures_;
-  Dice dice_;
-  LastWords last_words_;
+  DamageStats* const stats_;
+  Rng rng_;
+  SignalReporter signal_reporter_;
   DamagedLog log_;
 };
 
 std::string_view Name(Ending ending) {
-  return ending == Ending::kClosed ? "closed" : ending == Ending::kKilled ? "killed" : "cut";
+  return ending == Ending::kClosed ? "closed" : ending == Ending::kKilled ? "killed" : "power loss";
 }
 std::string_view Name(RecoveryMode mode) {
   return mode == RecoveryMode::kRefuse     ? "refuse"
@@ -84,33 +84,33 @@ std::string DamageCampaign::Run() {
   const Scenario* scenario = options_.scenario;
   Ending ending = options_.ending;
   if (scenario == nullptr) {
-    scenario = &Scenarios()[dice_.Below(Scenarios().size())];
-    ending = static_cast<Ending>(dice_.Below(3));
+    scenario = &Scenarios()[rng_.Below(Scenarios().size())];
+    ending = static_cast<Ending>(rng_.Below(3));
   }
   const std::string where =
       fmt::format("{}, {}, seed {}", scenario->name, Name(ending), options_.seed);
-  last_words_.Set(where);
+  signal_reporter_.Set(where);
   std::string wrong = log_.Make(*scenario, ending, options_.seed);
   if (wrong.empty()) wrong = Opens();
   if (wrong.empty() && options_.every_bit_of_bytes > 0) wrong = EveryBit();
   if (wrong.empty() && options_.reads > 0) wrong = Reads();
   if (wrong.empty()) return "";
-  ++figures_->violations;
+  ++stats_->violations;
   return fmt::format("{}: {}", where, wrong);
 }
 
 void DamageCampaign::Count(DamageOutcome outcome) {
-  ++figures_->corruptions;
-  ++(outcome == DamageOutcome::kRefused    ? figures_->refused
-     : outcome == DamageOutcome::kReported ? figures_->reported
-                                           : figures_->harmless);
+  ++stats_->corruptions;
+  ++(outcome == DamageOutcome::kRefused    ? stats_->refused
+     : outcome == DamageOutcome::kReported ? stats_->reported
+                                           : stats_->harmless);
 }
 
 std::string DamageCampaign::Opens() {
-  DamageDice damages(&log_.sources(), dice_.Next());
+  DamageGenerator damages(&log_.sources(), rng_.Next());
   for (int64_t i = 0; i < options_.opens; ++i) {
-    const Damage damage = damages.Throw();
-    const uint64_t mode = dice_.Below(8);
+    const Damage damage = damages.Generate();
+    const uint64_t mode = rng_.Below(8);
     std::string wrong = TryOpen(damage, mode == 0   ? RecoveryMode::kTruncate
                                         : mode == 1 ? RecoveryMode::kSkipDamaged
                                                     : RecoveryMode::kRefuse);
@@ -119,7 +119,7 @@ std::string DamageCampaign::Opens() {
   return "";
 }
 
-// Of what Open reads: not of old segments as a whole, which Reads has.
+// Flips each bit that Open reads. The interior of old segments is covered by Reads.
 std::string DamageCampaign::EveryBit() {
   const FileContents& files = log_.sources().files;
   for (const auto& [path, bytes] : files) {
@@ -159,22 +159,22 @@ std::string DamageCampaign::EveryLength(const std::string& path) {
 
 std::string DamageCampaign::TryOpen(const Damage& damage, RecoveryMode mode) {
   const std::string where = fmt::format("{}, mode {}", damage.text, Name(mode));
-  last_words_.Set(where);
+  signal_reporter_.Set(where);
   const auto disk = log_.Copy();
   Apply(damage, disk.get());
-  const bool look_closer = dice_.Below(16) == 0;
+  const bool look_closer = rng_.Below(16) == 0;
   const FileContents before =
       look_closer && mode == RecoveryMode::kRefuse ? ContentsOf(*disk) : FileContents();
   auto log = log_.Open(disk.get(), mode);
   DamageOutcome outcome = DamageOutcome::kRefused;
   std::string wrong;
   if (log.ok()) {
-    wrong = JudgeDamagedLog(log_.image(), damage, mode, &*log, &outcome);
+    wrong = VerifyDamagedLog(log_.image(), damage, mode, &*log, &outcome);
     if (wrong.empty() && look_closer) wrong = TryAgain(disk.get(), *std::move(log));
   } else {
-    wrong = JudgeRefusal(log.status(), damage);
+    wrong = VerifyOpenError(log.status(), damage);
     if (wrong.empty() && !before.empty() && ContentsOf(*disk) != before) {
-      wrong = "refused, and files are not as they were: " + log.status().ToString();
+      wrong = "Open failed but modified files: " + log.status().ToString();
     }
   }
   if (!wrong.empty()) return fmt::format("{}: {}", where, wrong);
@@ -182,7 +182,7 @@ std::string DamageCampaign::TryOpen(const Damage& damage, RecoveryMode mode) {
   return "";
 }
 
-// What was found once is found again.
+// Checks that reopening the log yields the same records and committed offsets.
 std::string DamageCampaign::TryAgain(SimulatedDisk* disk, Log log) {
   const auto commits = CommitsOf(log);
   std::map<TopicPartition, absl::StatusOr<Reading>> once;
@@ -193,22 +193,22 @@ std::string DamageCampaign::TryAgain(SimulatedDisk* disk, Log log) {
     return "closing: " + closed.ToString();
   }
   auto again = log_.Open(disk, RecoveryMode::kRefuse);
-  if (!again.ok()) return "opened once, and not again: " + again.status().ToString();
+  if (!again.ok()) return "the second Open failed: " + again.status().ToString();
   for (const auto& [place, reading] : once) {
     const auto twice = ReadPartition(&*again, place);
     if (!twice.ok() || *twice != *reading) {
-      return fmt::format("{}-{} is another when it is opened again", place.topic, place.partition);
+      return fmt::format("{}-{} differs after reopening", place.topic, place.partition);
     }
   }
-  return CommitsOf(*again) == commits ? "" : "other committed offsets when it is opened again";
+  return CommitsOf(*again) == commits ? "" : "committed offsets differ after reopening";
 }
 
-// Segments that are open and all in files: opened once, damaged, read and mended.
+// Tests fully sealed segments of an open log: repeatedly corrupts, reads and restores them.
 std::string DamageCampaign::Reads() {
   const auto disk = log_.Copy();
   {
     auto log = log_.Open(disk.get(), RecoveryMode::kRefuse);
-    if (!log.ok() || !log->Close().ok()) return "cannot be opened and closed";
+    if (!log.ok() || !log->Close().ok()) return "the intact log cannot be opened and closed";
   }
   const auto closed = disk->AfterKill();
   auto log = log_.Open(disk.get(), RecoveryMode::kRefuse);
@@ -218,20 +218,20 @@ std::string DamageCampaign::Reads() {
   const DamageSources sources = {ContentsOf(*disk), log_.sources().older, log_.sources().other};
   std::vector<const PartitionImage*> partitions;
   for (const auto& [place, partition] : image->partitions) {
-    if (!partition.homes.empty()) partitions.push_back(&partition);
+    if (!partition.extents.empty()) partitions.push_back(&partition);
   }
   if (partitions.empty()) return "";
-  DamageDice damages(&sources, dice_.Next());
+  DamageGenerator damages(&sources, rng_.Next());
   for (int64_t i = 0; i < options_.reads; ++i) {
-    const PartitionImage& partition = *partitions[dice_.Below(partitions.size())];
-    const Home& home = partition.homes[dice_.Below(partition.homes.size())];
-    const Damage damage = damages.ThrowBytes(home.path, home.begin, home.end);
+    const PartitionImage& partition = *partitions[rng_.Below(partitions.size())];
+    const Extent& extent = partition.extents[rng_.Below(partition.extents.size())];
+    const Damage damage = damages.GenerateForBytes(extent.path, extent.begin, extent.end);
     if (!ChangesSomething(damage.changes.front())) continue;
-    last_words_.Set(damage.text);
+    signal_reporter_.Set(damage.text);
     Apply(damage, disk.get());
     DamageOutcome outcome = DamageOutcome::kHarmless;
-    const std::string wrong = JudgeReads(partition, damage, &*log, &outcome);
-    if (!wrong.empty()) return fmt::format("{}, while it is open: {}", damage.text, wrong);
+    const std::string wrong = VerifyReads(partition, damage, &*log, &outcome);
+    if (!wrong.empty()) return fmt::format("{}, while the log is open: {}", damage.text, wrong);
     for (const FileDamage& change : damage.changes) {
       const std::string& old = sources.files.at(change.path);
       disk->Overwrite(change.path, change.begin,
@@ -245,8 +245,8 @@ std::string DamageCampaign::Reads() {
 
 }  // namespace
 
-std::string RunDamage(const DamageOptions& options, DamageFigures* figures) {
-  return DamageCampaign(options, figures).Run();
+std::string RunDamage(const DamageOptions& options, DamageStats* stats) {
+  return DamageCampaign(options, stats).Run();
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// An undamaged log that a scenario has left. Its copies can be damaged.
+// An intact log produced by a scenario, whose copies can be corrupted.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "lab/application.h"
 #include "lab/damage.h"
-#include "lab/damage_dice.h"
+#include "lab/damage_generator.h"
 #include "lab/log_image.h"
 #include "lab/simulated_disk.h"
 
@@ -18,11 +18,11 @@ namespace eventlog::test {
 // Not thread-safe.
 class DamagedLog {
  public:
-  // Runs the scenario and ends it in this way. Returns what is wrong with the undamaged log, or an
+  // Runs the scenario and ends it as specified. Returns any violation in the intact log, or an
   // empty string.
   std::string Make(const Scenario& scenario, Ending ending, uint64_t seed);
 
-  // A copy of the disk after the scenario.
+  // Returns a copy of the disk after the scenario.
   std::unique_ptr<SimulatedDisk> Copy() const { return left_->AfterKill(); }
   absl::StatusOr<Log> Open(FileSystem* file_system, RecoveryMode mode);
 

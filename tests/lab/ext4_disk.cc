@@ -20,9 +20,9 @@ namespace {
 
 // <linux/ext4.h> is not among the kernel's exported headers.
 constexpr unsigned long kShutdown = _IOR('X', 125, uint32_t);
-constexpr uint32_t kNoLogFlush = 2;  // not even what the file system's own journal has in memory
+constexpr uint32_t kNoLogFlush = 2;  // also discard ext4's unwritten journal
 constexpr off_t kImageBytes = off_t{64} << 20;
-constexpr int kTries = 20;  // another process may be quicker to take a free loop device
+constexpr int kTries = 20;  // another process may grab the free loop device first
 
 std::string Failed(const std::string& what) { return what + ": " + std::strerror(errno); }
 
@@ -44,7 +44,7 @@ std::string Ext4Disk::Make() {
       "-E lazy_itable_init=0,lazy_journal_init=0 '{}' >&2",
       image);
   const bool made = std::system(mkfs.c_str()) == 0;
-  unlink(image.c_str());  // gone with this process
+  unlink(image.c_str());  // deleted when this process exits
   return made ? Mount() : "no mkfs.ext4";
 }
 
@@ -58,7 +58,7 @@ std::string Ext4Disk::AttachLoop(int* loop) {
     device_ = fmt::format("loop{}", number);
     *loop = open(("/dev/" + device_).c_str(), O_RDWR | O_CLOEXEC);
     loop_info64 info = {};
-    info.lo_flags = LO_FLAGS_AUTOCLEAR;  // goes with the last who has it open
+    info.lo_flags = LO_FLAGS_AUTOCLEAR;  // detach on the last close
     if (*loop >= 0 && ioctl(*loop, LOOP_SET_FD, image_) == 0 &&
         ioctl(*loop, LOOP_SET_STATUS64, &info) == 0) {
       wrong.clear();
@@ -71,8 +71,8 @@ std::string Ext4Disk::AttachLoop(int* loop) {
   return wrong;
 }
 
-// Through a loop device that is new each time: of the one before the kernel may still know in
-// memory what never reached the image.
+// Uses a new loop device each time, because the kernel may still cache data of the previous one
+// that never reached the image.
 std::string Ext4Disk::Mount() {
   int loop = -1;
   if (std::string wrong = AttachLoop(&loop); !wrong.empty()) return wrong;
@@ -83,7 +83,7 @@ std::string Ext4Disk::Mount() {
   if (!mounted) return wrong;
   root_ = open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   EVENTLOG_ASSERT(root_ >= 0);
-  cut_ = false;
+  has_lost_power_ = false;
   return "";
 }
 
@@ -93,9 +93,9 @@ bool Ext4Disk::is_damaged() const {
   return errors > 0;
 }
 
-void Ext4Disk::Cut() {
+void Ext4Disk::LosePower() {
   uint32_t flags = kNoLogFlush;
-  cut_ = true;
+  has_lost_power_ = true;
   EVENTLOG_ASSERT(ioctl(root_, kShutdown, &flags) == 0);
 }
 

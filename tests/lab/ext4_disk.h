@@ -1,5 +1,5 @@
-// A real ext4 on a loop device, whose power can be cut: the kernel then forgets all data that it
-// has not written to the device. Needs root.
+// A real ext4 file system on a loop device, with simulated power loss: the kernel discards all data
+// that it has not written to the device. Requires root.
 #pragma once
 
 #include <atomic>
@@ -7,13 +7,13 @@
 
 namespace eventlog::test {
 
-// Use it in a separate process, after Isolate has given this process its own mounts. Then the
-// mount, the loop device and the image disappear with the process, however it ends. Not
-// thread-safe, except for Cut.
+// Use it in a separate process, after Isolate has created a private mount namespace. The mount, the
+// loop device and the image then disappear however the process exits. Not thread-safe, except for
+// LosePower.
 class Ext4Disk {
  public:
-  // Gives this process its own mounts, which no other process sees. Returns why that is impossible,
-  // or an empty string.
+  // Moves this process into a private mount namespace. Returns an error message, or an empty
+  // string.
   static std::string Isolate();
 
   // `path` is a directory. The image is created in it, and the file system is mounted there.
@@ -22,16 +22,16 @@ class Ext4Disk {
   Ext4Disk(const Ext4Disk&) = delete;
   Ext4Disk& operator=(const Ext4Disk&) = delete;
 
-  // Creates and mounts the file system. Returns why that is impossible, or an empty string.
+  // Creates and mounts the file system. Returns an error message, or an empty string.
   std::string Make();
-  // Cuts the power: every call fails from now on, and no more data reaches the device. May be
+  // Simulates a power loss: all later calls fail, and no more data reaches the device. May be
   // called from any thread at any time.
-  void Cut();
-  bool is_cut() const { return cut_; }
-  // Mounts the file system again, with the data on the device. No file may be open.
+  void LosePower();
+  bool has_lost_power() const { return has_lost_power_; }
+  // Remounts the file system from the data on the device. No file may be open.
   void MountAgain();
-  // Whether the kernel has found the file system damaged. A power cut should not cause that, and
-  // results on a damaged file system mean nothing.
+  // Returns whether the kernel has found the file system corrupt. A power loss should not cause
+  // that, and results on a corrupt file system are meaningless.
   bool is_damaged() const;
 
  private:
@@ -42,7 +42,7 @@ class Ext4Disk {
   int image_ = -1;
   std::string device_;  // such as "loop0", while it is mounted
   int root_ = -1;       // descriptor of the mounted root directory
-  std::atomic<bool> cut_ = false;
+  std::atomic<bool> has_lost_power_ = false;
 };
 
 }  // namespace eventlog::test

@@ -1,5 +1,5 @@
-// A file system that reports success for calls that it does not execute. Campaigns must notice
-// that.
+// A file system that silently drops some calls and reports success. It tests that the campaigns
+// detect the resulting data loss.
 #pragma once
 
 #include <functional>
@@ -15,8 +15,8 @@ namespace eventlog::test {
 // Forwards all calls to another file system, except for some syncs and writes.
 class ForgetfulFiles final : public FileSystem {
  public:
-  // Whether to skip this call ("SyncData", "SyncDirectory" or "WriteAt") for this path. Called on
-  // the thread of the caller.
+  // Returns whether to drop this call ("SyncData", "SyncDirectory" or "WriteAt") for this path.
+  // Runs on the caller's thread.
   using Forgets = std::function<bool(std::string_view call, const std::string& path)>;
 
   ForgetfulFiles(FileSystem* inner, Forgets forgets)

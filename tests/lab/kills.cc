@@ -23,10 +23,10 @@ namespace eventlog::test {
 namespace {
 
 constexpr int64_t kNumbersPerChild = 1'000'000;
-constexpr absl::Duration kLongestLife = absl::Milliseconds(6);  // on a quick disk
+constexpr absl::Duration kLongestLife = absl::Milliseconds(6);  // assuming a fast disk
 constexpr absl::Duration kLongestLifeWithBackups = absl::Milliseconds(60);
 
-// Whether the fact says what was tried, and not what has become of it.
+// Returns whether the fact records an attempt rather than its outcome.
 bool IsAttempt(Fact::Kind kind) {
   switch (kind) {
     case Fact::Kind::kTopicTried:
@@ -44,8 +44,8 @@ bool IsAttempt(Fact::Kind kind) {
 
 class KillLoop {
  public:
-  KillLoop(const KillOptions& options, KillFigures* figures)
-      : options_(options), figures_(figures), dice_(options.seed) {}
+  KillLoop(const KillOptions& options, KillStats* stats)
+      : options_(options), stats_(stats), rng_(options.seed) {}
 
   std::string Run();
 
@@ -54,7 +54,7 @@ class KillLoop {
   void Work();
   void OnlyOpen();
 
-  // A backup, and how many facts the child had told when it began and when it was complete.
+  // A backup, and the number of facts that the child had reported at its start and its end.
   struct Copy {
     std::string directory = {};
     int64_t known = 0;
@@ -63,21 +63,21 @@ class KillLoop {
 
   std::string KillDuring(void (KillLoop::*body)(), absl::Duration longest);
   std::string BackUpAndKill(pid_t child, absl::Duration life);
-  std::string JudgeBackups(const std::vector<Fact>& told);
-  std::string Judge(const Copy& copy, const std::vector<Fact>& told);
+  std::string VerifyBackups(const std::vector<Fact>& told);
+  std::string Verify(const Copy& copy, const std::vector<Fact>& told);
   void AwaitFacts(int64_t count, absl::Duration longest) const;
-  std::string RecoverAndJudge();
-  int Below(int limit) { return static_cast<int>(dice_() % static_cast<uint64_t>(limit)); }
+  std::string RecoverAndVerify();
+  int Below(int limit) { return static_cast<int>(rng_() % static_cast<uint64_t>(limit)); }
 
   const KillOptions options_;
-  KillFigures* const figures_;
-  std::mt19937_64 dice_;  // a child's are its own
+  KillStats* const stats_;
+  std::mt19937_64 rng_;  // each child reseeds its copy
   ManualClock clock_;
   Oracle oracle_;
   SharedFacts facts_;
-  std::vector<Copy> copies_;  // beside the last child
+  std::vector<Copy> copies_;  // backups taken while the last child ran
   int64_t kills_ = 0;
-  absl::Duration opening_ = absl::Milliseconds(1);  // how long the last took
+  absl::Duration opening_ = absl::Milliseconds(1);  // duration of the last Open
 };
 
 absl::Status KillLoop::Open(Application* application, FileSystem* files, bool background_thread) {
@@ -89,25 +89,25 @@ absl::Status KillLoop::Open(Application* application, FileSystem* files, bool ba
   return application->Open(std::move(options));
 }
 
-// The child's.
+// Runs in the child.
 void KillLoop::Work() {
-  Application application(&clock_, dice_(), [this](const Fact& fact) { facts_.Tell(fact); });
+  Application application(&clock_, rng_(), [this](const Fact& fact) { facts_.Report(fact); });
   application.NumberFrom((kills_ + 1) * kNumbersPerChild);
   absl::Status status = Open(&application, options_.files, /*background_thread=*/true);
-  if (!status.ok()) return facts_.Fail("recovery refused: " + status.ToString());
-  facts_.Tell({.kind = Fact::Kind::kTimePassed, .at = clock_.Monotonic()});  // so it is open
-  if (options_.threads) return AppendUntilKilled(application.log(), dice_(), kills_, &facts_);
-  RandomWork work(&application, &dice_);
+  if (!status.ok()) return facts_.Fail("recovery failed: " + status.ToString());
+  facts_.Report({.kind = Fact::Kind::kTimePassed, .at = clock_.Monotonic()});  // marks the log open
+  if (options_.threads) return AppendUntilKilled(application.log(), rng_(), kills_, &facts_);
+  RandomWork work(&application, &rng_);
   status = work.MakeTopics();
   while (status.ok()) status = work.Operate();
   facts_.Fail(status.ToString());
 }
 
 void KillLoop::OnlyOpen() {
-  Application application(&clock_, dice_(), [](const Fact&) {});
+  Application application(&clock_, rng_(), [](const Fact&) {});
   const absl::Status status = Open(&application, options_.files, /*background_thread=*/true);
-  if (!status.ok()) return facts_.Fail("recovery refused: " + status.ToString());
-  facts_.Tell({.kind = Fact::Kind::kTimePassed, .at = clock_.Monotonic()});
+  if (!status.ok()) return facts_.Fail("recovery failed: " + status.ToString());
+  facts_.Report({.kind = Fact::Kind::kTimePassed, .at = clock_.Monotonic()});
 }
 
 void KillLoop::AwaitFacts(int64_t count, absl::Duration longest) const {
@@ -129,17 +129,17 @@ std::string KillLoop::BackUpAndKill(pid_t child, absl::Duration life) {
                                                   .on_copied = kill_in_time});
     copy.tried = facts_.count();
     if (copied.ok()) copies_.push_back(std::move(copy));
-    // The first process has to make the log, and a busy one may change it all the time.
+    // A backup may fail before the first process has created the log, or if the log keeps changing.
     const bool may_fail = (kills_ == 0 && copy.known == 0) || absl::IsUnavailable(copied);
-    if (!copied.ok() && !may_fail) return "no backup: " + copied.ToString();
+    if (!copied.ok() && !may_fail) return "the backup failed: " + copied.ToString();
   }
   return "";
 }
 
-std::string KillLoop::JudgeBackups(const std::vector<Fact>& told) {
+std::string KillLoop::VerifyBackups(const std::vector<Fact>& told) {
   std::string wrong;
   for (const Copy& copy : copies_) {
-    if (wrong.empty()) wrong = Judge(copy, told);
+    if (wrong.empty()) wrong = Verify(copy, told);
     if (!wrong.empty()) return wrong + ", in " + copy.directory;
     std::filesystem::remove_all(copy.directory);
   }
@@ -147,13 +147,14 @@ std::string KillLoop::JudgeBackups(const std::vector<Fact>& told) {
   return wrong;
 }
 
-// It has all that was there when it began, and nothing that was not tried before it was complete.
-std::string KillLoop::Judge(const Copy& copy, const std::vector<Fact>& told) {
+// A backup must contain everything that existed when it started, and nothing that had not been
+// attempted when it finished.
+std::string KillLoop::Verify(const Copy& copy, const std::vector<Fact>& told) {
   Application application(&clock_, /*seed=*/1, [](const Fact&) {});
   const absl::Status opened =
       application.Open(application.Options(FileSystem::Posix(), copy.directory));
   if (!opened.ok()) return "a backup cannot be opened: " + opened.ToString();
-  // Meanwhile records may have been appended and deleted.
+  // Records may have been appended and deleted during the backup.
   const auto is_deleted = [&application](const Fact& fact) {
     return fact.kind == Fact::Kind::kAppended &&
            fact.offset < application.MarksOf(fact.place).log_start_offset;
@@ -165,16 +166,17 @@ std::string KillLoop::Judge(const Copy& copy, const std::vector<Fact>& told) {
     if (i < copy.known || IsAttempt(fact.kind) || is_deleted(fact)) oracle.Learn(fact);
     has_other_topic |= i >= copy.known && fact.kind == Fact::Kind::kTopicTried;
   }
-  ++figures_->backups;
-  // It may have either of two topics of the same name, of which the oracle knows only one.
+  ++stats_->backups;
+  // The backup may contain either of two topics with the same name, and the oracle knows only one.
   if (has_other_topic) return "";
-  const std::string wrong = oracle.Judge(application.log(), Crash::kKill, clock_.Monotonic());
-  return wrong.empty() ? "" : "a backup: " + wrong;
+  const std::string wrong = oracle.Verify(application.log(), Crash::kKill, clock_.Monotonic());
+  return wrong.empty() ? "" : "in a backup: " + wrong;
 }
 
-// What is wrong if the child did not live until it was killed. Learns what it told.
+// Runs `body` in a child, kills it, and passes its facts to the oracle. Returns a violation if the
+// child did not survive until the kill.
 std::string KillLoop::KillDuring(void (KillLoop::*body)(), absl::Duration longest) {
-  const uint64_t seed = dice_();
+  const uint64_t seed = rng_();
   const int facts = Below(4) == 0 ? 1 + Below(400) : 0;
   const absl::Duration life = longest * Below(1000) / 1000;
   const pid_t parent = getpid();
@@ -183,7 +185,7 @@ std::string KillLoop::KillDuring(void (KillLoop::*body)(), absl::Duration longes
   if (child == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);
-    dice_.seed(seed);
+    rng_.seed(seed);
     (this->*body)();
     while (facts_.failure().empty()) pause();
     _exit(1);
@@ -201,12 +203,12 @@ std::string KillLoop::KillDuring(void (KillLoop::*body)(), absl::Duration longes
     waitpid(child, &status, 0);
   }
   ++kills_;
-  ++figures_->kills;
+  ++stats_->kills;
   const std::vector<Fact> told = facts_.Take();
-  figures_->facts += static_cast<int64_t>(told.size());
-  figures_->in_recovery += told.empty() ? 1 : 0;
+  stats_->facts += static_cast<int64_t>(told.size());
+  stats_->in_recovery += told.empty() ? 1 : 0;
   for (const Fact& fact : told) clock_.AdvanceTo(fact.at);
-  if (wrong.empty()) wrong = JudgeBackups(told);
+  if (wrong.empty()) wrong = VerifyBackups(told);
   if (!wrong.empty()) return wrong;
   for (const Fact& fact : told) oracle_.Learn(fact);
   if (!facts_.failure().empty()) return facts_.failure();
@@ -214,15 +216,15 @@ std::string KillLoop::KillDuring(void (KillLoop::*body)(), absl::Duration longes
   return WIFSIGNALED(status) ? fmt::format("died of {}", strsignal(WTERMSIG(status))) : "exited";
 }
 
-std::string KillLoop::RecoverAndJudge() {
+std::string KillLoop::RecoverAndVerify() {
   FaultFileSystem files(FileSystem::Posix());
-  Application application(&clock_, dice_(), [](const Fact&) {});
+  Application application(&clock_, rng_(), [](const Fact&) {});
   const absl::Duration start = Clock::System()->Monotonic();
   const absl::Status opened = Open(&application, &files, /*background_thread=*/false);
   opening_ = Clock::System()->Monotonic() - start;
-  if (!opened.ok()) return "recovery refused: " + opened.ToString();
-  std::string wrong = oracle_.Judge(application.log(), Crash::kKill, clock_.Monotonic());
-  if (Below(2) == 0) {  // what a kill right behind the recovery leaves
+  if (!opened.ok()) return "recovery failed: " + opened.ToString();
+  std::string wrong = oracle_.Verify(application.log(), Crash::kKill, clock_.Monotonic());
+  if (Below(2) == 0) {  // simulate a kill right after the recovery
     files.Intercept(
         [](const FaultFileSystem::Call&) { return absl::UnavailableError("the process is gone"); });
     application.Abandon();
@@ -240,9 +242,9 @@ std::string KillLoop::Run() {
     for (int again = Below(3) == 0 ? 1 + Below(3) : 0; again > 0 && wrong.empty(); --again) {
       wrong = KillDuring(&KillLoop::OnlyOpen, 2 * opening_);
     }
-    if (wrong.empty()) wrong = RecoverAndJudge();
+    if (wrong.empty()) wrong = RecoverAndVerify();
   }
-  figures_->records_judged += oracle_.records_judged();
+  stats_->records_verified += oracle_.records_verified();
   if (!wrong.empty()) {
     return fmt::format("kills, seed {}{}, kill {} in {}: {}", options_.seed,
                        options_.threads ? ", threads" : "", kills_, options_.directory, wrong);
@@ -253,8 +255,8 @@ std::string KillLoop::Run() {
 
 }  // namespace
 
-std::string RunKills(const KillOptions& options, KillFigures* figures) {
-  return KillLoop(options, figures).Run();
+std::string RunKills(const KillOptions& options, KillStats* stats) {
+  return KillLoop(options, stats).Run();
 }
 
 }  // namespace eventlog::test

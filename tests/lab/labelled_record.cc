@@ -60,7 +60,7 @@ LabelledRecord::LabelledRecord(std::string_view value, int32_t partition)
   timestamp_ = label->timestamp;
   if (label->number % 3 != 0) key_ = fmt::format("key {:03}", label->number % 1000);
   const std::string_view digits = value.substr(0, kNumberDigits);
-  for (int64_t i = label->number % 4; i > 1; --i) {  // none, none, one, two
+  for (int64_t i = label->number % 4; i > 1; --i) {  // 0, 0, 1 or 2 headers
     headers_.push_back({digits.substr(static_cast<std::size_t>(i)), digits});
   }
   if (label->number % 5 == 0) headers_.push_back({"null", {}});
@@ -92,7 +92,7 @@ std::string LabelledRecord::Contradiction(const RecordView& record) {
   for (const Header& header : record.headers()) headers.push_back(header);
   const bool same = std::equal(headers.begin(), headers.end(), expected.headers_.begin(),
                                expected.headers_.end(), IsSame);
-  return same ? "" : "other headers";
+  return same ? "" : "the wrong headers";
 }
 
 }  // namespace eventlog::test

@@ -1,5 +1,5 @@
-// The records of the applications in tests/lab. A label at the start of the value determines the
-// key, the headers and the timestamp. So every reader can check that a record is complete.
+// Self-checking records for the applications in tests/lab. A label at the start of the value
+// determines the key, the headers and the timestamp, so any reader can verify the whole record.
 #pragma once
 
 #include <cstddef>
@@ -13,30 +13,31 @@
 
 namespace eventlog::test {
 
-// A value of this size, but at least the label. Use each number only once.
+// Returns a labelled value of this size, or of the label's size if larger. Numbers must be unique.
 std::string LabelledValue(int64_t number, absl::Time timestamp, std::size_t bytes);
 
-// The record of a labelled value, which it views.
+// The record for a labelled value. It references the value without owning it.
 class LabelledRecord {
  public:
-  // Records have the same size if their values have, and their numbers differ by a multiple of
+  // Two records have the same size if their values do and their numbers differ by a multiple of
   // this.
   static constexpr int64_t kShapes = 60;
 
   explicit LabelledRecord(std::string_view value, int32_t partition);
   ProducerRecord view() const;
-  // The same without a timestamp. The log then sets it, and its clock must match the label.
+  // Returns the record without a timestamp. The log then sets it, so its clock must match the
+  // label.
   ProducerRecord WithoutTimestamp() const;
 
-  // Says which part of `record` does not match its label. Empty when all match, and for a value
-  // without a label.
+  // Describes the part of `record` that contradicts its label. Returns an empty string if the
+  // record matches or has no label.
   static std::string Contradiction(const RecordView& record);
 
  private:
   std::string_view value_;
   int32_t partition_;
   absl::Time timestamp_;
-  std::string key_;  // empty: no key
+  std::string key_;  // empty if the record has no key
   std::vector<Header> headers_;
 };
 

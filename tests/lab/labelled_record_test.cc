@@ -9,7 +9,8 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("labelled records are of many shapes, and whole as they were appended", "[lab]") {
+TEST_CASE("labelled records vary in keys and headers, and match their labels when read back",
+          "[lab]") {
   Log log = *Log::Open({.memory = true});
   Topic topic = *log.CreateTopic("t");
   for (int64_t number = 0; number < LabelledRecord::kShapes; ++number) {

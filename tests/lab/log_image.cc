@@ -22,7 +22,7 @@ namespace {
 
 constexpr char kDirectory[] = "/log";  // SimulatedDisk::Files has full paths
 
-// Reads the files, by the decoders of the library.
+// Builds a LogImage by parsing the files with the library's decoders.
 class ImageTaker {
  public:
   ImageTaker(SimulatedDisk* disk, Log* log, LogImage* image)
@@ -68,8 +68,8 @@ absl::Status ImageTaker::Run() {
     if (path.starts_with(arena)) FindChunks(path);
   }
   for (auto& [place, partition] : image_->partitions) {
-    std::stable_sort(partition.homes.begin(), partition.homes.end(),
-                     [](const Home& a, const Home& b) { return a.first < b.first; });
+    std::stable_sort(partition.extents.begin(), partition.extents.end(),
+                     [](const Extent& a, const Extent& b) { return a.first < b.first; });
   }
   return FoldCommits();
 }
@@ -106,8 +106,8 @@ absl::Status ImageTaker::FindBatches(const internal::CatalogTopic& topic, int32_
     const auto visit = [&](const internal::StoredBatch& batch) {
       const internal::BatchHeader& header = batch.header;
       if (header.next_offset() <= image.log_start) return absl::OkStatus();
-      image.homes.push_back({place, header.base_offset, header.next_offset(), path, batch.position,
-                             batch.position + header.batch_bytes()});
+      image.extents.push_back({place, header.base_offset, header.next_offset(), path,
+                               batch.position, batch.position + header.batch_bytes()});
       return absl::OkStatus();
     };
     EVENTLOG_RETURN_IF_ERROR(internal::ScanSegment(file.get(), path, seed,
@@ -128,21 +128,21 @@ void ImageTaker::FindGroups(const std::string& path) {
     if (!group.ok() || group->sequence < checkpoint_.sequence) continue;
     const auto end = static_cast<int64_t>(
         at + *internal::GroupBytes(here, checkpoint_.generation, checkpoint_.log_id));
-    Home home = {
+    Extent extent = {
         {}, 0, 0, path, static_cast<int64_t>(at), end, group->sequence, group->synced_upto};
-    image_->groups.push_back(home);
+    image_->groups.push_back(extent);
     for (const internal::JournalFrame& frame : group->frames) {
       const auto name = topics_.find(frame.topic_id);
-      if (name == topics_.end()) continue;  // deleted since
-      home.place = {name->second, frame.partition};
-      home.first = frame.first_offset;
-      home.next = frame.end_offset();
-      image_->partitions.at(home.place).homes.push_back(home);
+      if (name == topics_.end()) continue;  // the topic was deleted
+      extent.place = {name->second, frame.partition};
+      extent.first = frame.first_offset;
+      extent.next = frame.end_offset();
+      image_->partitions.at(extent.place).extents.push_back(extent);
     }
   }
 }
 
-// Those that have more than the segments.
+// Finds the arena chunks with records that are not in a segment yet.
 void ImageTaker::FindChunks(const std::string& path) {
   const std::string bytes = disk_->Contents(path);
   if (bytes.size() != internal::kArenaFileBytes) return;
@@ -152,22 +152,22 @@ void ImageTaker::FindChunks(const std::string& path) {
                                                   checkpoint_.log_id, &header);
     if (!chunk.ok() || !chunk->has_value()) continue;
     const auto name = topics_.find((*chunk)->topic_id);
-    if (name == topics_.end()) continue;  // deleted since
+    if (name == topics_.end()) continue;  // the topic was deleted
     const TopicPartition place = {name->second, (*chunk)->partition};
-    std::vector<Home>& homes = image_->partitions.at(place).homes;
-    const bool sealed = std::any_of(homes.begin(), homes.end(), [&](const Home& home) {
-      return home.sequence == 0 && !home.in_arena && home.next >= (*chunk)->end_offset();
+    std::vector<Extent>& extents = image_->partitions.at(place).extents;
+    const bool sealed = std::any_of(extents.begin(), extents.end(), [&](const Extent& extent) {
+      return extent.sequence == 0 && !extent.in_arena && extent.next >= (*chunk)->end_offset();
     });
     if (sealed) continue;
     const auto end = (*chunk)->records.data() + (*chunk)->records.size() - bytes.data();
-    Home home = {place,
-                 (*chunk)->first_offset,
-                 (*chunk)->end_offset(),
-                 path,
-                 static_cast<int64_t>(slot * internal::kArenaSlotBytes),
-                 end};
-    home.in_arena = true;
-    homes.push_back(home);
+    Extent extent = {place,
+                     (*chunk)->first_offset,
+                     (*chunk)->end_offset(),
+                     path,
+                     static_cast<int64_t>(slot * internal::kArenaSlotBytes),
+                     end};
+    extent.in_arena = true;
+    extents.push_back(extent);
   }
 }
 

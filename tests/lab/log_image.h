@@ -1,5 +1,5 @@
-// The records of a log, and where each of them is in the files. Used to judge damaged copies of the
-// files.
+// A snapshot of a log's records and their locations in the files. It is the ground truth for
+// verifying corrupted copies of those files.
 #pragma once
 
 #include <cstdint>
@@ -15,53 +15,53 @@
 
 namespace eventlog::test {
 
-// Bytes with consecutive records of a partition: a batch, its part of a journal group, or a chunk
-// of the arena with its slot.
-struct Home {
+// A byte range that stores consecutive records of a partition: a batch, the partition's part of a
+// journal group, or an arena chunk with its slot.
+struct Extent {
   TopicPartition place;
   int64_t first = 0;  // offsets [first, next)
   int64_t next = 0;
   std::string path;
   int64_t begin = 0;  // bytes [begin, end); for a group, the whole group
   int64_t end = 0;
-  uint64_t sequence = 0;     // of a group that recovery replays; 0 for a batch
-  uint64_t synced_upto = 0;  // of this group
+  uint64_t sequence = 0;     // sequence of a replayed journal group; 0 for a batch
+  uint64_t synced_upto = 0;  // as recorded in that group
   bool in_arena = false;
 };
 
 struct PartitionImage {
   static constexpr uint64_t kNone = 0;
 
-  // The fingerprint of the record at this offset. kNone when there is none.
+  // Returns the fingerprint of the record at this offset, or kNone if it has no record.
   uint64_t At(int64_t offset) const;
 
   bool disk = true;
   int64_t log_start = 0;
   int64_t high_watermark = 0;
-  std::vector<uint64_t> records;  // from log_start on
+  std::vector<uint64_t> records;  // fingerprints, starting at log_start
   int64_t proven_end = 0;         // the durable end according to the checkpoint
-  std::vector<Home> homes;        // of records that recovery uses, in offset order
+  std::vector<Extent> extents;    // locations that recovery uses, in offset order
 };
 
-// By group, topic and partition.
+// Committed offsets by group, topic and partition.
 using CommittedOffsets = std::map<std::tuple<std::string, std::string, int32_t>, int64_t>;
 
 struct LogImage {
-  std::map<TopicPartition, PartitionImage> partitions;  // also of topics that belong to the log
-  std::vector<Home> groups;  // the journal's groups that recovery uses, without a partition
-  uint64_t synced_upto = 0;  // of the checkpoint
+  std::map<TopicPartition, PartitionImage> partitions;  // including internal topics
+  std::vector<Extent> groups;  // journal groups that recovery replays; no partition is set
+  uint64_t synced_upto = 0;    // from the checkpoint
   // The committed offsets for each possible end of __consumer_offsets. The first entry is the
   // snapshot in the checkpoint. Lower ends cannot occur.
   std::map<int64_t, CommittedOffsets> commits;
 };
 
-// A number that depends on everything in a record that must not change.
+// Returns a hash of all parts of a record that must not change.
 uint64_t Fingerprint(const RecordView& record);
 
-// The committed offsets of all groups.
+// Returns the committed offsets of all groups.
 absl::StatusOr<CommittedOffsets> CommitsOf(const Log& log);
 
-// Everything that a consumer can read of a partition.
+// Everything that a consumer can read from a partition.
 struct Reading {
   int64_t log_start = 0;
   int64_t high_watermark = 0;
@@ -71,8 +71,8 @@ struct Reading {
 };
 absl::StatusOr<Reading> ReadPartition(Log* log, const TopicPartition& place);
 
-// The image of the files on `disk`, which are closed or left by a crash. `log` must be recovered
-// from a copy of them.
+// Builds the image of the files on `disk`, as left by a close or a crash. `log` must have been
+// recovered from a copy of them.
 absl::StatusOr<LogImage> TakeImage(SimulatedDisk* disk, Log* log);
 
 }  // namespace eventlog::test

@@ -23,9 +23,9 @@
 namespace eventlog::test {
 namespace {
 
-using Steps = std::vector<int64_t>;  // as in AllStreams
+using Steps = std::vector<int64_t>;  // indexed like AllStreams
 
-// How many steps of the stream have their records in this topic.
+// Returns the number of the stream's steps whose records are in this topic.
 absl::StatusOr<int64_t> CountSteps(Log* log, const StreamId& id, int number) {
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log->OpenTopic(id.topic(number)));
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks watermarks, topic.GetWatermarks(0));
@@ -47,7 +47,7 @@ absl::Status CheckStream(Log* log, const StreamId& id, int64_t acknowledged) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, log->CommittedOffsets(id.group()));
   const int64_t committed = offsets.empty() ? 0 : offsets[0].offset;
   const bool is_atomic = id.stream == Stream::kTransactional || id.stream == Stream::kAtomic;
-  // Appends through the arena have no order across partitions.
+  // Appends through the arena are not ordered across partitions.
   const bool is_ordered = id.durability == Durability::kDisk ||
                           (id.stream != Stream::kSingle && id.stream != Stream::kQueue);
   const char* violation = nullptr;
@@ -114,8 +114,8 @@ class MixedWriter {
 
 }  // namespace
 
-// All backups go to one directory, so each one is also checked against the one before.
-std::string RunMixedBackups(const MixedBackupOptions& options, MixedBackupFigures* figures) {
+// All backups use the same directory, so each one is also checked against its predecessor.
+std::string RunMixedBackups(const MixedBackupOptions& options, MixedBackupStats* stats) {
   const std::string log = options.directory + "/log";
   const std::string backup = options.directory + "/backup";
   std::mt19937_64 random(options.seed);
@@ -123,10 +123,10 @@ std::string RunMixedBackups(const MixedBackupOptions& options, MixedBackupFigure
     const MixedWriter writer(log);
     writer.AwaitAllStreams();
     const Steps at_start = writer.Acknowledged();
-    for (; figures->backups < options.backups; ++figures->backups) {
+    for (; stats->backups < options.backups; ++stats->backups) {
       absl::SleepFor(absl::Microseconds(random() % 5000));
-      if (!writer.IsAlive()) return "the writer has ended";
-      const bool stops = figures->backups % 4 == 3;
+      if (!writer.IsAlive()) return "the writer has exited";
+      const bool stops = stats->backups % 4 == 3;
       if (stops) writer.Stop();
       const Steps acknowledged = writer.Acknowledged();
       absl::Status status = internal::BackUp(
@@ -134,12 +134,12 @@ std::string RunMixedBackups(const MixedBackupOptions& options, MixedBackupFigure
       writer.Continue();
       if (status.ok())
         status = RestoreAndCheck(backup, options.directory + "/restored", acknowledged);
-      if (!status.ok()) return fmt::format("backup {}: {}", figures->backups, status.ToString());
-      figures->beside_stopped_writer += stops ? 1 : 0;
+      if (!status.ok()) return fmt::format("backup {}: {}", stats->backups, status.ToString());
+      stats->beside_stopped_writer += stops ? 1 : 0;
     }
     Steps made = writer.Acknowledged();
     for (std::size_t i = 0; i < made.size(); ++i) made[i] -= at_start[i];
-    figures->fewest_steps = *std::min_element(made.begin(), made.end());
+    stats->fewest_steps = *std::min_element(made.begin(), made.end());
   }
   std::filesystem::remove_all(options.directory);
   return "";

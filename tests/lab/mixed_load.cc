@@ -194,7 +194,7 @@ void StreamWriter::Run() {
   }
 }
 
-// Two topics of this kind exist at any time.
+// Keeps creating, altering and deleting topics, so that two of them exist at any time.
 [[noreturn]] void ChangeTopics(Log* log) {
   const auto name_of = [](int64_t number) { return fmt::format("transient-{}", number); };
   for (int64_t number = 0;; ++number) {

@@ -1,9 +1,9 @@
-// A workload with every way of writing to a log at once: Kafka clients with and without
-// transactions, bulk appends, single appends, atomic writes, a work queue, and topic changes. Each
-// stream runs once on `disk` topics and once on `process` topics.
+// A workload that uses every write path concurrently: Kafka clients with and without transactions,
+// bulk appends, single appends, atomic writes, a work queue, and topic changes. Each stream runs
+// once on `disk` topics and once on `process` topics.
 //
-// A stream repeats one step. Step n writes the stream's topics in their order, each append after
-// the acknowledgement of the one before, and then commits offset n + 1 for the stream's group.
+// A stream repeats one step. Step n appends to the stream's topics in order, waiting for each
+// acknowledgement, and then commits offset n + 1 for the stream's group.
 #pragma once
 
 #include <array>
@@ -32,14 +32,14 @@ struct StreamId {
 
   std::string group() const;
   std::string topic(int number) const { return group() + "-" + std::to_string(number); }
-  // The topic in which the group commits. Except for a queue's, it has no records.
+  // Returns the topic for which the group commits offsets. It is empty, except for a queue.
   std::string input() const { return stream == Stream::kQueue ? topic(0) : group() + "-input"; }
 };
 std::array<StreamId, 2 * kStreams> AllStreams();
 
 // Lives in memory that the writer shares with its parent.
 struct MixedProgress {
-  std::array<std::atomic<int64_t>, 2 * kStreams> steps = {};  // acknowledged, as in AllStreams
+  std::array<std::atomic<int64_t>, 2 * kStreams> steps = {};  // acknowledged steps per stream
 };
 
 // Creates the log and writes to it until the process is killed. Any error aborts the process.

@@ -51,7 +51,7 @@ void Oracle::Learn(const Fact& fact) {
       return;
     case Fact::Kind::kAppended:
     case Fact::Kind::kRead: {
-      // The newest come first to mind. What was read and never tried is for Judge to find.
+      // Search newest first. A record that was read but never appended is reported by Verify.
       auto& entries = PartitionOf(fact.place)->entries;
       const auto entry = std::find_if(entries.rbegin(), entries.rend(), of_value);
       if (entry == entries.rend()) return;
@@ -122,9 +122,9 @@ void Oracle::LearnOfCommit(const Fact& fact) {
   }
 }
 
-std::string Oracle::Judge(Log* log, Crash crash, absl::Duration now) {
+std::string Oracle::Verify(Log* log, Crash crash, absl::Duration now) {
   writes_.clear();
-  if (std::string wrong = JudgeTopics(log); !wrong.empty()) return wrong;
+  if (std::string wrong = VerifyTopics(log); !wrong.empty()) return wrong;
   std::vector<TopicPartition> places;
   for (const auto& [name, topic] : topics_) {
     for (int32_t i = 0; i < topic.partitions_made; ++i) places.push_back({name, i});
@@ -132,39 +132,40 @@ std::string Oracle::Judge(Log* log, Crash crash, absl::Duration now) {
   const auto found = ReadAll(log, std::move(places));
   if (!found.ok()) return "reading: " + found.status().ToString();
   for (const auto& [place, records] : *found) {
-    if (std::string wrong = JudgePartition(log, place, records, crash, now); !wrong.empty()) {
+    if (std::string wrong = VerifyPartitionRecords(log, place, records, crash, now);
+        !wrong.empty()) {
       return fmt::format("{}-{}: {}", place.topic, place.partition, wrong);
     }
-    records_judged_ += static_cast<int64_t>(records.size());
+    records_verified_ += static_cast<int64_t>(records.size());
   }
   for (const auto& [write, parts] : writes_) {
     if (write > 0 && parts.found > 0 && parts.missing > 0) {
-      return fmt::format("of an atomic write {} records are there and {} are not", parts.found,
+      return fmt::format("partial atomic write: {} records exist and {} are missing", parts.found,
                          parts.missing);
     }
   }
-  return JudgeGroups(log, crash);
+  return VerifyGroups(log, crash);
 }
 
-std::string Oracle::JudgeGroups(Log* log, Crash crash) {
+std::string Oracle::VerifyGroups(Log* log, Crash crash) {
   auto found = CommitsOf(*log);
   if (!found.ok()) return "committed offsets: " + found.status().ToString();
   for (auto& [where, commits] : commits_) {
     const auto offset = found->extract({where.first, where.second.topic, where.second.partition});
     const int64_t committed = offset.empty() ? -1 : offset.mapped();
-    if (std::string wrong = JudgeCommits(log, where, crash, committed); !wrong.empty()) {
+    if (std::string wrong = VerifyCommits(log, where, crash, committed); !wrong.empty()) {
       return fmt::format("group {} of {}-{}: {}", where.first, where.second.topic,
                          where.second.partition, wrong);
     }
   }
   if (found->empty()) return "";
   const auto& [group, topic, partition] = found->begin()->first;
-  return fmt::format("group {} of {}-{}: nobody committed there", group, topic, partition);
+  return fmt::format("group {} of {}-{}: has an offset that was never committed", group, topic,
+                     partition);
 }
 
-// Those that were made are there, those that were deleted are not, and what was under way is one of
-// the two.
-std::string Oracle::JudgeTopics(Log* log) {
+// Created topics must exist and deleted topics must not. An interrupted operation allows either.
+std::string Oracle::VerifyTopics(Log* log) {
   const auto listed = log->ListTopics();
   if (!listed.ok()) return listed.status().ToString();
   std::set<std::string> names(listed->begin(), listed->end());
@@ -172,7 +173,7 @@ std::string Oracle::JudgeTopics(Log* log) {
   for (auto topic = topics_.begin(); topic != topics_.end();) {
     auto& [name, expected] = *topic;
     if (names.erase(name) == 0) {
-      if (expected.partitions_made > 0 && !expected.doomed) return "no topic " + name;
+      if (expected.partitions_made > 0 && !expected.doomed) return "missing topic " + name;
       LearnOfTopic({.kind = Fact::Kind::kTopicDeleted, .place = {(topic++)->first}});
       continue;
     }
@@ -188,37 +189,40 @@ std::string Oracle::JudgeTopics(Log* log) {
     expected.doomed = false;
     ++topic;
   }
-  return names.empty() ? "" : fmt::format("{} was never made", *names.begin());
+  return names.empty() ? "" : fmt::format("topic {} was never created", *names.begin());
 }
 
-std::string Oracle::JudgePartition(Log* log, const TopicPartition& place, const Found& found,
-                                   Crash crash, absl::Duration now) {
+std::string Oracle::VerifyPartitionRecords(Log* log, const TopicPartition& place,
+                                           const Found& found, Crash crash, absl::Duration now) {
   Partition& partition = *PartitionOf(place);
   const auto described = log->DescribeTopic(place.topic);
   if (!described.ok()) return described.status().ToString();
   const Watermarks marks =
       described->partitions[static_cast<std::size_t>(place.partition)].watermarks;
   const int64_t log_start = marks.log_start_offset;
-  if (std::string wrong = JudgeLogStart(log, place, log_start, now); !wrong.empty()) return wrong;
+  if (std::string wrong = VerifyLogStart(log, place, log_start, now); !wrong.empty()) return wrong;
 
   std::vector<Entry> kept;
   auto entry = partition.entries.begin();
   for (const auto& [offset, value] : found) {
     if (offset != log_start + static_cast<int64_t>(kept.size())) {
-      return fmt::format("offset {} at place {} behind {}", offset, kept.size(), log_start);
+      return fmt::format("found offset {} at index {} after log start {}", offset, kept.size(),
+                         log_start);
     }
     for (; entry != partition.entries.end() && entry->value != value; ++entry) {
       const bool deleted = entry->offset >= 0 && entry->offset < log_start;
       if (!deleted && !entry->refused) {
-        return fmt::format("{} at offset {}, before {}", Head(value), offset, Head(entry->value));
+        return fmt::format("{} at offset {} appears before {}", Head(value), offset,
+                           Head(entry->value));
       }
       if (!deleted) ++writes_[entry->write].missing;
     }
     if (entry == partition.entries.end()) {
-      return fmt::format("{} at offset {} is invented or doubled", Head(value), offset);
+      return fmt::format("{} at offset {} is a phantom or a duplicate", Head(value), offset);
     }
     if (entry->offset >= 0 && entry->offset != offset) {
-      return fmt::format("{} at offset {} was at {}", Head(value), offset, entry->offset);
+      return fmt::format("{} at offset {} was previously at {}", Head(value), offset,
+                         entry->offset);
     }
     ++writes_[entry->write].found;
     kept.push_back(*entry++);
@@ -228,15 +232,17 @@ std::string Oracle::JudgePartition(Log* log, const TopicPartition& place, const 
   }
   const int64_t end = log_start + static_cast<int64_t>(kept.size());
   if (marks.high_watermark != end) {
-    return fmt::format("the high watermark is {}, the last record {}", marks.high_watermark, end);
+    return fmt::format("the high watermark is {}, but the records end at {}", marks.high_watermark,
+                       end);
   }
-  const bool may_lose = crash == Crash::kPowerCut && !topics_.at(place.topic).rules.disk;
+  const bool may_lose = crash == Crash::kPowerLoss && !topics_.at(place.topic).rules.disk;
   if (partition.seen > end && !may_lose) {
-    return fmt::format("the high watermark {} was seen, the log ends at {}", partition.seen, end);
+    return fmt::format("the high watermark {} was visible, but the log ends at {}", partition.seen,
+                       end);
   }
   for (; entry != partition.entries.end(); ++entry) {
     if (entry->offset >= end && !may_lose) {
-      return fmt::format("lost: {} of offset {}, the log ends at {}", Head(entry->value),
+      return fmt::format("lost record {} at offset {}: the log ends at {}", Head(entry->value),
                          entry->offset, end);
     }
     const bool deleted = entry->offset >= 0 && entry->offset < log_start;
@@ -248,12 +254,12 @@ std::string Oracle::JudgePartition(Log* log, const TopicPartition& place, const 
   return "";
 }
 
-std::string Oracle::JudgeLogStart(Log* log, const TopicPartition& place, int64_t log_start,
-                                  absl::Duration now) {
+std::string Oracle::VerifyLogStart(Log* log, const TopicPartition& place, int64_t log_start,
+                                   absl::Duration now) {
   const Partition& partition = *PartitionOf(place);
   const Fact& rules = topics_.at(place.topic).rules;
   if (log_start < partition.log_start) {
-    return fmt::format("the log start {} was {} before", log_start, partition.log_start);
+    return fmt::format("the log start moved back to {} from {}", log_start, partition.log_start);
   }
   if (log_start <= partition.log_start_tried) return "";
   if (rules.retention < absl::InfiniteDuration()) {
@@ -269,17 +275,18 @@ std::string Oracle::JudgeLogStart(Log* log, const TopicPartition& place, int64_t
     if (!described.ok()) return described.status().ToString();
     const int64_t bytes = described->partitions[static_cast<std::size_t>(place.partition)].bytes;
     if (bytes >= rules.retention_bytes) return "";
-    return fmt::format("{} bytes are left of {} to be kept", bytes, rules.retention_bytes);
+    return fmt::format("retention left {} bytes, expected at least {}", bytes,
+                       rules.retention_bytes);
   }
-  return fmt::format("the log start {} is beyond {}, where it was never put", log_start,
+  return fmt::format("the log start {} is beyond {}, the highest that was requested", log_start,
                      partition.log_start_tried);
 }
 
-// `found` is -1 when the group has no offset there.
-std::string Oracle::JudgeCommits(Log* log, const GroupPlace& where, Crash crash, int64_t found) {
+// `found` is -1 if the group has no offset for the partition.
+std::string Oracle::VerifyCommits(Log* log, const GroupPlace& where, Crash crash, int64_t found) {
   std::vector<Commit>& commits = commits_.at(where);
   const auto survives = [&](const Commit& commit) {
-    return commit.acknowledged && (commit.disk || crash != Crash::kPowerCut);
+    return commit.acknowledged && (commit.disk || crash != Crash::kPowerLoss);
   };
   const auto is_found = [&](const Commit& commit) { return commit.offset == found; };
   const auto last_safe = std::find_if(commits.rbegin(), commits.rend(), survives).base();
@@ -288,7 +295,7 @@ std::string Oracle::JudgeCommits(Log* log, const GroupPlace& where, Crash crash,
     return fmt::format("the offset {} was never committed", found);
   }
   if (last_found < last_safe) {
-    return fmt::format("the offset {}, although {} was acknowledged", found,
+    return fmt::format("the committed offset is {}, although {} was acknowledged", found,
                        std::prev(last_safe)->offset);
   }
   for (auto commit = commits.begin(); commit != commits.end(); ++commit) {
@@ -309,18 +316,19 @@ std::string Oracle::JudgeCommits(Log* log, const GroupPlace& where, Crash crash,
   commits[0].acknowledged = commits[0].disk = true;
 
   const auto topic = topics_.find(where.second.topic);
-  if (topic == topics_.end()) return "";  // a relay's cursor, of another system
+  if (topic == topics_.end()) return "";  // a relay's cursor in an external system
   const Partition& partition = *PartitionOf(where.second);
   commits[0].ahead |= found > partition.log_start + static_cast<int64_t>(partition.entries.size());
-  // Where all that it had not read was deleted since, it goes on as if it had read that.
+  // If all records up to the offset have since been deleted, the group resumes without an error.
   if (!commits[0].ahead || found <= partition.log_start) return "";
   auto consumer = log->NewConsumer({.group = where.first, .assignment = {where.second}});
   if (!consumer.ok()) return consumer.status().ToString();
   ConsumerRecords records;
   const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
   if (ReasonOf(polled) == ErrorReason::kLogTruncated) return "";
-  return fmt::format("the offset {} is ahead, and a consumer that goes on there is told: {}", found,
-                     polled.ToString());
+  return fmt::format(
+      "the offset {} is ahead of the log, but a consumer that resumes from it gets: {}", found,
+      polled.ToString());
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// The oracle finds what is wrong: each test tells it something else than what is in the log.
+// Tests that the oracle detects violations, by giving it facts that contradict the log.
 #include "lab/oracle.h"
 
 #include <string>
@@ -51,7 +51,7 @@ struct World {
                   .number = write});
     oracle.Learn({.kind = Fact::Kind::kCommitted, .place = kPlace, .group = "g", .offset = offset});
   }
-  std::string Judge(Crash crash = Crash::kPowerCut) { return oracle.Judge(&log, crash, kNow); }
+  std::string Verify(Crash crash = Crash::kPowerLoss) { return oracle.Verify(&log, crash, kNow); }
 
   Log log;
   Topic topic;
@@ -60,15 +60,15 @@ struct World {
 
 using Catch::Contains;
 
-TEST_CASE("the oracle is content with what it was told", "[lab]") {
+TEST_CASE("the test oracle accepts a log that matches the recorded operations", "[lab]") {
   World world;
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
   world.Append("3");
-  CHECK(world.Judge(Crash::kNone).empty());
-  CHECK(world.oracle.records_judged() == 7);
+  CHECK(world.Verify(Crash::kNone).empty());
+  CHECK(world.oracle.records_verified() == 7);
 }
 
-TEST_CASE("the oracle misses what was acknowledged or read", "[lab]") {
+TEST_CASE("the oracle detects the loss of a record that was acknowledged or read", "[lab]") {
   World world;
   world.Try("3");
   const bool read = GENERATE(false, true);
@@ -76,125 +76,129 @@ TEST_CASE("the oracle misses what was acknowledged or read", "[lab]") {
                       .place = kPlace,
                       .value = "3",
                       .offset = 3});
-  CHECK_THAT(world.Judge(), Contains("lost: 3 of offset 3"));
+  CHECK_THAT(world.Verify(), Contains("lost record 3 at offset 3"));
 }
 
-TEST_CASE("the oracle forgives the loss of what was not acknowledged", "[lab]") {
+TEST_CASE("the oracle allows the loss of an unacknowledged record", "[lab]") {
   World world;
   world.Try("3");
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
 }
 
-TEST_CASE("the oracle knows nothing of a record that nobody tried", "[lab]") {
+TEST_CASE("the oracle detects a record that the application never appended", "[lab]") {
   World world;
   REQUIRE(world.topic.Append({.value = "nobody's"}).ok());
-  CHECK_THAT(world.Judge(), Contains("nobody's at offset 3 is invented or doubled"));
+  CHECK_THAT(world.Verify(), Contains("nobody's at offset 3 is a phantom or a duplicate"));
 }
 
-TEST_CASE("the oracle sees another key, timestamp or header than the label says", "[lab]") {
+TEST_CASE("the oracle detects a key, timestamp or header that contradicts the record's label",
+          "[lab]") {
   const std::string value = LabelledValue(5, absl::FromUnixSeconds(1), 0);
   const LabelledRecord labelled(value, 0);
   ProducerRecord record = labelled.view();
-  const auto judge = [&] {
+  const auto verify = [&] {
     World world;
     world.Try(value);
     REQUIRE(world.topic.Append(record).ok());
-    return world.Judge();
+    return world.Verify();
   };
-  REQUIRE(judge().empty());
+  REQUIRE(verify().empty());
   SECTION("key") {
     record.key = "another";
-    CHECK_THAT(judge(), Contains("0000000000005 has the key 'another' instead of 'key 005'"));
+    CHECK_THAT(verify(), Contains("0000000000005 has the key 'another' instead of 'key 005'"));
     record.key = {};
-    CHECK_THAT(judge(), Contains("has the key '' instead of"));
+    CHECK_THAT(verify(), Contains("has the key '' instead of"));
   }
   SECTION("timestamp") {
     record.timestamp = absl::FromUnixSeconds(2);
-    CHECK_THAT(judge(), Contains("has the timestamp"));
+    CHECK_THAT(verify(), Contains("has the timestamp"));
   }
   SECTION("headers") {
     record.headers = {};
-    CHECK_THAT(judge(), Contains("has other headers"));
+    CHECK_THAT(verify(), Contains("has the wrong headers"));
   }
 }
 
-TEST_CASE("the oracle sees a record twice", "[lab]") {
+TEST_CASE("the oracle detects a duplicated record", "[lab]") {
   World world;
   REQUIRE(world.topic.Append({.value = "2"}).ok());
-  CHECK_THAT(world.Judge(), Contains("invented or doubled"));
+  CHECK_THAT(world.Verify(), Contains("a phantom or a duplicate"));
 }
 
-TEST_CASE("the oracle sees records change places", "[lab]") {
+TEST_CASE("the oracle detects reordered records", "[lab]") {
   World world;
   world.Try("3");
   world.Try("4");
   REQUIRE(world.topic.Append({.value = "4"}).ok());
   REQUIRE(world.topic.Append({.value = "3"}).ok());
-  CHECK_THAT(world.Judge(), Contains("4 at offset 3, before 3"));
+  CHECK_THAT(world.Verify(), Contains("4 at offset 3 appears before 3"));
 }
 
-TEST_CASE("the oracle wants a prefix of what was not acknowledged", "[lab]") {
+TEST_CASE("the oracle detects an unacknowledged record that survives while an earlier one is lost",
+          "[lab]") {
   World world;
   world.Try("3");
   world.Try("4");
   REQUIRE(world.topic.Append({.value = "4"}).ok());
-  CHECK_THAT(world.Judge(), Contains("before 3"));
+  CHECK_THAT(world.Verify(), Contains("before 3"));
 }
 
-TEST_CASE("the oracle lets what was refused be missing or there", "[lab]") {
+TEST_CASE("the oracle allows the record of a failed append to be present or missing", "[lab]") {
   World world;
   const bool there = GENERATE(false, true);
   world.Try("refused");
   world.Learn(Fact::Kind::kRefused, -1);
   if (there) REQUIRE(world.topic.Append({.value = "refused"}).ok());
   world.Append("3");
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
 }
 
-TEST_CASE("the oracle wants nothing of what was undone", "[lab]") {
+TEST_CASE("the oracle detects a rolled-back record that is still in the log", "[lab]") {
   World world;
   world.Try("undone");
   world.Learn(Fact::Kind::kUndone, -1);
   REQUIRE(world.topic.Append({.value = "undone"}).ok());
-  CHECK_THAT(world.Judge(), Contains("invented or doubled"));
+  CHECK_THAT(world.Verify(), Contains("a phantom or a duplicate"));
 }
 
-TEST_CASE("the oracle sees an offset with another record", "[lab]") {
+TEST_CASE("the oracle detects a record at a different offset than was acknowledged", "[lab]") {
   World world;
   world.Try("3");
   REQUIRE(world.topic.Append({.value = "3"}).ok());
   world.Acknowledge("3", 4);
-  CHECK_THAT(world.Judge(), Contains("3 at offset 3 was at 4"));
+  CHECK_THAT(world.Verify(), Contains("3 at offset 3 was previously at 4"));
 }
 
-TEST_CASE("the oracle sees half an atomic write", "[lab]") {
+TEST_CASE("the oracle detects a partial atomic write", "[lab]") {
   World world;
   world.Try("half", /*write=*/1);
   world.Try("other half", /*write=*/1);
   REQUIRE(world.topic.Append({.value = "half"}).ok());
-  CHECK_THAT(world.Judge(), Contains("of an atomic write 1 records are there and 1 are not"));
+  CHECK_THAT(world.Verify(), Contains("partial atomic write: 1 records exist and 1 are missing"));
 }
 
-TEST_CASE("the oracle sees a high watermark that ran ahead of what survives", "[lab]") {
+TEST_CASE("the oracle detects a log that ends below a high watermark that a reader had seen",
+          "[lab]") {
   World world;
   world.Try("3");
   world.Learn(Fact::Kind::kSeen, 3);
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
   world.Learn(Fact::Kind::kSeen, 4);
-  const Crash crash = GENERATE(Crash::kNone, Crash::kKill, Crash::kPowerCut);
-  CHECK_THAT(world.Judge(crash), Contains("the high watermark 4 was seen, the log ends at 3"));
+  const Crash crash = GENERATE(Crash::kNone, Crash::kKill, Crash::kPowerLoss);
+  CHECK_THAT(world.Verify(crash),
+             Contains("the high watermark 4 was visible, but the log ends at 3"));
 }
 
-TEST_CASE("the oracle forgives a power cut a high watermark of records that were not to be durable",
-          "[lab]") {
+TEST_CASE("the oracle allows power loss to lower the high watermark of a process topic", "[lab]") {
   World world;
   world.oracle.Learn({.kind = Fact::Kind::kTopicTried, .place = kPlace, .number = 1});
   world.Learn(Fact::Kind::kSeen, 4);
-  const Crash crash = GENERATE(Crash::kKill, Crash::kPowerCut);
-  CHECK(world.Judge(crash).empty() == (crash == Crash::kPowerCut));
+  const Crash crash = GENERATE(Crash::kKill, Crash::kPowerLoss);
+  CHECK(world.Verify(crash).empty() == (crash == Crash::kPowerLoss));
 }
 
-TEST_CASE("the oracle sees an offset without its atomic write and the reverse", "[lab]") {
+TEST_CASE("the oracle detects an atomic write that kept only its records or only its offset",
+          "[lab]") {
   World world;
   const bool records = GENERATE(false, true);
   world.Try("with an offset", /*write=*/1);
@@ -206,85 +210,91 @@ TEST_CASE("the oracle sees an offset without its atomic write and the reverse", 
                       .number = 1});
   if (records) {
     REQUIRE(world.topic.Append({.value = "with an offset"}).ok());
-    CHECK_THAT(world.Judge(), Contains("records of an atomic write without its offset 2"));
+    CHECK_THAT(world.Verify(), Contains("records of an atomic write without its offset 2"));
   } else {
     REQUIRE(world.log.AlterOffsets("g", {{.topic = "t", .partition = 0, .offset = 2}}).ok());
-    CHECK_THAT(world.Judge(), Contains("the offset 2 of an atomic write without its records"));
+    CHECK_THAT(world.Verify(), Contains("the offset 2 of an atomic write without its records"));
   }
 }
 
-TEST_CASE("the oracle sees deleted records back and others deleted", "[lab]") {
+TEST_CASE("the oracle detects deleted records that reappear and records deleted by mistake",
+          "[lab]") {
   World world;
   const bool back = GENERATE(false, true);
   if (back) {
     world.Learn(Fact::Kind::kDeleted, 2);
-    CHECK_THAT(world.Judge(), Contains("the log start 0 was 2 before"));
+    CHECK_THAT(world.Verify(), Contains("the log start moved back to 0 from 2"));
   } else {
     world.Learn(Fact::Kind::kDeleteTried, 1);
     REQUIRE(world.topic.DeleteRecords(0, 2).ok());
-    CHECK_THAT(world.Judge(), Contains("the log start 2 is beyond 1"));
+    CHECK_THAT(world.Verify(), Contains("the log start 2 is beyond 1"));
   }
 }
 
-TEST_CASE("the oracle sees an acknowledged offset go", "[lab]") {
+TEST_CASE("the oracle detects the loss of an acknowledged offset commit", "[lab]") {
   World world;
   world.Commit(2, /*disk=*/true);
-  CHECK_THAT(world.Judge(), Contains("the offset -1, although 2 was acknowledged"));
+  CHECK_THAT(world.Verify(), Contains("the committed offset is -1, although 2 was acknowledged"));
 }
 
-TEST_CASE("the oracle forgives a power cut the offsets that were not to be durable", "[lab]") {
+TEST_CASE("the oracle allows power loss, but not a kill, to drop a non-durable offset commit",
+          "[lab]") {
   World world;
-  const Crash crash = GENERATE(Crash::kKill, Crash::kPowerCut);
+  const Crash crash = GENERATE(Crash::kKill, Crash::kPowerLoss);
   world.Commit(2, /*disk=*/false);
-  CHECK(world.Judge(crash).empty() == (crash == Crash::kPowerCut));
+  CHECK(world.Verify(crash).empty() == (crash == Crash::kPowerLoss));
 }
 
-TEST_CASE("the oracle sees an offset that nobody committed", "[lab]") {
+TEST_CASE("the oracle detects an offset that was never committed", "[lab]") {
   World world;
   world.Commit(2, /*disk=*/true);
   REQUIRE(world.log.AlterOffsets("g", {{.topic = "t", .partition = 0, .offset = 1}}).ok());
-  CHECK_THAT(world.Judge(), Contains("the offset 1 was never committed"));
+  CHECK_THAT(world.Verify(), Contains("the offset 1 was never committed"));
 }
 
-TEST_CASE("the oracle knows nothing of a group that nobody told of", "[lab]") {
+TEST_CASE("the oracle detects committed offsets of an unknown group", "[lab]") {
   World world;
   WriteBatch batch;
   batch.CommitOffsets({.group = "stranger"}, {{.topic = "t", .offset = 1}});
   REQUIRE(world.log.Write(batch).ok());
-  CHECK_THAT(world.Judge(), Contains("group stranger of t-0: nobody committed there"));
+  CHECK_THAT(world.Verify(),
+             Contains("group stranger of t-0: has an offset that was never committed"));
 }
 
-TEST_CASE("the oracle sees a group that is silently ahead of its log", "[lab]") {
+TEST_CASE("the oracle detects a consumer that silently skips records after committing too far",
+          "[lab]") {
   World world;
   world.Commit(5, /*disk=*/true);
-  // Without the epoch by which a consumer would be told once the log is as long again.
+  // Commit without a leader epoch, so that a consumer gets no error once the log has regrown.
   REQUIRE(world.log.AlterOffsets("g", {{.topic = "t", .partition = 0, .offset = 5}}).ok());
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
   for (const char* value : {"3", "4", "5"}) world.Append(value);
   const bool deleted = GENERATE(false, true);
   if (deleted) {
     world.Learn(Fact::Kind::kDeleteTried, 5);
     REQUIRE(world.topic.DeleteRecords(0, 5).ok());
-    CHECK(world.Judge().empty());  // nothing is left of what it has missed
+    CHECK(world.Verify().empty());  // the skipped records are deleted anyway
   } else {
-    CHECK_THAT(world.Judge(),
-               Contains("the offset 5 is ahead, and a consumer that goes on there is told"));
+    CHECK_THAT(
+        world.Verify(),
+        Contains("the offset 5 is ahead of the log, but a consumer that resumes from it gets"));
   }
 }
 
-TEST_CASE("the oracle misses topics and sees those that nobody made", "[lab]") {
+TEST_CASE("the oracle detects missing topics and topics that were never created", "[lab]") {
   World world;
   const bool missing = GENERATE(false, true);
   if (missing) {
     REQUIRE(world.log.DeleteTopic("t").ok());
-    CHECK_THAT(world.Judge(), Contains("no topic t"));
+    CHECK_THAT(world.Verify(), Contains("missing topic t"));
   } else {
     REQUIRE(world.log.CreateTopic("nobodys").ok());
-    CHECK_THAT(world.Judge(), Contains("nobodys was never made"));
+    CHECK_THAT(world.Verify(), Contains("topic nobodys was never created"));
   }
 }
 
-TEST_CASE("the oracle takes a topic under way as made or not and as deleted or not", "[lab]") {
+TEST_CASE("the oracle accepts either outcome of an interrupted topic creation or deletion",
+          "[lab]") {
   World world;
   const bool deleted = GENERATE(false, true);
   world.oracle.Learn({.kind = Fact::Kind::kTopicDoomed, .place = kPlace});
@@ -293,10 +303,10 @@ TEST_CASE("the oracle takes a topic under way as made or not and as deleted or n
       {.kind = Fact::Kind::kTopicTried, .disk = true, .place = {"new"}, .number = 2});
   const bool made = GENERATE(false, true);
   if (made) REQUIRE(world.log.CreateTopic("new", {.partitions = 2}).ok());
-  CHECK(world.Judge().empty());
+  CHECK(world.Verify().empty());
 }
 
-TEST_CASE("the oracle sees retention delete early", "[lab]") {
+TEST_CASE("the oracle detects records that retention deleted too early", "[lab]") {
   World world;
   world.oracle.Learn({.kind = Fact::Kind::kTopicTried,
                       .disk = true,
@@ -304,7 +314,7 @@ TEST_CASE("the oracle sees retention delete early", "[lab]") {
                       .number = 1,
                       .retention = absl::Minutes(1)});
   REQUIRE(world.topic.DeleteRecords(0, 2).ok());
-  CHECK_THAT(world.Judge(), Contains("offset 0 was deleted early"));
+  CHECK_THAT(world.Verify(), Contains("offset 0 was deleted early"));
 }
 
 }  // namespace

@@ -1,8 +1,8 @@
-// The bytes of a file, in pages that copies share until one of them writes.
+// The contents of a file, stored in copy-on-write pages.
 //
-// Only the PagedBytes that has created a page may change it in place, and only until the page is
-// shared. Share gives both sides a new id, so both must copy a page before they change it. So a
-// shared page never changes, and copies can be used on different threads.
+// Only the PagedBytes that created a page may change it in place, and only until the page is
+// shared. Share gives both copies a new ID, so both must copy a page before changing it. A shared
+// page is therefore immutable, and copies can be used on different threads.
 #pragma once
 
 #include <cstddef>
@@ -24,17 +24,17 @@ class PagedBytes {
   PagedBytes(PagedBytes&&) = default;
   PagedBytes& operator=(PagedBytes&&) = default;
 
-  // Makes a copy, which only costs some pointers.
+  // Returns a copy that shares all pages, which is cheap.
   PagedBytes Share();
 
   int64_t size() const { return size_; }
-  // Reads up to the end and returns the number of bytes.
+  // Reads up to the end of the file and returns the number of bytes read.
   std::size_t Read(int64_t offset, absl::Span<char> to) const;
   // Does not change the size. Bytes beyond the end are kept and become visible when the file grows.
   void Store(int64_t offset, std::string_view bytes);
   // Sets the bytes beyond the new size to zero.
   void SetSize(int64_t bytes);
-  // Takes over a page of `other`, at the same position.
+  // Copies a page from the same position in `other`.
   void TakePage(int64_t page, const PagedBytes& other);
   bool SamePage(int64_t page, const PagedBytes& other) const;
 
@@ -44,8 +44,8 @@ class PagedBytes {
     char bytes[kPageBytes];
   };
   struct Table {
-    uint64_t owner = 0;                        // 0: no owner
-    std::vector<std::shared_ptr<Page>> pages;  // null: zeros
+    uint64_t owner = 0;                        // 0 if unowned
+    std::vector<std::shared_ptr<Page>> pages;  // a null page is all zeros
   };
 
   PagedBytes(std::shared_ptr<Table> table, int64_t size);

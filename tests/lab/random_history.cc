@@ -5,14 +5,14 @@
 namespace eventlog::test {
 
 RandomHistory::RandomHistory(uint64_t seed)
-    : dice_(seed),
+    : rng_(seed),
       disk_(std::make_unique<SimulatedDisk>()),
       application_(&clock_, seed, [this](const Fact& fact) {
-        if (left_ == nullptr) oracle_.Learn(fact);  // the dead learn nothing
+        if (left_ == nullptr) oracle_.Learn(fact);  // ignore results after the crash
       }) {}
 
 RandomHistory::~RandomHistory() {
-  if (left_ == nullptr) CrashNow();  // so that nothing is left to be written
+  if (left_ == nullptr) CrashNow();  // so that closing the log writes nothing
 }
 
 void RandomHistory::ArmCrash(int calls, Crash crash) {
@@ -25,38 +25,41 @@ void RandomHistory::CrashNow() {
   application_.Look();
   const auto survival =
       Below(4) == 0 ? SimulatedDisk::Survival::kNothing : SimulatedDisk::Survival::kSome;
-  left_ = crash_ == Crash::kPowerCut ? disk_->AfterPowerCut(survival, dice_()) : disk_->AfterKill();
+  left_ =
+      crash_ == Crash::kPowerLoss ? disk_->AfterPowerLoss(survival, rng_()) : disk_->AfterKill();
 }
 
 std::string RandomHistory::Run(int crashes, int operations) {
   for (int i = 0; i < crashes; ++i) {
-    if (std::string wrong = RecoverAndJudge(); !wrong.empty()) return wrong;
-    ArmCrash(Below(6 * operations), Below(4) != 0 ? Crash::kPowerCut : Crash::kKill);
+    if (std::string wrong = RecoverAndVerify(); !wrong.empty()) return wrong;
+    ArmCrash(Below(6 * operations), Below(4) != 0 ? Crash::kPowerLoss : Crash::kKill);
     if (Below(3) == 0) disk_->SetCapacity(disk_->Bytes() + Below(SimulatedDisk::kLittleRoom));
     const absl::Status status = Work(operations);
-    if (!status.ok() && left_ == nullptr) return "an error without a crash: " + status.ToString();
+    if (!status.ok() && left_ == nullptr)
+      return "unexpected error without a crash: " + status.ToString();
     if (left_ == nullptr) CrashNow();  // between two calls
-    ++(crash_ == Crash::kPowerCut ? figures_.power_cuts : figures_.kills);
+    ++(crash_ == Crash::kPowerLoss ? stats_.power_losses : stats_.kills);
   }
-  std::string wrong = RecoverAndJudge();
-  figures_.records_judged = oracle_.records_judged();
+  std::string wrong = RecoverAndVerify();
+  stats_.records_verified = oracle_.records_verified();
   return wrong;
 }
 
-// Until it is done, or an error says more than that the disk is full.
+// Runs the operations, stopping early on any error other than a full disk.
 absl::Status RandomHistory::Work(int operations) {
   absl::Status status = work_.MakeTopics();
   for (int done = 0; done < operations; ++done) {
-    if (ReasonOf(status) == ErrorReason::kDiskFull && left_ == nullptr) status = GoOnFull();
+    if (ReasonOf(status) == ErrorReason::kDiskFull && left_ == nullptr)
+      status = ContinueAfterDiskFull();
     if (!status.ok()) return status;
     status = work_.Operate();
   }
   return ReasonOf(status) == ErrorReason::kDiskFull ? absl::OkStatus() : status;
 }
 
-// With the topics that are there, and with room for those that are not.
-absl::Status RandomHistory::GoOnFull() {
-  ++figures_.disk_full;
+// Continues after a full disk: opens the existing topics, and frees space if one cannot be created.
+absl::Status RandomHistory::ContinueAfterDiskFull() {
+  ++stats_.disk_full;
   if (Below(8) == 0) disk_->SetCapacity(SimulatedDisk::kNoCapacity);
   absl::Status status = application_.Reopen();
   if (status.ok()) status = work_.MakeTopics();
@@ -66,7 +69,7 @@ absl::Status RandomHistory::GoOnFull() {
   return work_.MakeTopics();
 }
 
-std::string RandomHistory::RecoverAndJudge() {
+std::string RandomHistory::RecoverAndVerify() {
   Crash crash = crash_;
   absl::Status opened;
   for (int again = Below(3) == 0 ? 1 + Below(3) : 0;; --again) {
@@ -79,12 +82,12 @@ std::string RandomHistory::RecoverAndJudge() {
       return absl::UnavailableError("the machine is gone");
     });
     ArmCrash(again > 0 ? Below(recovery_calls_) : -1,
-             Below(3) != 0 ? Crash::kPowerCut : Crash::kKill);
+             Below(3) != 0 ? Crash::kPowerLoss : Crash::kKill);
     opened = application_.Open(application_.Options(calls_.get()));
     if (left_ == nullptr) break;
-    ++figures_.nested;
-    ++(crash_ == Crash::kPowerCut ? figures_.power_cuts : figures_.kills);
-    if (crash_ == Crash::kPowerCut) crash = Crash::kPowerCut;
+    ++stats_.nested;
+    ++(crash_ == Crash::kPowerLoss ? stats_.power_losses : stats_.kills);
+    if (crash_ == Crash::kPowerLoss) crash = Crash::kPowerLoss;
   }
   ArmCrash(-1, Crash::kNone);
   recovery_calls_ = static_cast<int>(calls_->Count());
@@ -92,16 +95,16 @@ std::string RandomHistory::RecoverAndJudge() {
   if (ReasonOf(opened) == ErrorReason::kDiskFull) {
     opened = application_.Open(application_.Options(calls_.get()));
   }
-  if (!opened.ok()) return "recovery refused: " + opened.ToString();
+  if (!opened.ok()) return "recovery failed: " + opened.ToString();
   Log* const log = application_.log();
-  if (std::string wrong = oracle_.Judge(log, crash, clock_.Monotonic()); !wrong.empty()) {
+  if (std::string wrong = oracle_.Verify(log, crash, clock_.Monotonic()); !wrong.empty()) {
     return wrong;
   }
-  if (std::string wrong = JudgeRecovered(*disk_, oracle_, &clock_); !wrong.empty()) return wrong;
+  if (std::string wrong = VerifyRecovered(*disk_, oracle_, &clock_); !wrong.empty()) return wrong;
   if (absl::Status again = application_.Restart(); !again.ok()) {
-    return "the second recovery refused: " + again.ToString();
+    return "the second recovery failed: " + again.ToString();
   }
-  if (std::string wrong = oracle_.Judge(log, Crash::kNone, clock_.Monotonic()); !wrong.empty()) {
+  if (std::string wrong = oracle_.Verify(log, Crash::kNone, clock_.Monotonic()); !wrong.empty()) {
     return "after a second recovery: " + wrong;
   }
   return "";

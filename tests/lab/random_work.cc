@@ -8,7 +8,7 @@
 namespace eventlog::test {
 namespace {
 
-// Atomic writes and DeleteRecords are tried on the first kPlainTopics, which keep the rest.
+// Atomic writes and DeleteRecords use only the first kPlainTopics topics, which have no retention.
 constexpr int kPlainTopics = 3;
 constexpr int kTopics = 5;
 constexpr const char* kTopicNames[kTopics] = {"disk", "process", "again", "aged", "sized"};
@@ -69,13 +69,13 @@ absl::Status RandomWork::Operate() {
   switch (Below(28)) {
     case 0:
     case 1:
-      return application_->AppendAll(AnyPlace(kTopics), 40, 8 << 10);  // straight to the segment
+      return application_->AppendAll(AnyPlace(kTopics), 40, 8 << 10);  // a bulk write
     case 2:
       return Maintain(absl::Seconds(15));  // seals
     case 3:
       return Maintain(absl::Minutes(2));  // checkpoints, and some retention
     case 4:
-      return Maintain(absl::Minutes(5));  // all is old enough
+      return Maintain(absl::Minutes(5));  // everything expires
     case 5:
       return application_->Restart();
     case 6:
@@ -88,7 +88,7 @@ absl::Status RandomWork::Operate() {
       return application_->Write(AnyPlaces(), static_cast<std::size_t>(Below(500)), "relay");
     case 11:
       return application_->Write(AnyPlaces(), static_cast<std::size_t>(Below(500)));
-    case 12:  // for which the journal needs a file, and is refused it where the disk is full
+    case 12:  // needs a new journal file, which fails on a full disk
       return application_->Write(AnyPlaces(), static_cast<std::size_t>(Below(30 << 10)));
     case 13:
     case 14:

@@ -10,16 +10,16 @@
 
 namespace eventlog::test {
 
-// Not thread-safe. Both must outlive it.
+// Not thread-safe. Both constructor arguments must outlive this object.
 class RandomWork {
  public:
-  RandomWork(Application* application, std::mt19937_64* dice)
-      : application_(application), dice_(*dice) {}
+  RandomWork(Application* application, std::mt19937_64* rng)
+      : application_(application), rng_(*rng) {}
 
   // Creates the topics that do not exist.
   absl::Status MakeTopics();
   absl::Status Operate();
-  // How many operations have moved a log start.
+  // Returns the number of operations that advanced a log start offset.
   int64_t deletions() const { return deletions_; }
 
  private:
@@ -28,10 +28,10 @@ class RandomWork {
   absl::Status Maintain(absl::Duration later);
   TopicPartition AnyPlace(int topics);
   std::vector<TopicPartition> AnyPlaces();
-  int Below(int limit) { return static_cast<int>(dice_() % static_cast<uint64_t>(limit)); }
+  int Below(int limit) { return static_cast<int>(rng_() % static_cast<uint64_t>(limit)); }
 
   Application* const application_;
-  std::mt19937_64& dice_;
+  std::mt19937_64& rng_;
   int64_t deletions_ = 0;
 };
 

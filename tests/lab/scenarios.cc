@@ -75,8 +75,8 @@ absl::Status AtomicWritesWithOffsets(Application* application) {
   return application->Maintain(absl::Minutes(2));
 }
 
-// Behind appends that are in no segment yet.
-absl::Status AtomicBehindProcess(Application* application) {
+// Atomic writes that follow `process` appends which are not in a segment yet.
+absl::Status AtomicAfterProcess(Application* application) {
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("process", Process()));
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("disk", Disk()));
   for (int i = 0; i < 3; ++i) {
@@ -87,8 +87,8 @@ absl::Status AtomicBehindProcess(Application* application) {
   return absl::OkStatus();
 }
 
-// Groups for which the journal needs another file, behind what only the arena has: on a full disk
-// they are refused.
+// Journal groups that need a new journal file and follow records that are only in the arena. They
+// are rejected on a full disk.
 absl::Status LargeWrites(Application* application) {
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("process", Process()));
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("disk", Disk()));
@@ -109,7 +109,7 @@ absl::Status BulkWrites(Application* application) {
   return application->AppendAll({"disk", 0}, 40, kBulkBytes);
 }
 
-absl::Status BulkBehindAtomic(Application* application) {
+absl::Status BulkAfterAtomic(Application* application) {
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("process", Process()));
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("disk", Disk()));
   EVENTLOG_RETURN_IF_ERROR(AppendSome(application, {"process", 0}, 3, 1500));
@@ -192,7 +192,7 @@ absl::Status Checkpoints(Application* application) {
   return absl::OkStatus();
 }
 
-// Several times around a journal of 1 MiB; the log itself stays small.
+// Wraps around the 1 MiB journal several times while the log stays small.
 absl::Status JournalReuse(Application* application) {
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("disk", Disk()));
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("process", Process()));
@@ -206,7 +206,7 @@ absl::Status JournalReuse(Application* application) {
   return absl::OkStatus();
 }
 
-// Until the journal is full, of one partition that is sealed and others that have little.
+// Fills the journal with one busy partition, which is sealed, and several with little data.
 absl::Status CarryOver(Application* application) {
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("disk", Disk(4)));
   EVENTLOG_RETURN_IF_ERROR(application->CreateTopic("process", Process()));
@@ -282,10 +282,10 @@ constexpr Scenario kScenarios[] = {
     {"group_commits", GroupCommits},
     {"atomic_writes", AtomicWrites},
     {"atomic_writes_with_offsets", AtomicWritesWithOffsets},
-    {"atomic_behind_process", AtomicBehindProcess},
+    {"atomic_behind_process", AtomicAfterProcess},
     {"large_writes", LargeWrites},
     {"bulk_writes", BulkWrites},
-    {"bulk_behind_atomic", BulkBehindAtomic},
+    {"bulk_behind_atomic", BulkAfterAtomic},
     {"seals", Seals},
     {"compressed_seals", CompressedSeals},
     {"rolls", Rolls},

@@ -1,5 +1,5 @@
-// Short programs that use a log. Each reaches one part of the storage protocol. Campaigns run them
-// with a crash or a fault at every call.
+// Short workloads that each exercise one part of the storage protocol. Campaigns run them with a
+// crash or a fault at every call.
 #pragma once
 
 #include "absl/status/status.h"
@@ -14,7 +14,7 @@ struct Scenario {
   absl::Status (*run)(Application* application);
 };
 
-// All scenarios. Never destroyed.
+// Returns all scenarios. They have static lifetime.
 absl::Span<const Scenario> Scenarios();
 
 }  // namespace eventlog::test

@@ -8,7 +8,7 @@
 namespace eventlog::test {
 namespace {
 
-// A fact without its words, which follow it.
+// The fixed-size part of a fact. Its strings follow it in memory.
 struct Plain {
   Fact::Kind kind;
   bool disk;
@@ -18,7 +18,7 @@ struct Plain {
   absl::Duration at;
   absl::Duration retention;
   int64_t retention_bytes;
-  std::array<std::size_t, 3> words;  // their bytes: topic, value, group
+  std::array<std::size_t, 3> words;  // string lengths: topic, value, group
 };
 
 void Put(char** to, const void* from, std::size_t bytes) {
@@ -33,7 +33,7 @@ std::string TakeWord(const char** from, std::size_t bytes) {
 
 }  // namespace
 
-void SharedFacts::Tell(const Fact& fact) {
+void SharedFacts::Report(const Fact& fact) {
   const Plain plain = {
       fact.kind,
       fact.disk,

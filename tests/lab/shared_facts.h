@@ -1,4 +1,4 @@
-// Facts that a process reports to its parent. They survive when the process is killed at any
+// Facts that a process reports to its parent through shared memory. They survive a kill at any
 // moment.
 #pragma once
 
@@ -16,15 +16,15 @@ namespace eventlog::test {
 // Invariant: a fact is counted only when it is stored completely.
 class SharedFacts {
  public:
-  // Adds a fact. One thread at a time. When there is no room left, sleeps until the process is
-  // killed.
-  void Tell(const Fact& fact);
+  // Adds a fact. Must not be called concurrently. If the buffer is full, sleeps until the process
+  // is killed.
+  void Report(const Fact& fact);
   // Reports an error. Call it once.
   void Fail(const std::string& what);
 
-  // The number of facts since the last Take. May be called during Tell.
+  // Returns the number of facts since the last Take. May run concurrently with Report.
   int64_t count() const { return memory_->count.load(std::memory_order_acquire); }
-  // Returns the facts in order and removes them. Must not be called during Tell.
+  // Removes and returns the facts, in order. Must not run concurrently with Report.
   std::vector<Fact> Take();
   std::string failure() const { return memory_->failure.data(); }
 
@@ -32,7 +32,7 @@ class SharedFacts {
   static constexpr std::size_t kBytes = std::size_t{32} << 20;
   struct Memory {
     std::atomic<int64_t> count = 0;
-    std::size_t bytes = 0;  // of the counted facts
+    std::size_t bytes = 0;  // total size of the counted facts
     std::array<char, 2048> failure;
     std::array<char, kBytes> facts;
   };

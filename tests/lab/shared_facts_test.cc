@@ -8,20 +8,20 @@
 
 namespace eventlog::test {
 
-TEST_CASE("what a child told before it died comes back as it was told", "[lab]") {
+TEST_CASE("facts that a child reported before it was killed reach the parent unchanged", "[lab]") {
   SharedFacts facts;
   const int died = RunInChild([&]() -> int {
-    facts.Tell({.kind = Fact::Kind::kTopicTried,
-                .disk = true,
-                .place = {"topic", 3},
-                .number = 5,
-                .at = absl::Seconds(7),
-                .retention_bytes = 11});
-    facts.Tell({.kind = Fact::Kind::kCommitted,
-                .value = std::string("a\0b", 3),
-                .group = "group",
-                .offset = 13,
-                .retention = absl::Minutes(1)});
+    facts.Report({.kind = Fact::Kind::kTopicTried,
+                  .disk = true,
+                  .place = {"topic", 3},
+                  .number = 5,
+                  .at = absl::Seconds(7),
+                  .retention_bytes = 11});
+    facts.Report({.kind = Fact::Kind::kCommitted,
+                  .value = std::string("a\0b", 3),
+                  .group = "group",
+                  .offset = 13,
+                  .retention = absl::Minutes(1)});
     facts.Fail("the last words");
     kill(getpid(), SIGKILL);
     return 0;

@@ -1,4 +1,4 @@
-// Memory that a process shares with its forked children. It stays when they are killed.
+// Memory that a process shares with its forked children. It survives when they are killed.
 #pragma once
 
 #include <sys/mman.h>

@@ -1,5 +1,5 @@
-// One mutex guards everything; under it nothing is called but this disk's own parts. A FileNode
-// stays while it has handles, names or a chance to have names again.
+// One mutex guards all state, and no external code is called while it is held. A FileNode exists
+// while it has handles or names, or could regain a name after a power loss.
 #include "lab/simulated_disk.h"
 
 #include <unistd.h>
@@ -18,7 +18,7 @@
 #include "base/mutex.h"
 #include "fmt/format.h"
 #include "io/lock_handle.h"
-#include "lab/dice.h"
+#include "lab/rng.h"
 #include "lab/simulated_file.h"
 #include "lab/simulated_names.h"
 #include "lab/survivors.h"
@@ -28,7 +28,7 @@ namespace {
 
 constexpr int64_t kMaxFileBytes = int64_t{1} << 40;
 
-// Bytes that a program and a file share.
+// The memory of a shared file mapping.
 class Mapping {
  public:
   explicit Mapping(std::size_t bytes)
@@ -47,7 +47,7 @@ class Mapping {
 struct FileNode {
   SimulatedFile contents;
   int64_t handles = 0;
-  std::unique_ptr<Mapping> mapping;  // while the File that made it is open
+  std::unique_ptr<Mapping> mapping;  // set while the File that mapped it is open
 };
 
 absl::Status Invalid(std::string_view path) {
@@ -63,24 +63,25 @@ absl::Status Full(std::string_view path, std::string_view what = "No space left 
 }  // namespace
 
 struct SimulatedDisk::State {
-  // A file that is there.
+  // Returns the file at `path`, which must exist.
   FileNode* FileAt(const std::string& path) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   absl::Status SyncNames(const std::string& directory) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   int64_t UsedBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   int64_t UsedInodes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   absl::Status CheckInodes(const std::string& path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
-  // What the program has stored in the mapping, of these bytes, into the file; and the reverse.
+  // ReadMapping copies changes in this range of the mapping to the file. WriteMapping is the
+  // reverse.
   void ReadMapping(FileNode* node, int64_t from = 0, int64_t upto = kNoCapacity)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   void WriteMapping(FileNode* node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   void ReadMappings() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
-  // Makes a new disk of names, and of the files that have any there.
+  // Fills a new disk with the given names and the files that they reference.
   void Fill(SimulatedDisk* disk, SimulatedNames names_there,
             const std::function<SimulatedFile(SimulatedFile*)>& file_there)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
-  void CutWithDice(SimulatedDisk* disk, uint64_t seed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+  void RandomPowerLoss(SimulatedDisk* disk, uint64_t seed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
   internal::Mutex mutex;
   SimulatedNames names ABSL_GUARDED_BY(mutex);
@@ -175,8 +176,8 @@ void SimulatedDisk::State::Fill(SimulatedDisk* disk, SimulatedNames names_there,
   there->inodes = inodes;
 }
 
-void SimulatedDisk::State::CutWithDice(SimulatedDisk* disk, uint64_t seed) {
-  Dice dice(seed);
+void SimulatedDisk::State::RandomPowerLoss(SimulatedDisk* disk, uint64_t seed) {
+  Rng rng(seed);
   std::vector<int64_t> of_contents;
   std::vector<int64_t> of_sizes;
   std::vector<int64_t> of_names;
@@ -187,23 +188,23 @@ void SimulatedDisk::State::CutWithDice(SimulatedDisk* disk, uint64_t seed) {
     }
   }
   for (const auto& change : names.changes()) of_names.push_back(change.sequence);
-  Survivors contents(&dice, of_contents);
-  Survivors sizes(&dice, of_sizes);
-  Survivors renames(&dice, of_names);
-  if (dice.Below(6) == 0) {  // all of the disk as it was some changes ago
+  Survivors contents(&rng, of_contents);
+  Survivors sizes(&rng, of_sizes);
+  Survivors renames(&rng, of_names);
+  if (rng.Below(6) == 0) {  // roll the whole disk back to an earlier moment
     std::vector<int64_t> all = of_contents;
     all.insert(all.end(), of_sizes.begin(), of_sizes.end());
     all.insert(all.end(), of_names.begin(), of_names.end());
     if (!all.empty()) {
-      contents = sizes = renames = Survivors::Until(&dice, all[dice.Below(all.size())]);
+      contents = sizes = renames = Survivors::Until(&rng, all[rng.Below(all.size())]);
     }
   }
   constexpr uint64_t kTorn[] = {0, 0, 16, 128};
-  const SimulatedFile::Cut cut = {&dice, contents, sizes, kTorn[dice.Below(std::size(kTorn))]};
-  Fill(disk, names.After(renames), [&](SimulatedFile* file) { return file->After(cut); });
+  const SimulatedFile::PowerLoss loss = {&rng, contents, sizes, kTorn[rng.Below(std::size(kTorn))]};
+  Fill(disk, names.After(renames), [&](SimulatedFile* file) { return file->After(loss); });
 }
 
-// Shares the disk's state, and its methods lock it.
+// Shares the disk's state, which each method locks.
 class SimulatedDisk::OpenedFile final : public File {
  public:
   OpenedFile(std::shared_ptr<State> state, FileNode* node, std::string path, bool writable)
@@ -267,13 +268,13 @@ class SimulatedDisk::OpenedFile final : public File {
       return absl::OkStatus();
     }
     const auto [unsynced, seed] = *std::exchange(state_->failing_sync, std::nullopt);
-    Dice dice(seed);
+    Rng rng(seed);
     std::vector<int64_t> sequences;
     for (const auto& change : node_->contents.pending()) sequences.push_back(change.sequence);
-    const Survivors contents = unsynced == Survival::kSome      ? Survivors(&dice, sequences)
-                               : unsynced == Survival::kNothing ? Survivors::None(&dice)
-                                                                : Survivors::All(&dice);
-    node_->contents.FailSync({&dice, contents, contents, 0});
+    const Survivors contents = unsynced == Survival::kSome      ? Survivors(&rng, sequences)
+                               : unsynced == Survival::kNothing ? Survivors::None(&rng)
+                                                                : Survivors::All(&rng);
+    node_->contents.FailSync({&rng, contents, contents, 0});
     return InputOutputError(path_);
   }
 
@@ -294,11 +295,11 @@ class SimulatedDisk::OpenedFile final : public File {
     internal::MutexLock lock(&state_->mutex);
     EVENTLOG_RETURN_IF_ERROR(CheckChange(0, std::max<int64_t>(bytes, 0)));
     if (is_mapped_ || bytes <= 0 || bytes > node_->contents.size()) {
-      return absl::FailedPreconditionError(
-          fmt::format("{}: mapped already, or shorter than {} bytes", path_, bytes));
+      return absl::FailedPreconditionError(fmt::format(
+          "cannot map {}: it is already mapped, or shorter than {} bytes", path_, bytes));
     }
     if (node_->mapping != nullptr) {
-      return absl::UnimplementedError(fmt::format("{}: another File maps it", path_));
+      return absl::UnimplementedError(fmt::format("{}: already mapped by another File", path_));
     }
     node_->mapping = std::make_unique<Mapping>(static_cast<std::size_t>(bytes));
     is_mapped_ = true;
@@ -309,14 +310,14 @@ class SimulatedDisk::OpenedFile final : public File {
  private:
   absl::Status CheckChange(int64_t offset, int64_t bytes) const {
     if (!writable_) {
-      return absl::PermissionDeniedError(fmt::format("{}: opened for reading", path_));
+      return absl::PermissionDeniedError(fmt::format("{}: opened read-only", path_));
     }
     if (offset < 0 || bytes < 0) return Invalid(path_);
     if (bytes > kMaxFileBytes || offset > kMaxFileBytes - bytes) return Full(path_);
     return absl::OkStatus();
   }
 
-  // How many of these bytes the disk has room for.
+  // Returns how many of these bytes fit on the disk.
   int64_t Room(int64_t offset, int64_t bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_->mutex) {
     const int64_t size = node_->contents.size();
     if (state_->capacity == kNoCapacity || offset + bytes <= size) {
@@ -333,7 +334,7 @@ class SimulatedDisk::OpenedFile final : public File {
   }
 
   const std::shared_ptr<State> state_;
-  FileNode* const node_;  // of state_, which keeps it while it has handles
+  FileNode* const node_;  // owned by state_, which keeps it while it has handles
   const std::string path_;
   const bool writable_;
   bool is_mapped_ = false;
@@ -360,23 +361,23 @@ SimulatedDisk::SimulatedDisk() : SimulatedDisk(std::make_shared<State>()) {}
 SimulatedDisk::SimulatedDisk(std::shared_ptr<State> state) : state_(std::move(state)) {}
 SimulatedDisk::~SimulatedDisk() = default;
 
-std::unique_ptr<SimulatedDisk> SimulatedDisk::AfterPowerCut(Survival unsynced,
-                                                            uint64_t seed) const {
+std::unique_ptr<SimulatedDisk> SimulatedDisk::AfterPowerLoss(Survival unsynced,
+                                                             uint64_t seed) const {
   auto disk = std::make_unique<SimulatedDisk>();
-  Dice dice(seed);
+  Rng rng(seed);
   internal::MutexLock lock(&state_->mutex);
   state_->ReadMappings();
   switch (unsynced) {
     case Survival::kNothing:
-      state_->Fill(disk.get(), state_->names.After(Survivors::None(&dice)),
+      state_->Fill(disk.get(), state_->names.After(Survivors::None(&rng)),
                    [](SimulatedFile* file) { return file->AtDevice(); });
       break;
     case Survival::kEverything:
-      state_->Fill(disk.get(), state_->names.After(Survivors::All(&dice)),
+      state_->Fill(disk.get(), state_->names.After(Survivors::All(&rng)),
                    [](SimulatedFile* file) { return file->AsSynced(); });
       break;
     case Survival::kSome:
-      state_->CutWithDice(disk.get(), seed);
+      state_->RandomPowerLoss(disk.get(), seed);
       break;
   }
   return disk;
@@ -500,7 +501,7 @@ absl::StatusOr<std::unique_ptr<File>> SimulatedDisk::OpenFile(const std::string&
 
 absl::Status SimulatedDisk::CreateDirectory(const std::string& path) {
   internal::MutexLock lock(&state_->mutex);
-  // On a full disk, too, a directory that is there is.
+  // An existing directory reports AlreadyExists even on a full disk.
   if (!state_->names.FindDirectory(path).ok()) {
     EVENTLOG_RETURN_IF_ERROR(state_->CheckInodes(path));
   }
@@ -536,14 +537,14 @@ absl::Status SimulatedDisk::SyncDirectory(const std::string& path) {
 }
 
 absl::StatusOr<std::unique_ptr<File>> SimulatedDisk::LockDirectory(const std::string& path) {
-  // Made first and destroyed last: a HeldLock's end takes the mutex.
+  // Declared before the lock, so it is destroyed after it: ~HeldLock acquires the mutex.
   std::unique_ptr<HeldLock> held;
   internal::MutexLock lock(&state_->mutex);
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t directory, state_->names.FindDirectory(path));
   if (state_->lock_holders.contains(directory)) {
     return internal::MakeError(
         ErrorReason::kLocked,
-        fmt::format("{} is open already, in this process (pid {})", path, getpid()));
+        fmt::format("{} is already open in this process (pid {})", path, getpid()));
   }
   held = std::make_unique<HeldLock>(state_, directory);
   state_->lock_holders[directory] = held.get();

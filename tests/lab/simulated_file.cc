@@ -6,15 +6,15 @@
 namespace eventlog::test {
 namespace {
 
-// The part of `bytes`, which one write changed within one sector, that a torn sector has.
-std::string_view Torn(std::string_view bytes, Dice* dice, int64_t* offset) {
-  const std::size_t kept = dice->Below(bytes.size());
-  if (dice->Chance(128)) return bytes.substr(0, kept);
+// Returns the part of `bytes`, one write's change to one sector, that survives if the sector tears.
+std::string_view Torn(std::string_view bytes, Rng* rng, int64_t* offset) {
+  const std::size_t kept = rng->Below(bytes.size());
+  if (rng->Chance(128)) return bytes.substr(0, kept);
   *offset += static_cast<int64_t>(bytes.size() - kept);
   return bytes.substr(bytes.size() - kept);
 }
 
-void ReplayWrite(const SimulatedFile::Pending& write, const SimulatedFile::Cut& cut,
+void ReplayWrite(const SimulatedFile::Pending& write, const SimulatedFile::PowerLoss& loss,
                  PagedBytes* device) {
   std::string_view rest = *write.bytes;
   int64_t offset = write.offset;
@@ -24,8 +24,8 @@ void ReplayWrite(const SimulatedFile::Pending& write, const SimulatedFile::Cut& 
     int64_t at = offset;
     rest.remove_prefix(sector.size());
     offset += static_cast<int64_t>(sector.size());
-    if (!cut.contents.Keeps(write.sequence)) continue;
-    if (cut.dice->Chance(cut.torn)) sector = Torn(sector, cut.dice, &at);
+    if (!loss.contents.Keeps(write.sequence)) continue;
+    if (loss.rng->Chance(loss.torn)) sector = Torn(sector, loss.rng, &at);
     device->Store(at, sector);
   }
 }
@@ -65,8 +65,8 @@ void SimulatedFile::Sync() {
   pending_.clear();
 }
 
-void SimulatedFile::FailSync(const Cut& cut) {
-  durable_ = Replay({cut.dice, cut.contents, Survivors::All(cut.dice), cut.torn});
+void SimulatedFile::FailSync(const PowerLoss& loss) {
+  durable_ = Replay({loss.rng, loss.contents, Survivors::All(loss.rng), loss.torn});
   for (const Pending& change : pending_) {
     if (change.bytes == nullptr) continue;
     const int64_t end = change.offset + static_cast<int64_t>(change.bytes->size());
@@ -106,16 +106,16 @@ SimulatedFile SimulatedFile::AsSynced() {
   return Of(std::move(copy.durable_));
 }
 
-SimulatedFile SimulatedFile::After(const Cut& cut) { return Of(Replay(cut)); }
+SimulatedFile SimulatedFile::After(const PowerLoss& loss) { return Of(Replay(loss)); }
 
-PagedBytes SimulatedFile::Replay(const Cut& cut) {
+PagedBytes SimulatedFile::Replay(const PowerLoss& loss) {
   PagedBytes device = durable_.Share();
   if (pending_.empty()) return device;
   for (const Pending& change : pending_) {
-    if (change.bytes != nullptr) ReplayWrite(change, cut, &device);
-    if (change.size != kSameSize && cut.sizes.Keeps(change.sequence)) device.SetSize(change.size);
+    if (change.bytes != nullptr) ReplayWrite(change, loss, &device);
+    if (change.size != kSameSize && loss.sizes.Keeps(change.sequence)) device.SetSize(change.size);
   }
-  device.SetSize(device.size());  // of what lies beyond it nothing is seen again
+  device.SetSize(device.size());  // discard the data beyond the final size
   return device;
 }
 

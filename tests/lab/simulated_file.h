@@ -1,7 +1,7 @@
-// One file of the simulated disk: its data on the device, its data in the cache, and the changes
-// between the two. Invariants:
-// - Applying pending_ to durable_ gives current_, except for the pages in lost_. A failed sync has
-//   left these clean in the cache.
+// One file of the simulated disk: its data on the device, its data in the cache, and the pending
+// changes between them. Invariants:
+// - Applying pending_ to durable_ yields current_, except for the pages in lost_, which a failed
+//   sync has marked clean in the cache.
 // - A write to a lost page makes the whole page pending again.
 #pragma once
 
@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "lab/dice.h"
 #include "lab/paged_bytes.h"
+#include "lab/rng.h"
 #include "lab/survivors.h"
 
 namespace eventlog::test {
@@ -29,15 +29,15 @@ class SimulatedFile {
   struct Pending {
     int64_t sequence;
     int64_t offset = 0;
-    std::shared_ptr<const std::string> bytes;  // null: only the size changes
+    std::shared_ptr<const std::string> bytes;  // null if only the size changes
     int64_t size = kSameSize;                  // the new size
   };
   static constexpr int64_t kSameSize = -1;
 
-  // What survives a power cut: which sectors of writes, which sizes, and how many of 256 sectors
-  // are torn.
-  struct Cut {
-    Dice* dice;
+  // Determines what survives a power loss: which written sectors, which size changes, and how many
+  // of every 256 sectors are torn.
+  struct PowerLoss {
+    Rng* rng;
     Survivors contents;
     Survivors sizes;
     uint64_t torn = 0;
@@ -50,29 +50,29 @@ class SimulatedFile {
   void Write(int64_t offset, std::string_view bytes, int64_t sequence);
   void SetSize(int64_t bytes, int64_t sequence);
   void Sync();
-  // The device gets the writes that survive the cut, and all sizes.
-  void FailSync(const Cut& cut);
+  // Simulates a failed sync: only the surviving writes reach the device, but all size changes do.
+  void FailSync(const PowerLoss& loss);
   void DropCache();
-  // Copies everything in the cache to the device, also lost pages.
+  // Copies the whole cache to the device, including lost pages.
   void MakeDurable();
 
-  // The same file in the same state.
+  // Returns a copy of the file in the same state.
   SimulatedFile Copy();
-  // These return files without pending changes: as the device has it now, as it would have it after
-  // a sync, and after a power cut.
+  // These return copies without pending changes: the device's current contents, its contents after
+  // a sync, and its contents after a power loss.
   SimulatedFile AtDevice();
   SimulatedFile AsSynced();
-  SimulatedFile After(const Cut& cut);
+  SimulatedFile After(const PowerLoss& loss);
 
  private:
-  PagedBytes Replay(const Cut& cut);
+  PagedBytes Replay(const PowerLoss& loss);
   static SimulatedFile Of(PagedBytes contents);
   void Redirty(int64_t page, int64_t sequence);
 
   PagedBytes durable_;
   PagedBytes current_;
   std::vector<Pending> pending_;
-  std::set<int64_t> lost_;  // pages
+  std::set<int64_t> lost_;  // page numbers
 };
 
 }  // namespace eventlog::test

@@ -89,7 +89,7 @@ absl::Status SimulatedNames::Link(const std::string& from, const std::string& to
 absl::Status SimulatedNames::Remove(const std::string& path, int64_t sequence) {
   EVENTLOG_ASSIGN_OR_RETURN(const Place place, Find(path));
   if (place.node == kMissing) return Missing(path);
-  if (place.node == kRoot) return WrongKind(path, "the root is not removed");
+  if (place.node == kRoot) return WrongKind(path, "cannot remove the root directory");
   if (IsDirectory(place.node) && !In(place.node).empty()) {
     return WrongKind(path, "Directory not empty");
   }
@@ -131,7 +131,7 @@ SimulatedNames SimulatedNames::After(const Survivors& survivors) const {
     if (to == nullptr) {
       if (is_full(node)) continue;
     } else if (const auto there = to->find(added.name); there != to->end()) {
-      // Only a rename replaces, and no directory that has something in it.
+      // Only a rename can replace an entry, and never a non-empty directory.
       if (from == nullptr || is_full(there->second)) continue;
     }
     if (from != nullptr) from->erase(removed.name);
@@ -176,7 +176,7 @@ absl::StatusOr<SimulatedNames::Place> SimulatedNames::FindFree(const std::string
 absl::Status SimulatedNames::CheckRename(const Place& source, const Place& target,
                                          const std::string& from, const std::string& to) const {
   if (source.node == kRoot || target.node == kRoot) {
-    return WrongKind(from, "the root is not renamed");
+    return WrongKind(from, "cannot rename the root directory");
   }
   if (!IsDirectory(source.node)) {
     return IsDirectory(target.node) ? WrongKind(to, "Is a directory") : absl::OkStatus();

@@ -1,9 +1,8 @@
-// The directories of the simulated disk: their current names, and the names on the device.
+// The directories of the simulated disk: their current entries and their durable entries.
 // Invariants:
-// - Each directory has its current names and those on the device. Applying changes_ in order to the
-//   latter gives the former. A change that moves a name between two directories loses one half when
-//   one of them is synced.
-// - A directory is removed when no name leads to it, neither on the device nor in a pending change.
+// - Applying changes_ in order to a directory's durable entries yields its current entries. Syncing
+//   one of the two directories of a rename removes that half of the change.
+// - A directory is dropped when neither a durable entry nor a pending change refers to it.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +17,16 @@
 
 namespace eventlog::test {
 
-// Files and directories are represented by numbers, which are never used again. Returns the errors
-// of FileSystem. Not thread-safe. Can be copied.
+// Files and directories are identified by numbers that are never reused. Methods return the same
+// errors as FileSystem. Copyable. Not thread-safe.
 class SimulatedNames {
  public:
   static constexpr int64_t kRoot = 0;
   using Names = std::map<std::string, int64_t>;
 
-  // One change in the history of the disk: a file gets a name, loses one, or both.
+  // A directory entry. A Change adds one for a file, removes one, or both.
   struct Entry {
-    int64_t directory = -1;  // −1: no entry
+    int64_t directory = -1;  // -1 if there is no entry
     std::string name;
   };
   struct Change {
@@ -38,7 +37,7 @@ class SimulatedNames {
   };
 
   bool IsDirectory(int64_t node) const { return directories_.contains(node); }
-  // Return also NotFound.
+  // These two fail with NotFound if the path does not exist.
   absl::StatusOr<int64_t> FindFile(const std::string& path) const;
   absl::StatusOr<int64_t> FindDirectory(const std::string& path) const;
   const Names& In(int64_t directory) const { return directories_.at(directory).names; }
@@ -51,13 +50,13 @@ class SimulatedNames {
   absl::Status Remove(const std::string& path, int64_t sequence);
   absl::Status Sync(const std::string& path);
 
-  // The files and directories that have a name now. ReachableEver also has those that may have one
-  // after a power cut.
+  // Returns the files and directories that currently have a name. ReachableEver also includes those
+  // that could have one after a power loss.
   std::set<int64_t> Reachable() const { return Reach(false); }
   std::set<int64_t> ReachableEver() const { return Reach(true); }
 
-  // The names on the device after a power cut. Applies the surviving changes as far as that is
-  // possible without the others.
+  // Returns the durable names after a power loss. A surviving change is applied only if it does not
+  // depend on a lost one.
   SimulatedNames After(const Survivors& survivors) const;
 
  private:

@@ -1,5 +1,5 @@
-// ./dev torture: a balanced mixture of all campaigns, each a share at a time in a process of its
-// own, until the time is over. Share after share of a campaign has the seed one higher.
+// ./dev torture: runs all campaigns with equal time until the time is up. A campaign runs in short
+// slices ("shares"), each in its own process and with the next seed.
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -20,14 +20,14 @@
 #include "fmt/format.h"
 #include "lab/compaction_history.h"
 #include "lab/damage.h"
-#include "lab/ext4_cuts.h"
+#include "lab/ext4_power_loss.h"
+#include "lab/failovers.h"
 #include "lab/kills.h"
 #include "lab/mixed_backups.h"
-#include "lab/power_cuts.h"
+#include "lab/power_loss.h"
 #include "lab/random_history.h"
 #include "lab/scenarios.h"
 #include "lab/shared_memory.h"
-#include "lab/take_overs.h"
 #include "support/child_report.h"
 #include "syscalls/syscall_faults.h"
 
@@ -36,16 +36,16 @@ namespace {
 
 constexpr char kSkipped[] = "is skipped: ";
 constexpr absl::Duration kBetweenReports = absl::Seconds(10);
-constexpr unsigned kLongestShareSeconds = 600;  // it hangs
+constexpr unsigned kLongestShareSeconds = 600;  // a longer slice is considered hung
 
-struct Figures {
+struct Stats {
   int64_t simulated_power_cuts = 0;
   int64_t fault_points = 0;
   int64_t sigkills = 0;
   int64_t corruptions = 0;
   int64_t ext4_cuts = 0;
   int64_t backups = 0;
-  int64_t take_overs = 0;
+  int64_t failovers = 0;
 };
 
 struct Place {
@@ -56,138 +56,140 @@ struct Place {
 struct Campaign {
   const char* name;
   const char* unit;
-  int64_t Figures::*counted;
-  // A share of about a second: what is wrong, or an empty string.
-  std::string (*run)(uint64_t seed, const Place& place, Figures* figures);
+  int64_t Stats::*counted;
+  // Runs one slice of about a second. Returns the violation, or an empty string.
+  std::string (*run)(uint64_t seed, const Place& place, Stats* stats);
 
   uint64_t shares = 0;
   absl::Duration took = absl::ZeroDuration();
   int64_t count = 0;
-  bool stopped = false;  // it found something, or cannot run here
+  bool stopped = false;  // it found a violation, or cannot run on this machine
 };
 
 const Scenario& ScenarioOf(uint64_t seed) { return Scenarios()[seed % Scenarios().size()]; }
 
-std::string CutScenario(uint64_t seed, const Place&, Figures* figures) {
-  CrashFigures found;
+std::string CrashScenario(uint64_t seed, const Place&, Stats* stats) {
+  CrashStats found;
   std::string wrong = CrashEverywhere(ScenarioOf(seed), {.seed = seed, .every = 16}, &found);
   if (wrong.empty()) {
     wrong = FailAndCrashEverywhere(ScenarioOf(seed), {.seed = seed, .every = 100}, &found);
   }
-  figures->simulated_power_cuts += found.power_cuts;
-  figures->fault_points += found.fault_points;
+  stats->simulated_power_cuts += found.power_losses;
+  stats->fault_points += found.fault_points;
   return wrong;
 }
 
-std::string CutHistory(uint64_t seed, const Place&, Figures* figures) {
+std::string CrashHistory(uint64_t seed, const Place&, Stats* stats) {
   RandomHistory history(seed);
   std::string wrong = history.Run(/*crashes=*/6, /*operations=*/40);
-  figures->simulated_power_cuts += history.figures().power_cuts;
+  stats->simulated_power_cuts += history.stats().power_losses;
   return wrong;
 }
 
-std::string CutCompaction(uint64_t seed, const Place&, Figures* figures) {
+std::string CrashCompaction(uint64_t seed, const Place&, Stats* stats) {
   CompactionHistory history(seed);
   std::string wrong = history.Run(/*crashes=*/6, /*operations=*/60);
-  figures->simulated_power_cuts += history.figures().power_cuts;
+  stats->simulated_power_cuts += history.stats().power_losses;
   return wrong;
 }
 
-// Mostly in memory, where everything is quick; a real disk has other moments, and so has a new log.
-std::string Kill(uint64_t seed, const Place& place, Figures* figures) {
+// Runs mostly on tmpfs for speed. A real disk and a new log expose different crash points.
+std::string Kill(uint64_t seed, const Place& place, Stats* stats) {
   const bool disk = seed % 16 == 0;
-  KillFigures found;
+  KillStats found;
   std::string wrong =
       RunKills({.directory = fmt::format("{}/kills-{}", disk ? place.disk : place.memory, seed),
                 .seed = seed,
                 .kills = seed % 4 == 0 ? 5 : 50,
                 .threads = seed % 3 == 0},
                &found);
-  figures->sigkills += found.kills;
+  stats->sigkills += found.kills;
   return wrong;
 }
 
-// Beside processes that compact, expire and delete until they are killed.
-std::string BackUp(uint64_t seed, const Place& place, Figures* figures) {
-  KillFigures found;
+// Takes backups while processes compact, expire and delete records until they are killed.
+std::string BackUp(uint64_t seed, const Place& place, Stats* stats) {
+  KillStats found;
   std::string wrong = RunKills({.directory = fmt::format("{}/backups-{}", place.memory, seed),
                                 .seed = seed,
                                 .kills = 15,
                                 .threads = seed % 3 == 0,
                                 .backups = true},
                                &found);
-  figures->sigkills += found.kills;
-  figures->backups += found.backups;
+  stats->sigkills += found.kills;
+  stats->backups += found.backups;
   return wrong;
 }
 
 #ifdef EVENTLOG_HAS_MIXED_LOAD
-std::string BackUpUnderMixedLoad(uint64_t seed, const Place& place, Figures* figures) {
-  MixedBackupFigures found;
+std::string BackUpUnderMixedLoad(uint64_t seed, const Place& place, Stats* stats) {
+  MixedBackupStats found;
   std::string wrong = RunMixedBackups(
       {.directory = fmt::format("{}/cuts-{}", seed % 4 == 0 ? place.disk : place.memory, seed),
        .seed = seed,
        .backups = 25},
       &found);
-  figures->backups += found.backups;
+  stats->backups += found.backups;
   return wrong;
 }
 #endif
 
-std::string KillOwners(uint64_t seed, const Place& place, Figures* figures) {
-  TakeOverFigures found;
-  std::string wrong = RunTakeOvers(
+std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
+  FailoverStats found;
+  std::string wrong = RunFailovers(
       {.directory = fmt::format("{}/shared-{}", seed % 3 == 0 ? place.disk : place.memory, seed),
        .seed = seed},
       &found);
-  figures->sigkills += found.kills;
-  figures->take_overs += found.take_overs;
+  stats->sigkills += found.kills;
+  stats->failovers += found.failovers;
   return wrong;
 }
 
-std::string CutExt4(uint64_t seed, const Place& place, Figures* figures) {
-  Ext4Figures found;
-  std::string wrong = RunExt4Cuts({.directory = place.memory, .seed = seed, .cuts = 30}, &found);
-  figures->ext4_cuts += found.cuts;
+std::string CrashExt4(uint64_t seed, const Place& place, Stats* stats) {
+  Ext4Stats found;
+  std::string wrong =
+      RunExt4PowerLosses({.directory = place.memory, .seed = seed, .cuts = 30}, &found);
+  stats->ext4_cuts += found.cuts;
   if (found.damaged > 0) {
-    fmt::print(stderr, "ext4, seed {}: the kernel says that a cut damaged ext4 itself\n", seed);
+    fmt::print(stderr,
+               "ext4, seed {}: the kernel reports that a power loss corrupted ext4 itself\n", seed);
   }
   return found.possible || wrong.empty() ? wrong : std::string(kSkipped) + wrong;
 }
 
-std::string FailCalls(uint64_t seed, const Place& place, Figures* figures) {
+std::string FailCalls(uint64_t seed, const Place& place, Stats* stats) {
   setenv("TMPDIR", place.memory.c_str(), 1);
   SyscallFigures found;
   std::string wrong = FailEverySystemCall(ScenarioOf(seed), {.seed = seed, .every = 40}, &found);
-  figures->fault_points += found.points;
+  stats->fault_points += found.points;
   return wrong;
 }
 
-std::string DamageFiles(uint64_t seed, const Place&, Figures* figures) {
-  DamageFigures found;
+std::string DamageFiles(uint64_t seed, const Place&, Stats* stats) {
+  DamageStats found;
   std::string wrong = RunDamage({.seed = seed}, &found);
-  figures->corruptions += found.corruptions;
+  stats->corruptions += found.corruptions;
   return wrong;
 }
 
 std::vector<Campaign> Campaigns() {
   return {
-      {"scenarios", "simulated power cuts", &Figures::simulated_power_cuts, CutScenario},
-      {"histories", "simulated power cuts", &Figures::simulated_power_cuts, CutHistory},
-      {"compaction", "simulated power cuts", &Figures::simulated_power_cuts, CutCompaction},
-      {"faults", "fault points", &Figures::fault_points, FailCalls},
-      {"kills", "SIGKILLs", &Figures::sigkills, Kill},
-      {"backups", "backups", &Figures::backups, BackUp},
+      {"scenarios", "simulated power cuts", &Stats::simulated_power_cuts, CrashScenario},
+      {"histories", "simulated power cuts", &Stats::simulated_power_cuts, CrashHistory},
+      {"compaction", "simulated power cuts", &Stats::simulated_power_cuts, CrashCompaction},
+      {"faults", "fault points", &Stats::fault_points, FailCalls},
+      {"kills", "SIGKILLs", &Stats::sigkills, Kill},
+      {"backups", "backups", &Stats::backups, BackUp},
 #ifdef EVENTLOG_HAS_MIXED_LOAD
-      {"cuts", "backups", &Figures::backups, BackUpUnderMixedLoad},
+      {"cuts", "backups", &Stats::backups, BackUpUnderMixedLoad},
 #endif
-      {"shared", "take-overs", &Figures::take_overs, KillOwners},
-      {"damage", "corruptions", &Figures::corruptions, DamageFiles},
-      {"ext4", "ext4 cuts", &Figures::ext4_cuts, CutExt4},
+      {"shared", "take-overs", &Stats::failovers, KillOwners},
+      {"damage", "corruptions", &Stats::corruptions, DamageFiles},
+      {"ext4", "ext4 cuts", &Stats::ext4_cuts, CrashExt4},
   };
 }
 
-// Where there is so much less, as in containers, a share would fill it.
+// Minimum free space in /dev/shm. A slice would fill a smaller one, as is common in containers.
 constexpr uintmax_t kEnoughMemoryBytes = 256 << 20;
 
 bool IsRoomy(const char* directory) {
@@ -209,7 +211,7 @@ class Torture {
     place_.memory = IsRoomy("/dev/shm") ? MakeDirectory("/dev/shm") : place_.disk;
   }
 
-  // Returns how many violations there were.
+  // Returns the number of violations.
   int Run(absl::Duration time);
   std::string Json() const;
 
@@ -225,7 +227,7 @@ class Torture {
   std::string commit_ = "unknown";
   Place place_;
   std::vector<Campaign> campaigns_;
-  SharedMemory<Figures> figures_;  // the shares add to them
+  SharedMemory<Stats> stats_;  // updated by the child processes
   int violations_ = 0;
   absl::Duration took_ = absl::ZeroDuration();
 };
@@ -236,7 +238,7 @@ std::string Torture::MakeDirectory(const std::string& parent) {
   return path;
 }
 
-// Whoever had the least of the time.
+// Returns the campaign that has run for the shortest time.
 Campaign* Torture::Next() {
   Campaign* next = nullptr;
   for (Campaign& campaign : campaigns_) {
@@ -249,12 +251,12 @@ Campaign* Torture::Next() {
 void Torture::RunShare(Campaign* campaign) {
   const absl::Duration start = Clock::System()->Monotonic();
   const uint64_t seed = seed_ + campaign->shares++;
-  const int64_t before = (*figures_).*campaign->counted;
+  const int64_t before = (*stats_).*campaign->counted;
   const std::string wrong = ReportOfChild([&] {
     alarm(kLongestShareSeconds);
-    return campaign->run(seed, place_, &*figures_);
+    return campaign->run(seed, place_, &*stats_);
   });
-  campaign->count += (*figures_).*campaign->counted - before;
+  campaign->count += (*stats_).*campaign->counted - before;
   campaign->took += Clock::System()->Monotonic() - start;
   if (!wrong.empty()) Report(*campaign, seed, wrong);
   campaign->stopped = !wrong.empty();
@@ -273,12 +275,12 @@ void Torture::Report(const Campaign& campaign, uint64_t seed, const std::string&
 }
 
 std::string Torture::Progress() const {
-  const Figures& now = *figures_;
+  const Stats& now = *stats_;
   return fmt::format(
       "{:.0f} s: {} simulated power cuts, {} fault points, {} SIGKILLs, {} corruptions, "
       "{} ext4 cuts, {} backups, {} take-overs, {} violations",
       absl::ToDoubleSeconds(took_), now.simulated_power_cuts, now.fault_points, now.sigkills,
-      now.corruptions, now.ext4_cuts, now.backups, now.take_overs, violations_);
+      now.corruptions, now.ext4_cuts, now.backups, now.failovers, violations_);
 }
 
 void Torture::PrintTable() const {
@@ -316,13 +318,13 @@ int Torture::Run(absl::Duration time) {
 }
 
 std::string Torture::Json() const {
-  const Figures& now = *figures_;
+  const Stats& now = *stats_;
   return fmt::format(
       "{{\n  \"simulated_power_cuts\": {},\n  \"fault_points\": {},\n  \"sigkills\": {},\n"
       "  \"corruptions\": {},\n  \"ext4_cuts\": {},\n  \"backups\": {},\n  \"take_overs\": {},\n"
       "  \"violations\": {},\n  \"seed\": {},\n  \"commit\": \"{}\",\n  \"seconds\": {:.1f}\n}}\n",
       now.simulated_power_cuts, now.fault_points, now.sigkills, now.corruptions, now.ext4_cuts,
-      now.backups, now.take_overs, violations_, seed_, commit_, absl::ToDoubleSeconds(took_));
+      now.backups, now.failovers, violations_, seed_, commit_, absl::ToDoubleSeconds(took_));
 }
 
 int Main(int argc, char** argv) {
@@ -334,25 +336,25 @@ int Main(int argc, char** argv) {
   std::vector<std::string> names;
   for (const Campaign& campaign : campaigns) names.emplace_back(campaign.name);
   CLI::App app(
-      "Crashes, kills, fails and damages logs until the time is over, and judges what is left.");
+      "Injects crashes, kills, I/O faults and corruption into logs, and verifies the results.");
   app.name("torture");
-  app.add_option("--seconds", seconds, "how long")
+  app.add_option("--seconds", seconds, "how long to run")
       ->capture_default_str()
       ->check(CLI::Range(0.1, 1e7));
-  app.add_option("--seed", seed, "of the first share of each campaign")
+  app.add_option("--seed", seed, "seed for the first run of each campaign")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
-  app.add_option("--json", json, "a file for the figures");
-  app.add_option("--only", only, "one campaign")->check(CLI::IsMember(names));
+  app.add_option("--json", json, "file to write the statistics to");
+  app.add_option("--only", only, "run only this campaign")->check(CLI::IsMember(names));
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
-  std::ofstream figures;
+  std::ofstream stats;
   if (!json.empty()) {
-    figures.open(json);
-    if (!figures) {
+    stats.open(json);
+    if (!stats) {
       fmt::print(stderr, "torture: cannot write {}: {}\n", json, strerror(errno));
       return 2;
     }
@@ -360,16 +362,16 @@ int Main(int argc, char** argv) {
   if (!only.empty()) {
     std::erase_if(campaigns, [&](const Campaign& campaign) { return only != campaign.name; });
   }
-  signal(SIGINT, [](int) { interrupted = 1; });  // the present share is still judged
+  signal(SIGINT, [](int) { interrupted = 1; });  // the current slice still finishes
   Torture torture(seed, std::move(campaigns));
   const int violations = torture.Run(absl::Seconds(seconds));
-  if (figures.is_open()) figures << torture.Json();
+  if (stats.is_open()) stats << torture.Json();
   return violations == 0 ? 0 : 1;
 }
 
 }  // namespace
 }  // namespace eventlog::test
 
-// Only a lack of memory throws here, and ends it.
+// Only running out of memory throws here, which terminates the process.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 int main(int argc, char** argv) { return eventlog::test::Main(argc, argv); }

@@ -1,5 +1,5 @@
-// File systems that copy on write: after `cp -a` a log shares its blocks with the copy, and a write
-// that has its space reserved may need more of it.
+// Tests copy-on-write file systems. After `cp -a`, a log shares its blocks with the copy, so a
+// write to preallocated space may need new blocks.
 #include <cstdlib>
 #include <string>
 
@@ -17,7 +17,7 @@ void Copy(const std::string& from, const std::string& to) {
 
 }  // namespace
 
-TEST_CASE("a log that shares blocks with its copy is refused on a full disk and goes on",
+TEST_CASE("a reflink-copied log rejects writes on a full disk and resumes when space is freed",
           "[limits][promise:shared-blocks]") {
   const std::string file_system = GENERATE(as<std::string>{}, "xfs", "btrfs");
   const bool use_copy = GENERATE(false, true);
@@ -27,7 +27,7 @@ TEST_CASE("a log that shares blocks with its copy is refused on a full disk and 
     Ballast ballast(disk + "/ballast");
     log.Expect("Open", log.Open());
     log.Work(12);
-    if (use_copy) {  // the log goes on in the copy
+    if (use_copy) {  // continue with the copy
       log.Expect("Close", log.application()->Close());
       Copy(disk + "/log", disk + "/copy");
       if (rename((disk + "/log").c_str(), (disk + "/original").c_str()) != 0 ||
@@ -38,23 +38,23 @@ TEST_CASE("a log that shares blocks with its copy is refused on a full disk and 
     } else {
       Copy(disk + "/log", disk + "/copy");
     }
-    if (log.refused() > 0) log.Fail("refused on a disk with space");
+    if (log.refused() > 0) log.Fail("an operation was rejected although the disk had space");
     ballast.Fill();
     log.Work(12);
-    if (log.refused() == 0) log.Fail("nothing is refused on a full disk");
-    if (!log.stopped().empty()) log.Fail("a full disk stops the log: " + log.stopped());
-    log.Judge("on a full disk");
+    if (log.refused() == 0) log.Fail("no operation was rejected on a full disk");
+    if (!log.stopped().empty()) log.Fail("a full disk poisoned the log: " + log.stopped());
+    log.Verify("on a full disk");
     absl::Status deleted = log.DeleteAll();
     deleted.Update(log.application()->DeleteTopic("deleted"));
-    // On btrfs a copy shares the space that was kept back for deletions too. What only a journal
-    // has needs more than that.
+    // On btrfs, a copy also shares the space that is reserved for deletions. Records that exist
+    // only in the journal need more than that.
     const bool may_refuse = (file_system == "btrfs" || use_copy) && internal::IsDiskFull(deleted);
     if (!deleted.ok() && !may_refuse) log.Fail("a deletion: " + deleted.ToString());
     ballast.Remove();
-    log.ExpectAllWell("with space");
-    log.Judge("with space");
+    log.ExpectNoRejection("with space");
+    log.Verify("with space");
     log.Expect("Restart", log.application()->Restart());
-    log.Judge("after a restart");
+    log.Verify("after a restart");
     return log.wrong();
   });
 }

@@ -1,4 +1,4 @@
-// A disk that is full to the last page: a small tmpfs.
+// Tests a completely full disk, using a small tmpfs.
 #include <string>
 #include <vector>
 
@@ -8,7 +8,7 @@
 
 namespace eventlog::test {
 
-TEST_CASE("a full disk refuses what needs space and everything goes on when there is some",
+TEST_CASE("a full disk rejects operations that need space, and they succeed once it is freed",
           "[limits][promise:full-disk]") {
   for (const int pages_left : {0, 1, 20, 100}) {
     CAPTURE(pages_left);
@@ -17,26 +17,25 @@ TEST_CASE("a full disk refuses what needs space and everything goes on when ther
       Ballast ballast(disk + "/ballast");
       log.Expect("Open", log.Open());
       log.Work(12);
-      if (log.refused() > 0) log.Fail("refused on a disk with space");
+      if (log.refused() > 0) log.Fail("an operation was rejected although the disk had space");
       for (int i = 0; i < 3; ++i) {
         ballast.Fill(pages_left);
         log.Work(12);
-        if (log.refused() == 0) log.Fail("nothing is refused on a full disk");
-        log.Judge("on a full disk");
+        if (log.refused() == 0) log.Fail("no operation was rejected on a full disk");
+        log.Verify("on a full disk");
         ballast.Remove();
-        log.ExpectAllWell("with space");
-        log.Judge("with space");
+        log.ExpectNoRejection("with space");
+        log.Verify("with space");
         log.Expect("DeleteAll", log.DeleteAll());
       }
       log.Expect("Restart", log.application()->Restart());
-      log.Judge("after a restart");
+      log.Verify("after a restart");
       return log.wrong();
     });
   }
 }
 
-TEST_CASE("on a disk that is full to the last page deletion makes room",
-          "[limits][promise:last-page]") {
+TEST_CASE("deletion frees space even on a completely full disk", "[limits][promise:last-page]") {
   enum Way { kRecords, kTopic, kRetention };
   const Way way = GENERATE(kRecords, kTopic, kRetention);
   const bool reopened = GENERATE(false, true);
@@ -52,9 +51,9 @@ TEST_CASE("on a disk that is full to the last page deletion makes room",
       log.Expect("AppendAll", log.application()->AppendAll({"aged", 0}, 60, 8000));
     }
     log.Work(12);
-    if (log.refused() > 0) log.Fail("refused on a disk with space");
+    if (log.refused() > 0) log.Fail("an operation was rejected although the disk had space");
     ballast.Fill();
-    log.Work(12);  // takes what was reserved
+    log.Work(12);  // uses up the preallocated space
     if (reopened) {
       log.Kill();
       if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
@@ -68,16 +67,15 @@ TEST_CASE("on a disk that is full to the last page deletion makes room",
       if (!deleted.ok()) log.Fail("deletion: " + deleted.ToString());
       log.ExpectRoom("after a deletion");
     }
-    log.Judge("after the deletions");
+    log.Verify("after the deletions");
     log.Kill();
     if (absl::Status opened = log.Open(); !opened.ok()) log.Fail("Open: " + opened.ToString());
-    log.Judge("after a kill");
+    log.Verify("after a kill");
     return log.wrong();
   });
 }
 
-TEST_CASE("a log is opened again on a disk that is full to the last page",
-          "[limits][promise:last-page]") {
+TEST_CASE("a log can be reopened on a completely full disk", "[limits][promise:last-page]") {
   const bool killed = GENERATE(false, true);
   const int pages_left = GENERATE(0, 1, 3, 40);
   CAPTURE(killed, pages_left);
@@ -96,17 +94,17 @@ TEST_CASE("a log is opened again on a disk that is full to the last page",
       }
       ballast.Fill();
       if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
-      log.Judge("after it was opened on a full disk");
+      log.Verify("after it was opened on a full disk");
       ballast.Remove();
-      log.ExpectAllWell("with space");
+      log.ExpectNoRejection("with space");
       log.Expect("DeleteAll", log.DeleteAll());
     }
     return log.wrong();
   });
 }
 
-// Each of them needs a file of its own, which takes more than their records.
-TEST_CASE("many small partitions are recovered on a disk that is full to the last page",
+// Each partition needs its own file, which takes more space than its records.
+TEST_CASE("many small partitions are recovered on a completely full disk",
           "[limits][promise:last-page]") {
   OnSmallDisk("tmpfs", [](const std::string& disk) {
     LimitedLog log(disk + "/log");
@@ -122,7 +120,7 @@ TEST_CASE("many small partitions are recovered on a disk that is full to the las
     log.Kill();
     ballast.Fill();
     if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
-    log.Judge("after it was opened on a full disk");
+    log.Verify("after it was opened on a full disk");
     return log.wrong();
   });
 }

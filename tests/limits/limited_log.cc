@@ -13,8 +13,8 @@
 namespace eventlog::test {
 namespace {
 
-// The tests of this program lie in memory where there is such a place: no power is cut here, and
-// the syncs of many small logs take their time.
+// Run these tests on tmpfs if possible: they simulate no power loss, and the fsyncs of many small
+// logs are slow.
 [[maybe_unused]] const bool kInMemory =
     access("/dev/shm", W_OK) == 0 && setenv("TMPDIR", "/dev/shm", /*overwrite=*/0) == 0;
 
@@ -46,7 +46,7 @@ void LimitedLog::Fail(const std::string& what) {
 void LimitedLog::Expect(const std::string& what, const absl::Status& status) {
   if (status.ok()) return;
   ++refused_;
-  // A failed sync, of a descriptor that could not be had, say, stops the log.
+  // A failed fsync, for example for lack of a descriptor, poisons the log.
   if (ReasonOf(status) == ErrorReason::kPoisoned) {
     if (stopped_.empty()) stopped_ = what + ": " + status.ToString();
   } else if (!absl::IsResourceExhausted(status)) {
@@ -61,7 +61,8 @@ void LimitedLog::Round(int round) {
   Expect("AppendAll", application_.AppendAll({name, partition}, 6, 2000));
   Expect("Write", application_.Write({{"disk", 0}, {"process", 1}}, 2000, "relay"));
   Expect("SendAll", application_.SendAll({{"disk", 1}, {"process", 0}}, 500));
-  if (round % 4 == 0) Expect("a bulk", application_.AppendAll({name, partition}, 14, 20'000));
+  if (round % 4 == 0)
+    Expect("bulk AppendAll", application_.AppendAll({name, partition}, 14, 20'000));
   if (round % 5 == 0) Expect("Consume", application_.Consume("group", "disk"));
   if (round % 6 == 0) {
     Expect("CreateTopic", application_.CreateTopic("new" + std::to_string(topics_++), {}));
@@ -73,10 +74,10 @@ void LimitedLog::Work(int rounds) {
   for (int round = 0; round < rounds; ++round) Round(round);
 }
 
-void LimitedLog::ExpectAllWell(const std::string& when) {
+void LimitedLog::ExpectNoRejection(const std::string& when) {
   const int before = refused_;
   Round(0);
-  if (refused_ != before) Fail(when + ": something is refused");
+  if (refused_ != before) Fail(when + ": an operation was rejected");
 }
 
 void LimitedLog::ExpectRoom(const std::string& when) {
@@ -93,10 +94,10 @@ void LimitedLog::Kill() {
   files_.Heal();
 }
 
-void LimitedLog::Judge(const std::string& when) {
+void LimitedLog::Verify(const std::string& when) {
   absl::Status status = application_.Reopen();
   if (status.ok()) {
-    const std::string wrong = oracle_.Judge(application_.log(), Crash::kNone, clock_.Monotonic());
+    const std::string wrong = oracle_.Verify(application_.log(), Crash::kNone, clock_.Monotonic());
     if (!wrong.empty()) Fail(when + ": " + wrong);
   } else if (ReasonOf(status) == ErrorReason::kDiskFull) {
     ++refused_;

@@ -1,4 +1,4 @@
-// A log on real files, an application of it and its oracle, for what the system may refuse.
+// A log on real files, with a workload and an oracle, for tests under resource limits.
 #pragma once
 
 #include <cstdint>
@@ -10,33 +10,33 @@
 
 namespace eventlog::test {
 
-// Runs in a child process: no Catch2 assertion. The first thing that is wrong stays in `wrong`.
+// Runs in a child process, so it uses no Catch2 assertions. wrong() returns the first failure.
 class LimitedLog {
  public:
   explicit LimitedLog(std::string directory, uint64_t seed = 1);
 
-  // Opens it; makes the topics "disk" and "process", of two partitions, and "deleted".
+  // Opens the log, and creates the topics "disk", "process" and "deleted" with two partitions each.
   absl::Status Open();
-  // A bit of everything. What is refused must be so for lack of what is limited.
+  // Runs a mixed workload. Operations may fail only for lack of the limited resource.
   void Work(int rounds);
-  // Another round, in which nothing may be refused.
-  void ExpectAllWell(const std::string& when);
-  // The same of a few small records.
+  // Runs one more round, in which no operation may be rejected.
+  void ExpectNoRejection(const std::string& when);
+  // Like ExpectNoRejection, for a few small records.
   void ExpectRoom(const std::string& when);
-  // As the system leaves it when the process is killed; then Open again.
+  // Abandons the log as if the process had been killed. Call Open afterwards.
   void Kill();
-  // Judges what is there; reopens it first if it stopped.
-  void Judge(const std::string& when);
-  // Deletes what is in "disk".
+  // Checks the log's contents against the oracle. Reopens the log first if it is poisoned.
+  void Verify(const std::string& when);
+  // Deletes all records of the topic "disk".
   absl::Status DeleteAll();
-  // OK or refused.
+  // Expects OK, ResourceExhausted or kPoisoned.
   void Expect(const std::string& what, const absl::Status& status);
   void Fail(const std::string& what);
 
   Application* application() { return &application_; }
   Oracle* oracle() { return &oracle_; }
   int refused() const { return refused_; }
-  // What the first call said that found the log stopped; empty: none did.
+  // Returns the error of the first call that found the log poisoned, or an empty string.
   const std::string& stopped() const { return stopped_; }
   const std::string& wrong() const { return wrong_; }
 
@@ -54,11 +54,11 @@ class LimitedLog {
   std::string wrong_;
 };
 
-// Takes all space that is left where `path` lies, to the last page.
+// A file at `path` that uses up all free space of its file system.
 class Ballast {
  public:
   explicit Ballast(std::string path) : path_(std::move(path)) {}
-  // But for so many pages.
+  // Fills the disk, except for `pages_left` pages.
   void Fill(int pages_left = 0);
   void Remove();
 

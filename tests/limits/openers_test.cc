@@ -1,4 +1,4 @@
-// Many who want one log: processes, threads, forked children, what dead holders leave.
+// Tests contention for a log's lock: processes, threads, forked children and stale lock files.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -25,8 +25,8 @@ LogOptions OptionsOf(const std::string& directory) {
 
 bool IsLocked(const absl::Status& status) { return ReasonOf(status) == ErrorReason::kLocked; }
 
-// Opens the log `times` times against the others, and marks with a file that it has it. What is
-// wrong, or an empty string.
+// Opens the log `times` times in competition with others, and creates a marker file while it holds
+// the lock. Returns a description of the failure, or an empty string.
 std::string OpenAgainAndAgain(const std::string& directory, const std::string& name, int times) {
   const std::string mark = directory + "-held";
   for (int opened = 0; opened < times;) {
@@ -37,7 +37,7 @@ std::string OpenAgainAndAgain(const std::string& directory, const std::string& n
     }
     if (!log.ok()) return log.status().ToString();
     const int fd = open(mark.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) return "two have it open";
+    if (fd < 0) return "the log is open twice";
     close(fd);
     auto topic = log->OpenTopic("t");
     if (!topic.ok()) return topic.status().ToString();
@@ -63,13 +63,13 @@ void CheckValues(const std::string& directory, const std::vector<std::string>& n
 
 }  // namespace
 
-TEST_CASE("of many processes that open a log one has it at a time",
+TEST_CASE("only one of many competing processes has a log open at a time",
           "[limits][promise:one-process]") {
   constexpr int kTimes = 15;
   const TempDir directory;
   const std::string log = directory / "log";
   const std::vector<std::string> names = {"a", "b", "c", "d", "e", "f"};
-  // Children of a child: they start together, and all are waited for.
+  // A child process forks the openers, starts them together and waits for all of them.
   const std::string report = ReportOfChild([&] {
     int start[2];
     EVENTLOG_ASSERT(pipe(start) == 0);
@@ -98,7 +98,7 @@ TEST_CASE("of many processes that open a log one has it at a time",
   CheckValues(log, names, kTimes);
 }
 
-TEST_CASE("of many threads that open a log one has it at a time", "[limits]") {
+TEST_CASE("only one of many competing threads has a log open at a time", "[limits]") {
   constexpr int kTimes = 15;
   const TempDir directory;
   const std::string log = directory / "log";
@@ -113,7 +113,7 @@ TEST_CASE("of many threads that open a log one has it at a time", "[limits]") {
   CheckValues(log, names, kTimes);
 }
 
-TEST_CASE("a log whose holder was killed is opened at once", "[limits]") {
+TEST_CASE("a log can be opened immediately after its lock holder is killed", "[limits]") {
   const TempDir directory;
   const std::string path = directory / "log";
   for (int round = 0; round < 5; ++round) {
@@ -142,7 +142,7 @@ TEST_CASE("a log whose holder was killed is opened at once", "[limits]") {
   }
 }
 
-TEST_CASE("what is in a lock file that nobody holds keeps nobody out", "[limits]") {
+TEST_CASE("the contents of a stale lock file never prevent opening a log", "[limits]") {
   const TempDir directory;
   const std::string path = directory / "log";
   REQUIRE(OpenLog(OptionsOf(path)).Close().ok());
@@ -154,7 +154,7 @@ TEST_CASE("what is in a lock file that nobody holds keeps nobody out", "[limits]
   }
 }
 
-TEST_CASE("a forked child neither has its parent's log nor keeps others from it", "[limits]") {
+TEST_CASE("a forked child can neither use its parent's log nor keep it locked", "[limits]") {
   const TempDir directory;
   const std::string path = directory / "log";
   Log log = OpenLog(OptionsOf(path));
@@ -174,7 +174,8 @@ TEST_CASE("a forked child neither has its parent's log nor keeps others from it"
   }
   usleep(50'000);
   REQUIRE(log.Close().ok());
-  // Its parent's log is closed, and the child is there: another process opens it.
+  // The parent has closed the log and the child is still alive. Another process must be able to
+  // open it.
   const std::string report = ReportOfChild([&] { return OpenAgainAndAgain(path, "other", 1); });
   close(stop[0]);
   close(stop[1]);

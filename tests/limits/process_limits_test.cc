@@ -23,12 +23,12 @@ void Limit(__rlimit_resource_t resource, rlim_t soft) {
 
 }  // namespace
 
-TEST_CASE("a limit of file sizes is a full disk and never a signal",
+TEST_CASE("RLIMIT_FSIZE behaves like a full disk and never raises a signal",
           "[limits][promise:process-limits]") {
   int refused = 0;
   for (const rlim_t bytes : std::initializer_list<rlim_t>{0, 5, 100, 4096, 70'000, 256 << 10,
                                                           300 << 10, 600 << 10, 1 << 20}) {
-    for (const bool found : {false, true}) {  // a log that was made without the limit
+    for (const bool found : {false, true}) {  // true: the log was created without the limit
       CAPTURE(bytes, found);
       const TempDir directory;
       const std::string report = ReportOfChild([&] {
@@ -38,24 +38,24 @@ TEST_CASE("a limit of file sizes is a full disk and never a signal",
           log.Expect("Open", log.Open());
           log.Work(20);
           log.Expect("Close", log.application()->Close());
-          if (log.refused() > 0) log.Fail("refused without a limit");
+          if (log.refused() > 0) log.Fail("an operation was rejected without a limit");
         }
         Limit(RLIMIT_FSIZE, bytes);
         const absl::Status opened = log.Open();
         log.Expect("Open with the limit", opened);
         if (opened.ok()) {
           log.Work(30);
-          log.Judge("with the limit");
+          log.Verify("with the limit");
         }
         const bool any_refused = log.refused() > 0;
         Limit(RLIMIT_FSIZE, RLIM_INFINITY);
         if (!opened.ok()) log.Expect("Open", log.Open());
-        log.Judge("without the limit");
-        log.ExpectAllWell("without the limit");
-        log.Judge("after all");
+        log.Verify("without the limit");
+        log.ExpectNoRejection("without the limit");
+        log.Verify("at the end");
         log.Kill();
         log.Expect("Open after a kill", log.Open());
-        log.Judge("after a kill");
+        log.Verify("after a kill");
         return log.wrong() + (any_refused ? "refused" : "");
       });
       INFO(report);
@@ -66,7 +66,8 @@ TEST_CASE("a limit of file sizes is a full disk and never a signal",
   CHECK(refused > 5);
 }
 
-TEST_CASE("a limit of open files is an error and passes", "[limits][promise:process-limits]") {
+TEST_CASE("RLIMIT_NOFILE causes errors, and the log recovers once the limit is raised",
+          "[limits][promise:process-limits]") {
   int refused = 0;
   for (rlim_t files = 3; files < 24; ++files) {
     CAPTURE(files);
@@ -76,7 +77,7 @@ TEST_CASE("a limit of open files is an error and passes", "[limits][promise:proc
       log.Expect("Open", log.Open());
       log.Work(8);
       const rlim_t usual = 1024;
-      // With the log open, and while it is opened.
+      // Apply the limit to an open log, and then during Open.
       for (const bool open : {true, false}) {
         if (!open) log.Kill();
         Limit(RLIMIT_NOFILE, files);
@@ -85,11 +86,11 @@ TEST_CASE("a limit of open files is an error and passes", "[limits][promise:proc
         if (opened.ok()) log.Work(8);
         Limit(RLIMIT_NOFILE, usual);
         if (!opened.ok()) log.Expect("Open", log.Open());
-        log.Judge("without the limit");
+        log.Verify("without the limit");
         const int before = log.refused();
         log.Work(2);
-        if (log.refused() != before) log.Fail("refused without the limit");
-        log.Judge("after all");
+        if (log.refused() != before) log.Fail("an operation was rejected without the limit");
+        log.Verify("at the end");
       }
       return log.wrong() + (log.refused() > 0 ? "refused" : "");
     });
@@ -100,7 +101,8 @@ TEST_CASE("a limit of open files is an error and passes", "[limits][promise:proc
   CHECK(refused > 5);
 }
 
-TEST_CASE("a log that may start no thread says so or does without", "[limits]") {
+TEST_CASE("at the thread limit, Open fails with the cause, or works without a background thread",
+          "[limits]") {
   const TempDir directory;
   REQUIRE(chmod(directory.path().c_str(), 0777) == 0);
   CHECK(ReportOfChild([&]() -> std::string {

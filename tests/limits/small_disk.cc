@@ -20,7 +20,7 @@ bool WriteText(const char* path, const std::string& text) {
   return written;
 }
 
-// Root mounts; anybody else as the root of a user namespace.
+// Enters a private mount namespace. Users other than root first enter a user namespace.
 bool Isolate() {
   const uid_t user = geteuid();
   if (user != 0) {
@@ -30,7 +30,7 @@ bool Isolate() {
   return unshare(CLONE_NEWNS) == 0 && mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) == 0;
 }
 
-// In an image that is gone with the mount.
+// Mounts a loopback image, which is deleted together with the mount.
 bool MountImage(const std::string& path, const std::string& file_system, int mebibytes) {
   const std::string image = path + ".image";
   const std::string command = fmt::format(

@@ -1,4 +1,4 @@
-// Small file systems of a child process's own, to fill them up.
+// Small file systems that are private to a child process, for full-disk tests.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace eventlog::test {
 
-// Mounts a file system at `path` for this process and its children only: tmpfs of 6 MiB, or XFS or
-// btrfs of the least size that they have, which needs root. False: that is not possible here.
+// Mounts a file system at `path`, visible only to this process and its children: a 6 MiB tmpfs, or
+// an XFS or btrfs of minimum size, which requires root. Returns false if that is not possible.
 bool MountSmallDisk(const std::string& path, const std::string& file_system);
 
-// Checks that `body`, a function of a path on a small disk, finds nothing wrong.
+// Calls `body` with a path on a small disk, and checks that it returns no failure message.
 template <typename Body>
 void OnSmallDisk(const std::string& file_system, Body body) {
   constexpr char kSkipped[] = "cannot be mounted here";

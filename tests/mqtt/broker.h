@@ -1,5 +1,5 @@
-// A mosquitto of its own for one test, which `./dev setup servers` installs, and who publishes
-// there.
+// A private mosquitto broker for one test, and a client that publishes to it. `./dev setup servers`
+// installs mosquitto.
 #pragma once
 
 #include <arpa/inet.h>
@@ -27,7 +27,7 @@ namespace eventlog::test {
 
 class Mosquitto {
  public:
-  // With further lines of its configuration, behind those of its listener on 127.0.0.1.
+  // `settings` are additional configuration lines, placed after the listener on 127.0.0.1.
   explicit Mosquitto(const std::string& settings = "allow_anonymous true") {
     WriteFileText(directory_ / "conf",
                   "user root\nlog_dest none\npersistence true\n"
@@ -43,26 +43,26 @@ class Mosquitto {
   Mosquitto(const Mosquitto&) = delete;
   Mosquitto& operator=(const Mosquitto&) = delete;
 
-  // Returns when it answers.
+  // Blocks until the broker accepts connections.
   void Start() {
     process_ = fork();
     REQUIRE(process_ >= 0);
     if (process_ == 0) {
-      prctl(PR_SET_PDEATHSIG, SIGKILL);  // when a test aborts
+      prctl(PR_SET_PDEATHSIG, SIGKILL);  // kill the broker if the test aborts
       const int nowhere = open("/dev/null", O_WRONLY);
       if (dup2(nowhere, 1) < 0 || dup2(nowhere, 2) < 0) _exit(126);
       const std::string conf = directory_ / "conf";
       execl(EVENTLOG_MOSQUITTO, EVENTLOG_MOSQUITTO, "-c", conf.c_str(), nullptr);
       _exit(127);
     }
-    for (int i = 0; i < 1'000 && !Answers(); ++i) absl::SleepFor(absl::Milliseconds(10));
-    REQUIRE(Answers());
+    for (int i = 0; i < 1'000 && !IsListening(); ++i) absl::SleepFor(absl::Milliseconds(10));
+    REQUIRE(IsListening());
   }
   void Stop(int signal) {
     kill(process_, signal);
     waitpid(std::exchange(process_, 0), nullptr, 0);
   }
-  // Makes it store all that it has. Until then, a crash takes away what it has acknowledged.
+  // Makes the broker persist its state. Until then, a crash loses acknowledged messages.
   void Save() const {
     const std::string file = directory_ / "mosquitto.db";
     const auto number = [&] {
@@ -79,7 +79,7 @@ class Mosquitto {
   std::string server() const { return "mqtt://" + address(); }
 
  private:
-  bool Answers() const {
+  bool IsListening() const {
     const int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address = {};
     address.sin_family = AF_INET;
@@ -96,20 +96,20 @@ class Mosquitto {
   pid_t process_ = 0;
 };
 
-// Publishes one message after another, each when the broker has acknowledged the one before.
+// Publishes messages one at a time, waiting for each acknowledgement.
 class Publisher {
  public:
   explicit Publisher(const Mosquitto& broker) : socket_(broker.address()) {
     socket_.Write(mqtt::EncodeConnect("publisher", "", ""));
-    AwaitAnswer();
+    AwaitResponse();
   }
   void Publish(const Message& message) {
     socket_.Write(EncodeMessage(message));
-    if (message.id != 0) AwaitAnswer();
+    if (message.id != 0) AwaitResponse();
   }
 
  private:
-  void AwaitAnswer() {
+  void AwaitResponse() {
     const std::string header = socket_.Read(2);
     REQUIRE(header.size() == 2);
     const auto length = static_cast<std::size_t>(header[1]);

@@ -1,4 +1,4 @@
-// A source while its process, the broker, or both are killed at random moments.
+// Kills the source's process, the broker, or both at random times.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -48,14 +48,14 @@ void Kill(pid_t child) {
   REQUIRE(WIFSIGNALED(status));
 }
 
-TEST_CASE("no message is lost over kills") {
+TEST_CASE("no MQTT message is lost when the source or the broker is killed") {
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 25);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   std::mt19937_64 random(seed);
   const TempDir directory;
   Mosquitto broker;
-  {  // the broker keeps nothing for those who have never subscribed
+  {  // subscribe first: the broker queues messages only for existing subscriptions
     Log log = OpenLog({.directory = directory / "log"});
     REQUIRE(StartSource(log, broker)->CatchUp(absl::Seconds(10)).ok());
   }

@@ -1,4 +1,4 @@
-// What a broker sends, in whatever pieces it comes and whatever it is.
+// Tests of the packet parser, with fragmented and with malformed input.
 #include "connect/mqtt/packet.h"
 
 #include <algorithm>
@@ -33,7 +33,7 @@ Message RandomMessage(std::mt19937_64& random) {
           .properties = RandomText(random, 127)};
 }
 
-TEST_CASE("messages are what was sent, in whatever pieces they come") {
+TEST_CASE("messages are decoded correctly however the bytes are fragmented") {
   const uint64_t seed = test::FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   std::mt19937_64 random(seed);
@@ -67,7 +67,7 @@ TEST_CASE("messages are what was sent, in whatever pieces they come") {
   }
 }
 
-TEST_CASE("bytes that no broker may send are refused with a reason") {
+TEST_CASE("invalid packets from a broker are rejected with a reason") {
   const auto why = [](std::string bytes) {
     Packet packet;
     std::string_view left = bytes;
@@ -76,38 +76,38 @@ TEST_CASE("bytes that no broker may send are refused with a reason") {
     return std::string(taken.status().message());
   };
   using Catch::Contains;
-  CHECK_THAT(why("HTTP/1.1 400 Bad Request"), Contains("no MQTT 5") && Contains("0x48"));
-  CHECK_THAT(why("\x34"), Contains("0x34"));  // QoS 2, which nobody has asked for
-  CHECK_THAT(why("\x36"), Contains("0x36"));  // no QoS
-  CHECK_THAT(why("\x92"), Contains("0x92"));  // flags of a client
+  CHECK_THAT(why("HTTP/1.1 400 Bad Request"), Contains("invalid MQTT 5 data") && Contains("0x48"));
+  CHECK_THAT(why("\x34"), Contains("0x34"));  // QoS 2, which was not requested
+  CHECK_THAT(why("\x36"), Contains("0x36"));  // invalid QoS
+  CHECK_THAT(why("\x92"), Contains("0x92"));  // flags that only a client may set
   CHECK_THAT(why("\x30\xff\xff\xff\xff\x01"), Contains("more than four bytes"));
   CHECK_THAT(why("\x30\xff\xff\xff\x7f"), Contains("a packet of 268435455 bytes"));
   const std::vector<std::pair<int, std::string>> damaged = {
       {3, test::EncodePacket(0x30, "")},
       {3, test::EncodePacket(0x30, std::string("\0\0\0", 3))},       // no topic
-      {3, test::EncodePacket(0x30, std::string("\0\5t\0", 4))},      // a topic beyond the end
-      {3, test::EncodePacket(0x32, std::string("\0\1t\0\0\0", 6))},  // without an id
-      {3, test::EncodePacket(0x30, std::string("\0\1t\x09x", 5))},   // properties beyond it
+      {3, test::EncodePacket(0x30, std::string("\0\5t\0", 4))},      // truncated topic
+      {3, test::EncodePacket(0x32, std::string("\0\1t\0\0\0", 6))},  // no packet ID
+      {3, test::EncodePacket(0x30, std::string("\0\1t\x09x", 5))},   // truncated properties
       {3, test::EncodePacket(0x30, std::string("\0\1t\xff\xff\xff\xff\x01", 8))},
       {2, test::EncodePacket(0x20, std::string("\0", 1))},
       {2, test::EncodePacket(0x20, std::string("\0\0\0more", 7))},
-      {9, test::EncodePacket(0x90, std::string("\0\1\0", 3))},  // an answer to nothing
+      {9, test::EncodePacket(0x90, std::string("\0\1\0", 3))},  // no reason codes
       {13, test::EncodePacket(0xd0, "x")},
       {14, test::EncodePacket(0xe0, std::string("\0\0x", 3))},
   };
   for (const auto& [type, bytes] : damaged) {
-    CHECK_THAT(why(bytes), Contains("a packet of type " + std::to_string(type) + " is damaged"));
+    CHECK_THAT(why(bytes), Contains("a packet of type " + std::to_string(type) + " is malformed"));
   }
 }
 
-TEST_CASE("a broker that refuses says why") {
+TEST_CASE("DescribeReason explains the broker's reason codes") {
   CHECK(DescribeReason(0x87) == "not authorized (0x87)");
-  CHECK(DescribeReason(0x99) == "the broker refuses (0x99)");
+  CHECK(DescribeReason(0x99) == "the broker rejected the request (0x99)");
   Packet packet;
-  std::string_view left("\x20\x02\0\x01", 4);  // by MQTT 3
+  std::string_view left("\x20\x02\0\x01", 4);  // an MQTT 3 CONNACK
   REQUIRE(TakePacket(&left, &packet).value());
   CHECK(DescribeReason(static_cast<uint8_t>(packet.reasons[0])) ==
-        "the broker does not know MQTT 5 (0x01)");
+        "the broker does not support MQTT 5 (0x01)");
 }
 
 }  // namespace

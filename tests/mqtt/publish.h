@@ -1,4 +1,4 @@
-// Messages as they stand on the wire.
+// Encodes MQTT messages in their wire format.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct Message {
   std::string properties = {};  // fewer than 128 bytes
 };
 
-// Begins with the type and the flags, and has the length of the body in front of it.
+// Encodes a packet: the byte with its type and flags, the length of the body, and the body.
 inline std::string EncodePacket(uint8_t first, std::string_view body) {
   std::string packet(1, static_cast<char>(first));
   std::size_t left = body.size();

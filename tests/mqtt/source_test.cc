@@ -1,4 +1,4 @@
-// Messages of a real mosquitto in a log.
+// Tests of the MQTT source against a real mosquitto broker.
 #include <cstdlib>
 #include <set>
 #include <string>
@@ -21,7 +21,7 @@ namespace {
 
 using Catch::Contains;
 
-constexpr absl::Duration kPatience = absl::Seconds(15);
+constexpr absl::Duration kTimeout = absl::Seconds(15);
 
 MqttSourceOptions Options(const Mosquitto& broker) {
   return {.server = broker.server(),
@@ -39,12 +39,12 @@ Connector Start(Log& log, MqttSourceOptions options) {
 }
 
 void CatchUp(Connector& connector) {
-  const absl::Status caught_up = connector.CatchUp(kPatience);
+  const absl::Status caught_up = connector.CatchUp(kTimeout);
   INFO(caught_up);
   REQUIRE(caught_up.ok());
 }
 
-// Waits until the connector says these words about an error.
+// Waits until the connector's error contains `words`.
 void AwaitError(const Connector& connector, const std::string& words) {
   std::set<std::string> errors;
   for (int i = 0; i < 2'000; ++i) {
@@ -53,7 +53,7 @@ void AwaitError(const Connector& connector, const std::string& words) {
     errors.insert(error);
     absl::SleepFor(absl::Milliseconds(5));
   }
-  FAIL("not '" << words << "' but " << absl::StrJoin(errors, ", "));
+  FAIL("expected '" << words << "' in an error, got: " << absl::StrJoin(errors, ", "));
 }
 
 std::vector<std::string> Numbers(int begin, int end) {
@@ -67,11 +67,11 @@ void PublishNumbers(const Mosquitto& broker, int begin, int end) {
   for (const std::string& number : Numbers(begin, end)) publisher.Publish({"sensors/a", number});
 }
 
-TEST_CASE("a record has the topic of its message, the payload and the flags") {
+TEST_CASE("a record carries the topic, payload and flags of its MQTT message") {
   const Mosquitto broker;
   Publisher publisher(broker);
   const std::string bytes("\0\xff\n", 3);
-  const std::string property("\x26\0\1k\0\1v", 7);  // of a user
+  const std::string property("\x26\0\1k\0\1v", 7);  // a user property
   publisher.Publish({.topic = "sensors/old", .payload = "1", .is_retained = true});
   publisher.Publish({.topic = "other", .payload = "2", .is_retained = true});
   Log log = OpenLog({.memory = true});
@@ -87,7 +87,7 @@ TEST_CASE("a record has the topic of its message, the payload and the flags") {
 
   auto consumer = log.NewConsumer({.topics = {"readings"}});
   ConsumerRecords records;
-  REQUIRE(consumer->Poll(kPatience, &records).ok());
+  REQUIRE(consumer->Poll(kTimeout, &records).ok());
   REQUIRE(records.size() == 4);
   CHECK(records[0].key() == "sensors/old");
   CHECK(records[0].value() == "1");
@@ -97,17 +97,17 @@ TEST_CASE("a record has the topic of its message, the payload and the flags") {
   CHECK(records[1].value() == bytes);
   CHECK(records[1].headers().empty());
   CHECK(records[2].key() == "sensors/a/deep/b");
-  CHECK(records[2].is_tombstone());  // so that a cleared message ends as a deleted key
+  CHECK(records[2].is_tombstone());  // clearing a retained message deletes the key
   CHECK(records[3].value().size() == 20'000);
 
-  // It is no new subscription, so the broker does not repeat what it has retained.
+  // The subscription is not new, so the broker does not resend retained messages.
   REQUIRE(source.Close().ok());
   source = Start(log, options);
   CatchUp(source);
   CHECK(source.Describe().records == 0);
 }
 
-TEST_CASE("the broker keeps messages while the source is away") {
+TEST_CASE("the broker queues messages while the MQTT source is disconnected") {
   Mosquitto broker;
   Log log = OpenLog({.memory = true});
   Connector source = Start(log, Options(broker));
@@ -126,7 +126,7 @@ TEST_CASE("the broker keeps messages while the source is away") {
   CHECK(ReadTopic(&log, "readings") == Numbers(0, 3'100));
 }
 
-TEST_CASE("a source says that the broker had forgotten it") {
+TEST_CASE("the MQTT source warns if the broker has discarded its session") {
   const Mosquitto broker;
   Log log = OpenLog({.memory = true});
   Connector source = Start(log, Options(broker));
@@ -137,20 +137,21 @@ TEST_CASE("a source says that the broker had forgotten it") {
   CHECK(source.Describe().warning.empty());
   REQUIRE(source.Close().ok());
   {
-    Socket other(broker.address());  // begins a session that ends with the connection
+    Socket other(broker.address());  // starts a session that ends with the connection
     other.Write(EncodePacket(0x10, std::string("\0\4MQTT\5\2\0\x3c\0\0\7plant-1", 20)));
     REQUIRE(other.Read(2).size() == 2);
   }
   PublishNumbers(broker, 0, 3);
   source = Start(log, Options(broker));
   CatchUp(source);
-  CHECK_THAT(source.Describe().warning, Contains("the broker had forgotten client plant-1"));
+  CHECK_THAT(source.Describe().warning,
+             Contains("the broker has discarded the session of client plant-1"));
   PublishNumbers(broker, 3, 6);
   CatchUp(source);
   CHECK(ReadTopic(&log, "readings") == Numbers(3, 6));
 }
 
-TEST_CASE("a source that was only tried leaves nothing in the broker") {
+TEST_CASE("an MQTT source that stops before its first commit leaves no session in the broker") {
   const Mosquitto broker;
   const auto tried = MqttSource(Options(broker));
   REQUIRE(tried->Start("") == absl::OkStatus());
@@ -162,7 +163,7 @@ TEST_CASE("a source that was only tried leaves nothing in the broker") {
   CHECK(log.ListTopics()->empty());
 }
 
-TEST_CASE("messages that go on coming do not keep anybody waiting in CatchUp") {
+TEST_CASE("CatchUp returns even though MQTT messages keep arriving") {
   const Mosquitto broker;
   const pid_t sensor = fork();
   REQUIRE(sensor >= 0);
@@ -179,7 +180,7 @@ TEST_CASE("messages that go on coming do not keep anybody waiting in CatchUp") {
   waitpid(sensor, nullptr, 0);
 }
 
-TEST_CASE("a subscription that is no longer in the options ends") {
+TEST_CASE("the MQTT source unsubscribes from a topic filter that was removed from its options") {
   const Mosquitto broker;
   Log log = OpenLog({.memory = true});
   MqttSourceOptions options = Options(broker);
@@ -195,7 +196,7 @@ TEST_CASE("a subscription that is no longer in the options ends") {
   CHECK(ReadTopic(&log, "readings") == std::vector<std::string>{"a0", "b0", "b1", "c1"});
 }
 
-TEST_CASE("a full disk holds the messages back") {
+TEST_CASE("MQTT messages are not acknowledged while the disk is full") {
   const Mosquitto broker;
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
@@ -216,7 +217,7 @@ TEST_CASE("a full disk holds the messages back") {
   ConsumerRecords records;
   int repeated = 0;
   do {
-    REQUIRE(consumer->Poll(kPatience, &records).ok());
+    REQUIRE(consumer->Poll(kTimeout, &records).ok());
     for (const RecordView& record : records) {
       if (record.headers().Last("mqtt.duplicate") == "true") ++repeated;
     }
@@ -224,7 +225,7 @@ TEST_CASE("a full disk holds the messages back") {
   CHECK(repeated > 0);
 }
 
-TEST_CASE("a source logs in with the password of a file") {
+TEST_CASE("the MQTT source authenticates with the password from a file") {
   const TempDir directory;
   const std::string users = directory / "users";
   const std::string program(EVENTLOG_MOSQUITTO);
@@ -244,7 +245,7 @@ TEST_CASE("a source logs in with the password of a file") {
   CatchUp(source);
 }
 
-TEST_CASE("a source checks the certificate of its broker") {
+TEST_CASE("the MQTT source verifies the broker's certificate") {
   const TempDir directory;
   const TlsOptions own = Certify(directory / "broker", "serverAuth");
   const TlsOptions other = Certify(directory / "other", "serverAuth");

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""Negative controls: each row of the tables beside this file takes one protection out of a copy of
-the tree, and the test that it names must then fail. ./dev mutants runs it.
+"""Mutation testing: each row of the tables in this folder removes one safeguard from a copy of the
+tree, and the test that the row names must then fail. Run it with ./dev mutants.
 
   run.py [texts]     all rows, or those that contain one of the texts: src/journal, "(R4)"
 
-Rows are separated by an empty line. Each says what is protected, in which file, which text is taken
-out ("- ") and what is put in its place ("+ "), and which test must then fail, as ctest names it.
-The text is in the file exactly once; how its words are spaced and broken into lines does not count.
+Rows are separated by an empty line. Each has a description of the safeguard, the file, the text to
+remove ("- "), its replacement ("+ "), and the ctest name of the test that must fail. The text must
+occur exactly once in the file, ignoring differences in whitespace and line breaks.
 
-Prints a line for each row. Fails on a test that fails without the mutant, a text that is not there
-once, a mutant that does not build (warnings are errors) and one that survives. A test that hangs
-has failed. JOBS bounds the compilers that run at once. The copy is in build-mutants/.
+Prints one line per row. Fails if a test fails without its mutant, a text does not occur exactly
+once, a mutant does not build (warnings are errors), or a mutant survives. A test that hangs counts
+as failed. JOBS limits the number of parallel compilers. The copy is in build-mutants/.
 """
 import os
 import re
@@ -39,7 +39,7 @@ class Mutant:
 
 
 def run(*command: str | Path) -> bool:
-    """Whether the command succeeds. What it says is in LOG."""
+    """Returns whether the command succeeds. Its output goes to LOG."""
     with LOG.open("w") as log:
         return subprocess.run(command, check=False, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                               cwd=TREE).returncode == 0
@@ -51,13 +51,13 @@ def build(*programs: str) -> bool:
 
 
 def passes(mutant: Mutant) -> bool:
-    name = mutant.case.replace(",", "\\,")  # Catch2 takes a comma for "or"
+    name = mutant.case.replace(",", "\\,")  # Catch2 treats a comma as "or"
     return run("timeout", "-k", "1", str(TEST_SECONDS), BUILD / "tests" / mutant.program,
                "-w", "NoTests", name)
 
 
 def copy_tree() -> None:
-    """Copies what differs, so that nothing else is built again."""
+    """Copies only changed files, so that the others are not rebuilt."""
     listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
                             cwd=ROOT, check=True, capture_output=True, text=True).stdout
     files = {name for name in listed.split("\0") if (ROOT / name).is_file()}
@@ -74,7 +74,7 @@ def copy_tree() -> None:
 
 
 def judge(mutant: Mutant) -> str:
-    """"caught", or why not."""
+    """Applies the mutant, and returns "caught" or the reason why it was not."""
     file = TREE / mutant.path
     source = file.read_text()
     pattern = r"\s+".join(re.escape(word) for word in mutant.text.split())

@@ -1,4 +1,4 @@
-// What the log has of rows and their changes.
+// Tests of the records that the source writes for snapshot rows and for changes.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -45,7 +45,8 @@ INSERT INTO types(id, year, day, clock, moment, instant, amount, letters, size, 
   '0000-00-00 00:00:00', '0000-00-00 00:00:00', 0.5, '', '', '');
 )";
 
-// All that a source has, by calls of its task. Stops it before each call that `interrupt` names.
+// Reads all records by calling the source task directly. After every third poll, stops the task,
+// calls `interrupt` and restarts it.
 std::vector<Record> ReadAll(MysqlSourceOptions options, const std::function<void(int)>& interrupt) {
   const std::unique_ptr<SourceTask> source = MysqlSource(std::move(options));
   std::vector<Record> records;
@@ -68,7 +69,7 @@ std::vector<Record> ReadAll(MysqlSourceOptions options, const std::function<void
   return records;
 }
 
-// Follows each row from change to change. Returns the rows that are left, as "1|5 2|7".
+// Replays the changes and checks each before image. Returns the remaining rows, as "1|5 2|7".
 std::string Replay(const std::vector<Record>& records) {
   std::map<int, std::string> rows;
   for (const Record& record : records) {
@@ -91,20 +92,20 @@ std::string Replay(const std::vector<Record>& records) {
 
 }  // namespace
 
-TEST_CASE("a value looks the same among the first rows and in a change") {
+TEST_CASE("a column value has the same JSON in the snapshot and in the binlog") {
   const MariaDbServer server({"--sql-mode="});
-  CHECK(server.Ask(kTypes) == "");
-  // Since MariaDB 11.7.
-  const bool has_vectors = server.Ask(
+  CHECK(server.RunSql(kTypes) == "");
+  // VECTOR exists since MariaDB 11.7.
+  const bool has_vectors = server.RunSql(
                                "ALTER TABLE types ADD COLUMN meaning VECTOR(2);"
                                "UPDATE types SET meaning = x'0000803f00000040'") == "";
   Log log = *Log::Open({.memory = true});
   Connector connector = StartSource(log, server.options({"shop.types", "shop.copy"}));
   // There is no table `copy` yet.
-  AwaitError(connector, "there is no table shop.copy");
-  server.Ask("CREATE TABLE copy LIKE types");
+  AwaitError(connector, "table shop.copy does not exist");
+  server.RunSql("CREATE TABLE copy LIKE types");
   CatchUp(connector);
-  CHECK(server.Ask("INSERT INTO copy SELECT * FROM types") == "");
+  CHECK(server.RunSql("INSERT INTO copy SELECT * FROM types") == "");
   CatchUp(connector);
   const auto first = Changes(log, "shop.types");
   auto changed = Changes(log, "shop.copy");
@@ -129,19 +130,19 @@ TEST_CASE("a value looks the same among the first rows and in a change") {
   if (has_vectors) CHECK_THAT(changed[2], Catch::Contains(R"("meaning":"AACAPwAAAEA=")"));
 }
 
-TEST_CASE("each change of a row is a record") {
+TEST_CASE("the MariaDB source writes a record for each row change") {
   const MariaDbServer server;
   Log log = *Log::Open({.memory = true});
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE stock(id INT PRIMARY KEY, n INT); INSERT INTO stock VALUES (1, 0), (2, 0)");
-  server.Ask("CREATE TABLE notes(text VARCHAR(20)); INSERT INTO notes VALUES ('x'), ('x')");
-  server.Ask(
+  server.RunSql("CREATE TABLE notes(text VARCHAR(20)); INSERT INTO notes VALUES ('x'), ('x')");
+  server.RunSql(
       "CREATE TABLE pairs(a INT, b VARCHAR(9), PRIMARY KEY(b, a)); CREATE TABLE other(a INT)");
   MysqlSourceOptions options = server.options({"shop.stock", "shop.notes", "shop.p*"});
   options.topic_prefix = "db.";
   Connector connector = StartSource(log, options);
   CatchUp(connector);
-  server.Ask(
+  server.RunSql(
       "BEGIN; UPDATE stock SET n = 1 WHERE id = 1; SAVEPOINT s; DELETE FROM stock; ROLLBACK TO s;"
       "UPDATE stock SET id = 3 WHERE id = 2; COMMIT; BEGIN; DELETE FROM stock; ROLLBACK;"
       "ALTER TABLE stock ADD COLUMN note TEXT FIRST, CHANGE n count BIGINT;"
@@ -160,23 +161,23 @@ TEST_CASE("each change of a row is a record") {
         std::vector<std::string>{R"(c {"b":"x","a":1} {"a":1,"b":"x"})"});
   CHECK(!log.DescribeTopic("db.shop.other").ok());
 
-  // Another one that does not want the rows that are there.
+  // A second connector, without the initial snapshot.
   options.snapshot = false;
   options.topic_prefix = "later.";
   {
     Connector later = StartSource(log, options, "later");
     CatchUp(later);
   }
-  server.Ask("UPDATE stock SET count = 6 WHERE id = 4");
+  server.RunSql("UPDATE stock SET count = 6 WHERE id = 4");
   Connector later = StartSource(log, options, "later");
   CatchUp(later);
   CHECK(Changes(log, "later.shop.stock") ==
         std::vector<std::string>{R"(u {"id":4} {"note":"new","id":4,"count":6})"});
 }
 
-TEST_CASE("whenever a source is interrupted, it goes on with the next change") {
+TEST_CASE("an interrupted MariaDB source resumes with the next change") {
   const MariaDbServer server;
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE counters(id INT PRIMARY KEY, n INT, padding CHAR(200) DEFAULT 'x');"
       "CREATE TABLE more LIKE counters;"
       "INSERT INTO counters(id, n) SELECT seq * 2, 0 FROM seq_1_to_1000;"
@@ -187,20 +188,21 @@ TEST_CASE("whenever a source is interrupted, it goes on with the next change") {
   const auto records = ReadAll(options, [&](int call) {
     if (++changes > 15) return;
     const std::string id = std::to_string(call % 4 * 500 + 1);
-    // Before and behind what was read. The last one does not fit into a write.
-    server.Ask("INSERT INTO counters(id, n) VALUES (" + id +
-               ", 0) ON DUPLICATE KEY UPDATE n = n + 1;"
-               "DELETE FROM counters WHERE id = " +
-               std::to_string(call * 20 + 2) +
-               ";"
-               "UPDATE more SET n = n + 1 WHERE id % 7 = " +
-               std::to_string(call % 7) +
-               ";"
-               "UPDATE counters SET n = n + 1");
+    // Change rows both before and after the snapshot position. The last statement exceeds one
+    // write.
+    server.RunSql("INSERT INTO counters(id, n) VALUES (" + id +
+                  ", 0) ON DUPLICATE KEY UPDATE n = n + 1;"
+                  "DELETE FROM counters WHERE id = " +
+                  std::to_string(call * 20 + 2) +
+                  ";"
+                  "UPDATE more SET n = n + 1 WHERE id % 7 = " +
+                  std::to_string(call % 7) +
+                  ";"
+                  "UPDATE counters SET n = n + 1");
   });
   CHECK(changes > 15);
   const std::string rows =
-      server.Ask("SELECT id, n FROM counters UNION SELECT id, n FROM more ORDER BY id");
+      server.RunSql("SELECT id, n FROM counters UNION SELECT id, n FROM more ORDER BY id");
   CHECK((Replay(records) == rows));
 }
 

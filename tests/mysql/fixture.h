@@ -1,4 +1,4 @@
-// What the tests of the source share.
+// Helpers for the tests of the MariaDB source.
 #pragma once
 
 #include <string>
@@ -26,7 +26,7 @@ inline void CatchUp(Connector& connector) {
   REQUIRE(caught_up.ok());
 }
 
-// Waits until the connector says these words about its error, and returns all of them.
+// Waits until the connector's error contains `words`, and returns the whole error.
 inline std::string AwaitError(const Connector& connector, const std::string& words) {
   std::string error;
   for (int i = 0; i < 1'000 && error.find(words) == std::string::npos; ++i) {
@@ -37,7 +37,7 @@ inline std::string AwaitError(const Connector& connector, const std::string& wor
   return error;
 }
 
-// The records of a topic, such as `u {"id":1} {"id":1,"n":2}`: op, key and value.
+// Returns the op, key and value of each record in a topic, such as `u {"id":1} {"id":1,"n":2}`.
 inline std::vector<std::string> Changes(Log& log, const std::string& topic) {
   std::vector<std::string> changes;
   auto consumer = log.NewConsumer({.topics = {topic}});

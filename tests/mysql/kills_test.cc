@@ -1,4 +1,4 @@
-// A source while its process, MariaDB, or both are killed at random moments.
+// Kills the source's process, MariaDB, or both at random times.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -41,7 +41,7 @@ void Follow(const MariaDbServer& server, const std::string& directory) {
   while (source.ok()) pause();
 }
 
-// Each transaction counts in two rows, and some are rolled back.
+// Runs transactions that each increment two rows. Some are rolled back.
 void Count(const MariaDbServer& server, uint64_t seed) {
   std::mt19937_64 random(seed);
   for (;;) {
@@ -52,18 +52,18 @@ void Count(const MariaDbServer& server, uint64_t seed) {
         statements += "UPDATE counters SET n = n + 1 WHERE id = " +
                       std::to_string(1 + random() % (random() % 2 == 0 ? 5 : 20'000)) + ";";
       }
-      Ask(session.get(), statements + (random() % 8 == 0 ? "ROLLBACK" : "COMMIT"));
+      RunSql(session.get(), statements + (random() % 8 == 0 ? "ROLLBACK" : "COMMIT"));
     }
   }
 }
 
-TEST_CASE("each committed change is in the log once and in order, over kills") {
+TEST_CASE("each committed MariaDB change reaches the log once and in order despite kills") {
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 10);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   std::mt19937_64 random(seed);
   MariaDbServer server;
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE counters(id INT PRIMARY KEY, n INT, padding CHAR(250) DEFAULT 'x');"
       "INSERT INTO counters(id, n) SELECT seq, 0 FROM seq_1_to_20000");
   const TempDir directory;
@@ -73,19 +73,19 @@ TEST_CASE("each committed change is in the log once and in order, over kills") {
   pid_t follower = follow();
   for (uint64_t i = 0; i < kills; ++i) {
     absl::SleepFor(absl::Milliseconds(50 + random() % 300));
-    const uint64_t victims = i < 3 ? 1 : 1 + random() % 3;  // the first ones hit the first rows
+    const uint64_t victims = i < 3 ? 1 : 1 + random() % 3;  // the first kills hit the snapshot
     if ((victims & 1) != 0) Kill(follower);
     if ((victims & 2) != 0) server.Stop(SIGKILL);
     if ((victims & 2) != 0) server.Start();
     if ((victims & 1) != 0) follower = follow();
-    if (i == kills / 2) server.Ask("ALTER TABLE counters ADD COLUMN x INT FIRST");
+    if (i == kills / 2) server.RunSql("ALTER TABLE counters ADD COLUMN x INT FIRST");
   }
   Kill(follower);
 
   Log log = *Log::Open({.directory = directory / "log"});
   Connector source = StartSource(log, server.options({"shop.counters"}));
   while (source.Describe().records == 0) absl::SleepFor(absl::Milliseconds(10));
-  const auto count = [&] { return std::stoi(server.Ask("SELECT SUM(n) FROM counters")); };
+  const auto count = [&] { return std::stoi(server.RunSql("SELECT SUM(n) FROM counters")); };
   for (const int before = count(); count() < before + 500;) absl::SleepFor(absl::Milliseconds(10));
   for (const pid_t writer : writers) Kill(writer);
   CatchUp(source);

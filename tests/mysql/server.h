@@ -1,4 +1,5 @@
-// A MariaDB of its own for one test: in a temporary directory, and only on a socket there.
+// A private MariaDB server for one test. It runs in a temporary directory and listens only on a
+// Unix socket.
 #pragma once
 
 #include <fcntl.h>
@@ -21,8 +22,8 @@ namespace eventlog::test {
 
 using SqlSession = std::unique_ptr<MYSQL, decltype(&mysql_close)>;
 
-// The rows of the last statement that has any, such as "1|paid 2|shipped", or its error.
-inline std::string Ask(MYSQL* session, const std::string& statements) {
+// Executes the statements. Returns the last result set, such as "1|paid 2|shipped", or the error.
+inline std::string RunSql(MYSQL* session, const std::string& statements) {
   std::string rows;
   int left = mysql_real_query(session, statements.data(), statements.size());
   for (; left == 0; left = mysql_next_result(session)) {
@@ -43,7 +44,7 @@ inline std::string Ask(MYSQL* session, const std::string& statements) {
 
 class MariaDbServer {
  public:
-  // With further settings, such as "--binlog-format=MIXED".
+  // `settings` are additional server options, such as "--binlog-format=MIXED".
   explicit MariaDbServer(std::vector<std::string> settings = {}) : settings_(std::move(settings)) {
     int made = 0;
     waitpid(
@@ -53,13 +54,13 @@ class MariaDbServer {
         &made, 0);
     REQUIRE(made == 0);
     Start();
-    Ask("CREATE DATABASE shop");
+    RunSql("CREATE DATABASE shop");
   }
   ~MariaDbServer() { Stop(SIGKILL); }
   MariaDbServer(const MariaDbServer&) = delete;
   MariaDbServer& operator=(const MariaDbServer&) = delete;
 
-  // Returns when it answers.
+  // Blocks until the server accepts connections.
   void Start() {
     std::vector<std::string> command = {EVENTLOG_MARIADB,
                                         "--no-defaults",
@@ -91,25 +92,25 @@ class MariaDbServer {
     mysql_options(session.get(), MYSQL_SET_CHARSET_NAME, "utf8mb4");
     mysql_real_connect(session.get(), nullptr, "root", "", "shop", 0, socket().c_str(),
                        CLIENT_MULTI_STATEMENTS);
-    if (mysql_errno(session.get()) == 1049) {  // there is no `shop` yet
+    if (mysql_errno(session.get()) == 1049) {  // the database `shop` does not exist yet
       mysql_real_connect(session.get(), nullptr, "root", "", nullptr, 0, socket().c_str(),
                          CLIENT_MULTI_STATEMENTS);
     }
     return session;
   }
-  std::string Ask(const std::string& statements) const {
-    return test::Ask(Connect().get(), statements);
+  std::string RunSql(const std::string& statements) const {
+    return test::RunSql(Connect().get(), statements);
   }
 
-  // To read these tables as root.
+  // Returns source options that capture these tables as root.
   MysqlSourceOptions options(std::vector<std::string> tables) const {
     return {.host = socket(), .user = "root", .tables = std::move(tables)};
   }
   std::string socket() const { return directory_ / "socket"; }
-  // In the server's directory. Does not exist.
+  // Returns the path of a file in the server's directory, without creating it.
   std::string path(const std::string& name) const { return directory_ / name; }
 
-  // Keeps all data as they are, and brings them back.
+  // Back up and restore the data directory.
   void Save() { Replace(data_, saved_); }
   void Restore() { Replace(saved_, data_); }
 
@@ -120,10 +121,10 @@ class MariaDbServer {
     Start();
   }
 
-  // No test cuts the power.
+  // Disables fsync, because no test simulates power loss.
   pid_t Run(std::vector<std::string> command) const {
     command.emplace_back("--debug-no-sync");
-    command.push_back("--tmpdir=" + directory_.path());  // two of them would use the same names
+    command.push_back("--tmpdir=" + directory_.path());  // servers that share one would clash
     if (geteuid() == 0) command.emplace_back("--user=root");
     std::vector<char*> words;
     for (std::string& word : command) words.push_back(word.data());

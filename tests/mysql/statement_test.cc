@@ -7,10 +7,10 @@
 
 namespace eventlog::test {
 
-TEST_CASE("a statement names the tables that it changes") {
+TEST_CASE("ReadStatement finds the tables that a statement changes") {
   const auto tables = [](const std::string& text) {
     const mysql::Statement statement = mysql::ReadStatement(text, "shop");
-    return (statement.is_clear ? "" : "? ") + absl::StrJoin(statement.tables, " ");
+    return (statement.has_known_tables ? "" : "? ") + absl::StrJoin(statement.tables, " ");
   };
   CHECK(tables("INSERT INTO orders VALUES (1)") == "shop.orders");
   CHECK(tables("insert low_priority ignore `a``b` . `c d`(x) SELECT * FROM orders") == "a`b.c d");

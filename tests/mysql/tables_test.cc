@@ -1,4 +1,4 @@
-// Tables that the binlog describes only in part: renamed ones, those with a history, sequences.
+// Tables that the binlog describes incompletely: renamed tables, versioned tables and sequences.
 #include <memory>
 #include <regex>
 #include <string>
@@ -16,8 +16,8 @@ namespace {
 
 constexpr char kId[] = "f47ac10b-58cc-4372-a567-0e02b2c3d400";
 
-// What a source reads behind `*position`, up to the end of the binlog: "u KEY untyped", and what it
-// warns of.
+// Reads from `*position` to the end of the binlog. Returns "u KEY untyped" for each record, and the
+// source's warnings.
 std::vector<std::string> ReadOn(const MysqlSourceOptions& options, std::string* position) {
   const std::unique_ptr<SourceTask> source = MysqlSource(options);
   REQUIRE(source->Start(*position).ToString() == "OK");
@@ -39,24 +39,24 @@ std::vector<std::string> ReadOn(const MysqlSourceOptions& options, std::string* 
 
 }  // namespace
 
-TEST_CASE("the types of a table outlive its name") {
+TEST_CASE("column types remain known after their table is renamed") {
   const MariaDbServer server;
   const std::string id = std::string("('") + kId + "', '::1', '10.0.0.1', 'ab', 1)";
   const std::string columns =
       "(id UUID, v6 INET6, v4 INET4, bytes BINARY(4), n INT, PRIMARY KEY(id, v6, v4, bytes))";
   const std::string key =
       std::string(R"({"id":")") + kId + R"(","v6":"::1","v4":"10.0.0.1","bytes":"YWIAAA=="})";
-  server.Ask("CREATE TABLE orders" + columns + "; INSERT INTO orders VALUES " + id);
+  server.RunSql("CREATE TABLE orders" + columns + "; INSERT INTO orders VALUES " + id);
   const MysqlSourceOptions options = server.options({"shop.*"});
   std::string position;
   CHECK(ReadOn(options, &position) == std::vector<std::string>{"r " + key + " "});
 
-  // A position of the first version has no types: they are added before there is a change.
+  // A position in the first format has no types. They are added before the next change.
   position = std::regex_replace(position, std::regex(",\"types\":.*"), "}");
   INFO(position);
   REQUIRE(position.find("uuid") == std::string::npos);
   CHECK(ReadOn(options, &position).empty());
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE stock(id INT PRIMARY KEY); UPDATE orders SET n = 2;"
       "RENAME TABLE orders TO old;"
       "CREATE TABLE orders(id BINARY(16) PRIMARY KEY, n INT); INSERT INTO orders VALUES ('x', 1);"
@@ -65,32 +65,33 @@ TEST_CASE("the types of a table outlive its name") {
   REQUIRE(changes.size() == 4);
   CHECK(changes[0] == "u " + key + " ");
   CHECK(changes[1] == R"(c {"id":"eAAAAAAAAAAAAAAAAAAAAA=="} )");
-  // The name `old` came and went while nobody looked.
+  // The table `old` existed only while the source was stopped.
   CHECK_THAT(changes[2], Catch::EndsWith(R"("bytes":"YWIAAA=="} id,v6,v4,bytes)"));
   CHECK_THAT(changes[3],
-             Catch::StartsWith("shop.old was gone before its types were known: id, v6"));
+             Catch::StartsWith(
+                 "shop.old was dropped or renamed before its column types were read: id, v6"));
 
-  // One that goes on sees a column change its type.
+  // A running source detects that a column has changed its type.
   Log log = *Log::Open({.memory = true});
   Connector connector = StartSource(log, options);
   CatchUp(connector);
-  server.Ask("ALTER TABLE orders MODIFY id UUID; UPDATE orders SET n = 2");
+  server.RunSql("ALTER TABLE orders MODIFY id UUID; UPDATE orders SET n = 2");
   CatchUp(connector);
   CHECK(Changes(log, "shop.orders").back() ==
         R"(u {"id":"78000000-0000-0000-0000-000000000000"} )"
         R"({"id":"78000000-0000-0000-0000-000000000000","n":2})");
 }
 
-TEST_CASE("a table with a history has its present rows in the log") {
+TEST_CASE("only the current rows of a system-versioned table reach the log") {
   const MariaDbServer server;
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE prices(id INT PRIMARY KEY, n INT) WITH SYSTEM VERSIONING;"
       "INSERT INTO prices VALUES (1, 1), (2, 1); UPDATE prices SET n = 2");
   Log log = *Log::Open({.memory = true});
   Connector connector = StartSource(log, server.options({"shop.*"}));
   CatchUp(connector);
-  // Others come later, and one is altered.
-  server.Ask(
+  // Create more tables, and add versioning to one of them.
+  server.RunSql(
       "CREATE TABLE dated(id INT PRIMARY KEY, n INT, since TIMESTAMP(6) GENERATED ALWAYS AS ROW "
       "START INVISIBLE, until TIMESTAMP(6) GENERATED ALWAYS AS ROW END INVISIBLE,"
       "PERIOD FOR SYSTEM_TIME(since, until)) WITH SYSTEM VERSIONING;"
@@ -119,17 +120,17 @@ TEST_CASE("a table with a history has its present rows in the log") {
         std::vector<std::string>{R"(c - {"id":1})", R"(u - {"id":2})"});
   CHECK(!log.DescribeTopic("shop.numbers").ok());
 
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE by_transaction(id INT, a BIGINT UNSIGNED GENERATED ALWAYS AS ROW START,"
       "b BIGINT UNSIGNED GENERATED ALWAYS AS ROW END, PERIOD FOR SYSTEM_TIME(a, b)) "
       "WITH SYSTEM VERSIONING");
   AwaitError(StartSource(log, server.options({"shop.*"}), "another"),
-             "shop.by_transaction has its history by transactions");
+             "shop.by_transaction is versioned by transaction ID");
 }
 
-TEST_CASE("first rows go on behind the last one, whatever the key") {
+TEST_CASE("a snapshot resumes after its last row without rescanning, even with a composite key") {
   const MariaDbServer server;
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE parts(shop INT, name VARCHAR(9), n INT, padding CHAR(200) DEFAULT 'x',"
       "PRIMARY KEY(shop, name, n));"
       "INSERT INTO parts(shop, name, n) SELECT 1, CONCAT('a', seq DIV 100), seq FROM "
@@ -137,8 +138,8 @@ TEST_CASE("first rows go on behind the last one, whatever the key") {
   MysqlSourceOptions options = server.options({"shop.parts"});
   const auto rows_read = [&] {
     return std::stoi(
-        server.Ask("SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS "
-                   "WHERE VARIABLE_NAME = 'HANDLER_READ_NEXT'"));
+        server.RunSql("SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS "
+                      "WHERE VARIABLE_NAME = 'HANDLER_READ_NEXT'"));
   };
   const std::unique_ptr<SourceTask> source = MysqlSource(options);
   std::string position;
@@ -154,13 +155,13 @@ TEST_CASE("first rows go on behind the last one, whatever the key") {
     source->Stop();
   }
   CHECK(records == 60'000);
-  // The server may read ahead in each of the parts, but not all rows before them.
+  // The server may read ahead after each restart, but must not rescan all earlier rows.
   CHECK(rows_read() - before < 180'000);
 }
 
-TEST_CASE("a topic has the name of its table, with other letters where it needs them") {
+TEST_CASE("a topic is named after its table, with invalid characters escaped") {
   const MariaDbServer server;
-  server.Ask(
+  server.RunSql(
       "CREATE TABLE `order items`(id INT PRIMARY KEY); CREATE TABLE größen(id INT PRIMARY KEY);"
       "CREATE TABLE stock(id INT PRIMARY KEY); INSERT INTO `order items` VALUES (1);"
       "INSERT INTO größen VALUES (1); INSERT INTO stock VALUES (1)");
@@ -171,7 +172,7 @@ TEST_CASE("a topic has the name of its table, with other letters where it needs 
     CHECK(Changes(log, topic).size() == 1);
   }
 
-  // A `transform` knows the table by its own name.
+  // A `transform` sees the unescaped table name.
   const auto rename = [](Record& record) {
     if (record.topic == "shop.order items") record.topic = "items";
     return true;

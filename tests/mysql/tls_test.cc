@@ -1,4 +1,4 @@
-// Connections over TCP: the other tests use a socket.
+// Tests of TCP and TLS connections. The other tests use a Unix socket.
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,7 +12,7 @@
 
 namespace eventlog::test {
 
-TEST_CASE("a source demands a certificate if it has an authority") {
+TEST_CASE("the MariaDB source requires a valid server certificate if ca_file is set") {
   const TempDir directory;
   const TlsOptions own = Certify(directory / "own", "serverAuth,clientAuth");
   const TlsOptions other = Certify(directory / "other", "serverAuth,clientAuth");
@@ -21,7 +21,7 @@ TEST_CASE("a source demands a certificate if it has an authority") {
     settings.insert(settings.end(), {"--skip-networking=0", "--bind-address=127.0.0.1",
                                      "--port=" + std::to_string(port)});
     auto server = std::make_unique<MariaDbServer>(settings);
-    server->Ask("CREATE USER reader; GRANT ALL ON *.* TO reader");
+    server->RunSql("CREATE USER reader; GRANT ALL ON *.* TO reader");
     return server;
   };
   const auto connects = [port](const std::string& ca_file) {

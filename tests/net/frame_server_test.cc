@@ -1,4 +1,4 @@
-// What the connections of a server keep in memory.
+// Tests the memory use of a FrameServer's connections and of the buffer pool.
 #include "net/frame_server.h"
 
 #include <malloc.h>
@@ -16,7 +16,7 @@
 namespace eventlog::net {
 namespace {
 
-// Sends each frame back, its second half without a copy.
+// Echoes each frame, sending its second half without copying.
 class EchoPort {
  public:
   EchoPort() {
@@ -25,9 +25,9 @@ class EchoPort {
     frames_ = *FrameServer::Listen(
         &loop_, options, [](const Peer&, const PinnedBytes& frame, FrameServer::Reply reply) {
           const std::size_t half = frame.bytes.size() / 2;
-          Answer answer(std::string(frame.bytes.substr(0, half)));
-          answer.inserts.push_back({half, {frame.bytes.substr(half), frame.pin}});
-          reply(std::move(answer));
+          Answer response(std::string(frame.bytes.substr(0, half)));
+          response.inserts.push_back({half, {frame.bytes.substr(half), frame.pin}});
+          reply(std::move(response));
         });
     thread_ = std::thread([this] { loop_.Run(); });
   }
@@ -41,7 +41,7 @@ class EchoPort {
   std::unique_ptr<test::Socket> Connect() {
     return std::make_unique<test::Socket>("127.0.0.1:" + std::to_string(frames_->port()));
   }
-  // What the process has allocated when the loop has done what it had to.
+  // Returns the process's heap usage once the loop has finished its pending tasks.
   int64_t AllocatedBytes() {
     std::promise<int64_t> bytes;
     loop_.Post([&bytes] {
@@ -64,22 +64,23 @@ std::string Framed(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("an answer is sent in its order", "[net]") {
+TEST_CASE("FrameServer sends a response intact when it mixes copied and zero-copy buffers",
+          "[net]") {
   EchoPort port;
   const auto client = port.Connect();
   for (const std::size_t size : {1U, 1000U, 3'000'000U}) {
     std::string frame;
     while (frame.size() < size) frame += std::to_string(frame.size()) + " ";
     std::thread writer([&] { client->Write(Framed(frame)); });
-    const std::string answer = client->Read(4 + frame.size());
+    const std::string response = client->Read(4 + frame.size());
     writer.join();
-    CHECK(answer == Framed(frame));
+    CHECK(response == Framed(frame));
   }
 }
 
-TEST_CASE("an idle connection keeps nothing of what it has sent and got", "[net]") {
+TEST_CASE("an idle FrameServer connection holds no request or response buffers", "[net]") {
   constexpr int kConnections = 100;
-  constexpr int64_t kMostBytes = 4096;  // for each
+  constexpr int64_t kMaxBytes = 4096;  // per connection
   EchoPort port;
   std::vector<std::unique_ptr<test::Socket>> clients;
   clients.reserve(kConnections + 1);
@@ -89,9 +90,9 @@ TEST_CASE("an idle connection keeps nothing of what it has sent and got", "[net]
     clients.push_back(port.Connect());
     clients.back()->Write(frame);
     REQUIRE(clients.back()->Read(frame.size()).size() == frame.size());
-    if (i == 0) before = port.AllocatedBytes();  // with the buffers that all of them use
+    if (i == 0) before = port.AllocatedBytes();  // the baseline includes the pooled buffers
   }
-  CHECK(port.AllocatedBytes() - before < kConnections * kMostBytes);
+  CHECK(port.AllocatedBytes() - before < kConnections * kMaxBytes);
 }
 
 TEST_CASE("pipelined frames of all sizes receive their responses in order", "[net]") {
@@ -108,7 +109,7 @@ TEST_CASE("pipelined frames of all sizes receive their responses in order", "[ne
   CHECK((responses == frames));
 }
 
-TEST_CASE("a large buffer is used again", "[net]") {
+TEST_CASE("BufferPool reuses a large buffer", "[net]") {
   constexpr std::size_t kBytes = 1 << 20;
   BufferPool pool;
   const char* const first = pool.Take(kBytes).get();
@@ -119,7 +120,7 @@ TEST_CASE("a large buffer is used again", "[net]") {
   CHECK(pool.Take(kBytes).get() != first);
 }
 
-TEST_CASE("a buffer that is much too large is not used", "[net]") {
+TEST_CASE("BufferPool does not reuse a buffer that is much larger than requested", "[net]") {
   constexpr std::size_t kBytes = 1 << 20;
   BufferPool pool;
   pool.Take(kBytes);
@@ -127,7 +128,7 @@ TEST_CASE("a buffer that is much too large is not used", "[net]") {
   CHECK(pool.idle_bytes() == kBytes);
 }
 
-TEST_CASE("idle buffers are few, and are freed when nobody needs them", "[net]") {
+TEST_CASE("BufferPool limits its idle buffers and frees the unused ones", "[net]") {
   constexpr std::size_t kBytes = 1 << 20;
   std::shared_ptr<char[]> longest;
   {
@@ -136,7 +137,7 @@ TEST_CASE("idle buffers are few, and are freed when nobody needs them", "[net]")
     std::vector<std::shared_ptr<char[]>> many(20);
     for (auto& each : many) each = pool.Take(kBytes);
     many.clear();
-    CHECK(pool.idle_bytes() == BufferPool::kMostIdleBytes);
+    CHECK(pool.idle_bytes() == BufferPool::kMaxIdleBytes);
     pool.FreeUnused();
     pool.Take(kBytes);
     pool.FreeUnused();
@@ -144,7 +145,7 @@ TEST_CASE("idle buffers are few, and are freed when nobody needs them", "[net]")
     pool.FreeUnused();
     CHECK(pool.idle_bytes() == 0);
   }
-  longest[kBytes - 1] = 'x';  // the pool is gone, its buffer is not
+  longest[kBytes - 1] = 'x';  // the buffer outlives the pool
 }
 
 }  // namespace eventlog::net

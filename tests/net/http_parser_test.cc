@@ -1,4 +1,4 @@
-// What is a request of HTTP, and what is refused.
+// Tests which HTTP requests the parser accepts and which it rejects.
 #include "net/http_parser.h"
 
 #include "support/catch.h"
@@ -13,14 +13,14 @@ HttpHead Parsed(const std::string& text) {
   return head;
 }
 
-// 400 too where the end of the head is never found.
+// Returns the parser's status, or 400 if the head is malformed before its end is found.
 int StatusOf(const std::string& lines) {
   const std::string text = lines + "\r\n\r\n";
   HttpHead head;
   return HttpHeadEnd().Find(text).has_value() ? ParseHttpHead(text, &head) : 400;
 }
 
-// Feeds it in pieces of this size. nullopt: it is damaged.
+// Decodes a chunked body, fed in pieces of this size. Returns nullopt if it is malformed.
 std::optional<std::string> Unchunked(std::string_view text, std::size_t piece) {
   HttpChunks chunks;
   std::string body;
@@ -37,7 +37,7 @@ std::optional<std::string> Unchunked(std::string_view text, std::size_t piece) {
 
 }  // namespace
 
-TEST_CASE("a head says what is asked for", "[net]") {
+TEST_CASE("the HTTP parser extracts the method, path, query parameters and headers", "[net]") {
   const HttpHead head = Parsed(
       "POST /topics/a%20b?key=x%26y&flag HTTP/1.1\r\nHOST: broker:9092\r\n"
       "content-LENGTH:\t 12 \t\r\nX-Empty:\r\n\r\n");
@@ -54,14 +54,14 @@ TEST_CASE("a head says what is asked for", "[net]") {
   CHECK_FALSE(Parsed("GET / HTTP/1.0\r\n\r\n").keeps_connection);
 }
 
-TEST_CASE("the end of a head is found when it has come", "[net]") {
+TEST_CASE("the end of an HTTP head is found only once the whole head has arrived", "[net]") {
   const std::string text = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
   HttpHeadEnd end;
   for (std::size_t i = 0; i < text.size(); ++i) CHECK(end.Find(text.substr(0, i)) == 0);
   CHECK(end.Find(text + "GET") == text.size());
 }
 
-TEST_CASE("what two readers could understand in two ways is refused", "[net]") {
+TEST_CASE("the HTTP parser rejects ambiguous and malformed requests", "[net]") {
   const std::string get = "GET / HTTP/1.1";
   CHECK(StatusOf(get) == 200);
   for (const std::string header : {"Content-Length: 1\r\nContent-Length: 1",
@@ -105,7 +105,7 @@ TEST_CASE("what two readers could understand in two ways is refused", "[net]") {
   CHECK(StatusOf("GET / HTTP/2.0") == 505);
 }
 
-TEST_CASE("chunks are put together however they arrive", "[net]") {
+TEST_CASE("a chunked HTTP body is decoded regardless of how its bytes are split", "[net]") {
   const auto piece = static_cast<std::size_t>(GENERATE(1, 2, 3, 7, 100));
   const auto read = [piece](std::string_view text) { return Unchunked(text, piece); };
   CHECK(read("5\r\nhello\r\n00A;name=\"value\"\r\n, 10 bytes\r\n0\r\n\r\nGET") ==

@@ -1,4 +1,4 @@
-// What this process's sockets are for others.
+// Tests that child processes do not inherit this process's sockets.
 #include "net/socket.h"
 
 #include <array>
@@ -14,7 +14,7 @@
 namespace eventlog::net {
 namespace {
 
-// How many sockets a program has that this process starts.
+// Returns the number of sockets that a child process inherits.
 int CountInherited() {
   FILE* const listing = popen("ls -l /proc/self/fd", "r");
   REQUIRE(listing != nullptr);
@@ -29,7 +29,7 @@ int CountInherited() {
 
 }  // namespace
 
-TEST_CASE("no program inherits the port or its connections", "[net]") {
+TEST_CASE("child processes inherit neither the listening socket nor its connections", "[net]") {
   const int before = CountInherited();
   Loop loop;
   FrameServerOptions options = {.host = "localhost"};
@@ -40,12 +40,12 @@ TEST_CASE("no program inherits the port or its connections", "[net]") {
       });
   auto client = *FrameClient::Create(&loop, {}, 1000, absl::Minutes(1));
   std::thread thread([&loop] { loop.Run(); });
-  std::promise<absl::StatusOr<std::string>> answer;
+  std::promise<absl::StatusOr<std::string>> response;
   loop.Post([&] {
     client->Call({"localhost", server->port()}, "hello",
-                 [&](absl::StatusOr<std::string> got) { answer.set_value(std::move(got)); });
+                 [&](absl::StatusOr<std::string> got) { response.set_value(std::move(got)); });
   });
-  CHECK(answer.get_future().get().value() == "hello");
+  CHECK(response.get_future().get().value() == "hello");
   CHECK(CountInherited() == before);
   loop.Stop();
   thread.join();

@@ -6,7 +6,7 @@
 #include "eventlog/status_macros.h"
 
 #ifdef FMT_HEADER_ONLY
-#error "a private dependency of the library shows in the host"
+#error "a private dependency of the library leaks into the host"
 #endif
 
 namespace {
@@ -21,7 +21,7 @@ absl::Status Run(const std::filesystem::path& directory) {
   eventlog::ConsumerRecords records;
   EVENTLOG_RETURN_IF_ERROR(billing.Poll(absl::Seconds(10), &records));
   if (records.size() != 1 || records[0].value() != "placed") {
-    return absl::InternalError("polled something else");
+    return absl::InternalError("the poll did not return the appended record");
   }
   return log.Close();
 }

@@ -1,4 +1,4 @@
-// A user's test: a log in memory on a clock that the test moves.
+// A user's test: a memory log with a manual clock.
 #include <iostream>
 
 #include "eventlog/eventlog.h"
@@ -17,13 +17,14 @@ absl::Status Run() {
   eventlog::ConsumerRecords records;
   EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
   if (records.size() != 1 || records[0].timestamp() != clock.Now()) {
-    return absl::InternalError("polled something else");
+    return absl::InternalError("the poll did not return the appended record");
   }
-  // Nobody appends: the wait moves the clock instead of sleeping.
+  // With no records, the wait advances the clock instead of sleeping.
   const absl::Duration before = clock.Monotonic();
   EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::Hours(1), &records));
-  return clock.Monotonic() - before == absl::Hours(1) ? absl::OkStatus()
-                                                      : absl::InternalError("time stood still");
+  return clock.Monotonic() - before == absl::Hours(1)
+             ? absl::OkStatus()
+             : absl::InternalError("the poll did not advance the clock");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-# Installs BUILD, moves the installation to PREFIX, and finds nothing in it that names where it was
-# built, or where it was installed first.
+# Installs BUILD, moves the installation to PREFIX, and checks that it does not refer to the build
+# directory or to the original install location.
 set(first ${DIRECTORY}/first)
 file(REMOVE_RECURSE ${DIRECTORY})
 execute_process(COMMAND ${CMAKE_COMMAND} --install ${BUILD} --prefix ${first}
@@ -9,7 +9,7 @@ file(RENAME ${first} ${PREFIX})
 file(GLOB_RECURSE files ${PREFIX}/*.cmake ${PREFIX}/*.pc)
 list(LENGTH files count)
 if(count LESS 8)
-  message(FATAL_ERROR "only these describe the package: ${files}")
+  message(FATAL_ERROR "too few package config files: ${files}")
 endif()
 foreach(file IN LISTS files)
   file(READ ${file} text)
@@ -19,7 +19,7 @@ foreach(file IN LISTS files)
       message(FATAL_ERROR "${file} names ${place}")
     endif()
   endforeach()
-  # Our own archives, and by their place beside this file.
+  # Only our own static libraries may be referenced, and only by relative paths.
   string(REGEX MATCHALL "[^\n]*[.]a\"" archives "${text}")
   list(FILTER archives EXCLUDE REGEX "\"\\\${_IMPORT_PREFIX}/")
   if(archives)

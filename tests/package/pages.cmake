@@ -1,4 +1,4 @@
-# Follows every relative link of the installed pages, outside of their blocks of code.
+# Checks every relative link in the installed documentation, except in code blocks.
 set(pages_dir ${PREFIX}/share/doc/eventlog)
 file(GLOB_RECURSE pages ${pages_dir}/*.md)
 set(followed 0)
@@ -8,7 +8,7 @@ foreach(page IN LISTS pages)
   file(READ ${page} text)
   string(REGEX REPLACE "\n```[^`]*\n```" "" text "${text}")
   string(REGEX MATCHALL "\\]\\([^() \n]+\\)" links "${text}")
-  # A list whose items begin with a bracket is one item.
+  # CMake does not split a list whose items begin with a bracket.
   string(REPLACE "]" "" links "${links}")
   foreach(link IN LISTS links)
     string(REGEX REPLACE "[()]|#.*" "" file "${link}")

@@ -1,4 +1,4 @@
-# One line per program, as in a Makefile: the compiler, the source, what pkg-config says.
+# Builds each program with one command, as in a Makefile: compiler, source and pkg-config flags.
 set(ENV{PKG_CONFIG_PATH} ${PREFIX}/${LIBDIR}/pkgconfig)
 set(build ${BUILD}/tests/package/pkg_config)
 file(REMOVE_RECURSE ${build})

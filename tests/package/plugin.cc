@@ -1,4 +1,4 @@
-// A shared library of the host, with the library inside.
+// A plugin: a shared library that links eventlog statically.
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 
@@ -11,7 +11,8 @@ absl::Status Run() {
   EVENTLOG_ASSIGN_OR_RETURN(auto billing, log.NewConsumer({.topics = {"orders"}}));
   eventlog::ConsumerRecords records;
   EVENTLOG_RETURN_IF_ERROR(billing.Poll(absl::Seconds(10), &records));
-  return records.size() == 1 ? log.Close() : absl::InternalError("polled something else");
+  return records.size() == 1 ? log.Close()
+                             : absl::InternalError("the poll did not return exactly one record");
 }
 
 }  // namespace

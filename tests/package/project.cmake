@@ -1,4 +1,4 @@
-# Configures, builds and tests PROJECT, one of the folders beside this file, from nothing.
+# Configures, builds and tests PROJECT, a subfolder of this folder, from scratch.
 if(CCACHE)
   set(ENV{CMAKE_CXX_COMPILER_LAUNCHER} ${CCACHE})
   set(ENV{CCACHE_SLOPPINESS} pch_defines,time_macros)

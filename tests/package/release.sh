@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# release.sh BUILD SOURCE: what packages/linux makes of this build is complete, and its program needs
-# nothing of the machine.
+# release.sh BUILD SOURCE: checks that the packages/linux artifacts of this build are complete, and
+# that their executable has no dependencies.
 set -euo pipefail
 build=$1 source=$2
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# fails <what is wrong>
+# fails <message>
 fails() {
   echo "$1" >&2
   exit 1
@@ -23,29 +23,29 @@ grep -q 'OpenSSL' "$work/archive/LICENSE" || fails "the licenses of libraries ar
 
 [ -s "$work/archive/Dockerfile" ] || fails "there is no Dockerfile"
 
-# systemd gives up for good after five starts in ten seconds.
+# systemd gives up permanently after five starts in ten seconds.
 pause=$(sed -n 's/^RestartSec=//p' "$work/debian/lib/systemd/system/eventlog@.service")
-((pause > 2)) || fails "the service is not started again after a few quick failures"
+((pause > 2)) || fails "the service would not be restarted after a few quick failures"
 
-# In an empty root directory.
+# Run the executable in an empty root directory.
 inside=(chroot "$work/archive" /eventlog)
 [ "$(id -u)" = 0 ] || inside=(unshare --map-root-user "${inside[@]}")
 if "${inside[@]}" --version >/dev/null; then
   printf 'a\nb\n' | "${inside[@]}" produce /shop lines
-  [ "$("${inside[@]}" consume /shop lines)" = $'a\nb' ] || fails "the log has other records"
+  [ "$("${inside[@]}" consume /shop lines)" = $'a\nb' ] || fails "the consumed records differ from the produced ones"
 fi
 
-# complete <words>: what bash offers for the last one.
+# complete_words <words>: prints bash's completions for the last word.
 complete_words() {
   bash -c 'source "$0" && COMP_WORDS=("$@") && COMP_CWORD=$(($# - 1)) && _eventlog &&
     echo "${COMPREPLY[*]}"' "$work/debian/usr/share/bash-completion/completions/eventlog" "$@"
 }
-[ "$(complete_words eventlog topi)" = topic ] || fails "no command is completed"
-[ "$(complete_words eventlog topic create shop --pa)" = --partitions ] || fails "no option is"
-[ "$(complete_words eventlog recover --mode '')" = "refuse truncate skip" ] || fails "no word is"
-[ -z "$(complete_words eventlog consume sh)" ] || fails "files are not left to bash"
+[ "$(complete_words eventlog topi)" = topic ] || fails "commands are not completed"
+[ "$(complete_words eventlog topic create shop --pa)" = --partitions ] || fails "options are not completed"
+[ "$(complete_words eventlog recover --mode '')" = "refuse truncate skip" ] || fails "values are not completed"
+[ -z "$(complete_words eventlog consume sh)" ] || fails "file names are not left to bash's default completion"
 
 command -v man >/dev/null || exit 0
 warnings=$(man --warnings -l "$work/debian/usr/share/man/man1/eventlog.1.gz" 2>&1 >"$work/page")
 [ -z "$warnings" ] || fails "$warnings"
-grep -q 'eventlog queue redrive \[OPTIONS\] DIR QUEUE' "$work/page" || fails "the manual is not whole"
+grep -q 'eventlog queue redrive \[OPTIONS\] DIR QUEUE' "$work/page" || fails "the man page is incomplete"

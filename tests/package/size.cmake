@@ -1,5 +1,5 @@
-# examples/quickstart.cc with everything static but the C and C++ libraries, stripped.
-set(limit 1992294)  # 1.9 MiB; newer compilers than that of Debian 12 make a tenth more
+# Checks the size of examples/quickstart.cc, stripped and static except for the C and C++ libraries.
+set(limit 1992294)  # 1.9 MiB; compilers newer than Debian 12's produce 10% more
 execute_process(COMMAND ${COMPILER} -dumpversion OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 if(version VERSION_GREATER_EQUAL 13)
   math(EXPR limit "${limit} * 11 / 10")
@@ -17,8 +17,8 @@ file(SIZE ${program} bytes)
 message("static_example_stripped_bytes ${bytes} (at most ${limit})")
 execute_process(COMMAND ldd ${program} OUTPUT_VARIABLE libraries COMMAND_ERROR_IS_FATAL ANY)
 if(libraries MATCHES "absl|lz4|xxhash|eventlog")
-  message(FATAL_ERROR "it is not static:\n${libraries}")
+  message(FATAL_ERROR "the executable is not static:\n${libraries}")
 endif()
 if(bytes GREATER limit)
-  message(FATAL_ERROR "it is too large")
+  message(FATAL_ERROR "the executable has ${bytes} bytes, more than the limit of ${limit}")
 endif()

@@ -10,9 +10,9 @@ using internal::Acknowledgement;
 using internal::CarryOver;
 using internal::GroupBuilder;
 
-constexpr int64_t kMuch = 1 << 20;
+constexpr int64_t kLargeLimit = 1 << 20;
 
-// A partition with so many records of 100 bytes in the journal and in memory.
+// Creates a partition with `records` records of 100 bytes, journaled but not sealed.
 std::shared_ptr<internal::Partition> Loaded(PartitionFixture* fixture, int32_t number, int records,
                                             Acknowledgement kind = Acknowledgement::kDisk) {
   auto partition = fixture->Make(number, PartitionFixture::Config(kind));
@@ -22,7 +22,7 @@ std::shared_ptr<internal::Partition> Loaded(PartitionFixture* fixture, int32_t n
   return partition;
 }
 
-// The records of a group, by partition.
+// Returns the number of records in a group, by partition.
 std::map<int32_t, int> Carried(GroupBuilder* group) {
   const internal::Uuid log_id;
   std::map<int32_t, int> records;
@@ -37,7 +37,8 @@ std::map<int32_t, int> Carried(GroupBuilder* group) {
   return records;
 }
 
-TEST_CASE("those that have least are carried over and the others left", "[partition]") {
+TEST_CASE("CarryOver re-journals the smallest partitions and leaves the others to be sealed",
+          "[partition]") {
   PartitionFixture fixture;
   const auto few = Loaded(&fixture, 0, 2);
   const auto most = Loaded(&fixture, 1, 8);
@@ -45,16 +46,17 @@ TEST_CASE("those that have least are carried over and the others left", "[partit
   CarryOver carried({few, most, some}, 1000);
   CHECK(carried.bytes() <= 1000);
   GroupBuilder group;
-  carried.Collect(&group, kMuch);
+  carried.Collect(&group, kLargeLimit);
   CHECK(Carried(&group) == std::map<int32_t, int>{{0, 2}, {2, 4}});
   CHECK(carried.left() == std::vector<std::shared_ptr<internal::Partition>>{most});
 }
 
-TEST_CASE("what the group has no room for is left", "[partition]") {
+TEST_CASE("CarryOver skips a partition whose records do not fit into the journal group",
+          "[partition]") {
   PartitionFixture fixture;
   const auto few = Loaded(&fixture, 0, 2);
   const auto some = Loaded(&fixture, 1, 4);
-  CarryOver carried({few, some}, kMuch);
+  CarryOver carried({few, some}, kLargeLimit);
   GroupBuilder group;
   carried.Collect(&group, 600);
   CHECK(static_cast<int64_t>(group.bytes()) <= 600);
@@ -62,36 +64,37 @@ TEST_CASE("what the group has no room for is left", "[partition]") {
   CHECK(carried.left() == std::vector<std::shared_ptr<internal::Partition>>{some});
 }
 
-TEST_CASE("what came since the choice is carried over as well", "[partition]") {
+TEST_CASE("CarryOver includes records appended after the partitions were chosen", "[partition]") {
   PartitionFixture fixture;
   const auto idle = Loaded(&fixture, 0, 0);
-  CarryOver carried({idle}, kMuch);
+  CarryOver carried({idle}, kLargeLimit);
   CHECK(carried.bytes() == 0);
   REQUIRE(fixture.Append(idle, Values(3)).ok());
   GroupBuilder group;
-  carried.Collect(&group, kMuch);
+  carried.Collect(&group, kLargeLimit);
   CHECK(Carried(&group) == std::map<int32_t, int>{{0, 3}});
   CHECK(carried.left().empty());
 }
 
-TEST_CASE("what is not journaled yet is left to the groups that follow", "[partition]") {
+TEST_CASE("CarryOver re-journals only records that were already written to the journal",
+          "[partition]") {
   PartitionFixture fixture;
   const auto partition = Loaded(&fixture, 0, 2);
   const auto staged = fixture.StartAppend(partition, Values(5, 100, 2));
   REQUIRE(staged.ok());
-  CarryOver carried({partition}, kMuch);
+  CarryOver carried({partition}, kLargeLimit);
   GroupBuilder group;
-  carried.Collect(&group, kMuch);
+  carried.Collect(&group, kLargeLimit);
   CHECK(Carried(&group) == std::map<int32_t, int>{{0, 2}});
   CHECK(fixture.Await(*staged).ok());
 }
 
-TEST_CASE("what is not durable in the journal alone is left", "[partition]") {
+TEST_CASE("CarryOver does not re-journal partitions with process durability", "[partition]") {
   PartitionFixture fixture;
   const auto process = Loaded(&fixture, 0, 2, Acknowledgement::kProcess);
-  CarryOver carried({process}, kMuch);
+  CarryOver carried({process}, kLargeLimit);
   GroupBuilder group;
-  carried.Collect(&group, kMuch);
+  carried.Collect(&group, kLargeLimit);
   CHECK(group.empty());
   CHECK(carried.left().size() == 1);
 }

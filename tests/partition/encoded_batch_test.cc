@@ -1,4 +1,4 @@
-// Batches that clients have encoded, among ordinary appends.
+// Tests batches encoded by Kafka clients, interleaved with ordinary appends.
 
 #include "support/catch.h"
 #include "support/partition_fixture.h"
@@ -12,7 +12,7 @@ using internal::PartitionConfig;
 
 constexpr uint32_t kCrc = 0x12345678;
 
-// Encodes the values as a client does.
+// Encodes the values as a Kafka client does.
 class ClientsBatch {
  public:
   explicit ClientsBatch(const std::vector<std::string>& values) : values_(values) {
@@ -47,7 +47,8 @@ class ClientsBatch {
 
 }  // namespace
 
-TEST_CASE("an encoded batch keeps its place, its bytes and its writer", "[partition]") {
+TEST_CASE("a Kafka client's batch is stored in append order with its bytes and producer ID intact",
+          "[partition]") {
   const auto kind =
       GENERATE(Acknowledgement::kDisk, Acknowledgement::kProcess, Acknowledgement::kMemory);
   PartitionFixture fixture;
@@ -75,7 +76,7 @@ TEST_CASE("an encoded batch keeps its place, its bytes and its writer", "[partit
   CHECK(fixture.Recovered(0, config) == all);
 }
 
-TEST_CASE("an encoded batch is acknowledged after its sync and not before", "[partition]") {
+TEST_CASE("a Kafka client's batch is acknowledged only after its fsync", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   int64_t seen = 0;
@@ -89,7 +90,7 @@ TEST_CASE("an encoded batch is acknowledged after its sync and not before", "[pa
   CHECK(partition->high_watermark() == 1);
 }
 
-TEST_CASE("an encoded batch that finds no space leaves nothing", "[partition]") {
+TEST_CASE("a Kafka client's batch that fails on a full disk leaves no records", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, {"a"}).ok());
@@ -106,7 +107,8 @@ TEST_CASE("an encoded batch that finds no space leaves nothing", "[partition]") 
   CHECK(PartitionFixture::Read(partition.get()) == std::vector<std::string>{"a", "b"});
 }
 
-TEST_CASE("an encoded batch that is cut anywhere is there or not", "[partition]") {
+TEST_CASE("a power loss at any point keeps a Kafka client's batch completely or not at all",
+          "[partition]") {
   const auto kind = GENERATE(Acknowledgement::kDisk, Acknowledgement::kProcess);
   const PartitionConfig config = PartitionFixture::Config(kind);
   const ClientsBatch sent({"b", "c"});

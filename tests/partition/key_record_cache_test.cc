@@ -11,7 +11,7 @@ KeyRecordCache::Entry MakeEntry(uint64_t hash, std::size_t bytes = 100, uint64_t
   return {.key = {hash, 0}, .version = version, .offset = 5, .record = std::string(bytes, 'r')};
 }
 
-TEST_CASE("a record is found by its key and the version of its segments", "[partition]") {
+TEST_CASE("KeyRecordCache finds a record only by its key hash and segment version", "[partition]") {
   KeyRecordCache cache(kCapacity);
   CHECK(cache.Find({7, 0}, 1) == nullptr);
   cache.Add(MakeEntry(7));
@@ -25,9 +25,9 @@ TEST_CASE("a record is found by its key and the version of its segments", "[part
   CHECK(cache.Find({7, 0}, 2) != nullptr);
 }
 
-TEST_CASE("records that are looked up use no more memory than they may", "[partition]") {
+TEST_CASE("KeyRecordCache stays within its capacity", "[partition]") {
   KeyRecordCache cache(kCapacity);
-  constexpr int64_t kShard = kCapacity / 16;  // all these keys are in one
+  constexpr int64_t kShard = kCapacity / 16;  // all these keys map to one shard
   constexpr std::size_t kRecordBytes = 4000;
   for (uint64_t hash = 0; hash < 100; ++hash) cache.Add(MakeEntry(hash, kRecordBytes));
   int64_t kept = 0;

@@ -11,7 +11,7 @@ namespace {
 
 using internal::KeyTable;
 
-// The same, in the simplest way: hashes by offset.
+// Reference model of a KeyTable: maps each offset to its key hash.
 using Model = std::map<int64_t, uint64_t>;
 
 int64_t FindInModel(const Model& model, uint64_t hash, int64_t before) {
@@ -22,8 +22,7 @@ int64_t FindInModel(const Model& model, uint64_t hash, int64_t before) {
   return -1;
 }
 
-TEST_CASE("a key table knows the newest record of each key, whatever is added and removed",
-          "[partition]") {
+TEST_CASE("KeyTable matches a reference model under random adds and removals", "[partition]") {
   std::mt19937 random(GENERATE(range(1u, 9u)));
   const auto below = [&random](int64_t end) { return static_cast<int64_t>(random()) % end; };
   const int64_t first = below(3) == 0 ? 0 : 1000;
@@ -31,7 +30,7 @@ TEST_CASE("a key table knows the newest record of each key, whatever is added an
   Model model;
   int64_t end = first;
   for (int step = 0; step < 3000; ++step) {
-    const auto hash = static_cast<uint64_t>(below(40) * 64);  // neighbours in the hash table
+    const auto hash = static_cast<uint64_t>(below(40) * 64);  // these collide in the hash table
     switch (below(40)) {
       case 0: {
         end = std::max(end - below(20), table.begin());
@@ -68,7 +67,7 @@ TEST_CASE("a key table knows the newest record of each key, whatever is added an
   }
 }
 
-TEST_CASE("a key table takes over the records of the one that continues it", "[partition]") {
+TEST_CASE("KeyTable::AddAll appends the records of a newer table", "[partition]") {
   KeyTable older(5);
   older.Add(1, 5, 50);
   older.Add(2, 6, 60);

@@ -21,14 +21,15 @@ OpenBatch Batch(int64_t base_offset, int32_t leader_epoch) {
   return {base_offset, 1000, leader_epoch, 1, std::make_shared<internal::TailBuffer>(4096)};
 }
 
-TEST_CASE("an empty batch ends where it begins", "[partition]") {
+TEST_CASE("an empty OpenBatch ends at its base offset", "[partition]") {
   const OpenBatch batch = Batch(7, 3);
   CHECK(batch.end_offset() == 7);
   CHECK(batch.bytes() == 0);
   CHECK(batch.leader_epoch() == 3);
 }
 
-TEST_CASE("records are encoded one after another against the batch's base", "[partition]") {
+TEST_CASE("OpenBatch encodes records consecutively, relative to its base offset and timestamp",
+          "[partition]") {
   OpenBatch batch = Batch(7, 3);
   Add(&batch, "a", 1000);
   Add(&batch, "b", 1500);
@@ -44,7 +45,8 @@ TEST_CASE("records are encoded one after another against the batch's base", "[pa
   CHECK(header.leader_epoch == 3);
 }
 
-TEST_CASE("a refused group gives back what it collected and nothing else", "[partition]") {
+TEST_CASE("ForgetCollected marks only the records of the failed journal write as not journaled",
+          "[partition]") {
   OpenBatch batch = Batch(7, 3);
   Add(&batch, "a");
   batch.MarkCollected();
@@ -59,7 +61,8 @@ TEST_CASE("a refused group gives back what it collected and nothing else", "[par
   CHECK(ValuesOf(batch.UncollectedFrame(4, 5).records) == std::vector<std::string>{"b"});
 }
 
-TEST_CASE("a frame has what no frame had before", "[partition]") {
+TEST_CASE("UncollectedFrame contains only the records that no earlier frame contained",
+          "[partition]") {
   OpenBatch batch = Batch(7, 3);
   Add(&batch, "a");
   Add(&batch, "b");
@@ -76,10 +79,11 @@ TEST_CASE("a frame has what no frame had before", "[partition]") {
   CHECK(ValuesOf(frame.records) == std::vector<std::string>{"c"});
 }
 
-TEST_CASE("a larger buffer has the same records and shows as many", "[partition]") {
+TEST_CASE("growing the buffer of an OpenBatch preserves its records and their visibility",
+          "[partition]") {
   OpenBatch batch = Batch(0, 1);
   Add(&batch, "a");
-  batch.ShowUpTo(1);
+  batch.PublishUpTo(1);
   const auto first = batch.buffer();
   Add(&batch, std::string(10'000, 'b'));
   CHECK(batch.buffer() != first);
@@ -88,22 +92,24 @@ TEST_CASE("a larger buffer has the same records and shows as many", "[partition]
   CHECK(ValuesOf({first->bytes(), first->visible()}) == std::vector<std::string>{"a"});
 }
 
-TEST_CASE("what is shown are all records or those that are journaled", "[partition]") {
+TEST_CASE("OpenBatch::PublishUpTo makes either the journaled records or all records visible",
+          "[partition]") {
   OpenBatch batch = Batch(0, 1);
   Add(&batch, "a");
   batch.MarkCollected();
   batch.KeepCollected();
   Add(&batch, "b");
   CHECK(batch.buffer()->visible() == 0);
-  batch.ShowUpTo(1);
+  batch.PublishUpTo(1);
   CHECK(ValuesOf({batch.buffer()->bytes(), batch.buffer()->visible()}).size() == 1);
-  batch.ShowUpTo(2);
+  batch.PublishUpTo(2);
   CHECK(batch.buffer()->visible() == batch.bytes());
-  batch.ShowUpTo(1);  // never falls (that offset is journaled still)
+  batch.PublishUpTo(1);  // the visible length never decreases
   CHECK(batch.buffer()->visible() == batch.bytes());
 }
 
-TEST_CASE("a truncated batch forgets its last records and their timestamps", "[partition]") {
+TEST_CASE("truncating an OpenBatch drops its last records and recomputes the max timestamp",
+          "[partition]") {
   OpenBatch batch = Batch(5, 1);
   Add(&batch, "a", 1000);
   Add(&batch, "b", 1200);

@@ -1,4 +1,4 @@
-// Partitions of `process` durability whose records go to the arena.
+// Tests partitions with `process` durability, whose records go to the arena.
 #include <thread>
 
 #include "format/segment_header.h"
@@ -21,7 +21,7 @@ struct MappedFixture : PartitionFixture {
     arena = &mapped;
   }
 
-  TempDir directory;  // memory cannot be mapped from a file system in memory
+  TempDir directory;  // the arena cannot be mapped from an in-memory file system
   internal::Arena mapped{FileSystem::Posix(), directory.path()};
   internal::PartitionConfig config = Config(Acknowledgement::kProcess);
 
@@ -32,7 +32,7 @@ struct MappedFixture : PartitionFixture {
     }
     return calls;
   }
-  // After a kill: nothing is lost that was written to a file or the arena.
+  // Recovers as after a kill, which preserves everything written to a file or the arena.
   std::vector<std::string> RecoveredWithArena(int32_t number) {
     auto input = RecoveryInput(number, config);
     internal::Checkpoint checkpoint;
@@ -49,7 +49,7 @@ struct MappedFixture : PartitionFixture {
   }
 };
 
-TEST_CASE("a record in the arena is seen at once and without a call", "[partition]") {
+TEST_CASE("an arena record is visible immediately, without a file system call", "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
@@ -65,17 +65,17 @@ TEST_CASE("a record in the arena is seen at once and without a call", "[partitio
   CHECK(fixture.Frames(0).empty());
 }
 
-TEST_CASE("what the arena has alone survives a kill", "[partition][rule:R18]") {
+TEST_CASE("records that are only in the arena survive a kill", "[partition][rule:R18]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   REQUIRE(fixture.Append(partition, Values(30)).ok());
   REQUIRE(partition->SealAll().ok());
   REQUIRE(fixture.Append(partition, Values(12, 10, 30)).ok());
-  CHECK(fixture.Recovered(0, fixture.config) == Values(30));  // which is why there is an arena
+  CHECK(fixture.Recovered(0, fixture.config) == Values(30));  // without the arena, 12 are lost
   CHECK(fixture.RecoveredWithArena(0) == Values(42));
 }
 
-TEST_CASE("full batches go to the segment together", "[partition]") {
+TEST_CASE("full arena batches are written to the segment together", "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   REQUIRE(fixture.Append(partition, Values(1, 1000)).ok());
@@ -89,7 +89,8 @@ TEST_CASE("full batches go to the segment together", "[partition]") {
   CHECK(fixture.Read(partition.get()) == Values(static_cast<int>(count), 1000));
 }
 
-TEST_CASE("what is too large for a chunk goes by the journal and keeps the order", "[partition]") {
+TEST_CASE("a record too large for an arena chunk uses the journal and stays in order",
+          "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   std::vector<std::string> expected;
@@ -102,7 +103,8 @@ TEST_CASE("what is too large for a chunk goes by the journal and keeps the order
   CHECK(fixture.RecoveredWithArena(0) == expected);
 }
 
-TEST_CASE("nothing overtakes a record that waits for the journal", "[partition]") {
+TEST_CASE("an arena append does not overtake a record that is waiting for the journal",
+          "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
@@ -117,19 +119,21 @@ TEST_CASE("nothing overtakes a record that waits for the journal", "[partition]"
   CHECK(fixture.RecoveredWithArena(0).size() == 3);
 }
 
-TEST_CASE("a chunk is used only with room for it in the segment", "[partition]") {
+TEST_CASE("an append uses the journal instead of the arena if segment space cannot be reserved",
+          "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
-  CHECK(fixture.Frames(0).size() == 1);  // the journal has room of its own
+  CHECK(fixture.Frames(0).size() == 1);  // the journal's space is preallocated
   REQUIRE(fixture.Append(partition, Values(1, 10, 1)).ok());
   CHECK(fixture.Frames(0).size() == 1);
   CHECK(fixture.Read(partition.get()) == Values(2));
 }
 
-TEST_CASE("what is not journaled is not sealed under an atomic write", "[partition][rule:R7]") {
+TEST_CASE("arena batches are not sealed while an atomic write to their partition is in progress",
+          "[partition][rule:R7]") {
   MappedFixture fixture;
   fixture.config.batch_bytes = 1000;
   const auto partition = fixture.Make(0, fixture.config);
@@ -145,37 +149,38 @@ TEST_CASE("what is not journaled is not sealed under an atomic write", "[partiti
   CHECK(partition->bytes() > before);
 }
 
-TEST_CASE("an append at once takes an open batch and no hold and a log that goes on",
+TEST_CASE("TryAppend declines if the batch is full, an atomic write runs or the log is poisoned",
           "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
-  const auto append_at_once = [&](std::size_t bytes = 1) {
+  const auto try_append = [&](std::size_t bytes = 1) {
     const std::string value(bytes, 'v');
     const ProducerRecord record = {.value = value};
     internal::LogMoment now;
     return partition->TryAppend({&record, 1}, &now);
   };
-  CHECK(append_at_once() == -1);
+  CHECK(try_append() == -1);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
-  CHECK(append_at_once() == 1);
+  CHECK(try_append() == 1);
   CHECK(partition->high_watermark() == 2);
-  CHECK(append_at_once(internal::Arena::kLargeChunkBytes) == -1);
+  CHECK(try_append(internal::Arena::kLargeChunkBytes) == -1);
   bool held = false;
   REQUIRE(partition->HoldForAtomicWrite(true, &held).ok());
-  CHECK(append_at_once() == -1);
+  CHECK(try_append() == -1);
   partition->ReleaseHold();
-  CHECK(append_at_once() == 2);
+  CHECK(try_append() == 2);
   partition->CloseOpenBatch();
-  CHECK(append_at_once() == -1);
+  CHECK(try_append() == -1);
   REQUIRE(fixture.Append(partition, Values(1)).ok());
-  CHECK(append_at_once() == 4);
+  CHECK(try_append() == 4);
   static_cast<void>(
       fixture.health.Poison(internal::Health::Failure::kJournal, absl::InternalError("broken")));
-  CHECK(append_at_once() == -1);
+  CHECK(try_append() == -1);
   CHECK(partition->high_watermark() == 5);
 }
 
-TEST_CASE("what lies before a switch to disk is durable before a frame behind it", "[partition]") {
+TEST_CASE("switching a partition to disk durability makes its existing records durable",
+          "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   REQUIRE(fixture.Append(partition, Values(3)).ok());
@@ -188,7 +193,8 @@ TEST_CASE("what lies before a switch to disk is durable before a frame behind it
   CHECK(fixture.Recovered(0, fixture.config) == Values(6));
 }
 
-TEST_CASE("partitions that have had their chunks for longest give way to others", "[partition]") {
+TEST_CASE("when no arena chunk is free, the partition with the oldest chunk releases it",
+          "[partition]") {
   MappedFixture fixture;
   constexpr int kPartitions = 1200;  // more than there are chunks
   std::vector<std::shared_ptr<Partition>> partitions;
@@ -203,7 +209,7 @@ TEST_CASE("partitions that have had their chunks for longest give way to others"
   }
 }
 
-TEST_CASE("a reader that keeps what it was handed keeps no chunk", "[partition]") {
+TEST_CASE("a reader that retains its batches does not keep arena chunks in use", "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
   constexpr int kTimes = 1200;  // more than there are chunks
@@ -220,7 +226,7 @@ TEST_CASE("a reader that keeps what it was handed keeps no chunk", "[partition]"
   }
 }
 
-TEST_CASE("readers beside a writer in the arena see every record once and in order",
+TEST_CASE("a reader concurrent with arena appends sees every record once and in order",
           "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);

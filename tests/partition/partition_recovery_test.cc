@@ -16,7 +16,7 @@ using internal::RecoverPartition;
 
 std::string Message(const absl::Status& status) { return std::string(status.message()); }
 
-// A segment file of these batches of ten records each.
+// Returns the bytes of a segment file that contains these batches.
 std::string SegmentBytes(int64_t base_offset, const std::vector<SealedBatch>& batches) {
   std::string bytes = internal::EncodeSegmentHeader({TestIdentity(), base_offset, 1});
   for (const SealedBatch& batch : batches) bytes += batch.bytes;
@@ -24,22 +24,23 @@ std::string SegmentBytes(int64_t base_offset, const std::vector<SealedBatch>& ba
 }
 SealedBatch Ten(int64_t base_offset) { return MakeCountedBatch(TestIdentity(), base_offset, 10); }
 
-// What a checkpoint says that covers this file up to its end.
+// Returns a checkpoint entry that covers this file up to its end.
 internal::PartitionCheckpoint Covering(int64_t base_offset, const std::string& bytes,
                                        int64_t end_offset) {
   return {kTopicId, 0, 0, base_offset, static_cast<int64_t>(bytes.size()), end_offset};
 }
 
-TEST_CASE("a partition that has only held a place has no file after a recovery", "[partition]") {
+TEST_CASE("recovery removes the placeholder file and directory of an empty partition",
+          "[partition]") {
   PartitionFixture fixture;
   const std::string directory = fixture.Name(0).directory;
-  REQUIRE(fixture.Make(0)->HoldPlace().ok());
+  REQUIRE(fixture.Make(0)->EnsureSegmentFile().ok());
   REQUIRE(fixture.memory.List(directory)->size() == 1);
   REQUIRE(RecoverPartition(fixture.RecoveryInput(0)).ok());
   CHECK(absl::IsNotFound(fixture.memory.List(directory).status()));
 }
 
-TEST_CASE("nothing at all is recovered as an empty partition", "[partition]") {
+TEST_CASE("a partition without files is recovered as empty", "[partition]") {
   PartitionFixture fixture;
   const auto result = RecoverPartition(fixture.RecoveryInput(0));
   REQUIRE(result.ok());
@@ -48,7 +49,7 @@ TEST_CASE("nothing at all is recovered as an empty partition", "[partition]") {
   CHECK(fixture.Snapshot(0).empty());
 }
 
-TEST_CASE("journal frames are written to segments and are durable then", "[partition][rule:R16]") {
+TEST_CASE("recovery writes journal frames to segments durably", "[partition][rule:R16]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   for (int i = 0; i < 5; ++i) REQUIRE(fixture.Append(partition, Values(3, 10, 3 * i)).ok());
@@ -63,7 +64,7 @@ TEST_CASE("journal frames are written to segments and are durable then", "[parti
   CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(15));
 }
 
-TEST_CASE("frames that overlap segments are taken record by record from any cut",
+TEST_CASE("recovery restores all records from the journal wherever the segment was truncated",
           "[partition][rule:R5]") {
   PartitionFixture fixture;
   PartitionConfig config;
@@ -87,7 +88,7 @@ TEST_CASE("frames that overlap segments are taken record by record from any cut"
   }
 }
 
-TEST_CASE("a second recovery changes nothing", "[partition]") {
+TEST_CASE("a second recovery of a partition changes nothing", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(9)).ok());
@@ -96,7 +97,7 @@ TEST_CASE("a second recovery changes nothing", "[partition]") {
   const auto before = fixture.Snapshot(0);
   PartitionRecoveryInput again = fixture.RecoveryInput(0);
   SECTION("from the old checkpoint") {}
-  SECTION("from the new one") {
+  SECTION("from the new checkpoint") {
     again.checkpoint = first->checkpoint;
     again.frames.clear();
   }
@@ -110,7 +111,7 @@ TEST_CASE("a second recovery changes nothing", "[partition]") {
         before.begin()->second.substr(0, static_cast<std::size_t>(first->checkpoint.position)));
 }
 
-TEST_CASE("a torn tail is cut and reported", "[partition][rule:R15]") {
+TEST_CASE("recovery truncates and reports a torn segment tail", "[partition][rule:R15]") {
   PartitionFixture fixture;
   const std::string good = SegmentBytes(0, {Ten(0)});
   const std::string path = fixture.SegmentFile(0, 0);
@@ -126,7 +127,7 @@ TEST_CASE("a torn tail is cut and reported", "[partition][rule:R15]") {
   CHECK(fixture.Bytes(path) == good);
 }
 
-TEST_CASE("preallocated zeros are cut and are no loss", "[partition][rule:R15]") {
+TEST_CASE("recovery trims preallocated zeros without reporting a loss", "[partition][rule:R15]") {
   PartitionFixture fixture;
   const std::string good = SegmentBytes(0, {Ten(0)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, good + std::string(5000, '\0'));
@@ -136,7 +137,8 @@ TEST_CASE("preallocated zeros are cut and are no loss", "[partition][rule:R15]")
   CHECK(result->notes.empty());
 }
 
-TEST_CASE("a hole below the proven end is refused and nothing is changed", "[partition][rule:R6]") {
+TEST_CASE("recovery fails without changing files if records known to be durable are missing",
+          "[partition][rule:R6]") {
   PartitionFixture fixture;
   const std::string path = fixture.SegmentFile(0, 0);
   const std::string two = SegmentBytes(0, {Ten(0), Ten(10)});
@@ -147,7 +149,7 @@ TEST_CASE("a hole below the proven end is refused and nothing is changed", "[par
     fixture.WriteFile(path, 0, two.substr(0, two.size() - 1));
     input.checkpoint = Covering(0, two, 20);
   }
-  SECTION("a frame of a disk partition begins behind a hole") {
+  SECTION("a frame of a disk partition begins after a hole") {
     const auto partition = fixture.Make(0);
     REQUIRE(fixture.Append(partition, Values(30)).ok());
     REQUIRE(fixture.Append(partition, Values(3)).ok());
@@ -165,7 +167,8 @@ TEST_CASE("a hole below the proven end is refused and nothing is changed", "[par
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("a gap before a process frame is a cut", "[partition][rule:R6]") {
+TEST_CASE("recovery ends a process-durability partition at the first missing journal frame",
+          "[partition][rule:R6]") {
   PartitionFixture fixture;
   const auto config = fixture.Config(Acknowledgement::kProcess);
   const auto partition = fixture.Make(0, config);
@@ -177,7 +180,7 @@ TEST_CASE("a gap before a process frame is a cut", "[partition][rule:R6]") {
   CHECK(fixture.ReadRecovered(0, *std::move(result), config) == Values(2));
 }
 
-TEST_CASE("a valid batch beyond a hole never comes back", "[partition][rule:R15]") {
+TEST_CASE("a valid batch beyond a hole is never recovered", "[partition][rule:R15]") {
   PartitionFixture fixture;
   const std::string path = fixture.SegmentFile(0, 0);
   std::string bytes = SegmentBytes(0, {Ten(0)});
@@ -193,7 +196,7 @@ TEST_CASE("a valid batch beyond a hole never comes back", "[partition][rule:R15]
   CHECK(result->checkpoint.end_offset == 10);
   CHECK(fixture.Bytes(path).size() == hole);
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 30)));
-  // The offsets of the lost batch are written anew: what was behind it stays away.
+  // Reuse the offsets of the lost batch. The batches that followed it must not reappear.
   const auto partition = fixture.Make(0, {}, std::move(result->partition), 2);
   REQUIRE(fixture.Append(partition, Values(10)).ok());
   REQUIRE(partition->SealAll().ok());
@@ -204,7 +207,8 @@ TEST_CASE("a valid batch beyond a hole never comes back", "[partition][rule:R15]
   CHECK(RecoverPartition(again)->partition.end_offset == 20);
 }
 
-TEST_CASE("files that are removed stay away after a power cut", "[partition][rule:R16]") {
+TEST_CASE("files that recovery removes do not reappear after a power loss",
+          "[partition][rule:R16]") {
   PartitionFixture fixture;
   fixture.WriteFile(fixture.SegmentFile(0, 30), 0, SegmentBytes(30, {Ten(30)}));
   const auto result = RecoverPartition(fixture.RecoveryInput(0));
@@ -214,7 +218,8 @@ TEST_CASE("files that are removed stay away after a power cut", "[partition][rul
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 30)));
 }
 
-TEST_CASE("a batch of a later epoch than the checkpoint has is refused", "[partition]") {
+TEST_CASE("recovery rejects a batch whose leader epoch is newer than the checkpoint's",
+          "[partition]") {
   PartitionFixture fixture;
   BatchSpec spec = {.base_offset = 10, .records = {{.value = "later"}}, .leader_epoch = 2};
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0,
@@ -224,7 +229,8 @@ TEST_CASE("a batch of a later epoch than the checkpoint has is refused", "[parti
   CHECK_THAT(std::string(refused.message()), Catch::Contains("checkpoint is older"));
 }
 
-TEST_CASE("a file of a later opening that does not join on is not removed", "[partition]") {
+TEST_CASE("recovery fails and changes nothing if a segment after a gap has a newer leader epoch",
+          "[partition]") {
   PartitionFixture fixture;
   const std::string first = SegmentBytes(0, {Ten(0)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, first);
@@ -240,7 +246,7 @@ TEST_CASE("a file of a later opening that does not join on is not removed", "[pa
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("a batch of a newer format is refused and kept", "[partition]") {
+TEST_CASE("recovery fails on a batch of a newer format and does not delete it", "[partition]") {
   PartitionFixture fixture;
   std::string newer = Ten(10).bytes;
   internal::HeaderFormat format = internal::kRecordBatchFormat;
@@ -256,7 +262,7 @@ TEST_CASE("a batch of a newer format is refused and kept", "[partition]") {
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("recovery goes on over files that the checkpoint does not know", "[partition]") {
+TEST_CASE("recovery continues into segments created after the checkpoint", "[partition]") {
   PartitionFixture fixture;
   const std::string first = SegmentBytes(0, {Ten(0), Ten(10)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, first);
@@ -271,7 +277,8 @@ TEST_CASE("recovery goes on over files that the checkpoint does not know", "[par
   CHECK(fixture.ReadRecovered(0, *std::move(result)).size() == 30);
 }
 
-TEST_CASE("what lies behind the batches of a segment does not hide the next one", "[partition]") {
+TEST_CASE("garbage after a segment's last batch does not hide the next segment from recovery",
+          "[partition]") {
   PartitionFixture fixture;
   const std::string first = SegmentBytes(0, {Ten(0)});
   const std::string garbage =
@@ -289,7 +296,8 @@ TEST_CASE("what lies behind the batches of a segment does not hide the next one"
   CHECK(fixture.ReadRecovered(0, *std::move(result)).size() == 20);
 }
 
-TEST_CASE("the skipping mode puts fillers where frames are missing", "[partition]") {
+TEST_CASE("kSkipDamaged writes empty batches to cover the offsets of missing journal frames",
+          "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   for (int i = 0; i < 4; ++i) REQUIRE(fixture.Append(partition, Values(2, 10, 2 * i)).ok());
@@ -308,7 +316,7 @@ TEST_CASE("the skipping mode puts fillers where frames are missing", "[partition
   CHECK(RecoverPartition(fixture.RecoveryInput(0))->partition.end_offset == 8);
 }
 
-TEST_CASE("the truncating mode ends at the first loss", "[partition]") {
+TEST_CASE("kTruncate ends the partition at the first missing journal frame", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   for (int i = 0; i < 4; ++i) REQUIRE(fixture.Append(partition, Values(2, 10, 2 * i)).ok());
@@ -321,8 +329,7 @@ TEST_CASE("the truncating mode ends at the first loss", "[partition]") {
   CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(2));
 }
 
-TEST_CASE("a segment that was cut to nothing behind the log's back is damage for its readers only",
-          "[partition]") {
+TEST_CASE("an externally emptied old segment fails only the reads that need it", "[partition]") {
   PartitionFixture fixture;
   const std::string last = SegmentBytes(20, {Ten(20)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, SegmentBytes(0, {Ten(0)}));
@@ -340,7 +347,7 @@ TEST_CASE("a segment that was cut to nothing behind the log's back is damage for
   CHECK(status.ok());
 }
 
-TEST_CASE("a disk that is full or fails during recovery loses nothing", "[partition]") {
+TEST_CASE("a full disk during recovery loses no records", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, Values(5)).ok());
@@ -350,9 +357,9 @@ TEST_CASE("a disk that is full or fails during recovery loses nothing", "[partit
   CHECK(fixture.Recovered(0) == Values(5));
 }
 
-TEST_CASE("files below the log start count for nothing whichever of them came back",
+TEST_CASE("recovery ignores and removes any subset of files below the log start offset",
           "[partition][rule:R12]") {
-  // Log start 30: the files 0, 10 and 20 were removed, and a crash kept some of the names.
+  // The log starts at 30. Files 0, 10 and 20 were removed, but a crash restored some of them.
   const bool named = GENERATE(true, false);
   for (int back = 0; back < 8; ++back) {
     PartitionFixture fixture;
@@ -381,7 +388,7 @@ TEST_CASE("files below the log start count for nothing whichever of them came ba
   }
 }
 
-TEST_CASE("the explicit modes do not count files below the log start either", "[partition]") {
+TEST_CASE("the repair modes also ignore files below the log start offset", "[partition]") {
   PartitionFixture fixture;
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, SegmentBytes(0, {Ten(0)}).substr(0, 80));
   fixture.WriteFile(fixture.SegmentFile(0, 20), 0, SegmentBytes(20, {Ten(20)}));
@@ -399,7 +406,7 @@ TEST_CASE("the explicit modes do not count files below the log start either", "[
   CHECK(fixture.Snapshot(0).size() == 1);
 }
 
-TEST_CASE("a partition without records goes on at its log start", "[partition]") {
+TEST_CASE("an empty partition resumes at its log start offset after recovery", "[partition]") {
   PartitionFixture fixture;
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
   input.checkpoint.log_start_offset = 30;
@@ -433,7 +440,8 @@ TEST_CASE("journal frames below the log start are not replayed", "[partition]") 
   CHECK(fixture.ReadRecovered(0, *std::move(result)) == Values(2, 10, 4));
 }
 
-TEST_CASE("the newest append is as old as the checkpoint says and never to come", "[partition]") {
+TEST_CASE("recovery takes the last append time from the checkpoint, capped at the current time",
+          "[partition]") {
   PartitionFixture fixture;
   const std::string first = SegmentBytes(0, {Ten(0)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, first);
@@ -451,11 +459,11 @@ TEST_CASE("the newest append is as old as the checkpoint says and never to come"
   CHECK(recovered_ms(now_ms - 5000, first) == now_ms - 5000);
   CHECK(recovered_ms(now_ms + 5000, first) == now_ms);
   CHECK(recovered_ms(0, first) == now_ms);                              // unknown
-  CHECK(recovered_ms(INT64_MIN, first) == now_ms);                      // the same
-  CHECK(recovered_ms(now_ms - 5000, first + Ten(10).bytes) == now_ms);  // newer than it knows
+  CHECK(recovered_ms(INT64_MIN, first) == now_ms);                      // also unknown
+  CHECK(recovered_ms(now_ms - 5000, first + Ten(10).bytes) == now_ms);  // newer records exist
 }
 
-TEST_CASE("indexes without a segment and unfinished files are removed and others are not",
+TEST_CASE("recovery removes orphaned indexes and temporary files but keeps other files",
           "[partition]") {
   PartitionFixture fixture;
   const std::string first = SegmentBytes(0, {Ten(0)});
@@ -478,14 +486,15 @@ TEST_CASE("indexes without a segment and unfinished files are removed and others
                                           "1.index", "notes.index"});
 }
 
-TEST_CASE("a segment behind the checkpoint counts with a header of its own only", "[partition]") {
+TEST_CASE("recovery deletes an uncheckpointed segment that has the header of another segment",
+          "[partition]") {
   PartitionFixture fixture;
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, SegmentBytes(0, {Ten(0)}));
-  SECTION("another partition's") {
+  SECTION("the header of another partition") {
     fixture.WriteFile(fixture.SegmentFile(0, 10), 0,
                       internal::EncodeSegmentHeader({TestIdentity(1), 10, 1}) + Ten(10).bytes);
   }
-  SECTION("another segment's") {
+  SECTION("the header of another segment") {
     fixture.WriteFile(fixture.SegmentFile(0, 10), 0,
                       internal::EncodeSegmentHeader({TestIdentity(), 11, 1}) + Ten(10).bytes);
   }
@@ -495,8 +504,8 @@ TEST_CASE("a segment behind the checkpoint counts with a header of its own only"
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 10)));
 }
 
-// An error is not damage: nothing is removed because it could not be read.
-TEST_CASE("a recovery that fails at any call is done again with the same result",
+// An I/O error is not corruption: a file must not be removed because it could not be read.
+TEST_CASE("a recovery that fails at any file system call can be retried with the same result",
           "[partition][promise:io-error]") {
   const auto mode =
       GENERATE(RecoveryMode::kRefuse, RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
@@ -516,7 +525,7 @@ TEST_CASE("a recovery that fails at any call is done again with the same result"
     fixture.WriteFile(internal::OffsetIndexPath(fixture.Name(0).directory, 5), 0, "a stray");
     PartitionRecoveryInput input = fixture.RecoveryInput(0);
     if (mode == RecoveryMode::kSkipDamaged) input.frames.erase(input.frames.begin());
-    internal::FileCache uncached(&fixture.disk, 0, 0);  // every file is opened anew
+    internal::FileCache uncached(&fixture.disk, 0, 0);  // reopens every file on each use
     input.files = &uncached;
     input.mode = mode;
     input.checkpoint = Covering(10, checkpointed, 20);
@@ -534,7 +543,7 @@ TEST_CASE("a recovery that fails at any call is done again with the same result"
       values = fixture.ReadRecovered(0, *std::move(result));
       continue;
     }
-    if (!result.ok()) {  // unless it was about an index, which is made again by need
+    if (!result.ok()) {  // a failure to write an index is ignored, since it is rebuilt on demand
       CHECK(absl::IsInternal(result.status()));
       ++refused;
       result = RecoverPartition(input);
@@ -546,7 +555,8 @@ TEST_CASE("a recovery that fails at any call is done again with the same result"
   CHECK(refused > 20);
 }
 
-TEST_CASE("a segment of a newer format behind the checkpoint is refused and kept", "[partition]") {
+TEST_CASE("recovery fails on an uncheckpointed segment of a newer format and does not delete it",
+          "[partition]") {
   PartitionFixture fixture;
   std::string bytes = SegmentBytes(0, {Ten(0)});
   internal::HeaderFormat newer = internal::kSegmentFormat;
@@ -558,7 +568,7 @@ TEST_CASE("a segment of a newer format behind the checkpoint is refused and kept
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("a frame whose records are not those it says is not replayed", "[partition]") {
+TEST_CASE("recovery rejects a journal frame whose records do not match its header", "[partition]") {
   PartitionFixture fixture;
   const SealedBatch batch = Ten(0);
   internal::JournalFrame frame;
@@ -569,7 +579,7 @@ TEST_CASE("a frame whose records are not those it says is not replayed", "[parti
   CHECK(ReasonOf(RecoverPartition(input).status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("segments are read from the device and not from the page cache", "[partition]") {
+TEST_CASE("recovery reads segments from the device, not from the page cache", "[partition]") {
   PartitionFixture fixture;
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, SegmentBytes(0, {Ten(0)}));
   PartitionRecoveryInput input = fixture.RecoveryInput(0);
@@ -583,7 +593,8 @@ TEST_CASE("segments are read from the device and not from the page cache", "[par
   CHECK(calls.front() == "DropCache");
 }
 
-TEST_CASE("what the checkpoint covers is left in the page cache", "[partition]") {
+TEST_CASE("recovery does not drop the page cache of data that the checkpoint covers",
+          "[partition]") {
   PartitionFixture fixture;
   const std::string last = SegmentBytes(10, {Ten(10)});
   fixture.WriteFile(fixture.SegmentFile(0, 0), 0, SegmentBytes(0, {Ten(0)}));

@@ -15,8 +15,8 @@ using Segments = std::vector<std::shared_ptr<Segment>>;
 
 bool IsOdd(int64_t offset) { return offset % 2 == 1; }
 
-// Five segments of ten records each, of which the last one takes more. A value's first letter tells
-// its offset, and each record is a second later than the one before it.
+// Five segments of ten records each; the last one is active. A value's first letter identifies its
+// offset, and each record is one second later than the previous one.
 struct ReplaceFixture : PartitionFixture {
   ReplaceFixture() {
     config.segment_bytes = 1000;
@@ -39,7 +39,7 @@ struct ReplaceFixture : PartitionFixture {
     checkpoint = *partition->SyncForCheckpoint(0);
     partition->NoteCheckpoint(checkpoint);
   }
-  // Replaces these segments by one without the records at odd offsets.
+  // Replaces these segments with one that omits the records at odd offsets.
   absl::Status Replace(const Segments& old) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto replacement, RewriteWithout(&files, old, IsOdd));
     return partition->ReplaceSegments(old, replacement);
@@ -51,7 +51,7 @@ struct ReplaceFixture : PartitionFixture {
   }
 };
 
-// All values but those at odd offsets in [from, to).
+// Returns all values except those at odd offsets in [from, to).
 std::vector<std::string> ValuesWithout(int from, int to) {
   std::vector<std::string> values;
   for (int i = 0; i < 50; ++i) {
@@ -60,7 +60,8 @@ std::vector<std::string> ValuesWithout(int from, int to) {
   return values;
 }
 
-TEST_CASE("a replaced run of segments is one file and reads without what it lost", "[partition]") {
+TEST_CASE("ReplaceSegments replaces consecutive segments with one compacted segment",
+          "[partition]") {
   ReplaceFixture fixture;
   const Segments segments = fixture.partition->ReplaceableSegments();
   REQUIRE(segments.size() == 4);
@@ -80,7 +81,7 @@ TEST_CASE("a replaced run of segments is one file and reads without what it lost
   CHECK(fixture.FileNames().size() == 4);
 }
 
-TEST_CASE("a reader goes on when its segment is replaced", "[partition]") {
+TEST_CASE("a reader with a cursor continues after its segment is replaced", "[partition]") {
   ReplaceFixture fixture;
   const int64_t position = GENERATE(0, 5, 9, 10, 17, 30, 39);
   FetchCursor cursor;
@@ -95,14 +96,15 @@ TEST_CASE("a reader goes on when its segment is replaced", "[partition]") {
   CHECK(batches.front().header.next_offset() > position);
 }
 
-TEST_CASE("a reader that has the old segment finds the records in the new one", "[partition]") {
+TEST_CASE("a read retries in the new segment if the old one is replaced concurrently",
+          "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
   REQUIRE(replacement.ok());
   internal::SegmentSet set(&fixture.files, {fixture.Name(0).directory, TestIdentity()});
   set.Adopt(fixture.partition->retention_view().segments);
-  // The second segment is replaced and removed when a reader has just chosen it.
+  // The second segment is replaced and removed just after a reader has chosen it.
   bool replaced = false;
   fixture.files.ForgetAll();
   fixture.disk.Intercept([&](const FaultFileSystem::Call& call) -> absl::Status {
@@ -125,7 +127,7 @@ TEST_CASE("a reader that has the old segment finds the records in the new one", 
   CHECK(replaced);
 }
 
-TEST_CASE("a search by time goes on behind segments that were replaced", "[partition]") {
+TEST_CASE("a timestamp lookup is correct after segments are replaced", "[partition]") {
   ReplaceFixture fixture;
   const int64_t end_ms = absl::ToUnixMillis(fixture.clock.Now());
   const auto find = [&](int64_t offset) {
@@ -139,7 +141,7 @@ TEST_CASE("a search by time goes on behind segments that were replaced", "[parti
   CHECK(find(50) == 50);
 }
 
-TEST_CASE("only segments below the one that the checkpoint names are replaced",
+TEST_CASE("only segments older than the one that the checkpoint references can be replaced",
           "[partition][rule:R21]") {
   ReplaceFixture fixture;
   REQUIRE(fixture.Append(fixture.partition, Values(40, 60, 50)).ok());
@@ -149,7 +151,7 @@ TEST_CASE("only segments below the one that the checkpoint names are replaced",
   CHECK(fixture.partition->ReplaceableSegments().size() > 4);
 }
 
-TEST_CASE("segments that retention has deleted are not replaced", "[partition]") {
+TEST_CASE("ReplaceSegments fails if retention has deleted one of the segments", "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
@@ -162,19 +164,19 @@ TEST_CASE("segments that retention has deleted are not replaced", "[partition]")
   for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
 }
 
-TEST_CASE("a replacement that is refused changes nothing and one whose sync fails stops the log",
+TEST_CASE("in ReplaceSegments, a failed rename changes nothing and a failed fsync poisons the log",
           "[partition]") {
   ReplaceFixture fixture;
   const Segments old = fixture.partition->ReplaceableSegments();
   const auto replacement = RewriteWithout(&fixture.files, old, IsOdd);
   REQUIRE(replacement.ok());
-  SECTION("refused") {
+  SECTION("the rename is rejected") {
     fixture.disk.Intercept(DiskFullOn("Rename", ".log"));
     CHECK(internal::IsDiskFull(fixture.partition->ReplaceSegments(old, *replacement)));
     CHECK_FALSE(fixture.health.poisoned());
     for (const std::string& name : fixture.FileNames()) CHECK(name.find('-') == std::string::npos);
   }
-  SECTION("not synced") {
+  SECTION("the fsync fails") {
     fixture.disk.Intercept(DiskFullOn("SyncDirectory", ""));
     CHECK(ReasonOf(fixture.partition->ReplaceSegments(old, *replacement)) ==
           ErrorReason::kPoisoned);
@@ -183,14 +185,14 @@ TEST_CASE("a replacement that is refused changes nothing and one whose sync fail
   CHECK(fixture.Read(fixture.partition.get()) == ValuesWithout(0, 0));
 }
 
-TEST_CASE("a recovery takes the replacement and removes what it has replaced",
+TEST_CASE("recovery uses a replacement segment and removes the segments that it replaced",
           "[partition][rule:R21]") {
   ReplaceFixture fixture;
   const auto old_files = fixture.Snapshot(0);
   REQUIRE(fixture.Replace(fixture.partition->ReplaceableSegments()).ok());
   fixture.partition = nullptr;
   const auto clean_files = fixture.FileNames();
-  // Some of the old files are back.
+  // Restore some of the old files.
   const int which = GENERATE(1, 2, 5, 8, 15);
   for (int i = 0; i < 4; ++i) {
     if ((which >> i & 1) == 0) continue;

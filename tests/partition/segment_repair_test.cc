@@ -11,7 +11,7 @@ namespace {
 
 using internal::PartitionCheckpoint;
 
-// Three segments of two batches of ten records each, all proven.
+// Three segments with two batches of ten records each, all covered by the checkpoint.
 struct RepairFixture : PartitionFixture {
   RepairFixture() {
     for (int64_t base = 0; base < 60; base += 20) {
@@ -27,11 +27,11 @@ struct RepairFixture : PartitionFixture {
 
   PartitionCheckpoint proven;
   internal::RepairFindings findings;
-  std::size_t batch_bytes = 0;  // of the first batch of the last file, and nearly of all others
+  std::size_t batch_bytes = 0;  // size of the last file's first batch; the others are similar
 
-  // With an error at that call of the file system; 0 is none.
+  // Runs a repair in which file system call number `failed_call` fails. 0 means no failure.
   absl::Status Repair(RecoveryMode mode, int64_t failed_call = 0) {
-    internal::FileCache uncached(&disk, 0, 0);  // every file is opened anew
+    internal::FileCache uncached(&disk, 0, 0);  // reopens every file on each use
     const internal::RepairInput input = {&uncached, Name(0), {}, Frames(0), mode, NowMs()};
     disk.ResetCounts();
     disk.Intercept([failed_call](const FaultFileSystem::Call& call) {
@@ -47,13 +47,13 @@ struct RepairFixture : PartitionFixture {
   void RemoveFile(int64_t base_offset) {
     EVENTLOG_ASSERT(memory.Remove(SegmentFile(0, base_offset)).ok());
   }
-  // Its second batch, of which nothing is left: neither bytes nor zeros.
+  // Truncates the segment's file before its second batch.
   void CutOff(int64_t base_offset) {
     auto file = memory.OpenFile(SegmentFile(0, base_offset), FileSystem::Open::kExisting);
     EVENTLOG_ASSERT(file.ok());
     EVENTLOG_ASSERT((*file)->Truncate(SecondBatch()).ok());
   }
-  // What the journal has besides: values without keys.
+  // Adds records without keys to the journal.
   void Journal(int64_t first_offset, int count) {
     internal::RecoveredPartition recovered;
     recovered.log_start_offset = first_offset;
@@ -64,7 +64,7 @@ struct RepairFixture : PartitionFixture {
   int64_t SecondBatch() const {
     return internal::kSegmentHeaderBytes + static_cast<int64_t>(batch_bytes);
   }
-  // From what is proven now.
+  // Recovers from the current `proven` checkpoint entry.
   absl::StatusOr<internal::PartitionRecoveryResult> Recover(
       RecoveryMode mode = RecoveryMode::kRefuse) {
     internal::PartitionRecoveryInput input = RecoveryInput(0);
@@ -72,7 +72,7 @@ struct RepairFixture : PartitionFixture {
     input.checkpoint = proven;
     return internal::RecoverPartition(input);
   }
-  // What is there after that, by key.
+  // Recovers the partition and returns the keys of its records.
   std::vector<std::string> Keys(RecoveryMode mode = RecoveryMode::kRefuse) {
     auto result = Recover(mode);
     EVENTLOG_ASSERT(result.ok());
@@ -106,7 +106,7 @@ struct RepairFixture : PartitionFixture {
   int64_t end_offset = 0;
 };
 
-TEST_CASE("whole segments are left alone by both modes", "[partition]") {
+TEST_CASE("neither repair mode modifies intact segments", "[partition]") {
   RepairFixture fixture;
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
   const auto before = fixture.Snapshot(0);
@@ -117,7 +117,8 @@ TEST_CASE("whole segments are left alone by both modes", "[partition]") {
   CHECK((fixture.proven == proven));
 }
 
-TEST_CASE("a damaged batch is left out and its offsets are a filler's", "[partition]") {
+TEST_CASE("kSkipDamaged replaces a corrupt batch with an empty batch that covers its offsets",
+          "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, internal::kSegmentHeaderBytes + 120);
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
@@ -130,22 +131,24 @@ TEST_CASE("a damaged batch is left out and its offsets are a filler's", "[partit
   CHECK(fixture.findings.notes.empty());
 }
 
-TEST_CASE("a damaged end of the last segment keeps the proven end", "[partition]") {
+TEST_CASE("kSkipDamaged keeps the end offset when the last segment's end is corrupt",
+          "[partition]") {
   RepairFixture fixture;
   fixture.Damage(40, fixture.proven.position - 20);
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
   CHECK(fixture.Keys() == RepairFixture::Range(0, 50));
-  CHECK(fixture.end_offset == 60);  // those offsets are not given out again
+  CHECK(fixture.end_offset == 60);  // the lost offsets are not reused
 }
 
-TEST_CASE("a segment whose header is damaged keeps its batches", "[partition]") {
+TEST_CASE("kSkipDamaged keeps the batches of a segment whose header is corrupt", "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, 10);
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
   CHECK(fixture.Keys() == RepairFixture::Range(0, 60));
 }
 
-TEST_CASE("a missing segment is stood for by fillers", "[partition]") {
+TEST_CASE("kSkipDamaged replaces a missing segment with empty batches that cover its offsets",
+          "[partition]") {
   RepairFixture fixture;
   REQUIRE(fixture.memory.Remove(fixture.SegmentFile(0, 20)).ok());
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
@@ -153,15 +156,15 @@ TEST_CASE("a missing segment is stood for by fillers", "[partition]") {
   CHECK(fixture.Keys() == RepairFixture::Range(0, 60, 20, 40));
 }
 
-TEST_CASE("a first segment that is missing is stood for by a file of fillers", "[partition]") {
+TEST_CASE("both repair modes handle a missing first segment", "[partition]") {
   RepairFixture fixture;
   fixture.RemoveFile(0);
-  SECTION("skipped") {
+  SECTION("kSkipDamaged replaces it with fillers") {
     REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
     CHECK_THAT(fixture.findings.notes.at(0), Catch::Contains("offsets 0 to 19 are lost"));
     CHECK(fixture.Keys() == RepairFixture::Range(20, 60));
   }
-  SECTION("or everything behind it is cut") {
+  SECTION("kTruncate removes all later segments") {
     REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
     CHECK(fixture.proven.segment_base_offset == -1);
     CHECK(fixture.Keys().empty());
@@ -169,22 +172,24 @@ TEST_CASE("a first segment that is missing is stood for by a file of fillers", "
   }
 }
 
-TEST_CASE("a last segment that ends before what is proven goes on with a filler", "[partition]") {
+TEST_CASE("both repair modes handle a last segment that is missing checkpointed records",
+          "[partition]") {
   RepairFixture fixture;
   fixture.CutOff(40);
-  SECTION("skipped") {
+  SECTION("kSkipDamaged appends a filler") {
     REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
     CHECK(fixture.Keys() == RepairFixture::Range(0, 50));
     CHECK(fixture.end_offset == 60);
   }
-  SECTION("or ends there") {
+  SECTION("kTruncate lowers the end offset") {
     REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
     CHECK(fixture.Keys() == RepairFixture::Range(0, 50));
     CHECK(fixture.end_offset == 50);
   }
 }
 
-TEST_CASE("a segment behind what is proven is left to the ordinary recovery", "[partition]") {
+TEST_CASE("a repair leaves corruption in uncheckpointed segments to the normal recovery",
+          "[partition]") {
   RepairFixture fixture;
   fixture.proven = {kTopicId, 0, 0, 20, fixture.proven.position, 40};
   fixture.Damage(40, fixture.SecondBatch() + 20);
@@ -196,22 +201,22 @@ TEST_CASE("a segment behind what is proven is left to the ordinary recovery", "[
   CHECK(fixture.Keys() == RepairFixture::Range(0, 50));
 }
 
-TEST_CASE("a segment with another one's header is damaged", "[partition]") {
+TEST_CASE("a repair treats a segment with another segment's header as corrupt", "[partition]") {
   RepairFixture fixture;
   const auto header = GENERATE(internal::SegmentHeader{TestIdentity(1), 20, 1},
                                internal::SegmentHeader{TestIdentity(), 21, 1});
   fixture.WriteFile(fixture.SegmentFile(0, 20), 0, internal::EncodeSegmentHeader(header));
-  SECTION("its batches are kept") {
+  SECTION("kSkipDamaged keeps its batches") {
     REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
     CHECK(fixture.Keys() == RepairFixture::Range(0, 60));
   }
-  SECTION("or it is removed") {
+  SECTION("kTruncate removes it") {
     REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
     CHECK(fixture.Keys() == RepairFixture::Range(0, 20));
   }
 }
 
-TEST_CASE("a segment of a newer format is no damage", "[partition]") {
+TEST_CASE("a repair fails without changes on a segment of a newer format", "[partition]") {
   RepairFixture fixture;
   internal::HeaderFormat newer = internal::kSegmentFormat;
   ++newer.version;
@@ -224,7 +229,7 @@ TEST_CASE("a segment of a newer format is no damage", "[partition]") {
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("a frame whose records are not those it says is damage", "[partition]") {
+TEST_CASE("ReplayFrame rejects a frame whose records do not match its header", "[partition]") {
   const SealedBatch batch = MakeCountedBatch(TestIdentity(), 0, 3);
   internal::JournalFrame frame;
   frame.record_count = 3;
@@ -241,7 +246,7 @@ TEST_CASE("a frame whose records are not those it says is damage", "[partition]"
   CHECK(ReasonOf(replay().status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("when every segment is missing the offsets are still taken", "[partition]") {
+TEST_CASE("kSkipDamaged keeps the end offset when every segment is missing", "[partition]") {
   RepairFixture fixture;
   for (const int64_t base : {0, 20, 40}) fixture.RemoveFile(base);
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
@@ -249,9 +254,9 @@ TEST_CASE("when every segment is missing the offsets are still taken", "[partiti
   CHECK(fixture.end_offset == 60);
 }
 
-TEST_CASE("what the journal has of a damaged range is not lost", "[partition]") {
+TEST_CASE("kSkipDamaged restores the records of a corrupt range from the journal", "[partition]") {
   RepairFixture fixture;
-  const int64_t from = GENERATE(0, 30, 33);  // with a filler before it
+  const int64_t from = GENERATE(0, 30, 33);  // 33 needs a filler before it
   fixture.Journal(from, static_cast<int>(37 - from));
   fixture.Damage(20, fixture.proven.position - 20);  // offsets 30 to 39
   REQUIRE(fixture.Repair(RecoveryMode::kSkipDamaged).ok());
@@ -263,7 +268,7 @@ TEST_CASE("what the journal has of a damaged range is not lost", "[partition]") 
   CHECK(fixture.end_offset == 60);
 }
 
-TEST_CASE("a frame of the journal that contradicts itself ends a repair", "[partition]") {
+TEST_CASE("a repair fails on an inconsistent journal frame", "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, fixture.SecondBatch() + 20);
   const SealedBatch batch = MakeCountedBatch(TestIdentity(), 30, 10);
@@ -278,7 +283,8 @@ TEST_CASE("a frame of the journal that contradicts itself ends a repair", "[part
         ErrorReason::kCorruptData);
 }
 
-TEST_CASE("the first segment is judged though nothing of it is proven", "[partition]") {
+TEST_CASE("a repair checks the first segment even if the checkpoint does not cover it",
+          "[partition]") {
   RepairFixture fixture;
   fixture.proven = {kTopicId, 0};
   fixture.Damage(0, fixture.SecondBatch() + 20);
@@ -286,7 +292,8 @@ TEST_CASE("the first segment is judged though nothing of it is proven", "[partit
   CHECK(fixture.Keys() == RepairFixture::Range(0, 60, 10, 20));
 }
 
-TEST_CASE("bytes behind the last batch of a segment are cut and cost no record", "[partition]") {
+TEST_CASE("a repair truncates bytes after a segment's last batch without losing records",
+          "[partition]") {
   RepairFixture fixture;
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
   const std::string path = fixture.SegmentFile(0, 20);
@@ -300,7 +307,7 @@ TEST_CASE("bytes behind the last batch of a segment are cut and cost no record",
   CHECK(fixture.Keys() == RepairFixture::Range(0, 60));
 }
 
-TEST_CASE("the truncating mode cuts at the first damage and removes what follows", "[partition]") {
+TEST_CASE("kTruncate truncates at the first corruption and removes later segments", "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, fixture.proven.position - 20);
   REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
@@ -311,14 +318,14 @@ TEST_CASE("the truncating mode cuts at the first damage and removes what follows
   CHECK(fixture.end_offset == 30);
 }
 
-TEST_CASE("the truncating mode removes a file without a good header", "[partition]") {
+TEST_CASE("kTruncate removes a segment whose header is corrupt", "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, 10);
   REQUIRE(fixture.Repair(RecoveryMode::kTruncate).ok());
   CHECK(fixture.Keys() == RepairFixture::Range(0, 20));
 }
 
-TEST_CASE("fillers have no records and cover their offsets", "[partition]") {
+TEST_CASE("filler batches cover their offsets and contain no records", "[partition]") {
   PartitionFixture fixture;
   internal::SegmentSet set(&fixture.files, {fixture.Name(0).directory, TestIdentity()});
   REQUIRE(internal::AppendFiller(&set, 5, 5, {}, TestIdentity().Seed(), 1).ok());
@@ -333,7 +340,8 @@ TEST_CASE("fillers have no records and cover their offsets", "[partition]") {
   CHECK(batches[0].records.empty());
 }
 
-TEST_CASE("a cut above the log start leaves what is below it in the same file", "[partition]") {
+TEST_CASE("a repair that truncates above the log start offset keeps the earlier records",
+          "[partition]") {
   RepairFixture fixture;
   fixture.proven.log_start_offset = 5;
   fixture.Damage(0, fixture.SecondBatch() + 20);
@@ -346,7 +354,8 @@ TEST_CASE("a cut above the log start leaves what is below it in the same file", 
   CHECK(result->partition.end_offset == 10);
 }
 
-TEST_CASE("a cut below the log start leaves nothing and offsets go on from there", "[partition]") {
+TEST_CASE("if a repair truncates below the log start offset, the partition resumes at log start",
+          "[partition]") {
   RepairFixture fixture;
   fixture.proven.log_start_offset = 15;
   fixture.Damage(0, internal::kSegmentHeaderBytes + static_cast<int64_t>(fixture.batch_bytes) + 20);
@@ -360,7 +369,7 @@ TEST_CASE("a cut below the log start leaves nothing and offsets go on from there
   CHECK_FALSE(fixture.Exists(fixture.SegmentFile(0, 0)));
 }
 
-TEST_CASE("what was repaired is durable", "[partition]") {
+TEST_CASE("the result of a repair survives a power loss", "[partition]") {
   RepairFixture fixture;
   fixture.Damage(20, fixture.proven.position - 20);
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
@@ -370,17 +379,17 @@ TEST_CASE("what was repaired is durable", "[partition]") {
   CHECK((fixture.Snapshot(0) == repaired));
 }
 
-TEST_CASE("a repair that fails at any call is done again with the same result",
+TEST_CASE("a repair that fails at any file system call can be retried with the same result",
           "[partition][promise:io-error]") {
-  using Harm = void (*)(RepairFixture*);
-  const Harm harms[] = {
+  using Corruption = void (*)(RepairFixture*);
+  const Corruption corruptions[] = {
       [](RepairFixture* of) { of->Damage(20, internal::kSegmentHeaderBytes + 20); },
       [](RepairFixture* of) { of->Damage(20, of->SecondBatch() + 20); },
       [](RepairFixture* of) { of->Damage(0, of->SecondBatch() + 20); },
       [](RepairFixture* of) { of->Damage(40, of->SecondBatch() + 20); },
       [](RepairFixture* of) { of->Damage(0, 10); },                    // the header
       [](RepairFixture* of) { of->Damage(20, 10); },                   // the header
-      [](RepairFixture* of) { of->Damage(20, of->proven.position); },  // behind the last batch
+      [](RepairFixture* of) { of->Damage(20, of->proven.position); },  // after the last batch
       [](RepairFixture* of) { of->RemoveFile(0); },
       [](RepairFixture* of) { of->RemoveFile(20); },
       [](RepairFixture* of) {
@@ -393,14 +402,14 @@ TEST_CASE("a repair that fails at any call is done again with the same result",
       },
   };
   const auto mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
-  for (std::size_t harm = 0; harm < std::size(harms); ++harm) {
+  for (std::size_t corruption = 0; corruption < std::size(corruptions); ++corruption) {
     std::vector<std::string> keys;
     int64_t calls = 0;
     for (int64_t failed_call = 0; failed_call <= calls; ++failed_call) {
       RepairFixture fixture;
-      harms[harm](&fixture);
+      corruptions[corruption](&fixture);
       const PartitionCheckpoint proven = fixture.proven;
-      INFO("harm " << harm << ", call " << failed_call);
+      INFO("corruption " << corruption << ", call " << failed_call);
       const absl::Status status = fixture.Repair(mode, failed_call);
       if (failed_call == 0) {
         REQUIRE(status.ok());
@@ -417,7 +426,7 @@ TEST_CASE("a repair that fails at any call is done again with the same result",
   }
 }
 
-// The first two segments, in one that compaction has written.
+// Merges the first two segments into one, named as if compaction had written it.
 struct CompactedRepairFixture : RepairFixture {
   CompactedRepairFixture() {
     const std::string first = Bytes(SegmentFile(0, 0));
@@ -429,18 +438,19 @@ struct CompactedRepairFixture : RepairFixture {
   const std::string path = internal::SegmentPath(Name(0).directory, {0, 40, 1});
 };
 
-TEST_CASE("a compacted segment that a repair makes the last one gets a plain name", "[partition]") {
+TEST_CASE("a compacted segment gets a regular file name if a repair makes it the last segment",
+          "[partition]") {
   CompactedRepairFixture fixture;
   auto mode = RecoveryMode::kTruncate;
   int kept = 40;
-  SECTION("the next one is missing") {
+  SECTION("the next segment is missing") {
     mode = GENERATE(RecoveryMode::kTruncate, RecoveryMode::kSkipDamaged);
     fixture.RemoveFile(40);
   }
-  SECTION("the next one is damaged from the beginning") {
+  SECTION("the next segment is entirely corrupt") {
     fixture.WriteFile(fixture.SegmentFile(0, 40), 0, std::string(2000, 'x'));
   }
-  SECTION("it is damaged itself") {
+  SECTION("the compacted segment itself is corrupt") {
     fixture.WriteFile(fixture.path, fixture.SecondBatch() + 100, "damaged");
     kept = 10;
   }
@@ -450,7 +460,7 @@ TEST_CASE("a compacted segment that a repair makes the last one gets a plain nam
   CHECK(fixture.Exists(fixture.SegmentFile(0, 0)));
 }
 
-TEST_CASE("a compacted segment is mended under its name", "[partition]") {
+TEST_CASE("kSkipDamaged repairs a compacted segment without renaming it", "[partition]") {
   CompactedRepairFixture fixture;
   fixture.WriteFile(fixture.path, fixture.SecondBatch() + 100, "damaged");
   CHECK(fixture.Keys(RecoveryMode::kSkipDamaged) == RepairFixture::Range(0, 60, 10, 20));

@@ -21,15 +21,15 @@ using internal::SegmentName;
 
 constexpr int64_t kHour = 3'600'000;
 
-// A record without a key or a value has nullptr there.
+// A null key or value is nullptr.
 struct Stored {
   int32_t delta = 0;
   const char* key = nullptr;
   const char* value = nullptr;
 };
 
-// The header's counts, bounds and timestamps are those of the records, unless last_offset_delta is
-// given. A record's timestamp is 1000 and its offset.
+// Encodes a batch. The header's counts, offset range and timestamps are derived from the records,
+// unless last_offset_delta is given. A record's timestamp is 1000 plus its offset.
 std::string BatchOf(BatchHeader header, const std::vector<Stored>& records,
                     CompressionType compression = CompressionType::kNone) {
   header.base_timestamp_ms = 1000 + header.base_offset;
@@ -78,12 +78,12 @@ struct RewriteFixture : PartitionFixture {
 
   RewriteRules rules;
   std::vector<RewriteSource> sources;
-  std::vector<internal::StoredBatch> batches;  // of the last result
+  std::vector<internal::StoredBatch> batches;  // batches of the last result
 
   std::string PathOf(const SegmentName& name) {
     return internal::SegmentPath(Name(0).directory, name);
   }
-  // Adds a source with these batches, of which `superseded` are to go.
+  // Adds a source segment with these batches. The offsets in `superseded` are to be dropped.
   void Add(const SegmentName& name, const std::vector<std::string>& contents,
            std::vector<uint32_t> superseded = {}) {
     std::string bytes = internal::EncodeSegmentHeader({TestIdentity(), name.base_offset, 77});
@@ -102,12 +102,13 @@ struct RewriteFixture : PartitionFixture {
     for (bool done = false; !done;) {
       EVENTLOG_ASSIGN_OR_RETURN(done, rewriter.Copy(step_bytes));
     }
-    figures = rewriter.figures();
+    stats = rewriter.stats();
     return rewriter.Finish();
   }
-  internal::RewriteFigures figures;
+  internal::RewriteStats stats;
 
-  // The batches of the result, which is then the only source of the next rewriting.
+  // Rewrites the sources and describes the result, which becomes the only source of the next
+  // rewrite.
   std::vector<std::string> Rewritten(int64_t step_bytes = 1 << 30) {
     const auto segment = Rewrite(step_bytes);
     INFO(segment.status());
@@ -136,7 +137,8 @@ struct RewriteFixture : PartitionFixture {
 
 using Lines = std::vector<std::string>;
 
-TEST_CASE("records that are superseded go and the others keep all that they have", "[partition]") {
+TEST_CASE("SegmentRewriter drops superseded records and preserves all fields of the others",
+          "[partition]") {
   RewriteFixture fixture;
   const auto compression = GENERATE(CompressionType::kNone, CompressionType::kLz4);
   fixture.rules.compression_type = compression;
@@ -151,11 +153,11 @@ TEST_CASE("records that are superseded go and the others keep all that they have
   CHECK(fixture.Rewritten() == Lines{"0-7: 1 b=2, 2 =3, 3 =" + value + ", 4 a=5, 7 c=8"});
   CHECK((fixture.batches[0].header.attributes == 0) == (compression == CompressionType::kNone));
   CHECK((fixture.sources[0].segment->name() == SegmentName{0, 8, 1}));
-  CHECK(fixture.figures.records == 8);
-  CHECK(fixture.figures.dropped == 3);
+  CHECK(fixture.stats.records == 8);
+  CHECK(fixture.stats.dropped == 3);
 }
 
-TEST_CASE("a segment that has lost everything covers its offsets", "[partition]") {
+TEST_CASE("a rewritten segment without records still covers its offsets", "[partition]") {
   RewriteFixture fixture;
   fixture.Add(5,
               {BatchOf({.base_offset = 5}, {{0, "a", "1"}, {1, "a", "2"}}),
@@ -167,10 +169,11 @@ TEST_CASE("a segment that has lost everything covers its offsets", "[partition]"
   CHECK((fixture.sources[0].segment->name() == SegmentName{5, 9, 2}));
 }
 
-TEST_CASE("a large batch that loses nothing is copied as it is", "[partition]") {
+TEST_CASE("SegmentRewriter copies a large batch unchanged if it drops none of its records",
+          "[partition]") {
   RewriteFixture fixture;
   fixture.rules.batch_bytes = 400;
-  fixture.rules.compression_type = CompressionType::kLz4;  // it would be another batch
+  fixture.rules.compression_type = CompressionType::kLz4;  // re-encoding would change the bytes
   const std::string value(300, 'v');
   const std::string large = BatchOf({.base_offset = 2}, {{0, "k", value.c_str()}});
   fixture.Add(0, {BatchOf({.base_offset = 0}, {{0, "a", "1"}, {1, "a", "2"}}), large}, {0, 1});
@@ -178,7 +181,7 @@ TEST_CASE("a large batch that loses nothing is copied as it is", "[partition]") 
   CHECK(fixture.batches[1].stored == large);
 }
 
-TEST_CASE("small batches are merged up to batch_bytes", "[partition]") {
+TEST_CASE("SegmentRewriter merges small batches up to batch_bytes", "[partition]") {
   RewriteFixture fixture;
   fixture.rules.batch_bytes = 1000;
   const std::string value(80, 'v');
@@ -194,8 +197,7 @@ TEST_CASE("small batches are merged up to batch_bytes", "[partition]") {
   }
 }
 
-TEST_CASE("batches of different epochs are not merged and no offset changes its epoch",
-          "[partition]") {
+TEST_CASE("SegmentRewriter does not merge batches of different leader epochs", "[partition]") {
   RewriteFixture fixture;
   fixture.Add(0,
               {BatchOf({.base_offset = 0, .leader_epoch = 1}, {{0, "a", "1"}, {1, "b", "2"}}),
@@ -209,7 +211,7 @@ TEST_CASE("batches of different epochs are not merged and no offset changes its 
   CHECK(fixture.batches[2].header.leader_epoch == 3);
 }
 
-TEST_CASE("a writer's batches keep their bounds and its last one stays without records",
+TEST_CASE("compaction keeps the last batch of each idempotent producer even if it becomes empty",
           "[partition]") {
   RewriteFixture fixture;
   const auto of_writer = [](int64_t base_offset, int64_t producer_id, int32_t sequence) {
@@ -227,9 +229,9 @@ TEST_CASE("a writer's batches keep their bounds and its last one stays without r
   const BatchHeader& kept = fixture.batches[2].header;
   CHECK((kept.writer == internal::WriterIdentity{7, 3}));
   CHECK(kept.base_sequence == 2);
-  CHECK(kept.kafka_crc == 0);  // it was that of other bytes
+  CHECK(kept.kafka_crc == 0);  // the original CRC no longer applies
   CHECK(fixture.batches[3].header.base_sequence == 4);
-  // They are no longer needed when the writer goes on.
+  // The empty batches are no longer needed once their producers have written newer ones.
   fixture.Add(8, {of_writer(8, 8, 2), of_writer(10, 7, 6)});
   CHECK(fixture.Rewritten() ==
         Lines{"0-3:", "4-5: 4 a=1", "6-7:", "8-9: 8 a=1, 9 b=2", "10-11: 10 a=1, 11 b=2"});
@@ -237,7 +239,7 @@ TEST_CASE("a writer's batches keep their bounds and its last one stays without r
   CHECK(fixture.batches[3].header.kafka_crc == 9);
 }
 
-TEST_CASE("control batches do not change", "[partition]") {
+TEST_CASE("SegmentRewriter copies control batches unchanged", "[partition]") {
   RewriteFixture fixture;
   const std::string control =
       BatchOf({.base_offset = 1, .writer = {7, 0}, .attributes = internal::kControlBatch},
@@ -251,7 +253,8 @@ TEST_CASE("control batches do not change", "[partition]") {
   CHECK(fixture.batches[1].stored == control);
 }
 
-TEST_CASE("the marker of a commit goes when nothing of its transaction is left", "[partition]") {
+TEST_CASE("SegmentRewriter drops a commit marker once its transaction has no records left",
+          "[partition]") {
   RewriteFixture fixture;
   const auto data = [](int64_t base_offset) {
     return BatchOf(
@@ -282,7 +285,8 @@ TEST_CASE("the marker of a commit goes when nothing of its transaction is left",
   CHECK(markers == std::vector<int64_t>{1, 5, 7, 9});
 }
 
-TEST_CASE("a tombstone stays for its time and until nothing older needs it", "[partition]") {
+TEST_CASE("a tombstone is kept until its delete horizon has passed and no older record remains",
+          "[partition]") {
   RewriteFixture fixture;
   RewriteRules& rules = fixture.rules;
   rules.drop_tombstones = true;
@@ -298,11 +302,11 @@ TEST_CASE("a tombstone stays for its time and until nothing older needs it", "[p
   CHECK(fixture.Rewritten() == Lines{"0-3: 0 a, 1 b=2, 2 , 3 c=4" + until});
   rules.drop_tombstones = true;
   CHECK(fixture.Rewritten() ==
-        Lines{"0-3: 1 b=2, 2 , 3 c=4"});  // one without a key deletes nothing
+        Lines{"0-3: 1 b=2, 2 , 3 c=4"});  // a keyless null record is not a tombstone
   CHECK(fixture.Rewritten() == Lines{"0-3: 1 b=2, 2 , 3 c=4"});
 }
 
-TEST_CASE("tombstones of different times are not merged", "[partition]") {
+TEST_CASE("batches with different delete horizons are not merged", "[partition]") {
   RewriteFixture fixture;
   fixture.Add({0, 3, 1}, {BatchOf({.base_offset = 0, .delete_horizon_ms = 10}, {{0, "a"}}),
                           BatchOf({.base_offset = 1}, {{0, "b", "2"}}),
@@ -310,16 +314,18 @@ TEST_CASE("tombstones of different times are not merged", "[partition]") {
   CHECK(fixture.Rewritten() == Lines{"0-1: 0 a, 1 b=2 until 10", "2-2: 2 c until 20"});
 }
 
-TEST_CASE("a damaged source is told of and leaves nothing", "[partition]") {
+TEST_CASE("a rewrite of a corrupt source fails with DataLoss and leaves no file", "[partition]") {
   RewriteFixture fixture;
   const std::string batch = BatchOf({.base_offset = 0}, {{0, "a", "1"}});
-  SECTION("a byte") {
+  SECTION("a corrupt byte") {
     fixture.Add(0, {batch, BatchOf({.base_offset = 1}, {{0, "a", "1"}})});
     fixture.WriteFile(fixture.PathOf(0), internal::kSegmentHeaderBytes + std::ssize(batch) + 100,
                       "damaged");
   }
-  SECTION("a gap") { fixture.Add(0, {batch, BatchOf({.base_offset = 2}, {{0, "a", "1"}})}); }
-  SECTION("records whose offsets fall") {
+  SECTION("an offset gap") {
+    fixture.Add(0, {batch, BatchOf({.base_offset = 2}, {{0, "a", "1"}})});
+  }
+  SECTION("decreasing record offsets") {
     fixture.Add(0, {BatchOf({.base_offset = 0}, {{1, "a", "1"}, {0, "b", "2"}})});
   }
   const auto before = fixture.Snapshot(0);
@@ -327,7 +333,8 @@ TEST_CASE("a damaged source is told of and leaves nothing", "[partition]") {
   CHECK((fixture.Snapshot(0) == before));
 }
 
-TEST_CASE("a rewriting that fails at any call leaves everything as it was", "[partition]") {
+TEST_CASE("a segment rewrite that fails at any file system call leaves the files unchanged",
+          "[partition]") {
   RewriteFixture fixture;
   const std::string value(300'000, 'v');
   fixture.Add(0, {BatchOf({.base_offset = 0}, {{0, "a", value.c_str()}}),
@@ -345,7 +352,7 @@ TEST_CASE("a rewriting that fails at any call leaves everything as it was", "[pa
     const bool was_reached = fixture.disk.Count() >= failing;
     fixture.disk.Heal();
     if (!was_reached) break;
-    if (segment.ok()) continue;  // what has failed was an index
+    if (segment.ok()) continue;  // only an index write failed
     ++refused;
     CHECK(internal::IsDiskFull(segment.status()));
     CHECK((fixture.Snapshot(0) == before));
@@ -353,7 +360,7 @@ TEST_CASE("a rewriting that fails at any call leaves everything as it was", "[pa
   CHECK(refused > 4);
 }
 
-// A random partition, what is to go of it, and what must be left.
+// Generates a random partition, the offsets to drop, and the offsets that must remain.
 struct RandomRun {
   explicit RandomRun(unsigned seed) : dice(seed) {}
 
@@ -365,7 +372,7 @@ struct RandomRun {
                           .leader_epoch = epoch += Below(8) == 0 ? 1 : 0};
     if (Below(4) == 0) header.writer = {Below(3), 0};
     std::vector<Stored> records;
-    int32_t delta = Below(6) == 0 ? 3 : 0;  // compacted before
+    int32_t delta = Below(6) == 0 ? 3 : 0;  // as if already compacted
     for (int i = Below(12); i > 0; --i, delta += Below(5) == 0 ? 2 : 1) {
       records.push_back(
           {delta, Below(9) == 0 ? nullptr : "key", Below(5) == 0 ? nullptr : "value"});
@@ -384,10 +391,11 @@ struct RandomRun {
   std::mt19937 dice;
   int32_t epoch = 1;
   std::set<int64_t> left;
-  std::map<int64_t, int32_t> epochs;  // by the last offset of each batch
+  std::map<int64_t, int32_t> epochs;  // keyed by the last offset of each batch
 };
 
-TEST_CASE("whatever the batches are, what is not superseded is left at its offset", "[partition]") {
+TEST_CASE("a rewrite of random batches keeps every non-superseded record at its offset",
+          "[partition]") {
   for (unsigned seed = 0; seed < 200; ++seed) {
     CAPTURE(seed);
     RewriteFixture fixture;
@@ -423,7 +431,7 @@ TEST_CASE("whatever the batches are, what is not superseded is left at its offse
     fixture.sources = first;
     CHECK(fixture.Rewritten(/*step_bytes=*/1) == at_once);
     CHECK(fixture.Rewritten().size() <= at_once.size());
-    CHECK(fixture.figures.dropped == 0);
+    CHECK(fixture.stats.dropped == 0);
   }
 }
 

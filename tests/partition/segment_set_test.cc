@@ -34,7 +34,7 @@ struct SetFixture : PartitionFixture {
   }
 };
 
-TEST_CASE("there is no file before the first batch", "[partition]") {
+TEST_CASE("a SegmentSet has no file before its first batch", "[partition]") {
   SetFixture fixture;
   CHECK(fixture.Snapshot(0).empty());
   CHECK(fixture.Bases(0).empty());
@@ -45,7 +45,8 @@ TEST_CASE("there is no file before the first batch", "[partition]") {
   CHECK(entry.segment_base_offset == -1);
 }
 
-TEST_CASE("a partition that has lost its last file and gets none is synced", "[partition]") {
+TEST_CASE("SegmentSet::Sync succeeds when a full disk has left the partition without any file",
+          "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.Append(0, 3).ok());
   fixture.set.FinishBelow(3);
@@ -54,19 +55,20 @@ TEST_CASE("a partition that has lost its last file and gets none is synced", "[p
   REQUIRE(fixture.set.RemoveOldestBelow(3, &removed_bytes).ok());
   REQUIRE(removed_bytes > 0);
   fixture.disk.FailNext("OpenFile", FaultFileSystem::Fault::kDiskFull);
-  CHECK(ReasonOf(fixture.set.HoldPlace()) == ErrorReason::kDiskFull);
+  CHECK(ReasonOf(fixture.set.EnsureSegmentFile()) == ErrorReason::kDiskFull);
   CHECK(fixture.set.Sync().ok());
 }
 
-TEST_CASE("a partition without a segment can hold a place for it", "[partition]") {
+TEST_CASE("EnsureSegmentFile creates a placeholder, which the first segment replaces",
+          "[partition]") {
   SetFixture fixture;
   const std::string directory = fixture.Name(0).directory;
   fixture.disk.FailNext("OpenFile", FaultFileSystem::Fault::kDiskFull);
-  CHECK(ReasonOf(fixture.set.HoldPlace()) == ErrorReason::kDiskFull);
+  CHECK(ReasonOf(fixture.set.EnsureSegmentFile()) == ErrorReason::kDiskFull);
   CHECK(absl::IsNotFound(fixture.memory.List(directory).status()));
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
-  REQUIRE(fixture.set.HoldPlace().ok());  // the journal may have room yet
-  REQUIRE(fixture.set.HoldPlace().ok());
+  REQUIRE(fixture.set.EnsureSegmentFile().ok());  // the journal may still have room
+  REQUIRE(fixture.set.EnsureSegmentFile().ok());
   CHECK(fixture.memory.List(directory)->size() == 1);
   CHECK_FALSE(fixture.set.unsynced());
   CHECK(fixture.Bases(0).empty());
@@ -76,7 +78,7 @@ TEST_CASE("a partition without a segment can hold a place for it", "[partition]"
   CHECK(fixture.memory.List(directory)->size() == 1);  // for the next attempt
   REQUIRE(fixture.Append(0, 10).ok());
   CHECK(fixture.memory.List(directory)->size() == 1);
-  REQUIRE(fixture.set.HoldPlace().ok());
+  REQUIRE(fixture.set.EnsureSegmentFile().ok());
   CHECK(fixture.memory.List(directory)->size() == 1);
 }
 
@@ -91,7 +93,7 @@ TEST_CASE("a segment that would grow beyond segment_bytes is rolled", "[partitio
   CHECK(fixture.Bases(60).empty());
 }
 
-TEST_CASE("a batch larger than a segment has one of its own", "[partition]") {
+TEST_CASE("a batch larger than segment_bytes gets its own segment", "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   REQUIRE(fixture.Append(0, 1, 5000).ok());
@@ -99,7 +101,7 @@ TEST_CASE("a batch larger than a segment has one of its own", "[partition]") {
   CHECK(fixture.rolls == 1);
 }
 
-TEST_CASE("a segment whose keys are indexed has a limit of offsets", "[partition]") {
+TEST_CASE("a segment with a key index is rolled at kMaxKeyedOffsets offsets", "[partition]") {
   for (const bool has_keys : {false, true}) {
     SetFixture fixture;
     fixture.config.has_keys = has_keys;
@@ -111,7 +113,8 @@ TEST_CASE("a segment whose keys are indexed has a limit of offsets", "[partition
   }
 }
 
-TEST_CASE("an old segment is rolled and an empty or adopted one is not due", "[partition]") {
+TEST_CASE("a segment rolls after segment_ms, but IsDue is false for empty or recovered segments",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_ms = 100;
   CHECK_FALSE(fixture.set.IsDue(fixture.now_ms, fixture.config));
@@ -126,7 +129,7 @@ TEST_CASE("an old segment is rolled and an empty or adopted one is not due", "[p
   CHECK(fixture.rolls == 1);
 }
 
-TEST_CASE("a sync covers rolled files and the active one and their names",
+TEST_CASE("SegmentSet::Sync covers rolled segments, the active segment and the directory",
           "[partition][rule:R10]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
@@ -146,7 +149,7 @@ TEST_CASE("a sync covers rolled files and the active one and their names",
   CHECK(fixture.set.bytes() == before);
 }
 
-TEST_CASE("a sync covers what was appended since the last one", "[partition]") {
+TEST_CASE("SegmentSet::Sync covers the batches appended since the previous sync", "[partition]") {
   SetFixture fixture;
   for (int64_t offset = 0; offset < 3; ++offset) {
     REQUIRE(fixture.Append(offset, 1).ok());
@@ -158,7 +161,7 @@ TEST_CASE("a sync covers what was appended since the last one", "[partition]") {
   CHECK(fixture.Bases(2) == std::vector<int64_t>{2});
 }
 
-TEST_CASE("a full disk changes nothing", "[partition]") {
+TEST_CASE("an append to a SegmentSet on a full disk changes no file", "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   REQUIRE(fixture.Append(0, 10, 60).ok());
@@ -172,7 +175,8 @@ TEST_CASE("a full disk changes nothing", "[partition]") {
   CHECK(fixture.Bases(10) == std::vector<int64_t>{10});
 }
 
-TEST_CASE("a segment grows beyond its size while no other file can be made", "[partition]") {
+TEST_CASE("the active segment grows beyond segment_bytes while no new file can be created",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   REQUIRE(fixture.Append(0, 10, 60).ok());
@@ -185,7 +189,8 @@ TEST_CASE("a segment grows beyond its size while no other file can be made", "[p
   CHECK(fixture.Bases(0) == std::vector<int64_t>{0, 10});
 }
 
-TEST_CASE("a finished segment that has no space to be cut is cut by a later sync", "[partition]") {
+TEST_CASE("a rolled segment that cannot be trimmed on a full disk is trimmed by a later sync",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   for (int64_t i = 0; i < 2; ++i) REQUIRE(fixture.Append(i * 10, 10, 60).ok());
@@ -194,14 +199,14 @@ TEST_CASE("a finished segment that has no space to be cut is cut by a later sync
   fixture.disk.FailAll("Truncate", FaultFileSystem::Fault::kDiskFull);
   REQUIRE(fixture.set.Sync().ok());
   CHECK(fixture.set.unsynced());
-  CHECK(internal::IsDiskFull(fixture.set.SyncAndCut()));
+  CHECK(internal::IsDiskFull(fixture.set.SyncAndTrim()));
   fixture.disk.Heal();
-  REQUIRE(fixture.set.SyncAndCut().ok());
+  REQUIRE(fixture.set.SyncAndTrim().ok());
   CHECK_FALSE(fixture.set.unsynced());
   CHECK((*file)->Size().value() == finished->end_position());
 }
 
-TEST_CASE("offsets between two files are in neither", "[partition]") {
+TEST_CASE("reading an offset in a gap between segments returns no batches", "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.Append(5, 5).ok());
   fixture.set.Roll();
@@ -213,18 +218,19 @@ TEST_CASE("offsets between two files are in neither", "[partition]") {
   CHECK(batches.empty());
 }
 
-TEST_CASE("missing offsets between batches are told as damage", "[partition]") {
+TEST_CASE("an offset gap between batches is reported as corruption", "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.Append(5, 5).ok());
   REQUIRE(fixture.Append(20, 5).ok());
   std::vector<internal::StoredBatch> batches;
   CHECK(ReasonOf(fixture.set.Read(12, -1, 1000, &batches)) == ErrorReason::kCorruptData);
   CHECK(batches.empty());
-  REQUIRE(fixture.set.Read(5, -1, 1000, &batches).ok());  // the good ones first
+  REQUIRE(fixture.set.Read(5, -1, 1000, &batches).ok());  // the valid batch is returned first
   CHECK(batches.size() == 1);
 }
 
-TEST_CASE("a batch of another segment that was written over one is told as damage", "[partition]") {
+TEST_CASE("a batch overwritten with one from another segment is reported as corruption",
+          "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.Append(5, 5).ok());
   fixture.set.Roll();
@@ -235,11 +241,12 @@ TEST_CASE("a batch of another segment that was written over one is told as damag
   std::vector<internal::StoredBatch> batches;
   const absl::Status read = fixture.set.Read(10, -1, 1000, &batches);
   CHECK(ReasonOf(read) == ErrorReason::kCorruptData);
-  CHECK_THAT(std::string(read.message()), Catch::Contains("end at 9, where 10 belongs"));
+  CHECK_THAT(std::string(read.message()),
+             Catch::Contains("last offset is 9, expected it to contain offset 10"));
   CHECK(batches.empty());
 }
 
-TEST_CASE("removed segments leave no file and no directory", "[partition]") {
+TEST_CASE("SegmentSet::Remove deletes all files and the directory", "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   for (int64_t i = 0; i < 4; ++i) REQUIRE(fixture.Append(i * 10, 10, 60).ok());
@@ -252,7 +259,8 @@ TEST_CASE("removed segments leave no file and no directory", "[partition]") {
   REQUIRE(fixture.set.Remove(&sync_failed).ok());
 }
 
-TEST_CASE("a timestamp is found in the first segment that has it", "[partition]") {
+TEST_CASE("SegmentSet::FindTimestamp returns the match in the first segment that has one",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   for (int64_t i = 0; i < 4; ++i) REQUIRE(fixture.Append(i * 10, 10, 60).ok());
@@ -261,7 +269,7 @@ TEST_CASE("a timestamp is found in the first segment that has it", "[partition]"
   CHECK_FALSE(fixture.set.FindTimestamp(40, 0).value().has_value());
 }
 
-TEST_CASE("trimming cuts what was preallocated", "[partition]") {
+TEST_CASE("SegmentSet::Trim removes preallocated space from the active segment", "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.set.Trim().ok());
   REQUIRE(fixture.Append(0, 10).ok());
@@ -273,7 +281,8 @@ TEST_CASE("trimming cuts what was preallocated", "[partition]") {
   CHECK(fixture.Bases(10) == std::vector<int64_t>{10});
 }
 
-TEST_CASE("what was rolled is cut to its end by the next sync and by no append", "[partition]") {
+TEST_CASE("a rolled segment is trimmed by the next sync, not by the append that rolls it",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   REQUIRE(fixture.Append(0, 10, 60).ok());
@@ -290,7 +299,8 @@ TEST_CASE("what was rolled is cut to its end by the next sync and by no append",
   CHECK(fixture.disk.Count("Truncate") == 0);
 }
 
-TEST_CASE("an adopted segment is as old as its header says", "[partition]") {
+TEST_CASE("after recovery, a segment's age for rolling is computed from the time in its header",
+          "[partition]") {
   SetFixture fixture;
   fixture.config.segment_ms = 100;
   REQUIRE(fixture.Append(0, 1).ok());
@@ -301,24 +311,24 @@ TEST_CASE("an adopted segment is as old as its header says", "[partition]") {
         &fixture.files, {fixture.Name(0).directory, TestIdentity(), 0}, end, 1, false)});
   };
   adopt();
-  SECTION("and rolls with the first batch after its time") {
+  SECTION("it rolls with the first batch after segment_ms") {
     fixture.now_ms += 100;
     REQUIRE(fixture.Append(1, 1).ok());
     CHECK(fixture.rolls == 1);
   }
-  SECTION("and does not roll earlier") {
+  SECTION("it does not roll earlier") {
     fixture.now_ms += 99;
     REQUIRE(fixture.Append(1, 1).ok());
     CHECK(fixture.rolls == 0);
     CHECK(fixture.set.IsDue(fixture.now_ms + 1, fixture.config));
   }
-  SECTION("but not younger than now when a clock was wrong") {
+  SECTION("a creation time in the future counts as now") {
     fixture.now_ms -= 500;
     REQUIRE(fixture.Append(1, 1).ok());
     CHECK_FALSE(fixture.set.IsDue(fixture.now_ms + 99, fixture.config));
     CHECK(fixture.set.IsDue(fixture.now_ms + 100, fixture.config));
   }
-  SECTION("and as old as this run when that is damaged") {
+  SECTION("the age counts from now if the header is corrupt") {
     fixture.WriteFile(fixture.SegmentFile(0, 0), 40, "x");
     fixture.now_ms += 1000;
     REQUIRE(fixture.Append(1, 1).ok());
@@ -327,7 +337,7 @@ TEST_CASE("an adopted segment is as old as its header says", "[partition]") {
   }
 }
 
-TEST_CASE("what was removed is neither synced nor indexed afterwards", "[partition]") {
+TEST_CASE("a removed segment is neither synced nor indexed afterwards", "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
   for (int64_t i = 0; i < 3; ++i) REQUIRE(fixture.Append(i, 1, 900).ok());
@@ -345,7 +355,8 @@ TEST_CASE("what was removed is neither synced nor indexed afterwards", "[partiti
   CHECK(fixture.Snapshot(0).size() == 1);
 }
 
-TEST_CASE("an index that was being written does not keep a directory from removal", "[partition]") {
+TEST_CASE("a leftover temporary file does not prevent removing a partition's directory",
+          "[partition]") {
   SetFixture fixture;
   REQUIRE(fixture.Append(0, 1).ok());
   fixture.WriteFile(fixture.SegmentFile(0, 0) + ".tmp", 0, "half");

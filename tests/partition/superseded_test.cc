@@ -14,7 +14,7 @@ using internal::Segment;
 using internal::SupersededRecords;
 using Segments = std::vector<std::shared_ptr<Segment>>;
 
-// Finished segments in one partition, and which of their records have a newer one.
+// Rolled segments of one partition, and a model of which of their records are superseded.
 struct History {
   SegmentFixture fixture;
   Segments segments;
@@ -66,7 +66,7 @@ SupersededRecords FindAll(const Segments& segments, int64_t max_entries = 1 << 2
   }
 }
 
-TEST_CASE("records with a newer one of their key are superseded", "[partition]") {
+TEST_CASE("a record is superseded if a newer record has the same key", "[partition]") {
   History history;
   history.AddSegment({"a", "b", "a", "", "c"});
   history.AddSegment({"", ""});
@@ -80,7 +80,7 @@ TEST_CASE("records with a newer one of their key are superseded", "[partition]")
   CHECK(*SupersededRecords({}, &kNoTransactions).Find(1));
 }
 
-TEST_CASE("what is superseded is what a model says in steps of any size", "[partition]") {
+TEST_CASE("SupersededRecords matches a reference model with any step size", "[partition]") {
   std::mt19937_64 random(5);
   for (const uint64_t keys : {1u, 7u, 300u, 100'000u}) {
     History history;
@@ -95,13 +95,13 @@ TEST_CASE("what is superseded is what a model says in steps of any size", "[part
   }
 }
 
-TEST_CASE("a segment that is removed or damaged ends the search", "[partition]") {
+TEST_CASE("SupersededRecords::Find fails on a removed or corrupt segment", "[partition]") {
   History history;
   history.AddSegment({"a", "b"});
   history.AddSegment({"a"});
   history.fixture.Flip(history.segments[1]->path(), 100);
   SupersededRecords damaged(history.segments, &kNoTransactions);
-  REQUIRE_FALSE(*damaged.Find(10));  // it has built the first index
+  REQUIRE_FALSE(*damaged.Find(10));  // this call builds the first index
   CHECK(absl::IsDataLoss(damaged.Find(10).status()));
   history.fixture.Flip(history.segments[1]->path(), 100);
   REQUIRE(history.segments[0]->Remove().ok());

@@ -24,7 +24,7 @@ void Add(Tail* tail, int64_t offset, const std::string& value, std::size_t batch
                kAppendMs + offset);
 }
 
-TEST_CASE("a batch knows when its first record was appended", "[partition]") {
+TEST_CASE("a tail batch records the append time of its first record", "[partition]") {
   Tail tail;
   Add(&tail, 0, "a");
   Add(&tail, 1, "b");
@@ -37,7 +37,7 @@ TEST_CASE("a batch knows when its first record was appended", "[partition]") {
   CHECK(batches[1]->append_ms() == kAppendMs + 2);
 }
 
-TEST_CASE("batches close at batch_bytes and at a new epoch", "[partition]") {
+TEST_CASE("the tail closes a batch at batch_bytes and at a new leader epoch", "[partition]") {
   Tail tail;
   CHECK(tail.empty());
   Add(&tail, 0, std::string(400, 'a'));
@@ -54,7 +54,7 @@ TEST_CASE("batches close at batch_bytes and at a new epoch", "[partition]") {
   CHECK(tail.ClosedBelow(kAll).size() == 3);
 }
 
-TEST_CASE("a record larger than a batch has one of its own", "[partition]") {
+TEST_CASE("a record larger than batch_bytes gets its own tail batch", "[partition]") {
   Tail tail;
   Add(&tail, 0, "a");
   Add(&tail, 1, std::string(5000, 'b'));
@@ -62,7 +62,7 @@ TEST_CASE("a record larger than a batch has one of its own", "[partition]") {
   CHECK(tail.ClosedBelow(kAll).size() == 2);
 }
 
-TEST_CASE("a closed batch beyond the given end stays", "[partition]") {
+TEST_CASE("ClosedBelow omits closed batches that end after the given offset", "[partition]") {
   Tail tail;
   Add(&tail, 0, "a");
   tail.CloseOpenBatch();
@@ -77,7 +77,7 @@ TEST_CASE("a closed batch beyond the given end stays", "[partition]") {
   CHECK_FALSE(tail.OldestIsAmong(oldest));
 }
 
-TEST_CASE("frames go on where the last ones ended", "[partition]") {
+TEST_CASE("the frames collected from a tail are contiguous", "[partition]") {
   Tail tail;
   internal::GroupBuilder group;
   const internal::Uuid log_id;
@@ -102,7 +102,8 @@ TEST_CASE("frames go on where the last ones ended", "[partition]") {
   CHECK(group.empty());
 }
 
-TEST_CASE("a full group leaves the other batches to the next one", "[partition]") {
+TEST_CASE("Tail::Collect stops when the journal group is full and resumes in the next group",
+          "[partition]") {
   Tail tail;
   for (int64_t offset = 0; offset < 3; ++offset) Add(&tail, offset, std::string(900, 'a'));
   internal::GroupBuilder group;
@@ -115,7 +116,8 @@ TEST_CASE("a full group leaves the other batches to the next one", "[partition]"
   CHECK(tail.uncollected_bytes() == 0);
 }
 
-TEST_CASE("what is journaled is collected again from the first batch on", "[partition]") {
+TEST_CASE("Tail::CollectAgain re-journals exactly the records that were journaled before",
+          "[partition]") {
   Tail tail;
   internal::GroupBuilder group;
   const internal::Uuid log_id;
@@ -140,7 +142,8 @@ TEST_CASE("what is journaled is collected again from the first batch on", "[part
   CHECK(tail.uncollected_bytes() > 0);
 }
 
-TEST_CASE("what went to a segment is not journaled any more", "[partition]") {
+TEST_CASE("batches below the offset given to MarkJournaledBelow are not journaled again",
+          "[partition]") {
   Tail tail;
   Add(&tail, 0, "a");
   tail.CloseOpenBatch();
@@ -152,7 +155,8 @@ TEST_CASE("what went to a segment is not journaled any more", "[partition]") {
   CHECK(tail.uncollected_bytes() == 0);
 }
 
-TEST_CASE("readers see what is shown and go on behind it", "[partition]") {
+TEST_CASE("Tail::Read returns only published records, and returns later ones once published",
+          "[partition]") {
   Tail tail;
   internal::GroupBuilder group;
   TailCursor cursor;
@@ -160,13 +164,13 @@ TEST_CASE("readers see what is shown and go on behind it", "[partition]") {
   for (int64_t offset = 0; offset < 3; ++offset) Add(&tail, offset, std::string(1, 'a'));
   CHECK_FALSE(tail.Read(0, kAll, &cursor, &batch));
   tail.Collect(1, 0, internal::kFullGroupBytes, &group);
-  tail.ShowUpTo(3);
+  tail.PublishUpTo(3);
   Add(&tail, 3, "b");
   REQUIRE(tail.Read(0, kAll, &cursor, &batch));
   CHECK(ValuesOf(batch.records) == std::vector<std::string>{"a", "a", "a"});
   CHECK(batch.header.next_offset() == 3);
   CHECK_FALSE(tail.Read(3, kAll, &cursor, &batch));
-  tail.ShowUpTo(4);
+  tail.PublishUpTo(4);
   REQUIRE(tail.Read(3, kAll, &cursor, &batch));
   CHECK(ValuesOf(batch.records) == std::vector<std::string>{"b"});
   CHECK(batch.header.base_offset == 0);
@@ -174,17 +178,18 @@ TEST_CASE("readers see what is shown and go on behind it", "[partition]") {
   CHECK(batch.header.next_offset() == 4);
 }
 
-TEST_CASE("what a reader was handed stays, whatever becomes of the batch", "[partition]") {
+TEST_CASE("records returned by the tail remain valid after later appends, truncation or Clear",
+          "[partition]") {
   Tail tail;
   TailCursor cursor;
   StoredBatch batch;
   for (int64_t offset = 0; offset < 3; ++offset) Add(&tail, offset, "first", 10'000);
-  tail.ShowUpTo(3);
+  tail.PublishUpTo(3);
   REQUIRE(tail.Read(0, kAll, &cursor, &batch));
   const std::vector<std::string> handed(3, "first");
   Add(&tail, 3, "then");
   CHECK(ValuesOf(batch.records) == handed);
-  Add(&tail, 4, std::string(8000, 'x'), 10'000);  // a larger buffer for the same batch
+  Add(&tail, 4, std::string(8000, 'x'), 10'000);  // reallocates the batch's buffer
   CHECK(ValuesOf(batch.records) == handed);
   tail.TruncateTo(3);
   Add(&tail, 3, "anew");
@@ -193,12 +198,12 @@ TEST_CASE("what a reader was handed stays, whatever becomes of the batch", "[par
   CHECK(ValuesOf(batch.records) == handed);
 }
 
-TEST_CASE("a reader is not shown more than it asked for", "[partition]") {
+TEST_CASE("Tail::Read returns no records beyond the requested end offset", "[partition]") {
   Tail tail;
   for (int64_t offset = 0; offset < 10; ++offset) {
     Add(&tail, offset, std::string(1, static_cast<char>('a' + offset)));
   }
-  tail.ShowUpTo(10);
+  tail.PublishUpTo(10);
   TailCursor cursor;
   StoredBatch batch;
   REQUIRE(tail.Read(2, 5, &cursor, &batch));
@@ -210,14 +215,14 @@ TEST_CASE("a reader is not shown more than it asked for", "[partition]") {
   CHECK(batch.header.next_offset() == 10);
 }
 
-TEST_CASE("a cursor stays right over grown buffers and closed batches", "[partition]") {
+TEST_CASE("a tail cursor remains valid across buffer growth and closed batches", "[partition]") {
   Tail tail;
   TailCursor cursor;
   StoredBatch batch;
   int64_t next = 0;
   for (int64_t offset = 0; offset < 200; ++offset) {
     Add(&tail, offset, std::string(static_cast<std::size_t>(offset) * 7, 'x'), 40'000);
-    tail.ShowUpTo(offset + 1);
+    tail.PublishUpTo(offset + 1);
     if (offset % 3 == 0) continue;
     while (next <= offset) {
       REQUIRE(tail.Read(next, kAll, &cursor, &batch));
@@ -230,13 +235,14 @@ TEST_CASE("a cursor stays right over grown buffers and closed batches", "[partit
   }
 }
 
-TEST_CASE("a cursor that went elsewhere is only a hint", "[partition]") {
+TEST_CASE("Tail::Read returns the correct records even if the cursor points elsewhere",
+          "[partition]") {
   Tail tail;
   for (int64_t offset = 0; offset < 6; ++offset) {
     Add(&tail, offset, std::string(1, static_cast<char>('a' + offset)));
     if (offset == 2) tail.CloseOpenBatch();
   }
-  tail.ShowUpTo(6);
+  tail.PublishUpTo(6);
   TailCursor cursor;
   StoredBatch batch;
   for (const int64_t offset : {4, 0, 5, 1, 3, 2, 2}) {
@@ -248,7 +254,7 @@ TEST_CASE("a cursor that went elsewhere is only a hint", "[partition]") {
   CHECK(tail.Read(3, kAll, &cursor, &batch));
 }
 
-TEST_CASE("a record of the tail can be read alone", "[partition]") {
+TEST_CASE("Tail::ReadRecord returns a single record, with or without its position", "[partition]") {
   Tail tail;
   std::vector<std::size_t> positions;
   for (int64_t offset = 0; offset < 50; ++offset) {
@@ -258,7 +264,7 @@ TEST_CASE("a record of the tail can be read alone", "[partition]") {
   }
   StoredBatch batch;
   CHECK_FALSE(tail.ReadRecord(30, positions[30], &batch));  // not visible yet
-  tail.ShowUpTo(50);
+  tail.PublishUpTo(50);
   for (const bool known : {true, false}) {
     for (std::size_t offset = 0; offset < 50; ++offset) {
       REQUIRE(tail.ReadRecord(static_cast<int64_t>(offset), known ? positions[offset] : 0, &batch));
@@ -276,12 +282,12 @@ TEST_CASE("a record of the tail can be read alone", "[partition]") {
   CHECK_FALSE(tail.ReadRecord(0, 0, &batch));
 }
 
-TEST_CASE("a truncated tail takes its offsets anew", "[partition]") {
+TEST_CASE("a truncated tail reuses its offsets", "[partition]") {
   Tail tail;
   internal::GroupBuilder group;
   for (int64_t offset = 0; offset < 4; ++offset) Add(&tail, offset, "a");
   tail.Collect(1, 0, internal::kFullGroupBytes, &group);
-  tail.ShowUpTo(4);
+  tail.PublishUpTo(4);
   TailCursor cursor;
   StoredBatch batch;
   REQUIRE(tail.Read(0, kAll, &cursor, &batch));
@@ -292,12 +298,13 @@ TEST_CASE("a truncated tail takes its offsets anew", "[partition]") {
   tail.TruncateTo(4);
   CHECK(tail.uncollected_bytes() == 0);
   for (int64_t offset = 4; offset < 7; ++offset) Add(&tail, offset, "kept");
-  tail.ShowUpTo(7);
+  tail.PublishUpTo(7);
   REQUIRE(tail.Read(4, kAll, &cursor, &batch));
   CHECK(ValuesOf(batch.records) == std::vector<std::string>{"kept", "kept", "kept"});
 }
 
-TEST_CASE("the first record at or after a timestamp is found among the visible", "[partition]") {
+TEST_CASE("Tail::FindTimestamp returns the first visible record at or after the timestamp",
+          "[partition]") {
   Tail tail;
   Add(&tail, 0, "a", 1000, 1, 100);
   Add(&tail, 1, "b", 1000, 1, 300);
@@ -305,7 +312,7 @@ TEST_CASE("the first record at or after a timestamp is found among the visible",
   Add(&tail, 2, "c", 1000, 1, 200);
   Add(&tail, 3, "d", 1000, 1, 400);
   CHECK(tail.FindTimestamp(0, kAll) == -1);
-  tail.ShowUpTo(4);
+  tail.PublishUpTo(4);
   CHECK(tail.FindTimestamp(0, kAll) == 0);
   CHECK(tail.FindTimestamp(101, kAll) == 1);
   CHECK(tail.FindTimestamp(301, kAll) == 3);
@@ -313,7 +320,8 @@ TEST_CASE("the first record at or after a timestamp is found among the visible",
   CHECK(tail.FindTimestamp(401, kAll) == -1);
 }
 
-TEST_CASE("readers beside a writer see every record once and in order", "[partition]") {
+TEST_CASE("tail readers concurrent with a writer see every record once and in order",
+          "[partition]") {
   Tail tail;
   constexpr int64_t kRecords = 3000;
   std::atomic<int64_t> shown{0};
@@ -343,7 +351,7 @@ TEST_CASE("readers beside a writer see every record once and in order", "[partit
   }
   for (int64_t offset = 0; offset < kRecords; ++offset) {
     Add(&tail, offset, std::to_string(offset), 8000);
-    tail.ShowUpTo(offset + 1);
+    tail.PublishUpTo(offset + 1);
     shown = offset + 1;
   }
   for (std::thread& reader : readers) reader.join();

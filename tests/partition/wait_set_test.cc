@@ -14,7 +14,7 @@ bool IsReadable(int fd) {
   return poll(&polled, 1, 0) == 1;
 }
 
-TEST_CASE("an event with a descriptor raises it while it is set", "[partition]") {
+TEST_CASE("an Event's file descriptor is readable while the event is set", "[partition]") {
   auto created = EventFd::Create();
   REQUIRE(created.ok());
   const int fd = created->fd();
@@ -32,7 +32,8 @@ TEST_CASE("an event with a descriptor raises it while it is set", "[partition]")
   CHECK_FALSE(IsReadable(fd));
 }
 
-TEST_CASE("who is registered with several sets is told by each until it leaves", "[partition]") {
+TEST_CASE("an event registered with several wait sets is notified by each until unregistered",
+          "[partition]") {
   auto created = EventFd::Create();
   REQUIRE(created.ok());
   const int fd = created->fd();
@@ -51,7 +52,7 @@ TEST_CASE("who is registered with several sets is told by each until it leaves",
   CHECK_FALSE(IsReadable(fd));
 }
 
-TEST_CASE("a registration that was abandoned leaves its sets alone", "[partition]") {
+TEST_CASE("an abandoned WaitRegistration does not unregister its event", "[partition]") {
   auto created = EventFd::Create();
   REQUIRE(created.ok());
   const int fd = created->fd();

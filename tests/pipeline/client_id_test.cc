@@ -1,4 +1,4 @@
-// How an MQTT broker knows the logs of one pipeline file.
+// Tests of the default MQTT client ID, which distinguishes logs that use the same pipeline file.
 #include <string>
 #include <vector>
 
@@ -39,7 +39,8 @@ std::unique_ptr<Running> Start(const Pipeline& pipeline, Log& log) {
   return *std::move(started);
 }
 
-// Returns when the log has its position, and so the broker a session for it.
+// Blocks until the log has stored the source's position, which implies that the broker has a
+// session.
 void AwaitSession(Log& log) {
   for (int i = 0; i < 2'000 && log.CommittedOffsets("plant")->empty(); ++i) {
     absl::SleepFor(absl::Milliseconds(5));
@@ -54,7 +55,7 @@ Strings AwaitReadings(Log* log, std::size_t count) {
   return test::ReadTopic(log, "readings");
 }
 
-TEST_CASE("two logs with one pipeline file get all messages", "[pipeline]") {
+TEST_CASE("two logs with the same pipeline file each receive all MQTT messages", "[pipeline]") {
   const test::Mosquitto broker;
   const Pipeline pipeline = PlantPipeline(broker);
   Log logs[] = {NewLog(), NewLog()};
@@ -72,7 +73,8 @@ TEST_CASE("two logs with one pipeline file get all messages", "[pipeline]") {
   for (Log& log : logs) CHECK(AwaitReadings(&log, 2) == Strings{"1", "2"});
 }
 
-TEST_CASE("a log gets the messages that wait under the name of its table", "[pipeline]") {
+TEST_CASE("a pipeline's MQTT source keeps a client ID it used before, so queued messages arrive",
+          "[pipeline]") {
   const test::Mosquitto broker;
   Log log = NewLog();
   {

@@ -1,4 +1,4 @@
-// Connectors that a file describes: what it may say, and a tool that runs them.
+// Tests of parsing pipeline files, and of running them with the CLI.
 #include "pipeline/pipeline.h"
 
 #include <signal.h>
@@ -30,9 +30,9 @@ absl::StatusOr<Pipeline> Read(const std::string& text) {
   return ReadPipeline(directory / "pipeline.toml");
 }
 
-std::string MistakeIn(const std::string& text) { return Read(text).status().ToString(); }
+std::string ErrorIn(const std::string& text) { return Read(text).status().ToString(); }
 
-TEST_CASE("each table is a connector, or topics that take events over HTTP", "[pipeline]") {
+TEST_CASE("each table of a pipeline file defines a connector or HTTP topics", "[pipeline]") {
   const auto pipeline = Read(R"(
     [events]
     from = "postgres:///shop"
@@ -69,56 +69,58 @@ TEST_CASE("each table is a connector, or topics that take events over HTTP", "[p
                                            {"visits", "/run/secrets/web"}});
 }
 
-TEST_CASE("a mistake is named with its line", "[pipeline]") {
-  CHECK_THAT(MistakeIn("x = 1\n"), Contains("line 1: x stands before the first [table]"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = \n"), Contains("line 2"));
-  CHECK_THAT(MistakeIn("\n[a]\ntopics = ['t']\n"), Contains("line 2, [a]: from or to must say"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = 'http'\nto = 's3://b'\n"), Contains("and not both"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = 'mysql://b:port'\n"), Contains("has no port"));
-  CHECK_THAT(MistakeIn("[a]\nto = 'mysql://b'\n"), Contains("must begin with one of postgres:"));
-  CHECK_THAT(MistakeIn("[a]\nto = 's3://b'\n"), Contains("topics must name"));
-  CHECK_THAT(MistakeIn("[a]\ntopics = 't'\nto = 's3://b'\n"), Contains("must be a list of texts"));
-  CHECK_THAT(MistakeIn("[a]\ntopics = ['t']\nto = 's3://b'\nobject_age = 5\n"),
-             Contains(R"(line 4, [a]: object_age must be a time, such as "10s")"));
-  CHECK_THAT(MistakeIn("[a]\ntopics = ['t']\nto = 's3://b'\nobject_byte = 5\n"),
-             Contains("object_byte is not known here; these are:") && Contains("object_bytes"));
-  CHECK_THAT(MistakeIn("[a]\nto = 's3:b'\n"), Contains("to must be s3://BUCKET or"));
-  CHECK_THAT(MistakeIn("# nothing yet\n"), Contains("there is no [table]"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = 'http'\ntopics = ['a b']\n"),
-             Contains(R"(line 3, [a]: topics cannot be used: topic name "a b")"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = 'mqtt://b:1883'\ntopic = 'a b'\n"), Contains("topic cannot"));
-  CHECK_THAT(MistakeIn("[a]\nfrom = 'http'\ntopics = ['t']\n"
-                       "[b]\nfrom = 'http'\ntopics = ['t']\ntoken_file = 'c'\n"),
-             Contains("line 7, [b]: token_file is another one"));
+TEST_CASE("errors in a pipeline file are reported with their line numbers", "[pipeline]") {
+  CHECK_THAT(ErrorIn("x = 1\n"), Contains("line 1: the key 'x' is outside of any [table]"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = \n"), Contains("line 2"));
+  CHECK_THAT(ErrorIn("\n[a]\ntopics = ['t']\n"),
+             Contains("line 2, [a]: 'from' or 'to' must be set"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = 'http'\nto = 's3://b'\n"), Contains("but not both"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = 'mysql://b:port'\n"), Contains("has no valid port"));
+  CHECK_THAT(ErrorIn("[a]\nto = 'mysql://b'\n"), Contains("must begin with one of postgres:"));
+  CHECK_THAT(ErrorIn("[a]\nto = 's3://b'\n"), Contains("'topics' must list"));
+  CHECK_THAT(ErrorIn("[a]\ntopics = 't'\nto = 's3://b'\n"), Contains("must be a list of strings"));
+  CHECK_THAT(ErrorIn("[a]\ntopics = ['t']\nto = 's3://b'\nobject_age = 5\n"),
+             Contains(R"(line 4, [a]: 'object_age' must be a duration, such as "10s")"));
+  CHECK_THAT(ErrorIn("[a]\ntopics = ['t']\nto = 's3://b'\nobject_byte = 5\n"),
+             Contains("'object_byte' is not a known key; the valid keys are:") &&
+                 Contains("object_bytes"));
+  CHECK_THAT(ErrorIn("[a]\nto = 's3:b'\n"), Contains("'to' must be s3://BUCKET or"));
+  CHECK_THAT(ErrorIn("# nothing yet\n"), Contains("the file has no [table]"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = 'http'\ntopics = ['a b']\n"),
+             Contains(R"(line 3, [a]: 'topics' cannot be used: invalid topic name "a b")"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = 'mqtt://b:1883'\ntopic = 'a b'\n"), Contains("'topic' cannot"));
+  CHECK_THAT(ErrorIn("[a]\nfrom = 'http'\ntopics = ['t']\n"
+                     "[b]\nfrom = 'http'\ntopics = ['t']\ntoken_file = 'c'\n"),
+             Contains("line 7, [b]: 'token_file' conflicts with an earlier table"));
   CHECK(absl::IsNotFound(ReadPipeline("/nowhere/pipeline.toml").status()));
 }
 
-TEST_CASE("a mistake is named once", "[pipeline]") {
-  const std::string mistakes = MistakeIn("[a]\nfrom = 'http'\ntopics = 't'\n");
-  CHECK_THAT(mistakes, Contains("topics must be a list") && !Contains("topics must name"));
+TEST_CASE("only the first error is reported for each setting in a pipeline file", "[pipeline]") {
+  const std::string errors = ErrorIn("[a]\nfrom = 'http'\ntopics = 't'\n");
+  CHECK_THAT(errors, Contains("'topics' must be a list") && !Contains("'topics' must list"));
 }
 
-TEST_CASE("a password in an address is refused and not shown", "[pipeline]") {
+TEST_CASE("a password in a pipeline URL is rejected and not shown", "[pipeline]") {
   for (const std::string scheme : {"mysql", "mqtt", "postgres"}) {
-    const std::string why = MistakeIn("[a]\nfrom = '" + scheme + "://b:secret@c:1/d'\n");
-    CHECK_THAT(why, Contains("line 2, [a]: from has a password") && !Contains("secret"));
+    const std::string why = ErrorIn("[a]\nfrom = '" + scheme + "://b:secret@c:1/d'\n");
+    CHECK_THAT(why, Contains("line 2, [a]: 'from' contains a password") && !Contains("secret"));
   }
 }
 
-TEST_CASE("a check finds options that no connector can have", "[pipeline]") {
+TEST_CASE("checking a pipeline detects invalid connector options", "[pipeline]") {
   const auto pipeline = Read("[a]\ntopics = ['t']\nto = 's3://b'\nmax_poll_records = 0\n");
   REQUIRE(pipeline.ok());
   CHECK_THAT(pipeline->connectors.at(0).check().ToString(), Contains("max_poll_records must be"));
 }
 
-TEST_CASE("an archive may be in a folder of its bucket", "[pipeline]") {
+TEST_CASE("an S3 URL in a pipeline file may include a folder", "[pipeline]") {
   const TempDir directory;
   test::WriteFileText(directory / "keys",
                       "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
   std::promise<std::string> uploaded;
   const test::MockServer store([&uploaded](const test::MockServer::Request& request) {
     if (request.method == "PUT") uploaded.set_value(request.target);
-    return test::MockServer::Answer{};
+    return test::MockServer::Response{};
   });
   const auto pipeline =
       Read("[a]\ntopics = ['t']\nto = 's3://b/c'\nobject_age = '1s'\nendpoint = '" + store.url() +
@@ -132,7 +134,7 @@ TEST_CASE("an archive may be in a folder of its bucket", "[pipeline]") {
   CHECK_THAT(uploaded.get_future().get(), Catch::StartsWith("/b/c/t/date"));
 }
 
-TEST_CASE("the files that the manual shows can be read", "[pipeline]") {
+TEST_CASE("the pipeline files in the documentation are valid", "[pipeline]") {
   int files = 0;
   for (const std::string name :
        {"pipeline", "http-to-elasticsearch", "mqtt", "mysql", "postgres", "s3"}) {
@@ -164,7 +166,7 @@ class Database {
   sqlite3* database_ = nullptr;
 };
 
-TEST_CASE("serve runs the connectors of a file", "[pipeline]") {
+TEST_CASE("serve runs the connectors of a pipeline file", "[pipeline]") {
   const TempDir directory;
   const std::string file = directory / "pipeline.toml";
   test::WriteFileText(file, "[shop]\nfrom = 'sqlite:" + (directory / "shop.db") + "'\n");
@@ -181,7 +183,7 @@ TEST_CASE("serve runs the connectors of a file", "[pipeline]") {
 
   CHECK(test::RunTool({"serve", directory / "log", "--check"}).exit_code == 2);
 
-  // Until the event is there.
+  // Serve until the event is in the log.
   const std::string until = "until [ \"$(" + test::BuiltPath("bin/eventlog") + " consume " +
                             (directory / "log") + " orders 2>/dev/null)\" ]; do sleep 0.02; done";
   CHECK(test::RunTool({"serve", directory / "log", "--connect", file, "--", "sh", "-c", until})

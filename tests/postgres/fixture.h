@@ -1,4 +1,4 @@
-// What the tests of the outbox and of the sink share.
+// Helpers for the tests of the PostgreSQL outbox and sink.
 #pragma once
 
 #include <fstream>
@@ -13,20 +13,20 @@
 
 namespace eventlog::test {
 
-constexpr absl::Duration kPatience = absl::Seconds(20);
+constexpr absl::Duration kTimeout = absl::Seconds(20);
 
-// What PostgresOutboxSchema has returned at 022beb8.
+// Returns the SQL that PostgresOutboxSchema returned at commit 022beb8.
 inline std::string OldOutboxSchema() {
   return ReadFileText(SourcePath("tests/golden/postgres_outbox_022beb8.sql"));
 }
 
 inline void CatchUp(Connector& connector) {
-  const absl::Status caught_up = connector.CatchUp(kPatience);
+  const absl::Status caught_up = connector.CatchUp(kTimeout);
   INFO(caught_up);
   REQUIRE(caught_up.ok());
 }
 
-// Waits until the connector says these words about its error, and returns all of them.
+// Waits until the connector's error contains `words`, and returns the whole error.
 inline std::string AwaitError(const Connector& connector, const std::string& words) {
   std::string error;
   for (int i = 0; i < 2'000 && error.find(words) == std::string::npos; ++i) {
@@ -37,12 +37,12 @@ inline std::string AwaitError(const Connector& connector, const std::string& wor
   return error;
 }
 
-// Makes the user `locked`, who needs a password, and returns how he connects.
+// Creates the user `locked`, which requires a password, and returns its connection string.
 inline std::string AddLockedUser(const PostgresServer& server, const std::string& password) {
   std::ofstream(server.data() + "/pg_hba.conf")
       << "local all locked scram-sha-256\nlocal all all trust\n";
-  server.Ask("CREATE ROLE locked SUPERUSER LOGIN PASSWORD '" + password +
-             "'; SELECT pg_reload_conf()");
+  server.RunSql("CREATE ROLE locked SUPERUSER LOGIN PASSWORD '" + password +
+                "'; SELECT pg_reload_conf()");
   return server.connection("locked") + " passfile=" + server.passfile();
 }
 

@@ -1,5 +1,5 @@
-// An outbox and a sink while their process, PostgreSQL, or both are killed at random moments. The
-// events go from the outbox into a log, and from there into a table of the same database.
+// Runs an outbox and a sink while their process, PostgreSQL, or both are killed at random times.
+// Events flow from the outbox into a log, and from the log into a table of the same database.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,9 +20,9 @@
 namespace eventlog::test {
 namespace {
 
-// `truth` has what was committed, `received` what has arrived. The value of an account tells in
-// which order the transactions that have changed it were committed. A COMMIT of the sink may take a
-// while, and end after its client was killed.
+// `truth` holds the committed events, and `received` the delivered ones. The value of an account
+// shows the commit order of the transactions that changed it. Some COMMITs of the sink are slowed
+// down, so that they complete after their client was killed.
 constexpr char kTables[] = R"(
 CREATE TABLE account(name text PRIMARY KEY, value int);
 INSERT INTO account SELECT n, 0 FROM generate_series(1, 5) AS n;
@@ -66,73 +66,76 @@ void Move(const std::string& connection, const std::string& directory) {
   while (outbox.ok() && sink.ok()) pause();
 }
 
-// Changes accounts, each time with an event before or after that, until it is killed.
+// Updates accounts until it is killed. Each transaction inserts an event before or after its
+// update.
 void ChangeAccounts(const PostgresServer& server, uint64_t seed) {
   std::mt19937_64 random(seed);
   for (int64_t number = 0;;) {
     const Session session = server.Connect();
-    Ask(session.get(), random() % 2 == 0 ? "SET synchronous_commit = off" : "");
+    RunSql(session.get(), random() % 2 == 0 ? "SET synchronous_commit = off" : "");
     while (PQstatus(session.get()) == CONNECTION_OK) {
       const std::string account = std::to_string(1 + random() % 5);
       const std::string id = std::to_string(seed) + "-" + std::to_string(number++);
       const bool is_early = random() % 2 == 0;
       const std::string add =
           "INSERT INTO eventlog_outbox(topic, key, value) VALUES ('events', '" + account + "', '";
-      Ask(session.get(), "BEGIN");
-      if (is_early) Ask(session.get(), add + id + " early')");
+      RunSql(session.get(), "BEGIN");
+      if (is_early) RunSql(session.get(), add + id + " early')");
       const std::string value =
-          Ask(session.get(), "UPDATE account SET value = value + 1 WHERE name = '" + account +
-                                 "' RETURNING value");
+          RunSql(session.get(), "UPDATE account SET value = value + 1 WHERE name = '" + account +
+                                    "' RETURNING value");
       absl::SleepFor(absl::Microseconds(random() % 2'000));
       const std::string event = account + " " + value + " " + id;
       if (is_early) {
-        Ask(session.get(),
-            "UPDATE eventlog_outbox SET value = '" + event + "' WHERE value = '" + id + " early'");
+        RunSql(session.get(), "UPDATE eventlog_outbox SET value = '" + event + "' WHERE value = '" +
+                                  id + " early'");
       } else {
-        Ask(session.get(), add + event + "')");
+        RunSql(session.get(), add + event + "')");
       }
-      Ask(session.get(), "INSERT INTO truth VALUES ('" + event + "')");
-      Ask(session.get(), random() % 12 == 0 ? "ROLLBACK" : "COMMIT");
+      RunSql(session.get(), "INSERT INTO truth VALUES ('" + event + "')");
+      RunSql(session.get(), random() % 12 == 0 ? "ROLLBACK" : "COMMIT");
     }
   }
 }
 
-// Each event once, and none behind a newer one of its account. Ends the mover.
+// Checks that each event arrived once and in the order of its account. Kills the mover process.
 void CheckAllArrive(const PostgresServer& server, pid_t mover) {
   constexpr char kMissing[] =
       "SELECT count(*) FROM truth WHERE event NOT IN (SELECT event FROM received)";
-  for (int i = 0; i < 3'000 && server.Ask(kMissing) != "0"; ++i) {
+  for (int i = 0; i < 3'000 && server.RunSql(kMissing) != "0"; ++i) {
     absl::SleepFor(absl::Milliseconds(10));
   }
   Kill(mover);
-  CHECK(server.Ask(kMissing) == "0");
-  CHECK(server.Ask("SELECT event FROM received EXCEPT ALL SELECT event FROM truth") == "");
-  CHECK(server.Ask("SELECT * FROM (SELECT event, split_part(event, ' ', 2)::int - lag(split_part("
-                   "event, ' ', 2)::int) OVER (PARTITION BY split_part(event, ' ', 1) "
-                   "ORDER BY \"offset\") AS step FROM received) AS steps WHERE step <> 1") == "");
+  CHECK(server.RunSql(kMissing) == "0");
+  CHECK(server.RunSql("SELECT event FROM received EXCEPT ALL SELECT event FROM truth") == "");
+  CHECK(
+      server.RunSql("SELECT * FROM (SELECT event, split_part(event, ' ', 2)::int - lag(split_part("
+                    "event, ' ', 2)::int) OVER (PARTITION BY split_part(event, ' ', 1) "
+                    "ORDER BY \"offset\") AS step FROM received) AS steps WHERE step <> 1") == "");
 }
 
 TEST_CASE("the events of ten writers stay in order while their table is upgraded") {
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   const PostgresServer server;
-  server.Ask(OldOutboxSchema() + kTables);
+  server.RunSql(OldOutboxSchema() + kTables);
   const TempDir directory;
   std::vector<pid_t> writers;
   for (uint64_t i = 0; i < 10; ++i)
     writers.push_back(Fork([&] { ChangeAccounts(server, seed + i); }));
   const pid_t mover = Fork([&] { Move(server.connection(), directory / "log"); });
   const auto await_more = [&] {
-    const auto count = [&] { return std::stoi(server.Ask("SELECT count(*) FROM truth")); };
+    const auto count = [&] { return std::stoi(server.RunSql("SELECT count(*) FROM truth")); };
     const int wanted = count() + 1500;
     for (int i = 0; i < 3'000 && count() < wanted; ++i) absl::SleepFor(absl::Milliseconds(20));
     CHECK(count() >= wanted);
   };
   await_more();
-  // A writer that waits for the table may have a row that one with an event waits for.
+  // The upgrade can deadlock: a writer that waits for the table may hold a row lock that another
+  // writer, which has already inserted an event, waits for.
   std::string upgraded;
   do {
-    upgraded = server.Ask(PostgresOutboxUpgrade());
+    upgraded = server.RunSql(PostgresOutboxUpgrade());
   } while (upgraded == "deadlock detected");
   CHECK(upgraded == "");
   await_more();
@@ -140,13 +143,13 @@ TEST_CASE("the events of ten writers stay in order while their table is upgraded
   CheckAllArrive(server, mover);
 }
 
-TEST_CASE("each committed event arrives once and in order over kills") {
+TEST_CASE("each committed PostgreSQL event arrives once and in order despite kills") {
   const uint64_t kills = FromEnvironment("EVENTLOG_KILLS", 12);
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", std::random_device()());
   INFO("EVENTLOG_SEED=" << seed);
   std::mt19937_64 random(seed);
   PostgresServer server;
-  server.Ask(PostgresOutboxSchema() + kTables);
+  server.RunSql(PostgresOutboxSchema() + kTables);
   const TempDir directory;
   const auto move = [&] { return Fork([&] { Move(server.connection(), directory / "log"); }); };
   std::vector<pid_t> writers;
@@ -164,7 +167,7 @@ TEST_CASE("each committed event arrives once and in order over kills") {
   }
   for (const pid_t writer : writers) Kill(writer);
   CheckAllArrive(server, mover);
-  CHECK(std::stoi(server.Ask("SELECT count(*) FROM truth")) > static_cast<int>(kills));
+  CHECK(std::stoi(server.RunSql("SELECT count(*) FROM truth")) > static_cast<int>(kills));
 }
 
 }  // namespace

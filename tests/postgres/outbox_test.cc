@@ -1,4 +1,4 @@
-// Events of a real PostgreSQL, by its outbox table, in a log.
+// Tests of the outbox source against a real PostgreSQL server.
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +28,7 @@ Log NewLog() {
   return log;
 }
 
-// Everything in the topic: "placed paid".
+// Returns all values in the topic, such as "placed paid".
 std::string Orders(Log& log) { return absl::StrJoin(ReadTopic(&log, "orders"), " "); }
 
 std::string Insert(const std::string& values) {
@@ -36,12 +36,12 @@ std::string Insert(const std::string& values) {
          values + "])";
 }
 
-TEST_CASE("an event is a record with all its parts, once it is committed") {
+TEST_CASE("a committed outbox row becomes a record with the same key, value, headers and time") {
   const PostgresServer server;
   Log log = NewLog();
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
-  server.Ask(R"(INSERT INTO eventlog_outbox(topic, key, value, headers, timestamp) VALUES
+  server.RunSql(R"(INSERT INTO eventlog_outbox(topic, key, value, headers, timestamp) VALUES
     ('orders', 'order-1', '{"state": "paid\n"}', '{"trace": "ä", "none": null, "n": 5}',
      '2026-12-22 10:00:00.1239Z'), ('orders', NULL, NULL, NULL, DEFAULT))");
   const Session session = server.Connect();
@@ -53,11 +53,11 @@ TEST_CASE("an event is a record with all its parts, once it is committed") {
                            .headers = {{bytes, bytes}, {"a", nullptr}, {"a", ""}},
                            .timestamp = absl::FromUnixMillis(1)});
   };
-  Ask(session.get(), "BEGIN");
+  RunSql(session.get(), "BEGIN");
   REQUIRE(append("orders").ok());
-  Ask(session.get(), "ROLLBACK; BEGIN");
+  RunSql(session.get(), "ROLLBACK; BEGIN");
   REQUIRE(append("orders").ok());
-  Ask(session.get(), "COMMIT");
+  RunSql(session.get(), "COMMIT");
   CHECK(absl::IsInvalidArgument(append("no topic")));
   CHECK(absl::IsInvalidArgument(append("__offsets")));
   CHECK(ReasonOf(AppendToOutbox(session.get(), "orders", {.partition = 1})) ==
@@ -66,7 +66,7 @@ TEST_CASE("an event is a record with all its parts, once it is committed") {
 
   auto consumer = log.NewConsumer({.topics = {"orders"}});
   ConsumerRecords records;
-  REQUIRE(consumer->Poll(kPatience, &records).ok());
+  REQUIRE(consumer->Poll(kTimeout, &records).ok());
   REQUIRE(records.size() == 3);
   CHECK(records[0].key() == "order-1");
   CHECK(records[0].value() == R"({"state": "paid\n"})");
@@ -87,43 +87,43 @@ TEST_CASE("an event is a record with all its parts, once it is committed") {
   CHECK(headers[0].second.view() == bytes);
   CHECK(headers[1].second.is_null());
   CHECK_FALSE(headers[2].second.is_null());
-  CHECK(server.Ask("SELECT count(*) FROM eventlog_outbox") == "0");
+  CHECK(server.RunSql("SELECT count(*) FROM eventlog_outbox") == "0");
 }
 
-TEST_CASE("events are in the order of commits, and those of a transaction together") {
+TEST_CASE("outbox events arrive in commit order, grouped by transaction") {
   const PostgresServer server;
   Log log = NewLog();
   const Session early = server.Connect();
   const Session late = server.Connect();
-  Ask(early.get(), PostgresOutboxSchema() + PostgresOutboxSchema());
+  RunSql(early.get(), PostgresOutboxSchema() + PostgresOutboxSchema());
   // The first to add an event is the last to commit.
-  Ask(early.get(), "BEGIN; " + Insert("'shipped'"));
-  Ask(late.get(), "BEGIN; " + Insert("'placed'"));
-  Ask(early.get(), "SAVEPOINT a; " + Insert("'undone'") + "; ROLLBACK TO a");
-  Ask(late.get(), Insert("'paid'") + "; COMMIT");
-  Ask(early.get(), Insert("'closed'") + "; COMMIT");
+  RunSql(early.get(), "BEGIN; " + Insert("'shipped'"));
+  RunSql(late.get(), "BEGIN; " + Insert("'placed'"));
+  RunSql(early.get(), "SAVEPOINT a; " + Insert("'undone'") + "; ROLLBACK TO a");
+  RunSql(late.get(), Insert("'paid'") + "; COMMIT");
+  RunSql(early.get(), Insert("'closed'") + "; COMMIT");
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
   CHECK(Orders(log) == "placed paid shipped closed");
 
   REQUIRE(relay.Close().ok());
-  // Transactions that only add events do not get in each other's way.
+  // Transactions that only add events do not conflict with each other.
   for (PGconn* session : {early.get(), late.get()}) {
-    Ask(session, "BEGIN ISOLATION LEVEL SERIALIZABLE; " + Insert("'x'"));
+    RunSql(session, "BEGIN ISOLATION LEVEL SERIALIZABLE; " + Insert("'x'"));
   }
-  CHECK(Ask(early.get(), "COMMIT") == "");
-  CHECK(Ask(late.get(), "COMMIT") == "");
-  server.Ask("DELETE FROM eventlog_outbox");
+  CHECK(RunSql(early.get(), "COMMIT") == "");
+  CHECK(RunSql(late.get(), "COMMIT") == "");
+  server.RunSql("DELETE FROM eventlog_outbox");
 
-  // More than a batch has room for, in one transaction and in several.
-  server.Ask(Insert("'a', 'b'"));
-  server.Ask(
+  // Transactions that exceed the row limit and the size limit of a batch.
+  server.RunSql(Insert("'a', 'b'"));
+  server.RunSql(
       "INSERT INTO eventlog_outbox(topic, value) SELECT 'many', n FROM "
       "generate_series(1, 2500) AS n");
-  server.Ask(
+  server.RunSql(
       "INSERT INTO eventlog_outbox(topic, value) SELECT 'large', repeat('x', 1000000) FROM "
       "generate_series(1, 9)");
-  server.Ask(Insert("'c'"));
+  server.RunSql(Insert("'c'"));
   relay = Relay(log, server.connection());
   CatchUp(relay);
   CHECK(Orders(log) == "placed paid shipped closed a b c");
@@ -133,39 +133,39 @@ TEST_CASE("events are in the order of commits, and those of a transaction togeth
   CHECK(ReadTopic(&log, "large").size() == 9);
 }
 
-TEST_CASE("an outbox may have columns of the application, whatever they are called") {
+TEST_CASE("an outbox table may have additional columns with any names") {
   const PostgresServer server;
   Log log = NewLog();
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
-  server.Ask(
+  server.RunSql(
       "ALTER TABLE eventlog_outbox ADD size int, ADD size_before int, ADD number int, "
       "ADD name text, ADD next int");
-  server.Ask(
+  server.RunSql(
       "INSERT INTO eventlog_outbox(topic, value, size, number, name) "
       "VALUES ('orders', 'a', 1, 2, 'x')");
   CatchUp(relay);
   CHECK(Orders(log) == "a");
 }
 
-TEST_CASE("one connector at a time empties an outbox") {
+TEST_CASE("only one connector at a time reads an outbox") {
   const PostgresServer server;
   Log first_log = NewLog();
   Log second_log = NewLog();
   Connector first = Relay(first_log, server.connection());
   CatchUp(first);
   Connector second = Relay(second_log, server.connection());
-  AwaitError(second, "no other connector has outbox public.eventlog_outbox");
-  server.Ask(Insert("'a'"));
+  AwaitError(second, "another connector to release the lock on outbox public.eventlog_outbox");
+  server.RunSql(Insert("'a'"));
   CatchUp(first);
   REQUIRE(first.Close().ok());
-  server.Ask(Insert("'b'"));
+  server.RunSql(Insert("'b'"));
   CatchUp(second);
   CHECK(Orders(first_log) == "a");
   CHECK(Orders(second_log) == "b");
 }
 
-TEST_CASE("an outbox that cannot be read says why and goes on when it can") {
+TEST_CASE("the outbox source reports why it cannot read the table, and resumes after a fix") {
   const PostgresServer server;
   std::ofstream(server.passfile()) << "*:*:*:*:wr0ng\n";
   REQUIRE(chmod(server.passfile().c_str(), 0600) == 0);
@@ -176,76 +176,82 @@ TEST_CASE("an outbox that cannot be read says why and goes on when it can") {
   std::ofstream(server.passfile()) << "*:*:*:*:s3cret\n";
   CatchUp(relay);
 
-  server.Ask("ALTER TABLE eventlog_outbox RENAME COLUMN headers TO meta; " + Insert("'a'"));
+  server.RunSql("ALTER TABLE eventlog_outbox RENAME COLUMN headers TO meta; " + Insert("'a'"));
   AwaitError(relay, "column \"headers\" does not exist");
-  server.Ask("ALTER TABLE eventlog_outbox RENAME COLUMN meta TO headers");
+  server.RunSql("ALTER TABLE eventlog_outbox RENAME COLUMN meta TO headers");
   CatchUp(relay);
-  server.Ask("ALTER TABLE eventlog_outbox RENAME TO away");
-  AwaitError(relay, "the table public.eventlog_outbox, from which the log has events, is gone");
-  server.Ask("ALTER TABLE away RENAME TO eventlog_outbox");
-  CatchUp(relay);  // it has looked at the table when it began again
-  server.Ask("ALTER TABLE eventlog_outbox DISABLE TRIGGER number_at_commit; " + Insert("'b'"));
-  AwaitError(relay, "the trigger number_at_commit of public.eventlog_outbox is gone or disabled");
-  server.Ask(PostgresOutboxSchema());
+  server.RunSql("ALTER TABLE eventlog_outbox RENAME TO away");
+  AwaitError(relay,
+             "the table public.eventlog_outbox no longer exists, but this connector has read "
+             "events from it");
+  server.RunSql("ALTER TABLE away RENAME TO eventlog_outbox");
+  CatchUp(relay);  // the connector has checked the table after restarting
+  server.RunSql("ALTER TABLE eventlog_outbox DISABLE TRIGGER number_at_commit; " + Insert("'b'"));
+  AwaitError(relay,
+             "the trigger number_at_commit of public.eventlog_outbox is missing or disabled");
+  server.RunSql(PostgresOutboxSchema());
   CatchUp(relay);
   CHECK(Orders(log) == "a b");
 }
 
-TEST_CASE("an old table is read as it is until its owner upgrades it") {
+TEST_CASE("an outbox table with the old layout works before and after its upgrade") {
   const PostgresServer server;
-  server.Ask(OldOutboxSchema() + "ALTER TABLE eventlog_outbox ADD CHECK (topic <> 'secret')");
+  server.RunSql(OldOutboxSchema() + "ALTER TABLE eventlog_outbox ADD CHECK (topic <> 'secret')");
   const std::string constraints =
       "SELECT count(*) FROM pg_constraint WHERE conrelid = 'eventlog_outbox'::regclass AND "
       "contype IN ('c', 'u')";
-  CHECK(server.Ask(PostgresOutboxSchema() + constraints) == "5");
+  CHECK(server.RunSql(PostgresOutboxSchema() + constraints) == "5");
   Log log = NewLog();
   Connector relay = Relay(log, server.connection());
-  server.Ask("SET session_replication_role = replica; " + Insert("'a'"));
+  server.RunSql("SET session_replication_role = replica; " + Insert("'a'"));
   AwaitError(relay, "without the trigger number_at_commit");
-  server.Ask("UPDATE eventlog_outbox SET commit_number = nextval('eventlog_outbox_commits')");
+  server.RunSql("UPDATE eventlog_outbox SET commit_number = nextval('eventlog_outbox_commits')");
   CatchUp(relay);
 
   REQUIRE(relay.Close().ok());
-  server.Ask("SELECT setval('eventlog_outbox_commits', 1000); " + Insert("'b'"));
+  server.RunSql("SELECT setval('eventlog_outbox_commits', 1000); " + Insert("'b'"));
   const std::string upgrade = "SET timezone = 'America/Lima'; " + PostgresOutboxUpgrade();
-  CHECK(server.Ask(upgrade + upgrade + PostgresOutboxSchema() + constraints) == "1");
-  server.Ask(Insert("'c'"));
-  CHECK(server.Ask("SELECT value FROM eventlog_outbox WHERE commit_number IS NULL") == "c");
-  CHECK(server.Ask(OldOutboxSchema() + Insert("'d'")) == "");  // an old program starts
-  CHECK(server.Ask(PostgresOutboxSchema() + Insert("'e'")) == "");
+  CHECK(server.RunSql(upgrade + upgrade + PostgresOutboxSchema() + constraints) == "1");
+  server.RunSql(Insert("'c'"));
+  CHECK(server.RunSql("SELECT value FROM eventlog_outbox WHERE commit_number IS NULL") == "c");
+  CHECK(server.RunSql(OldOutboxSchema() + Insert("'d'")) == "");  // an old application starts
+  CHECK(server.RunSql(PostgresOutboxSchema() + Insert("'e'")) == "");
   relay = Relay(log, server.connection());
   CatchUp(relay);
   CHECK(Orders(log) == "a b c d e");
   CHECK(ReadFileText(SourcePath("docs/reference/outbox_upgrade.sql")) == PostgresOutboxUpgrade());
 }
 
-TEST_CASE("rows whose deletion has waited for an upgrade are gone, whatever the isolation") {
+TEST_CASE("the relay duplicates no event if its DELETE has to wait for an outbox table upgrade") {
   const PostgresServer server({"default_transaction_isolation=serializable"});
-  server.Ask(OldOutboxSchema() + Insert("'a'"));
+  server.RunSql(OldOutboxSchema() + Insert("'a'"));
   const Session owner = server.Connect();
-  Ask(owner.get(), "BEGIN; LOCK TABLE eventlog_outbox IN SHARE MODE");  // lets it read only
+  RunSql(owner.get(), "BEGIN; LOCK TABLE eventlog_outbox IN SHARE MODE");  // allows only reads
   Log log = NewLog();
   Connector relay = Relay(log, server.connection());
-  const auto waits = [&] { return server.Ask("SELECT 1 FROM pg_locks WHERE NOT granted") == "1"; };
+  const auto waits = [&] {
+    return server.RunSql("SELECT 1 FROM pg_locks WHERE NOT granted") == "1";
+  };
   for (int i = 0; i < 2'000 && !waits(); ++i) absl::SleepFor(absl::Milliseconds(10));
   REQUIRE(waits());
-  CHECK(Ask(owner.get(), PostgresOutboxUpgrade() + "COMMIT") == "");
-  server.Ask(Insert("'b'"));
+  CHECK(RunSql(owner.get(), PostgresOutboxUpgrade() + "COMMIT") == "");
+  server.RunSql(Insert("'b'"));
   CatchUp(relay);
   CHECK(Orders(log) == "a b");
 }
 
-TEST_CASE("an outbox that was renamed needs only its schema, and the rights that are named") {
+TEST_CASE("a renamed outbox table works with minimal grants once its schema SQL is run again") {
   const PostgresServer server;
-  CHECK(server.Ask(PostgresOutboxSchema("first") + R"(
+  CHECK(server.RunSql(PostgresOutboxSchema("first") + R"(
     CREATE SCHEMA shop; ALTER TABLE first SET SCHEMA shop; ALTER TABLE shop.first RENAME TO box;)" +
-                   PostgresOutboxSchema("shop.box") + PostgresOutboxSchema("first") + R"(
+                      PostgresOutboxSchema("shop.box") + PostgresOutboxSchema("first") + R"(
     CREATE ROLE app LOGIN; CREATE ROLE relay LOGIN; GRANT USAGE ON SCHEMA shop TO app, relay;
     GRANT INSERT ON shop.box TO app; GRANT SELECT, DELETE ON shop.box TO relay;
     GRANT SELECT, UPDATE ON SEQUENCE shop.box_batches TO relay;
     GRANT CREATE ON SCHEMA public TO app)") == "");
-  // The trigger runs with the rights of its owner, and takes nothing from the caller's search_path.
-  CHECK(server.Ask(R"(SET ROLE app; SET search_path = pg_temp, public, pg_catalog;
+  // The trigger runs with its owner's privileges, and resolves no name through the caller's
+  // search_path.
+  CHECK(server.RunSql(R"(SET ROLE app; SET search_path = pg_temp, public, pg_catalog;
     CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (false);
     CREATE FUNCTION public.never(bigint, bigint) RETURNS bool LANGUAGE sql AS 'SELECT 1 / 0 > 0';
     CREATE OPERATOR public.= (LEFTARG = bigint, RIGHTARG = bigint, FUNCTION = public.never);
@@ -258,19 +264,19 @@ TEST_CASE("an outbox that was renamed needs only its schema, and the rights that
   CHECK(Orders(log) == "a b");
 }
 
-TEST_CASE("the events of a transaction have one number although it numbers them at once") {
+TEST_CASE("a transaction's outbox rows share a commit number under SET CONSTRAINTS IMMEDIATE") {
   const PostgresServer server;
   const Session session = server.Connect();
-  Ask(session.get(), PostgresOutboxSchema());
-  Ask(session.get(), "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; " + Insert("'a'"));
-  server.Ask(Insert("'other'"));
-  Ask(session.get(), Insert("'b'") + "; COMMIT");
-  CHECK(
-      server.Ask("SELECT value, coalesce(commit_number, id) FROM eventlog_outbox ORDER BY 2, id") ==
-      "a|1 b|1 other|2");
+  RunSql(session.get(), PostgresOutboxSchema());
+  RunSql(session.get(), "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; " + Insert("'a'"));
+  server.RunSql(Insert("'other'"));
+  RunSql(session.get(), Insert("'b'") + "; COMMIT");
+  CHECK(server.RunSql(
+            "SELECT value, coalesce(commit_number, id) FROM eventlog_outbox ORDER BY 2, id") ==
+        "a|1 b|1 other|2");
 }
 
-TEST_CASE("a backup of the database or the log does not double or skip events unseen") {
+TEST_CASE("restoring the database or the log never silently duplicates or skips outbox events") {
   PostgresServer server;
   const TempDir directory;
   Log log = OpenLog({.directory = directory / "log"});
@@ -278,13 +284,13 @@ TEST_CASE("a backup of the database or the log does not double or skip events un
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
   const auto take = [&](const std::string& event) {
-    server.Ask(Insert(event));
+    server.RunSql(Insert(event));
     CatchUp(relay);
   };
   take("'a'");
   take("'b'");
   REQUIRE(relay.Close().ok());
-  server.Ask(Insert("'c'"));
+  server.RunSql(Insert("'c'"));
   server.Save();
   REQUIRE(log.Backup(directory / "backup").ok());
   relay = Relay(log, server.connection());
@@ -292,47 +298,47 @@ TEST_CASE("a backup of the database or the log does not double or skip events un
   take("'d'");
   take("'e'");
 
-  SECTION("the database goes back") {
-    server.Restore();  // has 'c' again
+  SECTION("the database is restored") {
+    server.Restore();  // the outbox contains 'c' again
     AwaitError(relay, "the database was restored from a backup: batch 5");
-    server.Ask("DELETE FROM eventlog_outbox; SELECT setval('eventlog_outbox_batches', 5)");
+    server.RunSql("DELETE FROM eventlog_outbox; SELECT setval('eventlog_outbox_batches', 5)");
     take("'f'");
     CHECK(Orders(log) == "a b c d e f");
   }
-  SECTION("the log goes back") {
+  SECTION("the log is restored") {
     REQUIRE(relay.Close().ok());
     log = OpenLog({.directory = directory / "backup"});
     relay = Relay(log, server.connection());
-    AwaitError(relay, "or this one was restored from a backup: batch 2");
-    server.Ask(Insert("'c', 'd', 'e'") + "; SELECT setval('eventlog_outbox_batches', 2)");
+    AwaitError(relay, "or this log was restored from a backup: batch 2");
+    server.RunSql(Insert("'c', 'd', 'e'") + "; SELECT setval('eventlog_outbox_batches', 2)");
     take("'f'");
     CHECK(Orders(log) == "a b c d e f");
   }
 }
 
-TEST_CASE("the log has no event of a transaction that a crash of PostgreSQL takes back") {
+TEST_CASE("the log has no event of a transaction that is lost in a PostgreSQL crash") {
   PostgresServer server({"wal_writer_delay=10s"});
   Log log = NewLog();
   Connector relay = Relay(log, server.connection());
   CatchUp(relay);
-  server.Ask("CREATE TABLE truth(event text); CHECKPOINT");
+  server.RunSql("CREATE TABLE truth(event text); CHECKPOINT");
   for (int crash = 0; crash < 5; ++crash) {
     CatchUp(relay);
     const std::size_t before = ReadTopic(&log, "orders").size();
     for (int i = 0; i < 3; ++i) {
       const std::string event = "'" + std::to_string(crash) + "-" + std::to_string(i) + "'";
-      server.Ask("SET synchronous_commit = off; BEGIN; INSERT INTO truth VALUES (" + event + "); " +
-                 Insert(event) + "; COMMIT");
+      server.RunSql("SET synchronous_commit = off; BEGIN; INSERT INTO truth VALUES (" + event +
+                    "); " + Insert(event) + "; COMMIT");
     }
     while (ReadTopic(&log, "orders").size() == before) absl::SleepFor(absl::Milliseconds(1));
     server.Stop(SIGKILL);
     server.Start();
   }
   CatchUp(relay);
-  CHECK(Orders(log) == server.Ask("SELECT event FROM truth"));
+  CHECK(Orders(log) == server.RunSql("SELECT event FROM truth"));
 }
 
-TEST_CASE("options of an outbox that can never work are refused without their password") {
+TEST_CASE("invalid outbox options are rejected without revealing the password") {
   Log log = NewLog();
   for (const char* connection :
        {"password=s3cret", "host=a password=s3cret words", "postgres://u:s3cret@h/db",
@@ -346,7 +352,8 @@ TEST_CASE("options of an outbox that can never work are refused without their pa
   for (const char* table : {"", "a b", "Orders", "a.b.c", ".a", "a.", "1a", "a;b"}) {
     const absl::Status refused =
         Connector::Start(log, PostgresOutbox({.table = table}), {.name = "a"}).status();
-    CHECK_THAT(refused.ToString(), Catch::Contains("PostgresOutboxOptions: table must be"));
+    CHECK_THAT(refused.ToString(),
+               Catch::Contains("PostgresOutboxOptions: the option 'table' must be"));
   }
 }
 

@@ -1,4 +1,4 @@
-// Both connectors behind a real PgBouncer.
+// Tests of the outbox and the sink behind a real PgBouncer.
 #include <signal.h>
 #include <sys/wait.h>
 
@@ -44,9 +44,9 @@ class Pooler {
   pid_t process_ = 0;
 };
 
-TEST_CASE("a pooler has to give each connector a session of its own") {
+TEST_CASE("PostgreSQL connectors reject a pooler that does not give them their own session") {
   const PostgresServer server;
-  server.Ask("CREATE TABLE event(value bytea)");
+  server.RunSql("CREATE TABLE event(value bytea)");
   Log log = OpenLog({.memory = true});
   REQUIRE(log.CreateTopic("events").ok());
   const std::string mode =
@@ -61,18 +61,18 @@ TEST_CASE("a pooler has to give each connector a session of its own") {
                                       .statement = "INSERT INTO event SELECT raw FROM records"}),
                         {.name = "sink", .topics = {"events"}});
   if (mode != "session") {
-    AwaitError(outbox, "a pooler gives this session to other clients, too");
-    AwaitError(sink, "a pooler gives this session to other clients, too");
+    AwaitError(outbox, "a connection pooler shares this session with other clients");
+    AwaitError(sink, "a connection pooler shares this session with other clients");
     return;
   }
   CatchUp(outbox);
-  server.Ask("INSERT INTO eventlog_outbox(topic, value) VALUES ('events', 'a')");
+  server.RunSql("INSERT INTO eventlog_outbox(topic, value) VALUES ('events', 'a')");
   CatchUp(outbox);
   CatchUp(sink);
-  CHECK(server.Ask("SELECT count(*) FROM event") == "1");
+  CHECK(server.RunSql("SELECT count(*) FROM event") == "1");
 }
 
-TEST_CASE("a pooler that hands out two sessions in turn is noticed") {
+TEST_CASE("the outbox source detects a connection pooler that alternates between two sessions") {
   const PostgresServer server;
   const Pooler pooler(server, "pool_mode = transaction\nserver_round_robin = 1");
   PGconn* const clients[] = {PQconnectdb(pooler.connection().c_str()),
@@ -84,7 +84,7 @@ TEST_CASE("a pooler that hands out two sessions in turn is noticed") {
   Log log = OpenLog({.memory = true});
   auto outbox = *Connector::Start(log, PostgresOutbox({.connection = pooler.connection()}),
                                   {.name = "outbox"});
-  AwaitError(outbox, "a pooler gives this session to other clients, too");
+  AwaitError(outbox, "a connection pooler shares this session with other clients");
 }
 
 }  // namespace

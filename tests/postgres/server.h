@@ -1,4 +1,5 @@
-// A PostgreSQL of its own for one test: in a temporary directory, and only on a socket there.
+// A private PostgreSQL server for one test. It runs in a temporary directory and listens only on a
+// Unix socket.
 #pragma once
 
 #include <fcntl.h>
@@ -22,9 +23,9 @@ namespace eventlog::test {
 
 using Session = std::unique_ptr<PGconn, decltype(&PQfinish)>;
 
-// The rows of the last statement, such as "1|paid 2|shipped", or its error. Empty: the connection
-// is lost.
-inline std::string Ask(PGconn* session, const std::string& statements) {
+// Executes the statements. Returns the rows of the last one, such as "1|paid 2|shipped", or its
+// error. Returns an empty string if the connection is lost.
+inline std::string RunSql(PGconn* session, const std::string& statements) {
   const std::unique_ptr<PGresult, decltype(&PQclear)> result(PQexec(session, statements.c_str()),
                                                              &PQclear);
   const char* const error = PQresultErrorField(result.get(), PG_DIAG_MESSAGE_PRIMARY);
@@ -41,9 +42,9 @@ inline std::string Ask(PGconn* session, const std::string& statements) {
 
 class PostgresServer {
  public:
-  // With further settings, such as "wal_writer_delay=10s".
+  // `settings` are additional server settings, such as "wal_writer_delay=10s".
   explicit PostgresServer(std::vector<std::string> settings = {}) : settings_(std::move(settings)) {
-    if (geteuid() == 0) {  // it does not run as root
+    if (geteuid() == 0) {  // PostgreSQL does not run as root
       user_ = {"/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
       REQUIRE(std::system(("chown postgres " + directory_.path()).c_str()) == 0);
     }
@@ -58,7 +59,8 @@ class PostgresServer {
   PostgresServer(const PostgresServer&) = delete;
   PostgresServer& operator=(const PostgresServer&) = delete;
 
-  // Returns when it answers. After SIGKILL it refuses to start until its last process is gone.
+  // Blocks until the server accepts connections. After SIGKILL, it cannot start until all its old
+  // processes have exited.
   void Start() {
     std::vector<std::string> command = {EVENTLOG_POSTGRES "/postgres",
                                         "-D",
@@ -67,7 +69,7 @@ class PostgresServer {
                                         directory_.path(),
                                         "-c",
                                         "listen_addresses="};
-    // No test cuts the power.
+    // Disable fsync, because no test simulates power loss.
     for (const std::string& setting : settings_) command.insert(command.end(), {"-c", setting});
     command.insert(command.end(), {"-c", "fsync=off"});
     for (int i = 0; i < 1'000; ++i) {
@@ -91,16 +93,16 @@ class PostgresServer {
         session.get(), [](void*, const char*) {}, nullptr);
     return session;
   }
-  std::string Ask(const std::string& statements) const {
-    return test::Ask(Connect().get(), statements);
+  std::string RunSql(const std::string& statements) const {
+    return test::RunSql(Connect().get(), statements);
   }
   const std::string& data() const { return data_; }
   pid_t process() const { return process_; }
-  // For passwords of its users. Does not exist.
+  // Returns a path for the password file, without creating it.
   std::string passfile() const { return directory_ / "passwords"; }
 
   const std::string& directory() const { return directory_.path(); }
-  // Starts a program as the server's user, who is never root.
+  // Starts a command as the server's user, which is never root.
   pid_t Run(std::vector<std::string> command) const {
     command.insert(command.begin(), user_.begin(), user_.end());
     std::vector<char*> words;
@@ -115,7 +117,7 @@ class PostgresServer {
     _exit(127);
   }
 
-  // Keeps all data as they are, and brings them back.
+  // Back up and restore the data directory.
   void Save() { Replace(data_, saved_); }
   void Restore() { Replace(saved_, data_); }
 
@@ -134,12 +136,12 @@ class PostgresServer {
   pid_t process_ = 0;
 };
 
-// As long as it lives, the server keeps its connections and answers none of them.
+// Suspends the server while this object exists. Connections remain open but get no response.
 class Frozen {
  public:
   explicit Frozen(const PostgresServer& server)
-      : processes_(absl::StrSplit(server.Ask("SELECT pid FROM pg_stat_activity "
-                                             "WHERE pid <> pg_backend_pid()"),
+      : processes_(absl::StrSplit(server.RunSql("SELECT pid FROM pg_stat_activity "
+                                                "WHERE pid <> pg_backend_pid()"),
                                   ' ')) {
     processes_.insert(processes_.begin(), std::to_string(server.process()));
     Signal(SIGSTOP);

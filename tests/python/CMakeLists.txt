@@ -1,4 +1,4 @@
-# `import eventlog`: each file is a test with each Python, which needs what requirements.txt names.
+# Tests of `import eventlog`: each file runs with each Python, which needs requirements.txt.
 set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=1)
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.

@@ -20,7 +20,7 @@ def processes(directory: Path) -> Iterator[Processes]:
 
 @pytest.fixture(params=["memory", "owner", "guest"])
 def log(request: pytest.FixtureRequest, directory: Path) -> Iterator[eventlog.Log]:
-    """Two logs of one process are owner and guest like those of two."""
+    """Two opens in one process act as owner and guest, just like two processes."""
     with eventlog.memory() if request.param == "memory" else eventlog.open(directory) as first:
         if request.param != "guest":
             yield first

@@ -1,4 +1,4 @@
-"""Other processes and threads of a test, and waits for what must come."""
+"""Test helpers for child processes, threads, and waiting for conditions."""
 
 import os
 import signal
@@ -22,7 +22,7 @@ _T = TypeVar("_T")
 ROOT = Path(__file__).resolve().parents[2]
 LONG = 60
 
-# A shell ignores Ctrl-C for what it starts in the background, and children would inherit that.
+# A shell ignores SIGINT in background jobs, and child processes would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
@@ -34,7 +34,7 @@ def eventually(holds: Callable[[], object]) -> None:
 
 
 def in_thread(function: Callable[[], _T]) -> Future[_T]:
-    """A thread that hangs fails its test, and not the end of all."""
+    """Runs a function on a daemon thread, so that a hang fails its test instead of blocking the exit."""
     future: Future[_T] = Future()
 
     def run() -> None:
@@ -65,14 +65,14 @@ class Process(subprocess.Popen[str]):
         os.waitpid(self.pid, os.WUNTRACED)
 
     def finish(self) -> tuple[int, str]:
-        """The exit code, and the rest of the output."""
+        """Waits for the exit, and returns the exit code and the remaining output."""
         assert self.stdout is not None
         code = self.wait(LONG)
         return code, self.stdout.read()
 
 
 class Processes(ExitStack):
-    """Kills at its end those that are left, with their children."""
+    """Starts processes, and on exit kills the remaining ones and their children."""
 
     def __init__(self, directory: Path) -> None:
         super().__init__()
@@ -93,7 +93,7 @@ class Processes(ExitStack):
         return process
 
     def start(self, code: str) -> Process:
-        """The code has `eventlog`, some of the standard library, and `directory`."""
+        """Runs Python code, with `eventlog`, some standard modules and `directory` predefined."""
         head = "import eventlog, os, signal, sys, threading, time; directory = sys.argv[1]\n"
         return self.run(sys.executable, "-c", head + textwrap.dedent(code), self._directory, stderr=subprocess.STDOUT)
 

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # Part of ./dev, which sources it: the Pythons for which the module is built and tested.
 
-# install_requirements <environment>: those of the tests, unless it has them.
+# install_requirements <environment>: installs the test requirements, unless they are up to date.
 install_requirements() {
   local wanted=(tests/python/requirements.txt packages/python-library/requirements.txt)
   cat "${wanted[@]}" | cmp -s - "$1/requirements" && return 0
   quietly "$1/bin/python" -m pip install -r "${wanted[0]}" && cat "${wanted[@]}" >"$1/requirements"
 }
 
-# The machine's own, in build-python. It fails without PyPI, and with a Python before 3.11.
+# Creates build-python from the system Python. Fails without PyPI, or with a Python before 3.11.
 need_python() {
   need python3-venv python3-dev
   python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || return 1
@@ -16,7 +16,7 @@ need_python() {
   install_requirements build-python
 }
 
-# The newest one and the free-threaded one of conda-forge, where micromamba is.
+# Installs conda-forge's newest and free-threaded Pythons, if micromamba is available.
 need_newest_pythons() {
   command -v micromamba >/dev/null || return 0
   local each folder
@@ -27,7 +27,7 @@ need_newest_pythons() {
   done
 }
 
-# with_pythons <preset> [pattern of environments]: makes the module a part of that build.
+# with_pythons <preset> [pattern of environments]: adds the Python module to that build.
 with_pythons() {
   local folder pythons=
   if need_python; then
@@ -35,7 +35,7 @@ with_pythons() {
       [ ! -f "$folder/requirements" ] || pythons+="${pythons:+;}$PWD/$folder/bin/python"
     done
   else
-    echo "dev: the module for Python is left out, because it needs Python 3.11 and packages of PyPI"
+    echo "dev: the Python module is skipped, because it needs Python 3.11 and PyPI packages"
   fi
   quietly cmake --preset "$1" -DEVENTLOG_PYTHON="$pythons"
 }

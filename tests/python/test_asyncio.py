@@ -1,4 +1,4 @@
-"""What is awaited never blocks the event loop."""
+"""Tests that awaited calls never block the event loop."""
 
 import asyncio
 import signal
@@ -37,7 +37,7 @@ def test_sends_keep_their_order_and_have_their_own_results(log: Log) -> None:
     assert [record.text for record in log.read("t")] == ["first", *map(str, range(500))]
 
 
-def test_what_nobody_awaits_is_written_or_told(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_unawaited_sends_are_written_or_their_errors_logged(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
     async def main() -> None:
         for number in range(1000):
             topic.send(str(number))
@@ -50,10 +50,10 @@ def test_what_nobody_awaits_is_written_or_told(directory: Path, caplog: pytest.L
         run(main)
     with eventlog.open(directory) as log:
         assert len(list(log.read("t"))) == 1002
-    assert "a record that nobody waits for any more has failed" in caplog.text
+    assert "a send that is no longer awaited has failed" in caplog.text
 
 
-def test_a_loop_commits_ends_at_its_timeout_and_at_close(log: Log) -> None:
+def test_async_loop_commits_and_ends_on_timeout_or_close(log: Log) -> None:
     topic = log.topic("t", durability="process")
     topic.extend(map(str, range(1200)))
 
@@ -75,7 +75,7 @@ def test_a_loop_commits_ends_at_its_timeout_and_at_close(log: Log) -> None:
     run(main)
 
 
-def test_waits_that_are_cancelled_lose_no_record(log: Log) -> None:
+def test_cancelled_waits_lose_no_records(log: Log) -> None:
     topic = log.topic("t", durability="process")
 
     async def main() -> None:
@@ -94,7 +94,7 @@ def test_waits_that_are_cancelled_lose_no_record(log: Log) -> None:
     run(main)
 
 
-def test_writes_that_are_cancelled_are_made_once(log: Log) -> None:
+def test_cancelled_writes_are_applied_exactly_once(log: Log) -> None:
     log.topic("orders").extend(map(str, range(100)))
     bills = log.topic("bills")
 
@@ -110,7 +110,7 @@ def test_writes_that_are_cancelled_are_made_once(log: Log) -> None:
     assert [int(bill.value) for bill in log.read("bills")] == list(range(100))
 
 
-def test_a_second_task_takes_a_consumer_over_and_nothing_is_lost(log: Log) -> None:
+def test_second_task_takes_over_a_consumer_without_losing_records(log: Log) -> None:
     log.topic("t").extend(["a", "b"])
 
     async def main() -> None:
@@ -124,7 +124,7 @@ def test_a_second_task_takes_a_consumer_over_and_nothing_is_lost(log: Log) -> No
     run(main)
 
 
-def test_a_task_that_is_cancelled_leaves_an_owner_that_stands_still(
+def test_cancelled_task_stops_waiting_for_an_unresponsive_owner(
     directory: Path, processes: Processes, caplog: pytest.LogCaptureFixture
 ) -> None:
     owner = processes.start_owner()
@@ -164,7 +164,7 @@ def test_tasks_share_a_queue(log: Log) -> None:
     assert sorted(int(result.value) for result in log.read("results")) == list(range(50))
 
 
-def test_the_loop_goes_on_while_the_owner_stands_still(directory: Path, processes: Processes) -> None:
+def test_event_loop_keeps_running_while_the_owner_is_unresponsive(directory: Path, processes: Processes) -> None:
     owner = processes.start_owner()
     with eventlog.open(directory) as log:
         topic, jobs = log.topic("t", key_index=True), log.queue("jobs", timeout=0)
@@ -193,7 +193,7 @@ def test_the_loop_goes_on_while_the_owner_stands_still(directory: Path, processe
                 anext(job_loop, None),  # accepts
             ]
             tasks = [asyncio.ensure_future(each) for each in waits]
-            # A call that blocks would end with an error after 30 s, before this goes on.
+            # A blocking call would fail after 30 s, before this line returns.
             done, _ = await asyncio.wait(tasks, timeout=0.3)
             assert not done
             owner.send_signal(signal.SIGCONT)

@@ -1,4 +1,4 @@
-"""Loops over records, and what a group has done after them."""
+"""Tests of consumer loops, and of the offsets that they commit."""
 
 import select
 from datetime import UTC, datetime, timedelta
@@ -23,7 +23,7 @@ def numbers(consumer: Consumer) -> list[int]:
     return [int(record.value) for record in consumer]
 
 
-def test_read_goes_from_a_place_to_a_place(log: Log) -> None:
+def test_read_honors_start_and_until(log: Log) -> None:
     start = datetime(2026, 1, 1, 0, 0, 0, 999, tzinfo=UTC)
     topic = log.topic("t", durability="process")
     for number in range(10):
@@ -34,7 +34,7 @@ def test_read_goes_from_a_place_to_a_place(log: Log) -> None:
     assert numbers(log.read("t", start="end")) == numbers(log.read("none.*")) == []
 
 
-def test_a_group_goes_on_behind_what_is_done(log: Log) -> None:
+def test_group_resumes_after_the_last_done_record(log: Log) -> None:
     fill(log, 1200)
     with pytest.raises(ZeroDivisionError), log.consumer("g", "t") as consumer:
         for record in consumer:
@@ -49,7 +49,7 @@ def test_a_group_goes_on_behind_what_is_done(log: Log) -> None:
     assert log.lag("g") == 0
 
 
-def test_a_new_loop_begins_with_the_record_that_has_failed(log: Log) -> None:
+def test_new_loop_starts_with_the_failed_record(log: Log) -> None:
     fill(log, 4)
     with log.consumer("g", "t", timeout=0) as consumer:
         for record in consumer:
@@ -69,7 +69,7 @@ def test_a_consumer_without_a_group_is_a_plain_iterator(log: Log) -> None:
     assert (next(consumer).text, numbers(consumer), next(consumer, None)) == ("0", [1, 2], None)
 
 
-def test_a_poll_is_done_at_the_next_one(log: Log) -> None:
+def test_polled_records_are_committed_by_the_next_poll(log: Log) -> None:
     topic = fill(log, 3)
     with log.consumer("g", "t") as consumer:
         assert len(consumer.poll()) == 3 and log.lag("g") == 3
@@ -82,7 +82,7 @@ def test_a_poll_is_done_at_the_next_one(log: Log) -> None:
         consumer.poll()
 
 
-def test_a_group_that_begins_at_the_end_misses_nothing_while_it_is_away(log: Log) -> None:
+def test_group_that_starts_at_the_end_misses_no_records_while_closed(log: Log) -> None:
     topic = fill(log, 3, partitions=2)
     log.consumer("g", "t", start="end").close()
     topic.append("3")
@@ -103,7 +103,7 @@ def test_seek_and_reset_move_a_group(log: Log) -> None:
     assert numbers(log.consumer("g", "t", timeout=0)) == [2, 3, 4]
 
 
-def test_a_result_and_its_record_are_done_together(log: Log) -> None:
+def test_write_commits_a_result_and_its_input_record_atomically(log: Log) -> None:
     fill(log, 3)
     results = log.topic("results")
     with log.consumer("g", "t") as consumer:
@@ -121,7 +121,7 @@ def test_a_result_and_its_record_are_done_together(log: Log) -> None:
         write.done(next(log.read("t")))
 
 
-def test_members_that_come_and_go_do_each_record_once(log: Log) -> None:
+def test_each_record_is_processed_once_while_members_join_and_leave(log: Log) -> None:
     fill(log, 20_000, partitions=8)
 
     def work(most: int) -> list[int]:
@@ -139,7 +139,7 @@ def test_members_that_come_and_go_do_each_record_once(log: Log) -> None:
 
 
 @pytest.mark.parametrize("closes", ["consumer", "log"])
-def test_another_thread_can_only_end_a_loop(log: Log, closes: str) -> None:
+def test_another_thread_can_close_a_consumer_but_not_use_it(log: Log, closes: str) -> None:
     fill(log, 2)
     consumer = log.consumer("g", "t")
     loop = in_thread(lambda: numbers(consumer))
@@ -153,7 +153,7 @@ def test_another_thread_can_only_end_a_loop(log: Log, closes: str) -> None:
     assert numbers(consumer) == []
 
 
-def test_a_log_that_closes_commits_what_its_loops_have_done(directory: Path) -> None:
+def test_closing_the_log_commits_the_done_records_of_its_consumers(directory: Path) -> None:
     reached, closed = Event(), Event()
 
     def work() -> None:
@@ -172,7 +172,7 @@ def test_a_log_that_closes_commits_what_its_loops_have_done(directory: Path) -> 
         assert log.committed("g") == {("t", 0): 5}
 
 
-def test_a_timeout_does_not_move_a_time_that_stands_still() -> None:
+def test_consumer_timeout_does_not_advance_a_manual_clock() -> None:
     now = datetime(2026, 1, 1, tzinfo=UTC)
     with eventlog.memory(now=now) as log:
         topic = log.topic("t")

@@ -1,4 +1,4 @@
-"""The programs in examples/python, and the types that they see."""
+"""Tests of the programs in examples/python, and of the type stubs."""
 
 import re
 import signal
@@ -27,7 +27,7 @@ OUTPUTS = {
 
 
 @pytest.mark.parametrize("name", OUTPUTS)
-def test_an_example_prints_what_it_should(directory: Path, processes: Processes, name: str) -> None:
+def test_example_prints_the_expected_output(directory: Path, processes: Processes, name: str) -> None:
     code, output = processes.run(sys.executable, "-W", "error", EXAMPLES / f"{name}.py", directory).finish()
     assert (code, sorted(output.splitlines())) == (0, OUTPUTS[name])
 
@@ -44,14 +44,14 @@ def test_watch_follows_another_process(directory: Path, processes: Processes) ->
     assert watch.finish() == (-signal.SIGINT, "")
 
 
-def test_the_example_of_a_test_passes(processes: Processes) -> None:
+def test_example_test_suite_passes(processes: Processes) -> None:
     code, output = processes.run(sys.executable, "-m", "pytest", "-p", "no:cacheprovider", EXAMPLES).finish()
     assert code == 0 and "3 passed" in output
 
 
-def test_the_module_has_all_that_its_types_name(tmp_path: Path, processes: Processes) -> None:
+def test_native_module_defines_everything_in_its_stubs(tmp_path: Path, processes: Processes) -> None:
     pytest.importorskip("mypy")
     _, output = processes.run(sys.executable, "-m", "mypy.stubtest", "eventlog", cwd=tmp_path).finish()
-    # Its other remarks are about nanobind's kinds of functions and classes.
+    # Ignore stubtest's other findings, which are about nanobind's function and class types.
     assert re.search(r"\d+ modules", output.splitlines()[-1]), output
     assert re.findall(r".*not present.*", output) == []

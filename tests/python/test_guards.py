@@ -1,4 +1,4 @@
-"""Wrong use gets an error in Python's words, and changes nothing."""
+"""Tests that misuse raises an error in Python terms, and changes nothing."""
 
 import pickle
 import re
@@ -14,12 +14,12 @@ from eventlog._errors import in_python
 from processes import ROOT, raises
 
 WRONG = [
-    (TypeError, "None is no value", "users.append({}.get('email'), key='ann')"),
-    (TypeError, "None is no value", "users.extend([('bob', 'first'), ('ann', None)])"),
-    (TypeError, "None is no value", "users.extend([None])"),
-    (TypeError, "None is no value", "users.send(None, key='ann')"),
-    (TypeError, "None is no value", "log.write().__enter__().append(users, None, key='ann')"),
-    (TypeError, "None is no value", "log.queue('users').put(None, key='ann')"),
+    (TypeError, "must not be None", "users.append({}.get('email'), key='ann')"),
+    (TypeError, "must not be None", "users.extend([('bob', 'first'), ('ann', None)])"),
+    (TypeError, "must not be None", "users.extend([None])"),
+    (TypeError, "must not be None", "users.send(None, key='ann')"),
+    (TypeError, "must not be None", "log.write().__enter__().append(users, None, key='ann')"),
+    (TypeError, "must not be None", "log.queue('users').put(None, key='ann')"),
     (ValueError, "DELETE needs a key", "users.append(eventlog.DELETE)"),
     (TypeError, "a key must be str or bytes, not int", "users.append('x', key=7)"),
     (TypeError, "a key must be str or bytes", "users.append('x', key=eventlog.DELETE)"),
@@ -65,20 +65,20 @@ WRONG = [
     (TypeError, "name=", "log.queue('users').task('invite')"),
     (TypeError, "missing a required argument", "log.queue('users').task(lambda a: a).put()"),
     (TypeError, "datetime is not JSON", "log.queue('users').task(lambda a: a).put(datetime.max)"),
-    (RuntimeError, "inside of its block", "log.write().append(users, 'never written')"),
+    (RuntimeError, "inside its block", "log.write().append(users, 'never written')"),
     (RuntimeError, "nothing is written yet", "log.write().offsets"),
     (TypeError, "must be a Topic", "log.write().__enter__().append('users', 'x')"),
-    (ValueError, "has a time to move", "log.advance(1)"),
+    (ValueError, "needs a log from memory", "log.advance(1)"),
     (ValueError, "mode must be", "eventlog.open(directory, mode='r')"),
-    (ValueError, "repairs nothing", "eventlog.open(directory, mode='read', repair='skip')"),
-    (ValueError, "name of a directory", "eventlog.open(f'{directory}\\0')"),
+    (ValueError, "repair cannot be combined", "eventlog.open(directory, mode='read', repair='skip')"),
+    (ValueError, "valid directory name", "eventlog.open(f'{directory}\\0')"),
     (TypeError, "pickle", "pickle.dumps(users.latest('ann'))"),
     (TypeError, "pickle", "pickle.dumps(users)"),
 ]
 
 
 @pytest.mark.parametrize(("kind", "says", "code"), WRONG, ids=[code for _, _, code in WRONG])
-def test_wrong_use_is_refused(directory: Path, kind: type[Exception], says: str, code: str) -> None:
+def test_invalid_arguments_are_rejected(directory: Path, kind: type[Exception], says: str, code: str) -> None:
     with eventlog.memory() as log:
         users = log.topic("users", key_index=True)
         users.append("ann@example.org", key="ann")
@@ -90,7 +90,7 @@ def test_wrong_use_is_refused(directory: Path, kind: type[Exception], says: str,
         assert log.topics() == ["users"] and not directory.exists()
 
 
-def test_errors_have_their_reason(log: Log) -> None:
+def test_errors_carry_the_expected_reason(log: Log) -> None:
     topic = log.topic("t")
     with raises("NO_KEY_INDEX", "key_index=True"):
         topic.latest("ann")
@@ -123,7 +123,7 @@ def test_errors_have_their_reason(log: Log) -> None:
             late()
 
 
-def test_a_write_is_for_one_block(log: Log) -> None:
+def test_write_cannot_be_reused_after_its_block(log: Log) -> None:
     topic = log.topic("t")
     with log.write() as write:
         write.append(topic, "once")
@@ -134,15 +134,15 @@ def test_a_write_is_for_one_block(log: Log) -> None:
     assert [record.text for record in log.read("t")] == ["once"]
 
 
-def test_each_reason_of_the_library_has_its_name() -> None:
+def test_every_library_error_reason_has_a_python_name() -> None:
     names = set(re.findall(r'"([A-Z_]+)"', (ROOT / "src/base/error.cc").read_text("utf-8")))
     assert names - {"NONE", "WOKEN_UP"} == set(get_args(eventlog.Reason))
 
 
-def test_no_message_that_python_can_get_has_a_name_of_cpp() -> None:
+def test_messages_that_reach_python_contain_no_cpp_names() -> None:
     out_of_reach = ("Log::RunMaintenance", "Consumer::ListOffsets", "Producer::", "Replica::", "kCreateIfMissing")
     sources = (ROOT / "src").glob("*/*.cc")
-    code = "".join(re.sub(r'//.*|"\s+"', "", path.read_text("utf-8")) for path in sources)  # joins the parts of texts
+    code = "".join(re.sub(r'//.*|"\s+"', "", path.read_text("utf-8")) for path in sources)  # joins adjacent literals
     texts = [text for text in re.findall(r'"((?:[^"\\\n]|\\.)*)"', code) if "::" in text]
     assert len(texts) > 10
     assert [text for text in texts if "::" in in_python(text) and not any(it in text for it in out_of_reach)] == []

@@ -18,7 +18,7 @@ def reasons(log: Log) -> list[str]:
     return [letter.headers["__dlq.errors.message"].decode() for letter in log.read("*.dead-letters")]
 
 
-def test_a_job_is_done_unless_its_loop_says_otherwise(log: Log) -> None:
+def test_job_is_done_unless_the_loop_retries_or_rejects_it(log: Log) -> None:
     jobs = log.queue("jobs", backoff=0.001)
     for value in ("good", "shaky", "bad"):
         jobs.put(value, key="ann", headers={"by": "bob"})
@@ -38,7 +38,7 @@ def test_a_job_is_done_unless_its_loop_says_otherwise(log: Log) -> None:
         job.done()
 
 
-def test_a_healthy_queue_has_no_dead_letters_and_counts_what_is_not_done(log: Log) -> None:
+def test_healthy_queue_has_no_dead_letters_and_lag_counts_unfinished_jobs(log: Log) -> None:
     jobs = log.queue("jobs", timeout=0)
     jobs.put("later", delay=3600)
     for _ in range(5):
@@ -49,7 +49,7 @@ def test_a_healthy_queue_has_no_dead_letters_and_counts_what_is_not_done(log: Lo
         log.read("jobs.dead-letters")
 
 
-def test_a_job_that_is_dropped_comes_again(log: Log) -> None:
+def test_dropped_job_is_redelivered(log: Log) -> None:
     jobs = log.queue("jobs", backoff=0.001)
     jobs.put("x")
     assert select.select([jobs], [], [], LONG)[0]
@@ -60,7 +60,7 @@ def test_a_job_that_is_dropped_comes_again(log: Log) -> None:
     assert log.lag("jobs.workers") == 0
 
 
-def test_a_result_and_the_end_of_its_job_are_one_write(log: Log) -> None:
+def test_write_stores_a_result_and_completes_its_job_atomically(log: Log) -> None:
     jobs, results = log.queue("jobs", timeout=0), log.topic("results")
     jobs.put("x")
     for job in jobs:
@@ -72,7 +72,7 @@ def test_a_result_and_the_end_of_its_job_are_one_write(log: Log) -> None:
     assert (log.lag("jobs.workers"), [result.text for result in log.read("results")]) == (0, ["y"])
 
 
-def test_delays_and_backoffs_follow_the_time_of_the_log() -> None:
+def test_delays_and_backoffs_use_the_log_clock() -> None:
     with eventlog.memory(now=datetime(2026, 1, 1, tzinfo=UTC)) as log:
         jobs = log.queue("jobs", backoff=timedelta(minutes=1), timeout=0)
         minutes: list[str] = []
@@ -90,7 +90,7 @@ def test_delays_and_backoffs_follow_the_time_of_the_log() -> None:
         assert "".join(minutes) == "..xx.x...x.."
 
 
-def test_the_last_failure_is_the_reason_of_the_dead_letter(log: Log, caplog: pytest.LogCaptureFixture) -> None:
+def test_dead_letter_records_the_last_failure_as_its_reason(log: Log, caplog: pytest.LogCaptureFixture) -> None:
     jobs = log.queue("jobs", tries=2, backoff=0.001)
 
     def fail(job: Job) -> None:
@@ -108,7 +108,7 @@ def test_the_last_failure_is_the_reason_of_the_dead_letter(log: Log, caplog: pyt
     ]
 
 
-def test_workers_run_at_the_same_time(log: Log) -> None:
+def test_workers_run_concurrently(log: Log) -> None:
     jobs, all_there = log.queue("jobs", tries=1), Barrier(4, timeout=LONG)
     for _ in range(8):
         jobs.put("x")
@@ -119,7 +119,7 @@ def test_workers_run_at_the_same_time(log: Log) -> None:
     assert reasons(log) == []
 
 
-def test_each_kind_of_function_is_run_or_refused(log: Log) -> None:
+def test_run_executes_functions_and_coroutines_but_rejects_generators(log: Log) -> None:
     jobs, done = log.queue("jobs", tries=1, timeout=0), []
 
     @jobs.task(name="old_name")
@@ -156,12 +156,12 @@ def test_each_kind_of_function_is_run_or_refused(log: Log) -> None:
     assert [reason[:20] for reason in reasons(log)] == [
         "CancelledError: ",
         "TypeError: a functio",
-        "the job is no call o",
-        "the job has no argum",
+        "the job is not a tas",
+        "cannot decode the ta",
     ]
 
 
-def test_a_task_that_this_process_lacks_waits_for_one_that_has_it(log: Log) -> None:
+def test_unregistered_task_is_retried_until_a_worker_has_it(log: Log) -> None:
     old, new = log.queue("jobs", backoff=0.2, timeout=0), log.queue("jobs")
     old.task(name="other")(lambda: None)
     new.task(name="added")(new.close).put()
@@ -184,7 +184,7 @@ def test_a_worker_finishes_its_job_after_close_and_can_put_the_next(log: Log) ->
     assert log.committed("jobs.workers") == {("jobs", 0): 1} and log.lag("jobs.workers") == 1
 
 
-def test_run_does_not_go_on_in_silence(log: Log) -> None:
+def test_run_propagates_system_exit_and_log_errors(log: Log) -> None:
     jobs = log.queue("jobs")
     jobs.put("x")
     with pytest.raises(SystemExit):

@@ -1,6 +1,6 @@
-"""Four processes put jobs into one queue and work on them, and are killed at random moments.
+"""Four processes enqueue and process jobs in one queue, and are killed at random moments.
 
-EVENTLOG_SEED repeats the choices of a run, and EVENTLOG_KILLS makes it longer.
+EVENTLOG_SEED repeats the random choices of a run, and EVENTLOG_KILLS makes it longer.
 """
 
 import os
@@ -15,7 +15,7 @@ import pytest
 import eventlog
 from processes import Process, Processes, eventually
 
-# Each line of the diary is one write(2), after the call that it tells of has returned.
+# Each line of the diary file is one write(2), made after the call that it records has returned.
 WORKER = """
     import itertools
     diary = os.open(directory + '.diary', os.O_WRONLY | os.O_APPEND | os.O_CREAT)
@@ -51,7 +51,7 @@ WORKER = """
 
 
 @pytest.mark.parametrize("durability", ["disk", "process"])
-def test_no_job_is_lost_and_none_is_done_after_it_was_accepted(
+def test_kills_lose_no_job_and_never_redeliver_an_accepted_one(
     directory: Path, processes: Processes, durability: eventlog.Durability
 ) -> None:
     seed = int(os.environ.get("EVENTLOG_SEED", random.getrandbits(32)))
@@ -66,7 +66,7 @@ def test_no_job_is_lost_and_none_is_done_after_it_was_accepted(
         assert worker.line() == "works"
         return worker
 
-    workers = [start() for _ in range(4)]  # the oldest first, which most often is the owner
+    workers = [start() for _ in range(4)]  # oldest first, which is usually the owner
     for _ in range(int(os.environ.get("EVENTLOG_KILLS", "100"))):
         time.sleep(choices.uniform(0, 0.02))
         victim = workers.pop(choices.choice([0, 0, 1, 2, 3]))
@@ -79,7 +79,7 @@ def test_no_job_is_lost_and_none_is_done_after_it_was_accepted(
         for worker in workers:
             worker.terminate()
         assert {worker.finish()[0] for worker in workers} <= {0, -signal.SIGTERM}
-        left = {job.text for job in log.queue("jobs", timeout=0.1)}  # put in the last moment
+        left = {job.text for job in log.queue("jobs", timeout=0.1)}  # enqueued just before the end
         stored, results = (Counter(record.text for record in log.read(name)) for name in ("jobs", "results"))
         assert log.topics() == ["jobs", "results"]  # no dead letters
 
@@ -89,5 +89,5 @@ def test_no_job_is_lost_and_none_is_done_after_it_was_accepted(
         told[word][name] += 1
     assert set(told["put"]) <= set(stored) == set(told["finished"]) | set(results) | left
     assert set(stored.values()) == set(results.values()) == {1} and not left & set(told["accepted"])
-    assert max(told["begun"].values()) > 1, "no kill has hit a job"
+    assert max(told["begun"].values()) > 1, "no kill interrupted a job"
     print(f"{len(stored)} jobs, {sum(told['begun'].values()) - len(told['begun'])} begun again")

@@ -1,8 +1,8 @@
-"""The pages in docs/python work as printed.
+"""Tests that the examples in docs/python work as printed.
 
-A `python` block is the file that its first line names. A `console` block has commands behind "$ " and what they print,
-where "..." stands for anything. "^C" interrupts a command when it has printed all before, and "&" leaves a server
-running.
+A `python` block is written to the file that its first line names. A `console` block has commands after "$ " and their
+output, where "..." matches anything. "^C" interrupts a command once it has printed the preceding lines, and "&" leaves
+a server running.
 """
 
 import importlib.util
@@ -45,7 +45,7 @@ class Terminal:
         self._folder = folder
 
     def follow(self, page: str) -> int:
-        """Returns how many commands the page has."""
+        """Runs the page's commands, and returns their number."""
         commands = 0
         for kind, block in re.findall(r"^```(python|console)\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
             if kind == "python":
@@ -88,10 +88,10 @@ def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str
     assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
 
 
-def test_the_services_of_the_page_work_with_several_workers(tmp_path: Path, processes: Processes) -> None:
+def test_documented_web_services_work_with_several_workers(tmp_path: Path, processes: Processes) -> None:
     for package in ("django", "fastapi", "gunicorn", "uvicorn"):
         if importlib.util.find_spec(package) is None:
-            pytest.skip(f"there is no {package}")
+            pytest.skip(f"{package} is not installed")
     ports = {"8000": free_port(), "8001": free_port()}
     page = re.sub("800[01]", lambda port: ports[port[0]], read("docs/python/web.md"))
     terminal = Terminal(processes, tmp_path)
@@ -104,12 +104,12 @@ def test_the_services_of_the_page_work_with_several_workers(tmp_path: Path, proc
 
     with ThreadPoolExecutor(8) as clients:
         assert sorted(clients.map(place, [*ports.values()] * 50)) == list(range(2, 102))
-        terminal.servers[0].terminate()  # it has the owner
+        terminal.servers[0].terminate()  # this server's process is the log's owner
         assert sorted(clients.map(place, [ports["8001"]] * 50)) == list(range(102, 152))
 
 
 @pytest.mark.parametrize("page", ["packages/python-library/README.md", "README.md"])
-def test_the_program_of_a_readme_works_twice(tmp_path: Path, processes: Processes, page: str) -> None:
+def test_readme_example_can_run_twice(tmp_path: Path, processes: Processes, page: str) -> None:
     [program] = re.findall(r"^```python\n(.*?)^```", read(page), re.DOTALL | re.MULTILINE)
     first, second = (processes.run(sys.executable, "-c", program, cwd=tmp_path).finish() for _ in range(2))
     assert first == second and first[0] == 0 and first[1].startswith("ann two apples\n")

@@ -1,4 +1,4 @@
-"""Several processes, signals, forks, and the end of a program."""
+"""Tests of multi-process access, signals, forks and process exit."""
 
 import gc
 import logging
@@ -15,7 +15,7 @@ import eventlog
 from processes import LONG, Processes, eventually, in_thread, raises
 
 
-def test_a_log_is_shared_had_alone_or_only_read(directory: Path, processes: Processes) -> None:
+def test_log_opens_shared_exclusive_or_read_only(directory: Path, processes: Processes) -> None:
     with raises("DIRECTORY_NOT_FOUND"):
         eventlog.open(directory, mode="existing")
     owner = processes.start_owner()
@@ -52,7 +52,7 @@ def test_restore_recreates_a_log_and_backup_protects_newer_records(directory: Pa
         assert [record.text for record in copy.read("t")] == ["monday"]
 
 
-def test_a_log_stays_open_as_long_as_anything_of_it(directory: Path) -> None:
+def test_log_stays_open_while_any_object_from_it_is_alive(directory: Path) -> None:
     threads = threading.active_count()
     topic = eventlog.open(directory, shared=False).topic("t")
     gc.collect()
@@ -62,7 +62,7 @@ def test_a_log_stays_open_as_long_as_anything_of_it(directory: Path) -> None:
     eventually(lambda: threading.active_count() <= threads)
 
 
-def test_damage_is_refused_and_a_repair_says_what_it_drops(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_corruption_raises_and_repair_logs_its_losses(directory: Path, caplog: pytest.LogCaptureFixture) -> None:
     with eventlog.open(directory) as log:
         log.topic("t").append("precious" * 100)
     [segment] = [path for path in directory.rglob("*.log") if b"precious" in path.read_bytes()]
@@ -74,7 +74,7 @@ def test_damage_is_refused_and_a_repair_says_what_it_drops(directory: Path, capl
     assert "the repair has dropped records" in caplog.text
 
 
-def test_a_full_disk_is_an_error_that_passes(directory: Path) -> None:
+def test_append_succeeds_again_after_a_full_disk(directory: Path) -> None:
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
     with eventlog.open(directory) as log:
         topic = log.topic("t")
@@ -88,7 +88,7 @@ def test_a_full_disk_is_an_error_that_passes(directory: Path) -> None:
         assert topic.append(bytes(900_000)) == 0
 
 
-def test_events_come_while_the_program_does_nothing(
+def test_log_events_are_delivered_while_the_application_is_idle(
     directory: Path, processes: Processes, caplog: pytest.LogCaptureFixture
 ) -> None:
     owner = processes.start_owner()
@@ -113,7 +113,7 @@ WAITS_FOR_OWNER = [
 
 
 @pytest.mark.parametrize("wait", WAITS + WAITS_FOR_OWNER)
-def test_ctrl_c_ends_a_wait(processes: Processes, wait: str) -> None:
+def test_ctrl_c_interrupts_a_wait(processes: Processes, wait: str) -> None:
     owner = processes.start_owner()
     guest = processes.start(f"""
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
@@ -123,7 +123,7 @@ def test_ctrl_c_ends_a_wait(processes: Processes, wait: str) -> None:
             consumer, job = log.consumer('g', 't'), next(iter(jobs))
             print('ready')
             signal.sigwait([signal.SIGUSR1])
-            signal.signal(signal.SIGALRM, lambda *_: print('waits'))  # a handler that lets the wait go on
+            signal.signal(signal.SIGALRM, lambda *_: print('waits'))  # this handler does not end the wait
             signal.setitimer(signal.ITIMER_REAL, 0.1)
             {wait}
         """)
@@ -135,12 +135,12 @@ def test_ctrl_c_ends_a_wait(processes: Processes, wait: str) -> None:
     guest.send_signal(signal.SIGINT)
     code, output = guest.finish()
     assert (code, output.splitlines()[-1]) == (-signal.SIGINT, "KeyboardInterrupt")
-    assert "has not answered" not in output  # as after 30 s
+    assert "has not responded" not in output  # as after 30 s
 
 
 @pytest.mark.parametrize("closed", ["log", "consumer"])
 @pytest.mark.parametrize("is_owner_stopped", [False, True])
-def test_a_handler_of_a_signal_closes_what_waits(processes: Processes, closed: str, is_owner_stopped: bool) -> None:
+def test_signal_handler_closes_a_waiting_reader(processes: Processes, closed: str, is_owner_stopped: bool) -> None:
     owner = processes.start_owner()
     guest = processes.start(f"""
         log = eventlog.open(directory)
@@ -159,12 +159,12 @@ def test_a_handler_of_a_signal_closes_what_waits(processes: Processes, closed: s
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 0), (signal.SIGINT, -signal.SIGINT)])
-def test_workers_finish_their_jobs_at_a_signal(directory: Path, processes: Processes, number: int, code: int) -> None:
+def test_workers_finish_their_jobs_on_a_signal(directory: Path, processes: Processes, number: int, code: int) -> None:
     worker = processes.start(f"""
         jobs = eventlog.open(directory).queue('jobs')
         def work(job):
             os.kill(os.getpid(), {number:d})
-            while any(run._native for run in jobs._runs):  # until the signal has come
+            while any(run._native for run in jobs._runs):  # until the signal is handled
                 time.sleep(0.01)
             time.sleep(0.1)
         jobs.put('first'), jobs.put('second')
@@ -188,7 +188,7 @@ def test_a_queue_runs_again_after_a_signal(processes: Processes) -> None:
     assert worker.finish() == (0, "a\nb\n")
 
 
-def test_a_loop_that_is_interrupted_at_any_moment_misses_no_record(processes: Processes) -> None:
+def test_loop_interrupted_at_any_moment_misses_no_records(processes: Processes) -> None:
     reader = processes.start("""
         import random
         log = eventlog.memory()
@@ -210,7 +210,7 @@ def test_a_loop_that_is_interrupted_at_any_moment_misses_no_record(processes: Pr
     assert (code, output.splitlines()[-1]) == (0, "200000")
 
 
-def test_the_log_is_open_for_a_job_and_for_what_runs_at_exit(directory: Path, processes: Processes) -> None:
+def test_log_stays_open_for_a_held_job_and_for_atexit_handlers(directory: Path, processes: Processes) -> None:
     program = processes.start("""
         import atexit
         atexit.register(lambda: topic.append('goodbye'))
@@ -232,17 +232,17 @@ def test_a_second_ctrl_c_does_not_wait_for_the_job(processes: Processes) -> None
         """)
     assert worker.line() == "works"
     signals = 0
-    while worker.poll() is None and signals < 100:  # two that come at once are one
+    while worker.poll() is None and signals < 100:  # two simultaneous signals are merged
         worker.send_signal(signal.SIGINT)
         signals += 1
         time.sleep(0.3)
     assert signals > 1 and worker.finish()[0] == -signal.SIGINT
 
 
-def test_a_forked_child_is_told_to_open_the_log_itself(directory: Path, processes: Processes) -> None:
+def test_forked_child_gets_forked_errors_and_can_open_the_log_again(directory: Path, processes: Processes) -> None:
     parent = processes.start("""
         import asyncio, warnings
-        warnings.simplefilter('ignore', DeprecationWarning)  # of a fork beside threads
+        warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads
         async def send():
             await topic.send('sent')
         with eventlog.open(directory) as log:
@@ -270,7 +270,7 @@ def test_a_forked_child_is_told_to_open_the_log_itself(directory: Path, processe
 
 
 @pytest.mark.parametrize("run", range(5))
-def test_a_program_ends_while_its_daemon_threads_use_the_log(processes: Processes, run: int) -> None:
+def test_process_exits_cleanly_while_daemon_threads_use_the_log(processes: Processes, run: int) -> None:
     program = processes.start("""
         log = eventlog.open(directory)
         topic = log.topic('t', durability='process')
@@ -288,12 +288,12 @@ def test_a_program_ends_while_its_daemon_threads_use_the_log(processes: Processe
     assert program.finish() == (0, "")
 
 
-def test_records_that_are_kept_hold_only_their_own_bytes(directory: Path) -> None:
+def test_retained_records_hold_only_their_own_bytes(directory: Path) -> None:
     def resident_bytes() -> int:
         return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
     if "asan" in os.environ.get("LD_PRELOAD", ""):
-        pytest.skip("the sanitizer keeps memory that is freed")
+        pytest.skip("the sanitizer retains freed memory")
     with eventlog.open(directory) as log:
         topic = log.topic("t", durability="process")
         for _ in range(100):

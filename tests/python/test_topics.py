@@ -13,7 +13,7 @@ from eventlog import Log
 from processes import LONG, in_thread, raises
 
 
-def test_a_record_comes_back_as_it_went_in(log: Log) -> None:
+def test_record_round_trips_with_all_its_fields(log: Log) -> None:
     orders = log.topic("orders", partitions=3)
     time = datetime(2026, 3, 1, 12, 0, 0, 123456, tzinfo=timezone(timedelta(hours=2)))
     headers = [("trace", "1"), ("trace", "2"), ("größe", "")]
@@ -35,7 +35,7 @@ def test_any_buffer_is_a_value(log: Log) -> None:
     assert [record.value for record in log.read("t")] == [b"a\0b", b"c", b"de", b"\1\0"]
 
 
-def test_a_key_that_is_no_text_survives(log: Log) -> None:
+def test_non_utf8_key_round_trips(log: Log) -> None:
     users = log.topic("users", key_index=True)
     users.append(b"\xfe", key=b"\xff\0")
     [user] = log.read("users")
@@ -45,7 +45,7 @@ def test_a_key_that_is_no_text_survives(log: Log) -> None:
         _ = user.text
 
 
-def test_nothing_and_empty_differ(log: Log) -> None:
+def test_missing_and_empty_keys_and_values_are_distinct(log: Log) -> None:
     users = log.topic("users", key_index=True)
     users.append("", key="ann")
     assert users.latest("ann")
@@ -56,7 +56,7 @@ def test_nothing_and_empty_differ(log: Log) -> None:
     assert flags == [(True, False, b""), (True, True, b""), (True, False, b""), (False, False, b"")]
 
 
-def test_the_newest_record_of_a_key_is_whole(log: Log) -> None:
+def test_latest_returns_all_fields_of_the_record(log: Log) -> None:
     users = log.topic("users", key_index=True, partitions=4)
     users.append("old", key="ann")
     users.append("new", key="ann", headers={"by": "bob"})
@@ -74,12 +74,12 @@ def test_a_record_outlives_its_log(directory: Path) -> None:
     assert view.readonly and view.tobytes() == b"kept"
 
 
-def test_extend_takes_more_than_one_write_does(log: Log) -> None:
+def test_extend_accepts_more_than_the_size_limit_of_one_write(log: Log) -> None:
     assert log.topic("t", durability="process").extend(bytes(500_000) for _ in range(40)) == list(range(40))
     assert log.topic("t").extend([]) == []
 
 
-def test_threads_lose_no_update(log: Log) -> None:
+def test_concurrent_conditional_appends_lose_no_updates(log: Log) -> None:
     counters = log.topic("counters", key_index=True, durability="process")
 
     def count() -> None:
@@ -126,7 +126,7 @@ def test_topics_are_changed_and_deleted(log: Log) -> None:
         topic.append("late")
 
 
-def test_records_expire_when_the_test_says_so() -> None:
+def test_records_expire_when_the_manual_clock_advances() -> None:
     start = datetime(2026, 1, 1, tzinfo=UTC)
     with eventlog.memory(now=start) as log:
         topic = log.topic("t", retention=timedelta(days=1))

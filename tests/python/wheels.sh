@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# wheels.sh TOOLS WHEELS: installs the wheels of eventlog-db as their users do, and runs tests with each Python that
-# they are for: with glibc 2.28, and on ARM64 in an emulator. TOOLS is the folder of manylinux/build.
+# wheels.sh TOOLS WHEELS: installs the eventlog-db wheels as users do, and runs tests with each supported Python: with
+# glibc 2.28, and on ARM64 in an emulator. TOOLS is the folder of manylinux/build.
 set -euo pipefail
 tools=$(realpath "$1") wheels=$(realpath "$2")
 cd "$(dirname "$(readlink -f "$0")")"
@@ -16,7 +16,7 @@ check twine check --strict "$wheels"/eventlog_db-*.whl
 check abi3audit --strict "$wheels"/eventlog_db-*-abi3-*.whl
 for wheel in "$wheels"/eventlog_db-*.whl; do
   check auditwheel show "$wheel" | tr '\n' ' ' | grep -Eq 'platform +tag: +"manylinux_2_(1.|2[0-8])_' ||
-    { echo "$wheel needs more than manylinux_2_28 has" && exit 1; }
+    { echo "$wheel is not compatible with manylinux_2_28" && exit 1; }
 done
 
 # try MACHINE PYTHON TESTS...
@@ -25,7 +25,7 @@ try() {
   local glibc=$tools/compilers/$machine-conda-linux-gnu/sysroot/lib64
   [ "$machine" = x86_64 ] || emulator=qemu-$machine-static
   [ -d "$folder" ] || micromamba create -y -q -p "$folder" -c conda-forge "python=$version"
-  # The old glibc's own loader starts Python, and the processes that tests start.
+  # Start Python, and the processes that tests start, through the old glibc's loader.
   mkdir "$here"
   cat >"$here/python" <<EOF
 #!/bin/sh

@@ -1,4 +1,4 @@
-// Replicas that copy the log, while others go on and machines are lost.
+// Tests full copies of the log, with concurrent writes and machine failures.
 
 #include "replication/machines.h"
 #include "support/catch.h"
@@ -15,7 +15,7 @@ void AppendLarge(Log& log, int count) {
   }
 }
 
-// So many jobs as a worker finds.
+// Accepts all available jobs and returns their number.
 int FinishJobs(Log& log) {
   auto worker = log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
   REQUIRE(worker.ok());
@@ -27,7 +27,8 @@ int FinishJobs(Log& log) {
   }
 }
 
-TEST_CASE("a copy has nothing that is newer than what else it says", "[replication]") {
+TEST_CASE("a work queue that is reset during a full copy has the right state on the replica",
+          "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Log& log = leader.log();
@@ -38,7 +39,7 @@ TEST_CASE("a copy has nothing that is newer than what else it says", "[replicati
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
   machines.Run(leader, absl::Seconds(1));
   REQUIRE(EndOf(standby, "t") < 30);
-  REQUIRE(log.AlterOffsets("workers", {{"jobs", 0, 0}}).ok());  // all over again
+  REQUIRE(log.AlterOffsets("workers", {{"jobs", 0, 0}}).ok());  // redeliver all jobs
   REQUIRE(FinishJobs(log) == 3);
   machines.Run(leader, absl::Seconds(20));
   REQUIRE(EndOf(standby, "t") == 30);
@@ -47,10 +48,10 @@ TEST_CASE("a copy has nothing that is newer than what else it says", "[replicati
   CHECK(FinishJobs(standby.log()) == 0);
 }
 
-TEST_CASE("a copy that has begun is completed with whoever leads then", "[replication]") {
+TEST_CASE("an interrupted full copy is completed from the new leader", "[replication]") {
   Machines machines;
   Replica old = machines.Open(&machines.disks[0], "a");
-  machines.max_write_bytes = 32 << 20;  // so that this one keeps all changes
+  machines.max_write_bytes = 32 << 20;  // so that this replica keeps all entries
   Replica third = machines.Open(&machines.disks[2], "c", "a");
   machines.max_write_bytes = 1 << 20;
   AppendLarge(old.log(), 30);
@@ -76,11 +77,11 @@ TEST_CASE("a copy that has begun is completed with whoever leads then", "[replic
   CHECK(committed->front().offset == 7);
 }
 
-TEST_CASE("several standbys copy at the same time", "[replication]") {
+TEST_CASE("several standbys can make full copies of the log concurrently", "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   AppendLarge(leader.log(), 10);
-  for (int i = 0; i < 30; ++i) {  // what the copy says takes several messages
+  for (int i = 0; i < 30; ++i) {  // make the copy's description span several messages
     const std::string group = "group " + std::to_string(i);
     REQUIRE(
         leader.log().AlterOffsets(group, {{"t", 0, i % 10, -1, std::string(kLarge, 'x')}}).ok());
@@ -99,7 +100,7 @@ TEST_CASE("several standbys copy at the same time", "[replication]") {
   CHECK(third.log().ListGroups()->size() == 30);
 }
 
-TEST_CASE("a damaged replica copies the log and is not repaired", "[replication]") {
+TEST_CASE("Replica::Open rejects repair modes and advises copying the log again", "[replication]") {
   Machines machines;
   LogOptions options = machines.LogOn(&machines.disks[0]);
   options.recovery_mode = RecoveryMode::kTruncate;
@@ -108,7 +109,7 @@ TEST_CASE("a damaged replica copies the log and is not repaired", "[replication]
   CHECK(refused.message().find("copies the log again") != std::string::npos);
 }
 
-TEST_CASE("a replica is not opened to read only", "[replication]") {
+TEST_CASE("Replica::Open rejects read-only mode", "[replication]") {
   Machines machines;
   LogOptions options = machines.LogOn(&machines.disks[0]);
   options.open_mode = OpenMode::kReadOnly;
@@ -117,7 +118,7 @@ TEST_CASE("a replica is not opened to read only", "[replication]") {
   CHECK(refused.message().find("Log::Open") != std::string::npos);
 }
 
-TEST_CASE("a replica is not shared", "[replication]") {
+TEST_CASE("Replica::Open rejects a shared log", "[replication]") {
   Machines machines;
   const absl::Status refused =
       Replica::Open({.directory = "log", .shared = true}, machines.network.Node("a")).status();
@@ -125,13 +126,14 @@ TEST_CASE("a replica is not shared", "[replication]") {
   CHECK(refused.message().find("cannot be shared") != std::string::npos);
 }
 
-TEST_CASE("a copy begins anew when the leader deletes what it wants", "[replication]") {
+TEST_CASE("a replica's full copy completes even if the leader deletes records during the copy",
+          "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   auto old = leader.log().OpenTopic("old");
   REQUIRE(old->Append({.value = "deleted"}).ok());
   AppendLarge(leader.log(), 30);
-  machines.Run(leader, absl::Seconds(1));  // it forgets the first changes
+  machines.Run(leader, absl::Seconds(1));  // the leader discards its oldest entries
   machines.copy_bytes_per_second = 1'000'000;
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
   machines.Run(leader, absl::Seconds(1));
@@ -143,7 +145,8 @@ TEST_CASE("a copy begins anew when the leader deletes what it wants", "[replicat
   CHECK(EndOf(standby, "t") == 30);
 }
 
-TEST_CASE("old changes are forgotten though a producer has records that wait", "[replication]") {
+TEST_CASE("a producer's lingering records block neither replication nor deletion of old entries",
+          "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica follower = machines.Open(&machines.disks[1], "b", "a");

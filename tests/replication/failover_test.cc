@@ -1,4 +1,4 @@
-// What becomes of a log when the machine that leads is gone.
+// Tests failover when the leader's machine is lost.
 #include <atomic>
 
 #include "eventlog/errors.h"
@@ -31,7 +31,8 @@ struct Shop {
   FaultNetwork network{&clock};
 };
 
-TEST_CASE("an order outlives the machine that took it", "[replication]") {
+TEST_CASE("a replicated record survives the loss of the leader that acknowledged it",
+          "[replication]") {
   Shop shop;
   Replica first = shop.Open("first");
   Replica second = shop.Open("second");
@@ -51,7 +52,8 @@ TEST_CASE("an order outlives the machine that took it", "[replication]") {
   CHECK(ReasonOf(orders.Append({.value = "late"}).status()) == ErrorReason::kNotLeader);
 }
 
-TEST_CASE("no order is taken that one machine alone would have", "[replication][promise:in-sync]") {
+TEST_CASE("a replicated append fails with Unavailable when only the leader is in sync",
+          "[replication][promise:in-sync]") {
   Shop shop;
   Replica first = shop.Open("first");
   Replica second = shop.Open("second");
@@ -60,7 +62,7 @@ TEST_CASE("no order is taken that one machine alone would have", "[replication][
   CHECK(absl::IsUnavailable(orders.Append({.value = "placed"}).status()));
 }
 
-TEST_CASE("a bad network loses no order that was acknowledged", "[replication]") {
+TEST_CASE("an unreliable network loses no acknowledged replicated record", "[replication]") {
   Shop shop;
   Replica first = shop.Open("first");
   Replica second = shop.Open("second");
@@ -78,7 +80,7 @@ TEST_CASE("a bad network loses no order that was acknowledged", "[replication]")
   CHECK(placed > 900);
 }
 
-TEST_CASE("a machine whose disk is full keeps no other waiting", "[replication]") {
+TEST_CASE("a follower with a full disk does not block the leader's appends", "[replication]") {
   Shop shop;
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);
@@ -111,7 +113,7 @@ TEST_CASE("a machine whose disk is full keeps no other waiting", "[replication]"
   CHECK(orders.Append({.value = "for both"}).ok());
 }
 
-// Answers, and stores nothing: as etcd does without space.
+// A coordinator that serves reads but rejects writes, like an etcd that is out of space.
 struct FullCoordinator final : Coordinator {
   explicit FullCoordinator(Coordinator* its_inner) : inner(its_inner) {}
   absl::StatusOr<Entry> Read() override { return inner->Read(); }
@@ -123,7 +125,8 @@ struct FullCoordinator final : Coordinator {
   std::atomic<bool> is_full{false};
 };
 
-TEST_CASE("a leader that cannot renew its lease ends its calls", "[replication]") {
+TEST_CASE("a leader that cannot renew its lease fails its pending appends with a timeout",
+          "[replication]") {
   Shop shop;
   ReplicaOptions options = shop.network.Node("first");
   FullCoordinator coordinator(options.coordinator);
@@ -142,7 +145,7 @@ TEST_CASE("a leader that cannot renew its lease ends its calls", "[replication]"
   CHECK(orders.Append({.value = "placed"}).ok());
 }
 
-TEST_CASE("a machine without space can take the lead", "[replication]") {
+TEST_CASE("an up-to-date follower with a full disk can become the leader", "[replication]") {
   Shop shop;
   MemoryFileSystem memory;
   FaultFileSystem disk(&memory);

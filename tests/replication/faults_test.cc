@@ -1,4 +1,4 @@
-// Replicas whose disks are full, fail or were forged, and a coordinator that loses its record.
+// Tests replicas whose disks are full, fail or contain forged data.
 #include <algorithm>
 #include <string>
 
@@ -22,9 +22,10 @@ bool IsOfReplica(const FaultFileSystem::Call& call) {
   return call.path.find("log/replica") != std::string::npos;
 }
 
-TEST_CASE("a replica whose disk is full leaves the lead to another", "[replication]") {
+TEST_CASE("a follower that lags because its disk is full lets another follower become the leader",
+          "[replication]") {
   Machines machines;
-  const int full = GENERATE(1, 2);  // either may be the first to try
+  const int full = GENERATE(1, 2);  // either follower may claim the leadership first
   FaultFileSystem disk(&machines.disks[full]);
   const auto open = [&](int machine, const std::string& name) {
     FileSystem* const files =
@@ -35,7 +36,7 @@ TEST_CASE("a replica whose disk is full leaves the lead to another", "[replicati
   Replica others[] = {open(1, "b"), open(2, "c")};
   REQUIRE(AppendReplicated(leader, "first").ok());
   machines.Run(leader, absl::Seconds(20));
-  // Its journal of changes has room, but its log has none.
+  // Its entry store has space, but its log does not.
   disk.Intercept([](const FaultFileSystem::Call& call) {
     const bool grows = call.name == "Allocate" || call.name == "WriteAt" || call.name == "OpenFile";
     return grows && !IsOfReplica(call) ? FaultFileSystem::ErrorOf(Fault::kDiskFull, call)
@@ -52,7 +53,7 @@ TEST_CASE("a replica whose disk is full leaves the lead to another", "[replicati
   CHECK(EndOf(others[2 - full], "t") == 6);
 }
 
-TEST_CASE("nobody waits for a replica that has to copy the log", "[replication]") {
+TEST_CASE("appends do not wait for a follower that is making a full copy", "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   machines.copy_bytes_per_second = 500'000;
@@ -76,8 +77,10 @@ TEST_CASE("nobody waits for a replica that has to copy the log", "[replication]"
   CHECK(EndOf(follower, "t") > 300);
 }
 
-// The leader's journal has the record, and its log does not, until it has looked again.
-TEST_CASE("a copy has what the leader's own log has lost", "[replication]") {
+// After the failed write, the record is in the leader's entry store but not in its log, until the
+// leader reapplies it.
+TEST_CASE("a new follower receives a record even if the leader's first write of it failed",
+          "[replication]") {
   for (uint64_t seed = 0; seed < 60; ++seed) {
     INFO("seed " << seed);
     Machines machines;
@@ -109,19 +112,20 @@ TEST_CASE("a copy has what the leader's own log has lost", "[replication]") {
   }
 }
 
-TEST_CASE("a stored change that follows a newer one is damage", "[replication]") {
+TEST_CASE("Replica::Open fails with DataLoss if a stored entry is older than its predecessor",
+          "[replication]") {
   Machines machines;
   { machines.Open(&machines.disks[0], "a"); }
   {
     LogOptions options = machines.LogOn(&machines.disks[0]);
     options.directory = "log/replica";
     Log log = *Log::Open(options);
-    std::string cut("\1\0",
-                    2);  // the version, then: after (9, 9), the cut (5, 1), committed (0, 0)
+    std::string entry("\1\0",
+                      2);  // version; then predecessor (9, 9), entry (5, 1), committed (0, 0)
     for (const int64_t number : {9, 9, 5, 1, 0, 0}) {
-      cut.append(reinterpret_cast<const char*>(&number), sizeof number);
+      entry.append(reinterpret_cast<const char*>(&number), sizeof number);
     }
-    REQUIRE(log.OpenTopic("cuts")->Append({.value = cut}).ok());
+    REQUIRE(log.OpenTopic("cuts")->Append({.value = entry}).ok());
   }
   CHECK(absl::IsDataLoss(machines.TryOpen(&machines.disks[0], "a", "").status()));
 }

@@ -1,5 +1,5 @@
-// Random histories of replicas with the real code on simulated disks, a bad network and virtual
-// time. Whatever happens, nothing acknowledged is lost, and all replicas end with the same log.
+// Random histories of real replicas with simulated disks, an unreliable network and virtual time.
+// No acknowledged record may be lost, and all replicas must end with the same log.
 #include <map>
 #include <optional>
 #include <random>
@@ -21,7 +21,7 @@ namespace {
 class History {
  public:
   explicit History(uint64_t seed) : random_(seed) {
-    nodes_.resize(3 + Dice(3));
+    nodes_.resize(3 + RandomBelow(3));
     for (Node& node : nodes_) Start(&node);
   }
 
@@ -29,7 +29,7 @@ class History {
     for (int i = 0; i < steps; ++i) Step();
   }
 
-  // Ends all faults. All replicas must then show what was acknowledged, and the same.
+  // Ends all faults. All replicas must then be identical and have every acknowledged record.
   void Heal() {
     HealAll();
     Node* const leader = AwaitLeader();
@@ -48,13 +48,13 @@ class History {
     }
   }
 
-  // What has happened, to show that it does.
-  struct Figures {
+  // Event counts, which prove that the histories exercise these cases.
+  struct Stats {
     int acknowledged = 0;
     int leaders = 0;
     int lost_disks = 0;
   };
-  Figures figures;
+  Stats stats;
 
  private:
   struct Node {
@@ -62,13 +62,13 @@ class History {
     std::optional<Replica> replica = {};
   };
 
-  std::size_t Dice(std::size_t below) { return random_() % below; }
+  std::size_t RandomBelow(std::size_t below) { return random_() % below; }
   std::string NameOf(const Node& node) const { return fmt::format("node{}", &node - &nodes_[0]); }
 
   void Start(Node* node) {
     LogOptions log = {.directory = "log", .clock = &clock_, .file_system = node->disk.get()};
     log.max_write_bytes = log.max_record_bytes = 512 << 10;
-    log.tuning.journal_bytes = 1 << 20;  // replicas forget cuts soon, and have to copy the log
+    log.tuning.journal_bytes = 1 << 20;  // replicas discard entries early, which forces full copies
     auto replica = Replica::Open(log, network_.Node(NameOf(*node)));
     INFO(replica.status());
     REQUIRE(replica.ok());
@@ -91,7 +91,7 @@ class History {
         if (node.replica->AwaitLeadership(absl::Milliseconds(500)).ok()) return &node;
       }
     }
-    FAIL("nobody leads");
+    FAIL("no leader was elected");
     return nullptr;
   }
 
@@ -99,20 +99,20 @@ class History {
     auto topic = node->replica->log().OpenTopic("t");
     if (!topic.ok()) return;
     const std::string value =
-        fmt::format("<{}>{}", ++last_value_, std::string(Dice(4) == 0 ? 50'000 : 0, 'x'));
+        fmt::format("<{}>{}", ++last_value_, std::string(RandomBelow(4) == 0 ? 50'000 : 0, 'x'));
     if (!topic->Append({.value = value}).ok()) return;
     acknowledged_.push_back(value.substr(0, value.find('>') + 1));
-    ++figures.acknowledged;
-    figures.leaders += std::exchange(last_leader_, node) == node ? 0 : 1;
+    ++stats.acknowledged;
+    stats.leaders += std::exchange(last_leader_, node) == node ? 0 : 1;
   }
 
   void Step() {
-    Node& node = nodes_[Dice(nodes_.size())];
-    const std::size_t what = Dice(100);
+    Node& node = nodes_[RandomBelow(nodes_.size())];
+    const std::size_t what = RandomBelow(100);
     if (what < 60) {
       if (node.replica.has_value()) Append(&node);
     } else if (what < 80) {
-      Wait(absl::Milliseconds(Dice(5000)));
+      Wait(absl::Milliseconds(RandomBelow(5000)));
     } else if (what < 85) {
       network_.Isolate(NameOf(node));
     } else if (what < 90) {
@@ -124,18 +124,18 @@ class History {
     } else if (!node.replica.has_value()) {
       Start(&node);
     } else {
-      if (Dice(2) == 0) node.disk->CutPower();
+      if (RandomBelow(2) == 0) node.disk->CutPower();
       node.replica.reset();
     }
   }
 
-  // Only while another replica has everything: all have run for a while without faults.
+  // Loses a disk only when another replica has all data, so first runs for a while without faults.
   void LoseDisk(Node* node) {
     HealAll();
     Wait(absl::Seconds(40));
     node->replica.reset();
     node->disk = std::make_unique<MemoryFileSystem>();
-    ++figures.lost_disks;
+    ++stats.lost_disks;
   }
 
   void HealAll() {
@@ -168,19 +168,19 @@ class History {
   Node* last_leader_ = nullptr;
 };
 
-TEST_CASE("replicas lose nothing that was acknowledged whatever happens",
+TEST_CASE("replicas lose no acknowledged record under random faults",
           "[replication][promise:failover]") {
   const uint64_t seeds = FromEnvironment("EVENTLOG_REPLICATION_SEEDS", 1000) / 20;
   const uint64_t first = FromEnvironment("EVENTLOG_SEED", 1);
-  History::Figures all;
+  History::Stats all;
   for (uint64_t seed = first; seed <= first + seeds; ++seed) {
     INFO("EVENTLOG_SEED=" << seed);
     History history(seed);
     history.Run(200);
     history.Heal();
-    all.acknowledged += history.figures.acknowledged;
-    all.leaders += history.figures.leaders;
-    all.lost_disks += history.figures.lost_disks;
+    all.acknowledged += history.stats.acknowledged;
+    all.leaders += history.stats.leaders;
+    all.lost_disks += history.stats.lost_disks;
   }
   if (seeds < 10) return;
   CAPTURE(all.acknowledged, all.leaders, all.lost_disks);

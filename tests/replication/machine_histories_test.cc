@@ -1,5 +1,5 @@
-// Histories in which other systems lost what was acknowledged, with whole logs on simulated disks.
-// All tests here hold [promise:failover].
+// Scenarios in which other systems have lost acknowledged data, run with whole logs on simulated
+// disks. All tests here verify [promise:failover].
 #include <optional>
 #include <string>
 
@@ -18,7 +18,7 @@ struct Machine {
   std::optional<Replica> replica = {};
 };
 
-// Three of them with a coordinator. "a" leads, and the others are in sync.
+// Three machines and a coordinator. "a" is the leader, and the others are in sync.
 struct Site {
   Site() {
     for (Machine* const machine : {&a, &b, &c}) Start(machine);
@@ -62,13 +62,14 @@ Topic Orders(Machine& machine, int partitions = 1) {
   return *std::move(orders);
 }
 
-// Of partition 0, or -1 while the machine has no such topic.
+// Returns the watermarks of partition 0, or -1 values if the machine does not have the topic yet.
 Watermarks OrdersOn(Machine& machine) {
   const auto orders = machine.replica->log().DescribeTopic("orders");
   return orders.ok() ? orders->partitions[0].watermarks : Watermarks{-1, -1, -1, -1};
 }
 
-TEST_CASE("all machines lose power at once", "[replication]") {
+TEST_CASE("an acknowledged record survives a simultaneous power loss on all replicas",
+          "[replication]") {
   Site site;
   REQUIRE(Orders(site.a).Append({.value = "order"}).ok());
   for (Machine* const machine : {&site.a, &site.b, &site.c}) Site::CutPower(machine);
@@ -79,7 +80,8 @@ TEST_CASE("all machines lose power at once", "[replication]") {
   }
 }
 
-TEST_CASE("one machine loses power while another is paused", "[replication]") {
+TEST_CASE("an acknowledged record survives one follower's power loss while another is isolated",
+          "[replication]") {
   Site site;
   site.network.Isolate("c");
   const Topic orders = Orders(site.a);
@@ -92,7 +94,8 @@ TEST_CASE("one machine loses power while another is paused", "[replication]") {
   CHECK(OrdersOn(site.b).high_watermark == 1);
 }
 
-TEST_CASE("a topic that was deleted where nobody heard it stays", "[replication]") {
+TEST_CASE("a topic deletion on an isolated leader fails and has no effect on any replica",
+          "[replication]") {
   Site site;
   REQUIRE(Orders(site.a).Append({.value = "order"}).ok());
   site.Run(absl::Seconds(1));
@@ -106,7 +109,8 @@ TEST_CASE("a topic that was deleted where nobody heard it stays", "[replication]
   CHECK(OrdersOn(site.a).high_watermark == 1);
 }
 
-TEST_CASE("a copy of a trimmed log outlives the leader that began it", "[replication]") {
+TEST_CASE("a replica finishes its full copy across a leader failover and record deletions",
+          "[replication]") {
   Site site;
   const Topic orders = Orders(site.a);
   site.c.replica.reset();
@@ -124,7 +128,7 @@ TEST_CASE("a copy of a trimmed log outlives the leader that began it", "[replica
   CHECK(OrdersOn(site.c).high_watermark == 60);
 }
 
-TEST_CASE("a follower shows a write whole or not at all", "[replication]") {
+TEST_CASE("a follower exposes an atomic write completely or not at all", "[replication]") {
   Site site;
   const Topic orders = Orders(site.a, 2);
   int64_t written = 0;

@@ -1,4 +1,4 @@
-// Replicas on machines of their own, in one process and on a manual clock.
+// Simulates replicas on separate machines, in one process and with a manual clock.
 #pragma once
 
 #include <string>
@@ -35,7 +35,7 @@ struct Machines {
     REQUIRE(replica.ok());
     return *std::move(replica);
   }
-  // Lets all replicas work.
+  // Advances the clock and runs the tasks of all replicas.
   void Run(Replica& any, absl::Duration time) {
     for (const absl::Duration end = clock.Monotonic() + time; clock.Monotonic() < end;) {
       clock.Advance(absl::Milliseconds(50));

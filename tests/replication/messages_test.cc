@@ -7,15 +7,15 @@
 namespace eventlog::test {
 namespace {
 
-using internal::Answer;
 using internal::Leadership;
 using internal::Pull;
+using internal::PullResponse;
 
 const Leadership kLeadership = {0, 7, 11, {3, 11, 40}};
 const Pull kPull = {11, {2, 5}, {1, 9}, {{1, 12}, {2, 6}}};
-const Answer kAnswer = {3, {2, 5}, {2, 6}, {{{3, 0}, ""}, {{3, 1}, "what changes"}}};
+const PullResponse kPullResponse = {3, {2, 5}, {2, 6}, {{{3, 0}, ""}, {{3, 1}, "what changes"}}};
 
-// The same message with other fields and the right hash.
+// Returns the message with one byte changed and its checksum recomputed.
 std::string Changed(std::string message, std::size_t at, char to) {
   message[at] = to;
   message.resize(message.size() - sizeof(uint64_t));
@@ -24,34 +24,35 @@ std::string Changed(std::string message, std::size_t at, char to) {
   return message;
 }
 
-TEST_CASE("messages of replicas come back as they were", "[replication]") {
+TEST_CASE("replication messages round-trip through encoding and decoding", "[replication]") {
   CHECK(*internal::DecodeLeadership(Encode(kLeadership)) == kLeadership);
   CHECK(*internal::DecodePull(Encode(kPull)) == kPull);
-  CHECK(*internal::DecodeAnswer(Encode(kAnswer)) == kAnswer);
-  CHECK(*internal::DecodeAnswer(Encode(Answer())) == Answer());
+  CHECK(*internal::DecodePullResponse(Encode(kPullResponse)) == kPullResponse);
+  CHECK(*internal::DecodePullResponse(Encode(PullResponse())) == PullResponse());
 }
 
-TEST_CASE("a message that is damaged anywhere is refused", "[replication]") {
-  const std::string whole = Encode(kAnswer);
+TEST_CASE("a replication message is rejected if any byte is corrupt or missing", "[replication]") {
+  const std::string whole = Encode(kPullResponse);
   for (std::size_t i = 0; i < whole.size(); ++i) {
     CAPTURE(i);
     std::string damaged = whole;
     damaged[i] = static_cast<char>(damaged[i] + 1);
-    CHECK(ReasonOf(internal::DecodeAnswer(damaged).status()) == ErrorReason::kCorruptData);
-    CHECK_FALSE(internal::DecodeAnswer(whole.substr(0, i)).ok());
+    CHECK(ReasonOf(internal::DecodePullResponse(damaged).status()) == ErrorReason::kCorruptData);
+    CHECK_FALSE(internal::DecodePullResponse(whole.substr(0, i)).ok());
   }
 }
 
-TEST_CASE("what a message says must be possible", "[replication]") {
-  constexpr std::size_t kFields = 3;  // behind version and kind
-  const std::string answer = Encode(kAnswer);
-  CHECK(ReasonOf(internal::DecodeAnswer(Changed(answer, 0, 9)).status()) ==
+TEST_CASE("a replication message with a valid checksum but invalid fields is rejected",
+          "[replication]") {
+  constexpr std::size_t kFields = 3;  // offset of the fields, after the version and kind
+  const std::string response = Encode(kPullResponse);
+  CHECK(ReasonOf(internal::DecodePullResponse(Changed(response, 0, 9)).status()) ==
         ErrorReason::kNewerFormat);
-  CHECK_FALSE(internal::DecodePull(answer).ok());
-  CHECK_FALSE(internal::DecodeAnswer(Changed(answer, kFields, 2)).ok());  // cuts of a later epoch
-  // A count that there are no bytes for takes no memory.
+  CHECK_FALSE(internal::DecodePull(response).ok());
+  CHECK_FALSE(internal::DecodePullResponse(Changed(response, kFields, 2)).ok());  // epoch too old
+  // A count that exceeds the remaining input must not allocate memory.
   const std::size_t count_at = kFields + 8 + 16 + 16;
-  CHECK_FALSE(internal::DecodeAnswer(Changed(answer, count_at + 3, 0x7f)).ok());
+  CHECK_FALSE(internal::DecodePullResponse(Changed(response, count_at + 3, 0x7f)).ok());
   CHECK_FALSE(internal::DecodeLeadership(Encode(Leadership{0, 1, 2, {5, 5}})).ok());
 }
 

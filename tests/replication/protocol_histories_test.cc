@@ -1,5 +1,5 @@
-// Histories in which other systems, or drafts of these rules, lost what was acknowledged.
-// All tests here hold [promise:failover].
+// Scenarios in which other systems, or drafts of this protocol, have lost acknowledged data. All
+// tests here verify [promise:failover].
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -10,14 +10,14 @@
 namespace eventlog::test {
 namespace {
 
-using internal::Answer;
-using internal::CutName;
+using internal::EntryId;
 using internal::Leadership;
+using internal::PullResponse;
 using internal::ReplicaProtocol;
 
 enum Name : std::size_t { kA, kB, kC };
 
-// Three replicas in sync, and what the coordinator has stored.
+// Three in-sync replicas and the coordinator's record.
 struct Machines {
   Machines() {
     for (SimulatedReplica& replica : all) {
@@ -46,31 +46,31 @@ struct Machines {
     Sync(name);
     REQUIRE((*this)[name].leads());
   }
-  CutName Append(Name leader) {
-    const CutName name = (*this)[leader].Append("order");
+  EntryId Append(Name leader) {
+    const EntryId name = (*this)[leader].Append("order");
     Sync(leader);
     return name;
   }
-  Answer Pull(Name follower, Name leader) {
-    const auto answer = (*this)[leader].OnPull((*this)[follower].MakePull());
-    REQUIRE(answer.has_value());
-    return *answer;
+  PullResponse Pull(Name follower, Name leader) {
+    const auto response = (*this)[leader].OnPull((*this)[follower].MakePull());
+    REQUIRE(response.has_value());
+    return *response;
   }
-  // The follower takes, syncs and confirms what the leader has.
+  // The follower fetches, fsyncs and acknowledges the leader's entries.
   void Follow(Name follower, Name leader) {
-    (*this)[follower].OnAnswer(Pull(follower, leader));
+    (*this)[follower].OnResponse(Pull(follower, leader));
     Sync(follower);
-    (*this)[follower].OnAnswer(Pull(follower, leader));
+    (*this)[follower].OnResponse(Pull(follower, leader));
   }
 
   Leadership record{.version = 1};
   SimulatedReplica all[3];
 };
 
-TEST_CASE("what one member lacks is not acknowledged", "[replication]") {
+TEST_CASE("an entry is not committed until every ISR member has it", "[replication]") {
   Machines machines;
   machines.Lead(kA);
-  const CutName order = machines.Append(kA);
+  const EntryId order = machines.Append(kA);
   machines.Follow(kB, kA);
   CHECK(machines[kA].committed() < order);
   machines.Follow(kC, kA);
@@ -80,16 +80,17 @@ TEST_CASE("what one member lacks is not acknowledged", "[replication]") {
   CHECK(machines[kC].chain().Has(order));
 }
 
-TEST_CASE("a follower gives up nothing before it has what replaces it", "[replication]") {
+TEST_CASE("a follower keeps its committed entries if it loses power while joining a new leader",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
-  const CutName order = machines.Append(kA);
+  const EntryId order = machines.Append(kA);
   machines.Follow(kB, kA);
   machines.Follow(kC, kA);
   REQUIRE(machines[kA].committed() == order);
   machines.all[kA].Kill();
   machines.Lead(kB);
-  machines[kC].OnAnswer(machines.Pull(kC, kB));
+  machines[kC].OnResponse(machines.Pull(kC, kB));
   machines.all[kC].Write();
   machines.all[kC].CutPower();
   machines.all[kB].Kill();
@@ -98,7 +99,8 @@ TEST_CASE("a follower gives up nothing before it has what replaces it", "[replic
   CHECK(machines[kC].chain().Has(order));
 }
 
-TEST_CASE("a leader that was killed does not go on in its epoch", "[replication]") {
+TEST_CASE("a leader that restarts after a power loss needs a new epoch to lead again",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines[kA].Append("on no disk");
@@ -108,10 +110,11 @@ TEST_CASE("a leader that was killed does not go on in its epoch", "[replication]
   machines.Ask(kA);
   CHECK_FALSE(machines[kA].is_leader());
   machines.Lead(kA);
-  CHECK(machines[kA].chain().last() == CutName{2, 0});
+  CHECK(machines[kA].chain().last() == EntryId{2, 0});
 }
 
-TEST_CASE("a new leader answers nobody before its first cut is on the disk", "[replication]") {
+TEST_CASE("a new leader serves no fetch until the first entry of its epoch is durable",
+          "[replication]") {
   Machines machines;
   machines.Ask(kA);
   machines.Store(*machines[kA].Claim());
@@ -120,21 +123,22 @@ TEST_CASE("a new leader answers nobody before its first cut is on the disk", "[r
   machines.all[kA].Write();
   machines.all[kA].CutPower();
   machines.all[kA].Start();
-  machines.Ask(kA);  // nobody has seen anything of this epoch, so it may begin it again
+  machines.Ask(kA);  // no replica has seen this epoch, so the leader may reuse it
   machines.Sync(kA);
   CHECK(machines[kA].leads());
-  CHECK(machines[kA].chain().last() == CutName{1, 0});
+  CHECK(machines[kA].chain().last() == EntryId{1, 0});
 }
 
-TEST_CASE("old and new members count until their change is known", "[replication]") {
+TEST_CASE("commits wait for both the old and the new ISR until an ISR change is confirmed",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   const auto removal = machines[kA].Remove(machines.all[kC].id);
   REQUIRE(removal.has_value());
   CHECK_FALSE(machines[kA].Remove(machines.all[kB].id).has_value());
-  const CutName first = machines.Append(kA);
+  const EntryId first = machines.Append(kA);
   machines.Follow(kB, kA);
-  machines.Store(*removal);  // and the answer is lost
+  machines.Store(*removal);  // the coordinator's response is lost
   machines.Follow(kB, kA);
   CHECK(machines[kA].committed() < first);
   machines.Ask(kA);
@@ -144,77 +148,81 @@ TEST_CASE("old and new members count until their change is known", "[replication
   const auto addition = machines[kA].Add(machines.all[kC].id);
   REQUIRE(addition.has_value());
   machines.Store(*addition);
-  const CutName second = machines.Append(kA);
+  const EntryId second = machines.Append(kA);
   machines.Follow(kB, kA);
   CHECK(machines[kA].committed() == first);
   machines.Follow(kC, kA);
   CHECK(machines[kA].committed() == second);
 }
 
-TEST_CASE("who was removed does not lead when the last member is gone", "[replication]") {
+TEST_CASE("a replica removed from the ISR cannot become leader, even if all ISR members are lost",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   for (const Name name : {kB, kC}) {
     machines.Store(*machines[kA].Remove(machines.all[name].id));
     machines.Ask(kA);
   }
-  const CutName order = machines.Append(kA);
+  const EntryId order = machines.Append(kA);
   REQUIRE(machines[kA].committed() == order);
   machines.all[kA].Kill();
   machines.Ask(kB);
   CHECK_FALSE(machines[kB].Claim().has_value());
 }
 
-TEST_CASE("an answer to a replica that lost its disk since leaves no hole", "[replication]") {
+TEST_CASE("a follower with a wiped disk ignores a delayed fetch response that would leave a gap",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines.Append(kA);
   machines.Follow(kB, kA);
   machines.Append(kA);
-  const Answer late = machines.Pull(kB, kA);
+  const PullResponse late = machines.Pull(kB, kA);
   machines.all[kB] = {.id = 9};
   machines.all[kB].Start();
-  machines[kB].OnAnswer(late);
-  CHECK(machines[kB].chain().last() == CutName());
+  machines[kB].OnResponse(late);
+  CHECK(machines[kB].chain().last() == EntryId());
 }
 
-TEST_CASE("recovery finds the newest tail and not what it replaced", "[replication]") {
+TEST_CASE("after a power loss, a follower has its old or its replacement entries, never both",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines.Follow(kB, kA);
-  const CutName order = machines.Append(kA);
+  const EntryId order = machines.Append(kA);
   machines.Follow(kC, kA);
   machines.all[kA].Kill();
   machines.Lead(kB);
-  const Answer answer = machines.Pull(kC, kB);
-  machines[kC].OnAnswer(answer);
+  const PullResponse response = machines.Pull(kC, kB);
+  machines[kC].OnResponse(response);
   machines.all[kC].Write();
   machines.all[kC].CutPower();
   machines.all[kC].Start();
   CHECK(machines[kC].chain().last() == order);
-  machines[kC].OnAnswer(answer);
+  machines[kC].OnResponse(response);
   machines.Sync(kC);
   machines.all[kC].CutPower();
   machines.all[kC].Start();
-  CHECK(machines[kC].chain().last() == CutName{2, 0});
+  CHECK(machines[kC].chain().last() == EntryId{2, 0});
   CHECK_FALSE(machines[kC].chain().Has(order));
 }
 
-TEST_CASE("a leader that is cut off changes no members", "[replication]") {
+TEST_CASE("a deposed leader can neither change the ISR nor commit", "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines.Follow(kB, kA);
   machines.Follow(kC, kA);
   const auto removal = machines[kA].Remove(machines.all[kB].id);
   machines.Lead(kB);
-  CHECK(removal->version < machines.record.version);  // so it is not stored
-  const CutName order = machines.Append(kA);
+  CHECK(removal->version < machines.record.version);  // so compare-and-set fails
+  const EntryId order = machines.Append(kA);
   machines.Ask(kA);
   CHECK_FALSE(machines[kA].is_leader());
   CHECK(machines[kA].committed() < order);
 }
 
-TEST_CASE("who comes back as a member must have what it missed", "[replication]") {
+TEST_CASE("a replica rejoins the ISR only after fetching the entries that it missed",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines.Append(kA);
@@ -223,7 +231,7 @@ TEST_CASE("who comes back as a member must have what it missed", "[replication]"
   const internal::Pull late = machines[kB].MakePull();
   machines.Store(*machines[kA].Remove(machines.all[kB].id));
   machines.Ask(kA);
-  const CutName missed = machines.Append(kA);
+  const EntryId missed = machines.Append(kA);
   machines.Follow(kC, kA);
   REQUIRE(machines[kA].committed() == missed);
   machines[kA].OnPull(late);
@@ -231,7 +239,7 @@ TEST_CASE("who comes back as a member must have what it missed", "[replication]"
   machines.Follow(kB, kA);
   machines.Store(*machines[kA].Add(machines.all[kB].id));
   machines.Ask(kA);
-  const CutName next = machines.Append(kA);
+  const EntryId next = machines.Append(kA);
   machines.Follow(kC, kA);
   machines[kA].OnPull(late);
   CHECK(machines[kA].committed() == missed);
@@ -239,42 +247,44 @@ TEST_CASE("who comes back as a member must have what it missed", "[replication]"
   CHECK(machines[kA].committed() == next);
 }
 
-TEST_CASE("answers that come twice and out of order change nothing", "[replication]") {
+TEST_CASE("duplicate and reordered fetch responses do not change a follower's entries",
+          "[replication]") {
   Machines machines;
   machines.Lead(kA);
-  std::vector<Answer> answers;
+  std::vector<PullResponse> responses;
   for (int i = 0; i < 4; ++i) {
     machines.Append(kA);
-    answers.push_back(machines.Pull(kB, kA));
-    if (i == 1) machines[kB].OnAnswer(answers.back());
+    responses.push_back(machines.Pull(kB, kA));
+    if (i == 1) machines[kB].OnResponse(responses.back());
   }
-  std::reverse(answers.begin(), answers.end());
+  std::reverse(responses.begin(), responses.end());
   for (int i = 0; i < 2; ++i) {
-    for (const Answer& answer : answers) {
-      machines[kB].OnAnswer(answer);
-      CHECK(machines[kB].chain().last() == CutName{1, 4});
+    for (const PullResponse& response : responses) {
+      machines[kB].OnResponse(response);
+      CHECK(machines[kB].chain().last() == EntryId{1, 4});
     }
   }
 }
 
-TEST_CASE("a leader that was paused acknowledges nothing any more", "[replication]") {
+TEST_CASE("a paused leader commits nothing after another replica has taken over", "[replication]") {
   Machines machines;
   machines.Lead(kA);
   machines.Follow(kB, kA);
   machines.Follow(kC, kA);
   machines.Lead(kB);
   machines.Follow(kC, kB);
-  const CutName late = machines.Append(kA);
+  const EntryId late = machines.Append(kA);
   machines.Follow(kC, kA);
   CHECK(machines[kA].committed() < late);
-  CHECK(machines[kC].chain().last() == CutName{2, 0});
+  CHECK(machines[kC].chain().last() == EntryId{2, 0});
   machines.Ask(kA);
   machines.Follow(kA, kB);
   CHECK_FALSE(machines[kA].chain().Has(late));
 }
 
-// The leader takes appends without a pause, so whoever comes back always lacks the newest.
-TEST_CASE("who is nearly there is waited for and becomes a member", "[replication]") {
+// The leader appends continuously, so a rejoining replica always lacks the newest entry.
+TEST_CASE("commits wait for a nearly caught-up replica so that it can join the ISR",
+          "[replication]") {
   Machines machines;
   machines.record.members = {1};
   machines.Lead(kA);
@@ -283,11 +293,11 @@ TEST_CASE("who is nearly there is waited for and becomes a member", "[replicatio
   machines[kA].AwaitJoining(2);
   machines.Append(kA);
   machines.Follow(kB, kA);
-  const CutName newest = machines.Append(kA);
+  const EntryId newest = machines.Append(kA);
   REQUIRE(machines[kA].committed() == newest);
   CHECK_FALSE(machines[kA].Add(2).has_value());
   machines[kA].AwaitJoining(2);
-  const CutName next = machines.Append(kA);
+  const EntryId next = machines.Append(kA);
   CHECK(machines[kA].committed() == newest);
   machines.Follow(kB, kA);
   machines.Append(kA);
@@ -299,7 +309,7 @@ TEST_CASE("who is nearly there is waited for and becomes a member", "[replicatio
   CHECK(machines[kA].leadership().members == std::vector<internal::ReplicaId>{1, 2});
 }
 
-TEST_CASE("who is waited for and falls silent is given up", "[replication]") {
+TEST_CASE("commits stop waiting for a joining replica that becomes unresponsive", "[replication]") {
   Machines machines;
   machines.record.members = {1};
   machines.Lead(kA);
@@ -309,10 +319,10 @@ TEST_CASE("who is waited for and falls silent is given up", "[replication]") {
   machines.Append(kA);
   machines.Follow(kB, kA);
   machines[kA].AwaitJoining(2);
-  const CutName next = machines.Append(kA);
+  const EntryId next = machines.Append(kA);
   REQUIRE(machines[kA].committed() < next);
-  SECTION("by the one who knows") { machines[kA].GiveUpJoining(2); }
-  SECTION("when it gets no further") { machines[kA].AwaitJoining(2); }
+  SECTION("GiveUpJoining is called") { machines[kA].GiveUpJoining(2); }
+  SECTION("the replica makes no progress") { machines[kA].AwaitJoining(2); }
   CHECK(machines[kA].committed() == next);
 }
 

@@ -1,4 +1,4 @@
-// Replicas as their operators run them: a standby, one that comes late, one that takes over.
+// Tests operational procedures: adding a standby, catching up after an outage, and promotion.
 #include "eventlog/replica.h"
 
 #include <filesystem>
@@ -16,7 +16,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("a log that exists gets a standby", "[replication]") {
+TEST_CASE("a standby can be added to an existing log", "[replication]") {
   Machines machines;
   {
     auto log = Log::Open(machines.LogOn(&machines.disks[0]));
@@ -40,7 +40,7 @@ TEST_CASE("a log that exists gets a standby", "[replication]") {
   CHECK(leader.lag() == absl::ZeroDuration());
 }
 
-TEST_CASE("a replica that was away for long copies what it lacks", "[replication]") {
+TEST_CASE("a follower catches up by a full copy after a long outage", "[replication]") {
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica follower = machines.Open(&machines.disks[1], "b", "a");
@@ -60,7 +60,7 @@ TEST_CASE("a replica that was away for long copies what it lacks", "[replication
   CHECK(EndOf(follower, "t") == 51);
 }
 
-TEST_CASE("a standby that is restarted while it copies takes the rest", "[replication]") {
+TEST_CASE("a standby resumes a full copy after a restart", "[replication]") {
   Machines machines;
   {
     auto log = Log::Open(machines.LogOn(&machines.disks[0]));
@@ -83,7 +83,7 @@ TEST_CASE("a standby that is restarted while it copies takes the rest", "[replic
   CHECK(EndOf(standby, "t") == 31);
 }
 
-TEST_CASE("a change that is larger than a message arrives whole", "[replication]") {
+TEST_CASE("an entry larger than one message is replicated intact", "[replication]") {
   Machines machines;
   machines.max_write_bytes = 4 << 20;
   Replica leader = machines.Open(&machines.disks[0], "a");
@@ -101,7 +101,7 @@ TEST_CASE("a change that is larger than a message arrives whole", "[replication]
   CHECK(records[0].value() == std::string(900'000, 'a'));
 }
 
-TEST_CASE("an operator promotes a standby and others follow it", "[replication]") {
+TEST_CASE("other replicas can follow a manually promoted standby", "[replication]") {
   Machines machines;
   Replica old = machines.Open(&machines.disks[0], "a");
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
@@ -115,13 +115,14 @@ TEST_CASE("an operator promotes a standby and others follow it", "[replication]"
   third = machines.Open(&machines.disks[2], "c", "b");
   machines.Run(standby, absl::Seconds(10));
   CHECK(EndOf(third, "t") == 2);
-  // The old leader has nothing that the new one lacks, so it may follow.
+  // The old leader has no entry that the new one lacks, so it may follow.
   old = machines.Open(&machines.disks[0], "a", "b");
   machines.Run(standby, absl::Seconds(10));
   CHECK(EndOf(old, "t") == 2);
 }
 
-TEST_CASE("a copy that the old leader began goes on with the promoted one", "[replication]") {
+TEST_CASE("a full copy started from the old leader continues from the promoted standby",
+          "[replication]") {
   Machines machines;
   Replica old = machines.Open(&machines.disks[0], "a");
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
@@ -140,7 +141,7 @@ TEST_CASE("a copy that the old leader began goes on with the promoted one", "[re
   CHECK(EndOf(third, "t") == 50);
 }
 
-TEST_CASE("a leader that went on alone is told instead of being overwritten",
+TEST_CASE("a diverged old leader fails with kWrongLog instead of being overwritten",
           "[replication][promise:stray-replica]") {
   Machines machines;
   Replica old = machines.Open(&machines.disks[0], "a");
@@ -159,7 +160,8 @@ TEST_CASE("a leader that went on alone is told instead of being overwritten",
   CHECK(EndOf(old, "t") == 2);  // nothing is lost
 }
 
-TEST_CASE("a log that belongs to a replica is not opened as another one", "[replication]") {
+TEST_CASE("Log::Open rejects a replica's log until its replica directory is removed",
+          "[replication]") {
   const TempDir directory;
   {
     FaultNetwork network(Clock::System());
@@ -183,7 +185,7 @@ TEST_CASE("a log that belongs to a replica is not opened as another one", "[repl
   REQUIRE(Log::Destroy(directory.path()).ok());
 }
 
-TEST_CASE("options of a replica are checked together", "[replication]") {
+TEST_CASE("Replica::Open reports all invalid options in one error", "[replication]") {
   const absl::Status refused =
       Replica::Open({.memory = true}, {.address = "a", .leader = "a", .copy_bytes_per_second = -1})
           .status();
@@ -193,7 +195,7 @@ TEST_CASE("options of a replica are checked together", "[replication]") {
   CHECK(refused.message().find("copy_bytes_per_second") != std::string::npos);
 }
 
-TEST_CASE("a closed replica says so", "[replication]") {
+TEST_CASE("operations on a closed replica fail with kClosed", "[replication]") {
   Replica closed;
   CHECK(ReasonOf(closed.AwaitLeadership()) == ErrorReason::kClosed);
   CHECK(ReasonOf(closed.Promote()) == ErrorReason::kClosed);

@@ -6,22 +6,22 @@
 namespace eventlog::test {
 namespace {
 
-using internal::Cut;
-using internal::CutChain;
-using internal::CutName;
+using internal::EntryChain;
+using internal::EntryId;
 using internal::JournalWrite;
+using internal::ReplicatedEntry;
 
-// What recovery finds: the last write, what that follows, and so on. The writes between are void.
-CutChain Recover(std::span<const JournalWrite> journal) {
-  std::vector<const Cut*> found;
-  CutName wanted = journal.empty() ? CutName() : journal.back().cut.name;
+// Recovers the chain by following predecessors back from the last write. Other writes are obsolete.
+EntryChain Recover(std::span<const JournalWrite> journal) {
+  std::vector<const ReplicatedEntry*> found;
+  EntryId wanted = journal.empty() ? EntryId() : journal.back().entry.name;
   for (auto write = journal.rbegin(); write != journal.rend(); ++write) {
-    if (write->cut.name != wanted) continue;
-    found.push_back(&write->cut);
+    if (write->entry.name != wanted) continue;
+    found.push_back(&write->entry);
     wanted = write->after;
   }
-  CutChain chain;
-  for (auto cut = found.rbegin(); cut != found.rend(); ++cut) chain.Append(**cut);
+  EntryChain chain;
+  for (auto entry = found.rbegin(); entry != found.rend(); ++entry) chain.Append(**entry);
   return chain;
 }
 
@@ -29,7 +29,7 @@ CutChain Recover(std::span<const JournalWrite> journal) {
 
 void SimulatedReplica::Start() {
   before = synced = journal.size();
-  protocol = std::make_unique<internal::ReplicaProtocol>(id, Recover(journal), CutName());
+  protocol = std::make_unique<internal::ReplicaProtocol>(id, Recover(journal), EntryId());
 }
 
 void SimulatedReplica::CutPower(std::size_t kept) {
@@ -40,7 +40,7 @@ void SimulatedReplica::CutPower(std::size_t kept) {
 int SimulatedReplica::Write() {
   int replaced = 0;
   for (JournalWrite& write : protocol->TakeWrites()) {
-    const bool is_next = journal.empty() || journal.back().cut.name == write.after;
+    const bool is_next = journal.empty() || journal.back().entry.name == write.after;
     replaced += is_next ? 0 : 1;
     journal.push_back(std::move(write));
   }
@@ -52,6 +52,6 @@ void SimulatedReplica::Sync() {
   protocol->OnSynced(journal.size() - before);
 }
 
-CutChain SimulatedReplica::Durable() const { return Recover(std::span(journal).first(synced)); }
+EntryChain SimulatedReplica::Durable() const { return Recover(std::span(journal).first(synced)); }
 
 }  // namespace eventlog::test

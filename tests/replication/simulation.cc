@@ -6,17 +6,17 @@
 namespace eventlog::test {
 namespace {
 
-using internal::Cut;
-using internal::CutName;
+using internal::EntryId;
 using internal::Leadership;
 using internal::ReplicaId;
 using internal::ReplicaProtocol;
+using internal::ReplicatedEntry;
 
 }  // namespace
 
 Simulation::Simulation(uint64_t seed) : random_(seed) {
-  replicas_.resize(2 + Dice(4));
-  loss_percent_ = Dice(3) * 10;
+  replicas_.resize(2 + RandomBelow(4));
+  loss_percent_ = RandomBelow(3) * 10;
   for (Replica& replica : replicas_) {
     replica.id = ++last_id_;
     if (replica.id == 1 || Chance(60)) record_.members.push_back(replica.id);
@@ -43,16 +43,16 @@ Simulation::Replica* Simulation::Leader() {
   return leads(*newest) ? &*newest : nullptr;
 }
 
-// --- a replica and its disk
+// --- replicas and disks
 
 void Simulation::Stop(Replica* replica, bool loses_power) {
   has_changed_ = true;
   if (!loses_power) return replica->Kill();
-  replica->CutPower(Dice(replica->journal.size() - replica->synced + 1));
+  replica->CutPower(RandomBelow(replica->journal.size() - replica->synced + 1));
 }
 
 void Simulation::LoseDisk(Replica* replica) {
-  // Of the members, one that has everything must stay; also of those that may be members by now.
+  // At least one ISR member must keep its disk, both in the current ISR and in any pending one.
   const auto outlives = [&](const std::vector<ReplicaId>& members) {
     return std::any_of(replicas_.begin(), replicas_.end(), [&](const Replica& other) {
       return other.id != replica->id &&
@@ -65,7 +65,7 @@ void Simulation::LoseDisk(Replica* replica) {
     may_go = may_go && outlives(other.protocol->pending()->members);
   }
   if (!may_go) return;
-  ++figures_.lost_disks;
+  ++stats_.lost_disks;
   Stop(replica, /*loses_power=*/true);
   replica->id = ++last_id_;
   replica->journal.clear();
@@ -80,8 +80,8 @@ void Simulation::Sync(Replica* replica) {
 
 void Simulation::Settle(Replica* replica) {
   ReplicaProtocol* const protocol = replica->protocol.get();
-  figures_.replaced_tails += replica->Write();
-  const std::vector<Cut> all = protocol->chain().Behind(CutName(), SIZE_MAX);
+  stats_.replaced_tails += replica->Write();
+  const std::vector<ReplicatedEntry> all = protocol->chain().EntriesAfter(EntryId(), SIZE_MAX);
   std::size_t i = 0;
   for (; i < all.size() && all[i].name <= protocol->committed(); ++i) {
     if (i == committed_.size()) {
@@ -90,7 +90,7 @@ void Simulation::Settle(Replica* replica) {
       return Fail("two replicas disagree about what is committed");
     }
   }
-  figures_.committed = static_cast<int64_t>(committed_.size());
+  stats_.committed = static_cast<int64_t>(committed_.size());
   if (protocol->leads() && protocol->committed() > acknowledged_) {
     acknowledged_ = protocol->committed();
     has_changed_ = true;
@@ -110,15 +110,15 @@ void Simulation::Deliver(const Message& message) {
   if (to.protocol == nullptr || to.is_away) return;
   if (message.is_pull) {
     const auto pull = internal::DecodePull(message.bytes);
-    if (!pull.ok()) return Fail("a pull cannot be decoded");
-    const auto answer = to.protocol->OnPull(*pull);
-    if (answer.has_value()) {
-      network_.push_back({message.to, message.from, false, Encode(*answer)});
+    if (!pull.ok()) return Fail("a fetch request cannot be decoded");
+    const auto response = to.protocol->OnPull(*pull);
+    if (response.has_value()) {
+      network_.push_back({message.to, message.from, false, Encode(*response)});
     }
   } else {
-    const auto answer = internal::DecodeAnswer(message.bytes);
-    if (!answer.ok()) return Fail("an answer cannot be decoded");
-    to.protocol->OnAnswer(*answer);
+    const auto response = internal::DecodePullResponse(message.bytes);
+    if (!response.ok()) return Fail("a fetch response cannot be decoded");
+    to.protocol->OnResponse(*response);
   }
   Settle(&to);
 }
@@ -129,11 +129,11 @@ void Simulation::Ask(Replica* replica) {
   Settle(replica);
 }
 
-// The answer may be lost, whether the record was changed or not.
+// The response may be lost, whether or not the record was changed.
 void Simulation::Propose(Replica* replica, const std::optional<Leadership>& change) {
   if (!change.has_value() || Chance(loss_percent_)) return;
   if (change->version == record_.version) {
-    figures_.elections += change->epoch > record_.epoch ? 1 : 0;
+    stats_.elections += change->epoch > record_.epoch ? 1 : 0;
     record_ = *internal::DecodeLeadership(Encode(*change));
     record_.version = change->version + 1;
     has_changed_ = true;
@@ -144,7 +144,7 @@ void Simulation::Propose(Replica* replica, const std::optional<Leadership>& chan
 void Simulation::ChangeMembers(Replica* leader) {
   ReplicaProtocol* const protocol = leader->protocol.get();
   if (protocol->pending().has_value()) return Propose(leader, protocol->pending());
-  // A member whose disk is gone will never confirm anything again.
+  // A member that has lost its disk will never acknowledge anything again.
   const auto& members = protocol->leadership().members;
   const auto gone = std::find_if(members.begin(), members.end(), [this](ReplicaId member) {
     return std::none_of(replicas_.begin(), replicas_.end(),
@@ -157,21 +157,21 @@ void Simulation::ChangeMembers(Replica* leader) {
   Propose(leader, change);
 }
 
-// --- what happens
+// --- random events
 
 void Simulation::Step() {
   Replica& replica = Any();
-  const std::size_t what = Dice(100);
+  const std::size_t what = RandomBelow(100);
   if (what < 40) {
     if (network_.empty()) return;
-    const std::size_t i = Dice(network_.size());
+    const std::size_t i = RandomBelow(network_.size());
     const Message message = network_[i];
     if (!Chance(10)) network_.erase(network_.begin() + static_cast<std::ptrdiff_t>(i));
     if (!Chance(loss_percent_)) Deliver(message);
   } else if (what < 60) {
     const Replica* const leader = Leader();
     const bool knows = leader != nullptr && Chance(80);
-    PullFrom(replica, knows ? IndexOf(*leader) : Dice(replicas_.size()));
+    PullFrom(replica, knows ? IndexOf(*leader) : RandomBelow(replicas_.size()));
   } else if (what < 72) {
     Sync(&replica);
   } else if (what < 84) {
@@ -197,13 +197,13 @@ void Simulation::Step() {
   }
 }
 
-// Any member may lead next, so each has on its disk what was acknowledged.
+// Any ISR member may become the leader, so each must have all acknowledged entries on disk.
 void Simulation::CheckMembers() {
   if (!std::exchange(has_changed_, false)) return;
   for (const Replica& replica : replicas_) {
     const auto& members = record_.members;
     if (!std::binary_search(members.begin(), members.end(), replica.id)) continue;
-    if (!replica.Durable().Has(acknowledged_)) Fail("a member lacks what was acknowledged");
+    if (!replica.Durable().Has(acknowledged_)) Fail("an ISR member lacks an acknowledged entry");
   }
 }
 

@@ -1,6 +1,6 @@
-// Replicas in one process with a journal each, a network that loses, repeats and reorders what they
-// say, and a coordinator. Whatever happens, all of them agree about what is committed, and nothing
-// acknowledged is lost.
+// Simulates replicas with a journal each, a coordinator, and a network that drops, duplicates and
+// reorders messages. Checks that all replicas agree on the committed entries and that no
+// acknowledged entry is lost.
 #pragma once
 
 #include <cstddef>
@@ -16,31 +16,31 @@
 
 namespace eventlog::test {
 
-// One history, which follows from its seed.
+// One history, determined by its seed.
 class Simulation {
  public:
   explicit Simulation(uint64_t seed);
 
-  // Lets things happen at random: messages, syncs, appends, elections, changes of members, kills,
-  // power cuts, lost disks, replicas and links that are away.
+  // Runs random events: messages, syncs, appends, elections, ISR changes, kills, power losses, lost
+  // disks, and outages of replicas and links.
   void Run(int steps);
   // Ends all faults and lets the replicas catch up.
   void Heal();
-  // What was wrong first, or nothing.
+  // Returns the first violation, or an empty string.
   const std::string& violation() const { return violation_; }
 
-  // What has happened, to show that it does.
-  struct Figures {
+  // Event counts, which prove that the histories exercise these cases.
+  struct Stats {
     int64_t committed = 0;
     int64_t elections = 0;
     int64_t replaced_tails = 0;
     int64_t lost_disks = 0;
   };
-  const Figures& figures() const { return figures_; }
+  const Stats& stats() const { return stats_; }
 
  private:
   struct Replica : SimulatedReplica {
-    bool is_away = false;  // gets no messages
+    bool is_away = false;  // receives no messages
   };
   struct Message {
     std::size_t from = 0;
@@ -49,9 +49,9 @@ class Simulation {
     std::string bytes = {};
   };
 
-  std::size_t Dice(std::size_t below) { return random_() % below; }
-  bool Chance(std::size_t percent) { return Dice(100) < percent; }
-  Replica& Any() { return replicas_[Dice(replicas_.size())]; }
+  std::size_t RandomBelow(std::size_t below) { return random_() % below; }
+  bool Chance(std::size_t percent) { return RandomBelow(100) < percent; }
+  Replica& Any() { return replicas_[RandomBelow(replicas_.size())]; }
   Replica* Leader();
   std::size_t IndexOf(const Replica& replica) const {
     return static_cast<std::size_t>(&replica - replicas_.data());
@@ -60,10 +60,10 @@ class Simulation {
   void Stop(Replica* replica, bool loses_power);
   void LoseDisk(Replica* replica);
   void Sync(Replica* replica);
-  void Settle(Replica* replica);  // writes what it wants to write, and looks at what it says
+  void Settle(Replica* replica);  // performs its pending writes and checks its committed entries
   void PullFrom(const Replica& follower, std::size_t leader);
   void Deliver(const Message& message);
-  void Ask(Replica* replica);  // for the coordinator's record
+  void Ask(Replica* replica);  // reads the coordinator's record
   void Propose(Replica* replica, const std::optional<internal::Leadership>& change);
   void ChangeMembers(Replica* leader);
   void Step();
@@ -73,14 +73,14 @@ class Simulation {
   std::mt19937_64 random_;
   std::vector<Replica> replicas_;
   std::vector<Message> network_;
-  internal::Leadership record_;  // the coordinator's
+  internal::Leadership record_;  // stored in the coordinator
   internal::ReplicaId last_id_ = 0;
   std::size_t loss_percent_ = 0;
-  std::vector<internal::Cut> committed_;  // by anybody, in order
-  internal::CutName acknowledged_;        // by a leader
-  bool has_changed_ = false;              // since the members were checked
+  std::vector<internal::ReplicatedEntry> committed_;  // entries committed on any replica, in order
+  internal::EntryId acknowledged_;                    // newest entry that a leader has acknowledged
+  bool has_changed_ = false;                          // since the last CheckMembers
   int64_t last_value_ = 0;
-  Figures figures_;
+  Stats stats_;
   std::string violation_;
 };
 

@@ -1,4 +1,4 @@
-// Replicas that reach each other over TCP.
+// Tests replicas that communicate over TCP.
 #include "eventlog/tcp_transport.h"
 
 #include <unistd.h>
@@ -19,7 +19,7 @@ std::string AnyAddress(const std::string& host, int number = 0) {
   return host + ":" + std::to_string(20'000 + getpid() * 7 % 20'000 + number);
 }
 
-TEST_CASE("replicas find the leader where it says", "[replication]") {
+TEST_CASE("a follower connects to the leader at its advertised address", "[replication]") {
   const TempDir directory;
   const auto network = NewTcpTransport({.tls = Certify(directory / "a", "serverAuth,clientAuth")});
   INFO(network.status());
@@ -45,7 +45,8 @@ TEST_CASE("replicas find the leader where it says", "[replication]") {
   CHECK(follower->leader() == AnyAddress("localhost"));
 }
 
-TEST_CASE("an address that nobody can reach is not told to other replicas", "[replication]") {
+TEST_CASE("Replica::Open rejects an address that other replicas cannot connect to",
+          "[replication]") {
   const auto network = NewTcpTransport({.insecure_plaintext = true});
   internal::OwnCoordinator coordinator;
   for (const char* const address : {"0.0.0.0:7000", "[::]:7000", "127.0.0.1:0", "shop"}) {
@@ -58,7 +59,8 @@ TEST_CASE("an address that nobody can reach is not told to other replicas", "[re
   }
 }
 
-TEST_CASE("a certificate that is not for both sides is refused at the start", "[replication]") {
+TEST_CASE("NewTcpTransport rejects a certificate that lacks serverAuth or clientAuth",
+          "[replication]") {
   const TempDir directory;
   const auto refusal = [&](const std::string& purposes) {
     const absl::Status refused =
@@ -70,12 +72,13 @@ TEST_CASE("a certificate that is not for both sides is refused at the start", "[
   CHECK(refusal("clientAuth").find("lacks the purpose serverAuth") != std::string::npos);
 }
 
-TEST_CASE("a locked private key is refused without a question", "[replication]") {
+TEST_CASE("NewTcpTransport rejects a password-protected private key without prompting",
+          "[replication]") {
   const TempDir directory;
   const TlsOptions tls = Certify(directory / "a", "serverAuth,clientAuth", "-passout pass:secret");
   const absl::Status refused = NewTcpTransport({.tls = tls}).status();
   CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
-  CHECK(refused.message().find("locked by a password") != std::string::npos);
+  CHECK(refused.message().find("protected by a password") != std::string::npos);
 }
 
 }  // namespace

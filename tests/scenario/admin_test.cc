@@ -1,5 +1,4 @@
-// Administration: what topics are like and how many partitions they have, what groups have
-// committed, and what belongs to the log itself.
+// Tests of administration: topic configs, partition counts, committed offsets and internal topics.
 #include <set>
 #include <string>
 #include <utility>
@@ -14,7 +13,7 @@ namespace {
 using Groups = std::vector<std::string>;
 using Offsets = std::vector<TopicPartitionOffset>;
 
-// Closed and opened again, where the world keeps it.
+// Closes and reopens the log, unless it is a memory log.
 void Restart(Place* place, Log* log) {
   if (!place->survives_close()) return;
   REQUIRE(log->Close().ok());
@@ -25,11 +24,12 @@ std::string MessageOf(const absl::Status& status) {
   return std::string(status.message().data(), status.message().size());
 }
 
-bool Says(const absl::Status& status, const std::string& text) {
+bool MessageContains(const absl::Status& status, const std::string& text) {
   return MessageOf(status).find(text) != std::string::npos;
 }
 
-TEST_CASE("who keeps positions elsewhere recognises log and topic", "[scenario]") {
+TEST_CASE("the cluster ID and topic IDs survive a restart, and a recreated topic gets a new ID",
+          "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("t").ok());
@@ -47,7 +47,7 @@ TEST_CASE("who keeps positions elsewhere recognises log and topic", "[scenario]"
   CHECK(log.DescribeTopic("t")->topic_id != first);
 }
 
-TEST_CASE("every config of a topic is described as it was set", "[scenario]") {
+TEST_CASE("DescribeTopic returns every config as it was set", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   TopicOptions options;
@@ -69,12 +69,12 @@ TEST_CASE("every config of a topic is described as it was set", "[scenario]") {
   CHECK(plain.linger == absl::ZeroDuration());
   CHECK(plain.durability == Durability::kDisk);
   CHECK(plain.segment_bytes == 64 << 20);
-  // A description opens what it describes, and makes its like.
+  // The described options can open the same topic and create an identical one.
   CHECK(log.OpenTopic("orders", orders).ok());
   CHECK(log.CreateTopic("orders-too", orders).ok());
 }
 
-TEST_CASE("a retention is altered and taken away again", "[scenario]") {
+TEST_CASE("AlterTopic sets and removes retention limits", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   TopicOptions options;
@@ -93,7 +93,7 @@ TEST_CASE("a retention is altered and taken away again", "[scenario]") {
   CHECK(log.DescribeTopic("orders")->options.retention_bytes == -1);
 }
 
-TEST_CASE("partitions are added to a topic that is in use", "[scenario]") {
+TEST_CASE("AlterTopic adds partitions to a topic that is in use", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.CreateTopic("orders", {.partitions = 2});
@@ -114,7 +114,7 @@ TEST_CASE("partitions are added to a topic that is in use", "[scenario]") {
   topic = log.OpenTopic("orders");
   CHECK(topic->partitions() == 6);
   CHECK(log.DescribeTopic("orders")->partitions.size() == 6);
-  // The group has committed the beginnings of the new partitions.
+  // The group has committed offsets at the start of the new partitions.
   CHECK(log.CommittedOffsets("billing")->size() == 5);
   CHECK(log.CommittedOffsets("billing")->front() == Offsets{{"orders", 1, 1}}.front());
 
@@ -126,45 +126,46 @@ TEST_CASE("partitions are added to a topic that is in use", "[scenario]") {
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
     records_seen += records.size();
   } while (!records.caught_up());
-  CHECK(records_seen == 200);  // all but the first, which the group had
+  CHECK(records_seen == 200);  // all but the first, which was already committed
 }
 
-TEST_CASE("a topic never has fewer partitions than before", "[scenario]") {
+TEST_CASE("AlterTopic rejects reducing the partition count", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("orders", {.partitions = 4}).ok());
   const absl::Status fewer = log.AlterTopic("orders", {.partitions = 3});
   CHECK(ReasonOf(fewer) == ErrorReason::kInvalidOption);
-  CHECK(Says(fewer, "partitions is 3"));
-  CHECK(Says(fewer, "there are 4"));
+  CHECK(MessageContains(fewer, "cannot set the partition count to 3"));
+  CHECK(MessageContains(fewer, "the topic already has 4"));
   CHECK(log.AlterTopic("orders", {.partitions = 4}).ok());
   CHECK(ReasonOf(log.AlterTopic("orders", {.partitions = 10'001})) == ErrorReason::kInvalidOption);
   CHECK(log.DescribeTopic("orders")->partitions.size() == 4);
 }
 
-TEST_CASE("what cannot be together is refused with both", "[scenario]") {
+TEST_CASE("conflicting options are rejected with an error that names both", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("orders", {.segment_bytes = 64 << 10}).ok());
   const absl::Status together = log.AlterTopic("orders", {.batch_bytes = 1 << 20});
   CHECK(ReasonOf(together) == ErrorReason::kInvalidOption);
-  CHECK(Says(together, "batch.bytes is 1048576, more than segment.bytes, which is 65536"));
+  CHECK(
+      MessageContains(together, "batch.bytes is 1048576, more than segment.bytes, which is 65536"));
   CHECK(log.DescribeTopic("orders")->options.batch_bytes == 64 << 10);
   LogOptions options = place.options();
   options.max_record_bytes = 2 << 20;
   options.max_write_bytes = 1 << 20;
-  CHECK(
-      Says(Log::Open(options).status(), "max_record_bytes is 2097152, more than max_write_bytes"));
+  CHECK(MessageContains(Log::Open(options).status(),
+                        "max_record_bytes is 2097152, more than max_write_bytes"));
 }
 
-TEST_CASE("a group is made and reset and deleted", "[scenario]") {
+TEST_CASE("AlterOffsets creates and resets a group, and DeleteGroup removes it", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.CreateTopic("orders", {.partitions = 2});
   for (int i = 0; i < 10; ++i) REQUIRE(topic->Append({.value = "v", .partition = 0}).ok());
   REQUIRE(log.AlterOffsets("billing", {{"orders", 0, 7}, {"orders", 1, 0, -1, "note"}}).ok());
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "relay"}, {{"elsewhere", 9, 5}})).ok());
-  REQUIRE(log.AlterOffsets("billing", {{"orders", 0, 4}}).ok());  // the other stays
+  REQUIRE(log.AlterOffsets("billing", {{"orders", 0, 4}}).ok());  // keeps partition 1
   Restart(&place, &log);
   CHECK(*log.ListGroups() == Groups{"billing", "relay"});
   CHECK(*log.CommittedOffsets("billing") ==
@@ -187,7 +188,7 @@ TEST_CASE("a group is made and reset and deleted", "[scenario]") {
   CHECK(*log.CommittedOffsets("billing") == Offsets{{"orders", 0, 2}});
 }
 
-TEST_CASE("the offsets of a group with an open consumer are its own", "[scenario]") {
+TEST_CASE("a group with an open consumer cannot be reset or deleted", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("orders").ok());
@@ -203,7 +204,7 @@ TEST_CASE("the offsets of a group with an open consumer are its own", "[scenario
   CHECK(log.DeleteGroup("billing").ok());
 }
 
-TEST_CASE("an alteration of offsets is checked as a whole", "[scenario]") {
+TEST_CASE("AlterOffsets changes nothing if any offset is invalid", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("orders").ok());
@@ -223,7 +224,7 @@ TEST_CASE("an alteration of offsets is checked as a whole", "[scenario]") {
   CHECK(log.ListGroups()->empty());
 }
 
-TEST_CASE("the log's own topics are read by everybody and changed by nobody", "[scenario]") {
+TEST_CASE("internal topics can be consumed but not modified", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const std::string own = "__consumer_offsets";
@@ -242,7 +243,7 @@ TEST_CASE("the log's own topics are read by everybody and changed by nobody", "[
   ConsumerRecords records;
   REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
   CHECK(records.size() == 1);
-  // A commit would be one more record to read, and so on.
+  // Each commit would append another record to this topic, without end.
   CHECK(ReasonOf(consumer->Commit()) == ErrorReason::kReservedTopic);
   const absl::Status written = log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{own, 0, 1}}));
   CHECK(ReasonOf(written) == ErrorReason::kReservedTopic);

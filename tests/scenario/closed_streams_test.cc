@@ -1,4 +1,4 @@
-// Processes that run without standard input, output or error, as some daemons do.
+// Tests of processes that run with standard input, output and error closed, as some daemons do.
 #include <poll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -20,7 +20,7 @@ void CloseStandardStreams() {
   for (int fd = 0; fd < 3; ++fd) close(fd);
 }
 
-// Prints to the closed streams, from another thread, for as long as it lives.
+// Writes to the closed standard streams from another thread, until it is destroyed.
 class Printer {
  public:
   Printer() : thread_([this] { Print(); }) {}
@@ -30,7 +30,8 @@ class Printer {
   }
 
  private:
-  // By syscall(2): ThreadSanitizer would call it a race that the numbers are in use elsewhere.
+  // Uses syscall(2), because ThreadSanitizer would report a race with other uses of these
+  // descriptor numbers.
   void Print() {
     constexpr std::string_view kText = "a line of text that a library prints\n";
     while (!stop_) {
@@ -42,7 +43,7 @@ class Printer {
   std::thread thread_;
 };
 
-TEST_CASE("what a process prints to closed standard streams leaves its log whole", "[scenario]") {
+TEST_CASE("writes to closed standard streams do not corrupt the log", "[scenario]") {
   Place place(World::kDirectory);
   const bool is_killed = GENERATE(false, true);
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
@@ -58,7 +59,7 @@ TEST_CASE("what a process prints to closed standard streams leaves its log whole
       if (!appended.ok()) return appended.status().ToString();
     }
     if (is_killed) _exit(0);
-    return log->Close().ok() ? "" : "not closed";
+    return log->Close().ok() ? "" : "Close failed";
   });
   REQUIRE(report.empty());
   std::vector<std::string> appended;
@@ -67,17 +68,17 @@ TEST_CASE("what a process prints to closed standard streams leaves its log whole
   CHECK(ReadTopic(&log, "t") == appended);
 }
 
-TEST_CASE("what a process prints to closed standard streams raises no ReadyFd", "[scenario]") {
+TEST_CASE("writes to closed standard streams do not make ReadyFd readable", "[scenario]") {
   Place place(AnyWorld());
   const std::string report = ReportOfChild([&]() -> std::string {
     CloseStandardStreams();
     const Printer printer;
     auto log = Log::Open(place.options());
-    if (!log.ok() || !log->OpenTopic("t").ok()) return "no log";
+    if (!log.ok() || !log->OpenTopic("t").ok()) return "cannot open the log or topic";
     auto consumer = log->NewConsumer({.topics = {"t"}});
     if (!consumer.ok()) return consumer.status().ToString();
     const auto fd = consumer->ReadyFd();
-    if (!fd.ok() || *fd < 3) return "the descriptor is that of a standard stream";
+    if (!fd.ok() || *fd < 3) return "ReadyFd reuses the descriptor of a standard stream";
     pollfd polled{*fd, POLLIN, 0};
     return poll(&polled, 1, 20) == 0 ? "" : "readable without a record";
   });

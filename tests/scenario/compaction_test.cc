@@ -1,4 +1,4 @@
-// Compacted topics: the newest record of each key stays, where it was.
+// Tests of compacted topics, which keep the newest record of each key at its original offset.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -28,8 +28,7 @@ std::ostream& operator<<(std::ostream& out, const Kept& kept) {
   return out << kept.offset << " " << kept.key << "=" << kept.value.value_or("-");
 }
 
-// A topic "t" that is compacted, in small segments, on a clock that the test moves. Knows what has
-// been appended.
+// A compacted topic "t" with small segments and a manual clock. Tracks all appended records.
 class CompactedLog {
  public:
   explicit CompactedLog(World world, Configs configs = {}) : place(world), configs_(configs) {
@@ -58,7 +57,7 @@ class CompactedLog {
     REQUIRE(appended.ok());
     all.push_back({appended->offset, key, std::move(value)});
   }
-  // Random records of these keys, of which some are deleted.
+  // Appends records with random keys. About one in ten is a tombstone.
   void AppendMany(int count, unsigned keys) {
     for (int i = 0; i < count; ++i) {
       const std::string key = std::to_string(random_() % keys);
@@ -98,7 +97,7 @@ class CompactedLog {
     } while (!records.caught_up());
     return read;
   }
-  // What compaction has to leave.
+  // Returns the records that compaction must keep.
   std::vector<Kept> Newest(bool with_tombstones = true) const {
     std::map<std::string, int64_t> newest;
     for (const Kept& record : all) newest[record.key] = record.offset;
@@ -123,7 +122,7 @@ class CompactedLog {
   std::mt19937 random_{7};
 };
 
-TEST_CASE("compaction leaves the newest record of each key where it was",
+TEST_CASE("compaction keeps the newest record of each key at its original offset",
           "[scenario][promise:newest-of-key]") {
   CompactedLog world(AnyWorld());
   world.AppendMany(3000, 100);
@@ -145,7 +144,7 @@ TEST_CASE("compaction leaves the newest record of each key where it was",
     REQUIRE(history.size() == 1);
     CHECK(history[0].offset() == kept.offset);
   }
-  world.AppendMany(1000, 100);  // and goes on
+  world.AppendMany(1000, 100);  // appends still work
   world.Compact();
   CHECK(world.Read() == world.Newest());
   if (!world.place.survives_close()) return;
@@ -157,7 +156,7 @@ TEST_CASE("compaction leaves the newest record of each key where it was",
   CHECK(world.Read() == world.Newest());
 }
 
-TEST_CASE("a tombstone goes when every reader had the time to see it",
+TEST_CASE("compaction removes a tombstone only after delete.retention.ms",
           "[scenario][promise:newest-of-key]") {
   CompactedLog world(AnyWorld(), {{"delete.retention.ms", "60000"}});
   world.AppendMany(2000, 50);
@@ -177,19 +176,19 @@ TEST_CASE("a tombstone goes when every reader had the time to see it",
   }
 }
 
-TEST_CASE("tombstones empty a topic", "[scenario]") {
+TEST_CASE("compaction empties a topic in which every key has a tombstone", "[scenario]") {
   CompactedLog world(AnyWorld(), {{"delete.retention.ms", "0"}});
   world.AppendMany(500, 20);
   for (int key = 0; key < 20; ++key) world.Append(std::to_string(key), std::nullopt);
   CHECK(world.topic.Latest("3")->offset >= 500);
   world.Compact();
-  world.Compact();  // the first one has met them
+  world.Compact();  // the first pass only starts the tombstones' retention
   CHECK(world.Read().empty());
   CHECK(world.topic.Latest("3")->offset == kNoValue);
   CHECK(world.Description().watermarks.high_watermark == 520);
 }
 
-TEST_CASE("an open log compacts by itself when enough has changed", "[scenario]") {
+TEST_CASE("maintenance compacts a topic automatically once enough of it is dirty", "[scenario]") {
   CompactedLog world(AnyWorld());
   world.AppendMany(5000, 20);
   world.Pass(absl::Minutes(10));
@@ -203,7 +202,7 @@ TEST_CASE("an open log compacts by itself when enough has changed", "[scenario]"
   CHECK(world.Description().compaction.records_removed > 0);
 }
 
-TEST_CASE("records stay as long as min.compaction.lag.ms says", "[scenario]") {
+TEST_CASE("compaction keeps records that are younger than min.compaction.lag.ms", "[scenario]") {
   CompactedLog world(AnyWorld(), {{"min.compaction.lag.ms", "3600000"}});
   world.AppendMany(5000, 20);
   world.Pass(absl::Minutes(50));
@@ -212,7 +211,7 @@ TEST_CASE("records stay as long as min.compaction.lag.ms says", "[scenario]") {
   CHECK(world.Read().size() < 2500);
 }
 
-TEST_CASE("a reader that compaction overtakes misses no newest record",
+TEST_CASE("a consumer reads the newest record of each key even if compaction runs mid-read",
           "[scenario][promise:newest-of-key]") {
   CompactedLog world(AnyWorld());
   world.AppendMany(3000, 100);
@@ -231,7 +230,7 @@ TEST_CASE("a reader that compaction overtakes misses no newest record",
   for (const Kept& kept : world.Newest()) CHECK(state[kept.key] == kept.value);
 }
 
-TEST_CASE("closing a log ends a compaction that somebody waits for", "[scenario]") {
+TEST_CASE("Close makes a concurrent Compact call return kClosed", "[scenario]") {
   CompactedLog world(AnyWorld());
   world.AppendMany(3000, 100);
   std::vector<absl::Status> ended;
@@ -244,7 +243,7 @@ TEST_CASE("closing a log ends a compaction that somebody waits for", "[scenario]
   CHECK(ReasonOf(ended.back()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("a topic that is not compacted says so", "[scenario]") {
+TEST_CASE("Compact fails for a topic that is not compacted", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const absl::Status refused = log.OpenTopic("t")->Compact();

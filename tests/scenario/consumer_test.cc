@@ -1,5 +1,5 @@
-// What a consumer reads and what it leaves out: pauses, ends, filters, shares, new partitions,
-// commits by themselves, lists of offsets.
+// Tests of which records a consumer returns: pausing, end offsets, filters, fairness, added
+// partitions, auto-commit and ListOffsets.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -28,7 +28,7 @@ void Fill(const Topic& topic, int count, int32_t partition = 0) {
   }
 }
 
-// The offsets of one poll that does not wait, by partition.
+// Polls once without waiting, and returns the offsets by partition.
 std::map<int32_t, std::vector<int64_t>> PollNow(Consumer* consumer, bool* caught_up = nullptr) {
   ConsumerRecords records;
   const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
@@ -40,7 +40,7 @@ std::map<int32_t, std::vector<int64_t>> PollNow(Consumer* consumer, bool* caught
   return offsets;
 }
 
-// Everything up to the end, in order.
+// Polls until the consumer has caught up, and returns the offsets in order.
 std::vector<int64_t> PollToTheEnd(Consumer* consumer) {
   std::vector<int64_t> offsets;
   bool caught_up = false;
@@ -56,7 +56,8 @@ std::vector<int64_t> PollToTheEnd(Consumer* consumer) {
 using Offsets = std::vector<int64_t>;
 using ByPartition = std::map<int32_t, Offsets>;
 
-TEST_CASE("a paused partition is silent and does not hold back catching up", "[scenario]") {
+TEST_CASE("Poll skips a paused partition and reports caught_up despite its unread records",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -72,7 +73,7 @@ TEST_CASE("a paused partition is silent and does not hold back catching up", "[s
   CHECK(*consumer->Lag() == 3);
   REQUIRE(consumer->Seek(zero, OffsetSpec::At(1)).ok());
   CHECK(PollNow(&*consumer, &caught_up).empty());
-  // All or none.
+  // Pause and Resume apply to all given partitions or to none.
   CHECK(ReasonOf(consumer->Pause({{"t", 1}, {"t", 2}})) == ErrorReason::kUnknownPartition);
   CHECK(ReasonOf(consumer->Resume({zero, {"u", 0}})) == ErrorReason::kUnknownPartition);
   Fill(*topic, 1, 1);
@@ -82,7 +83,7 @@ TEST_CASE("a paused partition is silent and does not hold back catching up", "[s
   CHECK(caught_up);
 }
 
-TEST_CASE("a partition keeps its pause when others are assigned", "[scenario]") {
+TEST_CASE("a partition remains paused when Assign changes the other partitions", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -92,11 +93,11 @@ TEST_CASE("a partition keeps its pause when others are assigned", "[scenario]") 
   REQUIRE(consumer->Assign({{"t", 1}, {"t", 2}}).ok());
   CHECK(PollNow(&*consumer) == ByPartition{{2, {0}}});
   REQUIRE(consumer->Assign({{"t", 2}}).ok());
-  REQUIRE(consumer->Assign({{"t", 1}}).ok());  // forgotten meanwhile, and the position with it
+  REQUIRE(consumer->Assign({{"t", 1}}).ok());  // unassigning it reset its pause and position
   CHECK(PollNow(&*consumer) == ByPartition{{1, {0}}});
 }
 
-TEST_CASE("offsets are listed with epochs and can be sought", "[scenario]") {
+TEST_CASE("ListOffsets returns offsets with leader epochs that Seek accepts", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   std::vector<int32_t> epochs;
   for (int round = 0; round < 2; ++round) {
@@ -132,10 +133,10 @@ TEST_CASE("offsets are listed with epochs and can be sought", "[scenario]") {
   CHECK(listed(OffsetSpec::Earliest()) == List{{"t", 0, 0, -1, ""}, none});
   CHECK(listed(OffsetSpec::ForTimestamp(absl::FromUnixSeconds(1002))) ==
         List{{"t", 0, 2, epochs[0], ""}, none});
-  // Outside of one of them.
+  // Offset 2 is out of range in partition 1.
   CHECK(ActualOffset(consumer->ListOffsets(OffsetSpec::At(2)).status()) == 0);
   CHECK(ActualOffset(topic->ListOffsets(OffsetSpec::At(2)).status()) == 0);
-  // What the group has committed, and where that is nothing what the policy says.
+  // Committed() gives the group's offset, or follows auto_offset_reset if there is none.
   REQUIRE(consumer->Commit(List{{"t", 0, 5, epochs[1], "words"}}).ok());
   CHECK(*consumer->ListOffsets(OffsetSpec::Committed()) == List{{"t", 0, 5, epochs[1], ""}, none});
   CHECK(ReasonOf(topic->ListOffsets(OffsetSpec::Committed()).status()) == ErrorReason::kNoGroup);
@@ -145,7 +146,7 @@ TEST_CASE("offsets are listed with epochs and can be sought", "[scenario]") {
   CHECK(ReasonOf(topic->ListOffsets({}).status()) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("the lag is what there is to read", "[scenario]") {
+TEST_CASE("Lag returns the number of records that remain to be read", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -168,7 +169,7 @@ TEST_CASE("the lag is what there is to read", "[scenario]") {
   CHECK(ReasonOf(lost->Lag().status()) == ErrorReason::kBelowLogStart);
 }
 
-TEST_CASE("a consumer ends where it was told to", "[scenario]") {
+TEST_CASE("a consumer stops at the position given by its until option", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.batch_bytes = 1024});
@@ -187,7 +188,7 @@ TEST_CASE("a consumer ends where it was told to", "[scenario]") {
       {OffsetSpec::At(3), OffsetSpec::Last(30), 3, 10},
       {second(12), second(13), 12, 13},
       {OffsetSpec::At(9), OffsetSpec::At(9), 9, 9},
-      {OffsetSpec::Latest(), OffsetSpec::Earliest(), 40, 40},  // nothing
+      {OffsetSpec::Latest(), OffsetSpec::Earliest(), 40, 40},  // empty range
   }));
   CAPTURE(range.first, range.end);
   auto consumer = log.NewConsumer({.topics = {"t"},
@@ -197,7 +198,7 @@ TEST_CASE("a consumer ends where it was told to", "[scenario]") {
                                    .tuning = {1024}});
   INFO(consumer.status());
   REQUIRE(consumer.ok());
-  Fill(*topic, 10);  // later than `until` was looked up
+  Fill(*topic, 10);  // appended after `until` was resolved
   Offsets expected;
   for (int64_t offset = range.first; offset < range.end; ++offset) expected.push_back(offset);
   CHECK(*consumer->Lag() == static_cast<int64_t>(expected.size()));
@@ -206,13 +207,14 @@ TEST_CASE("a consumer ends where it was told to", "[scenario]") {
   bool caught_up = false;
   CHECK(PollNow(&*consumer, &caught_up).empty());
   CHECK(caught_up);
-  // A seek reads again, up to the same end.
+  // After a seek, the consumer reads up to the same end again.
   REQUIRE(consumer->Seek(OffsetSpec::Earliest()).ok());
   CHECK(PollToTheEnd(&*consumer).size() ==
         static_cast<std::size_t>(range.first == 40 ? 0 : range.end));
 }
 
-TEST_CASE("an end is looked up for what is assigned later too", "[scenario]") {
+TEST_CASE("the until option also applies to partitions that are assigned to the consumer later",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -224,7 +226,7 @@ TEST_CASE("an end is looked up for what is assigned later too", "[scenario]") {
   REQUIRE(consumer->Assign({{"t", 0}, {"t", 1}}).ok());
   Fill(*topic, 1, 1);
   CHECK(PollNow(&*consumer) == ByPartition{{0, {1, 2}}, {1, {3, 4}}});
-  // What cannot be looked up changes nothing.
+  // An Assign whose start position cannot be resolved changes nothing.
   auto exact = log.NewConsumer({.assignment = {{"t", 1}}, .from = OffsetSpec::At(6)});
   REQUIRE(exact.ok());
   REQUIRE(log.OpenTopic("empty").ok());
@@ -234,7 +236,7 @@ TEST_CASE("an end is looked up for what is assigned later too", "[scenario]") {
         ErrorReason::kBeyondHighWatermark);
 }
 
-TEST_CASE("what a filter refuses is moved over", "[scenario]") {
+TEST_CASE("Poll advances the position past records that the filter rejects", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.batch_bytes = 1024});
@@ -253,7 +255,7 @@ TEST_CASE("what a filter refuses is moved over", "[scenario]") {
   Offsets offsets;
   int empty = 0;
   do {
-    REQUIRE(consumer->Poll(absl::Hours(1), &records).ok());  // it never waits
+    REQUIRE(consumer->Poll(absl::Hours(1), &records).ok());  // never blocks
     CHECK(records.size() <= 3);
     if (records.empty()) ++empty;
     for (const auto& record : records) {
@@ -265,12 +267,12 @@ TEST_CASE("what a filter refuses is moved over", "[scenario]") {
   for (int64_t offset = 60; offset < 100; ++offset) expected.push_back(offset);
   CHECK(offsets == expected);
   CHECK(asked == 100);
-  CHECK(empty > 0);  // one look at a time
+  CHECK(empty > 0);  // Poll returns after one fetch, even if it is empty
   REQUIRE(consumer->Commit().ok());
   CHECK(consumer->Committed()->front().offset == 100);
 }
 
-TEST_CASE("a filter that refuses everything moves every partition to its end", "[scenario]") {
+TEST_CASE("a filter that rejects every record advances all partitions to their end", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -285,7 +287,7 @@ TEST_CASE("a filter that refuses everything moves every partition to its end", "
   CHECK(*consumer->Position({"t", 1}) == 4);
 }
 
-TEST_CASE("a partition that is never empty keeps no other waiting",
+TEST_CASE("a partition with a large backlog does not starve other partitions",
           "[scenario][promise:fair-turns]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
@@ -301,12 +303,13 @@ TEST_CASE("a partition that is never empty keeps no other waiting",
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
     CHECK_FALSE(records.empty());
     for (const auto& record : records) ++seen[std::string(record.topic())];
-    const int turns = (poll + 1) / 3;  // that each has had
+    const int turns = (poll + 1) / 3;  // minimum turns of each topic so far
     for (const char* const name : {"a", "z"}) CHECK(seen[name] >= std::min(turns, 5));
   }
 }
 
-TEST_CASE("a topic that fails keeps no other waiting", "[scenario][promise:fair-turns]") {
+TEST_CASE("a topic whose reads fail does not starve other topics",
+          "[scenario][promise:fair-turns]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   for (const char* const name : {"a", "gone", "z"}) Fill(*log.OpenTopic(name), 4);
@@ -329,7 +332,7 @@ TEST_CASE("a topic that fails keeps no other waiting", "[scenario][promise:fair-
   CHECK(errors == 4);
 }
 
-TEST_CASE("added partitions are read from their beginning",
+TEST_CASE("a consumer reads added partitions from their beginning",
           "[scenario][promise:added-partitions]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
@@ -344,7 +347,7 @@ TEST_CASE("added partitions are read from their beginning",
   REQUIRE(log.AlterTopic("t", {.partitions = 4}).ok());
   Fill(*topic, 3, 2);
   Fill(*topic, 4, 3);
-  // Somebody has committed for the group there already.
+  // The group already has a committed offset in new partition 3.
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"t", 3, 1}})).ok());
   bool caught_up = false;
   CHECK(PollNow(&*consumer, &caught_up) == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
@@ -361,7 +364,8 @@ TEST_CASE("added partitions are read from their beginning",
   CHECK(consumer->Committed()->size() == 4);
 }
 
-TEST_CASE("a poll that waits is told of partitions that are added", "[scenario]") {
+TEST_CASE("a blocked Poll returns records from a partition that is added while it waits",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -385,7 +389,8 @@ TEST_CASE("a poll that waits is told of partitions that are added", "[scenario]"
   CHECK(took < std::chrono::seconds(20));
 }
 
-TEST_CASE("polls commit what earlier polls have handed out when it is time", "[scenario]") {
+TEST_CASE("auto-commit commits the records of earlier polls when the interval has elapsed",
+          "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -407,11 +412,11 @@ TEST_CASE("polls commit what earlier polls have handed out when it is time", "[s
   PollNow(&*consumer);  // 2 and 3
   CHECK(committed() == -1);
   clock.Advance(absl::Milliseconds(1));
-  PollNow(&*consumer);  // 4, which is not handed out before the commit
+  PollNow(&*consumer);  // commits first, then returns 4
   CHECK(committed() == 4);
   PollNow(&*consumer);
   CHECK(committed() == 4);
-  // A poll that waits does not put it off.
+  // A blocked Poll also commits on time.
   ConsumerRecords records;
   REQUIRE(consumer->Poll(absl::Hours(1), &records).ok());
   CHECK(committed() == 5);
@@ -425,15 +430,15 @@ TEST_CASE("polls commit what earlier polls have handed out when it is time", "[s
         {.group = "g", .topics = {"t"}, .auto_commit_interval = absl::Milliseconds(1)});
     CHECK(PollNow(&*next) == ByPartition{{0, {6}}});
   }
-  CHECK(committed() == 7);  // destroyed is closed
+  CHECK(committed() == 7);  // the destructor commits, like Close
   auto idle = log.NewConsumer(
       {.group = "g", .topics = {"t"}, .auto_commit_interval = absl::Milliseconds(1)});
   REQUIRE(idle->Seek(OffsetSpec::Earliest()).ok());
   REQUIRE(idle->Close().ok());
-  CHECK(committed() == 7);  // nothing was handed out
+  CHECK(committed() == 7);  // no record was returned
 }
 
-TEST_CASE("a poll that waits for long commits meanwhile", "[scenario]") {
+TEST_CASE("auto-commit runs while Poll is blocked", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -458,7 +463,7 @@ TEST_CASE("a poll that waits for long commits meanwhile", "[scenario]") {
   CHECK(committed);
 }
 
-TEST_CASE("a commit that fails on its own is told and the consumer closes anyway", "[scenario]") {
+TEST_CASE("a failed auto-commit is reported, and Close still closes the consumer", "[scenario]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   ManualClock clock;
@@ -482,20 +487,20 @@ TEST_CASE("a commit that fails on its own is told and the consumer closes anyway
   clock.Advance(absl::Seconds(5));
   ConsumerRecords records;
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kPoisoned);
-  CHECK(consumer->Poll(absl::ZeroDuration(), &records).ok());  // told once in an interval
+  CHECK(consumer->Poll(absl::ZeroDuration(), &records).ok());  // one error per interval
   CHECK(ReasonOf(consumer->Close()) == ErrorReason::kPoisoned);
   CHECK(consumer->Close().ok());
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kClosed);
   files.Heal();
   REQUIRE(log.Reopen().ok());
   auto next = log.NewConsumer(with_group);
-  REQUIRE(next.ok());  // the group was left
+  REQUIRE(next.ok());  // the failed Close has left the group
   CHECK(PollNow(&*next) == ByPartition{{0, {0, 1, 2}}});
   REQUIRE(log.Close().ok());
-  CHECK(next->Close().ok());  // after its log there is nothing to commit to
+  CHECK(next->Close().ok());  // nothing to commit to once the log is closed
 }
 
-TEST_CASE("a group that begins with the latest records misses none that come while it is away",
+TEST_CASE("a group with kLatest reset misses no records appended while it has no consumer",
           "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
@@ -518,7 +523,7 @@ TEST_CASE("a group that begins with the latest records misses none that come whi
   CHECK(values() == std::vector<std::string>{"meanwhile"});
 }
 
-TEST_CASE("a group that was away while partitions were added reads them from their beginning",
+TEST_CASE("a group that was inactive when partitions were added reads them from the beginning",
           "[scenario][promise:added-partitions]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
@@ -543,7 +548,7 @@ TEST_CASE("a group that was away while partitions were added reads them from the
   CHECK(PollNow(&another).empty());
 }
 
-TEST_CASE("a consumer of a log that is cut under it is told until it seeks",
+TEST_CASE("Poll reports kLogTruncated after a truncation until the consumer seeks",
           "[scenario][promise:cut-position]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
@@ -555,12 +560,12 @@ TEST_CASE("a consumer of a log that is cut under it is told until it seeks",
   auto durable = log.OpenTopic("durable");
   auto topic = log.OpenTopic("t", {.durability = Durability::kProcess});
   Fill(*topic, 2);
-  REQUIRE(durable->Append({.value = "v"}).ok());  // syncs what is before it, too
+  REQUIRE(durable->Append({.value = "v"}).ok());  // also fsyncs the earlier records
   auto consumer = log.NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 3});
   Fill(*topic, 8);
   CHECK(PollNow(&*consumer).at(0) == Offsets{0, 1, 2});
   CHECK(PollNow(&*consumer).at(0) == Offsets{3, 4, 5});
-  // The device loses what was not synced, and a segment fails: what is on the device counts then.
+  // Lose the unsynced data and fail a segment write, so that Reopen recovers from what is on disk.
   memory.CutPower();
   files.Intercept([](const FaultFileSystem::Call& call) {
     const bool of_segment =
@@ -574,7 +579,7 @@ TEST_CASE("a consumer of a log that is cut under it is told until it seeks",
   REQUIRE(reopened.ok());
   REQUIRE(topic->GetWatermarks(0)->high_watermark == 2);
   ConsumerRecords records;
-  const int added = GENERATE(0, 4, 20);  // up to the position, and beyond it
+  const int added = GENERATE(0, 4, 20);  // ends before, at and after the position
   Fill(*topic, added);
   for (int poll = 0; poll < 2; ++poll) {
     const absl::Status polled = consumer->Poll(absl::ZeroDuration(), &records);
@@ -583,7 +588,7 @@ TEST_CASE("a consumer of a log that is cut under it is told until it seeks",
     CHECK(records.empty());
     CHECK(*consumer->Position({"t", 0}) == 6);
   }
-  // A commit of where it stands does not hide it from the next consumer.
+  // Committing the stale position does not hide the truncation from the next consumer.
   REQUIRE(consumer->Commit().ok());
   REQUIRE(consumer->Close().ok());
   auto next = log.NewConsumer({.group = "g", .topics = {"t"}});
@@ -594,7 +599,7 @@ TEST_CASE("a consumer of a log that is cut under it is told until it seeks",
   CHECK(PollToTheEnd(&*next).size() == static_cast<std::size_t>(added));
 }
 
-TEST_CASE("handles and records may be destroyed in any order", "[scenario]") {
+TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any order", "[scenario]") {
   const World world = AnyWorld();
   std::array<int, 4> order = {0, 1, 2, 3};
   do {
@@ -623,7 +628,7 @@ TEST_CASE("handles and records may be destroyed in any order", "[scenario]") {
   } while (std::next_permutation(order.begin(), order.end()));
 }
 
-TEST_CASE("a poll does not wait for what until leaves out", "[scenario]") {
+TEST_CASE("Poll does not wait for records after the until position", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -639,7 +644,7 @@ TEST_CASE("a poll does not wait for what until leaves out", "[scenario]") {
   CHECK(clock.Monotonic() == absl::ZeroDuration());
 }
 
-TEST_CASE("partitions that are not assigned any more are committed with the others", "[scenario]") {
+TEST_CASE("Assign auto-commits the partitions that it unassigns", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -654,7 +659,8 @@ TEST_CASE("partitions that are not assigned any more are committed with the othe
   CHECK(committed->front().offset == 3);
 }
 
-TEST_CASE("whoever reads partitions by name is told that their topic was deleted", "[scenario]") {
+TEST_CASE("a consumer with assigned partitions gets kUnknownTopic if their topic is deleted",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.OpenTopic("t").ok());
@@ -666,7 +672,7 @@ TEST_CASE("whoever reads partitions by name is told that their topic was deleted
   }
 }
 
-TEST_CASE("a consumer with an end does not wait for a topic that was deleted", "[scenario]") {
+TEST_CASE("a consumer with the until option does not wait for a deleted topic", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   Fill(*log.OpenTopic("t-1"), 3);

@@ -1,4 +1,4 @@
-// What is left of acknowledged records after a power cut, after a killed process, and of a write.
+// Tests that acknowledged records and atomic writes survive power loss and process crashes.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,7 +20,7 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("acknowledged records of disk topics survive power cuts",
+TEST_CASE("acknowledged records of disk topics survive repeated power loss",
           "[scenario][promise:power-cut]") {
   Place place(World::kMemoryFileSystem);
   std::vector<std::string> acknowledged;
@@ -30,7 +30,7 @@ TEST_CASE("acknowledged records of disk topics survive power cuts",
     REQUIRE(topic.ok());
     CHECK(ReadTopic(&log, "t") == acknowledged);
     for (int i = 0; i < 20; ++i) {
-      // Small records go through the journal, large ones past it.
+      // Small records go through the journal, and large ones bypass it.
       const auto dots = static_cast<std::size_t>(i % 7 * 60'000);
       const std::string value = std::to_string(round * 100 + i) + std::string(dots, '.');
       REQUIRE(topic->Append({.value = value}).ok());
@@ -48,7 +48,7 @@ TEST_CASE("acknowledged records of disk topics survive power cuts",
   CHECK(log.recovery_report().cut.empty());
 }
 
-TEST_CASE("a power cut takes what nobody synced though its log is closed behind it", "[scenario]") {
+TEST_CASE("power loss discards unsynced records even if Close is called afterwards", "[scenario]") {
   Place place(World::kMemoryFileSystem);
   {
     Log log = OpenLog(place.options());
@@ -62,7 +62,7 @@ TEST_CASE("a power cut takes what nobody synced though its log is closed behind 
   CHECK(ReadTopic(&log, "t").empty());
 }
 
-TEST_CASE("what is acknowledged while others append survives a power cut", "[scenario]") {
+TEST_CASE("records acknowledged to concurrent appenders survive power loss", "[scenario]") {
   Place place(World::kMemoryFileSystem);
   std::vector<int> acknowledged(4, 0);
   {
@@ -75,7 +75,7 @@ TEST_CASE("what is acknowledged while others append survives a power cut", "[sce
         while (!cut) {
           int& count = acknowledged[static_cast<std::size_t>(partition)];
           if (!topic->Append({.value = std::to_string(count), .partition = partition}).ok()) break;
-          if (!cut) ++count;  // else it may have been acknowledged by what the cut then took
+          if (!cut) ++count;  // count only records acknowledged before the stop
         }
       });
     }
@@ -93,7 +93,7 @@ TEST_CASE("what is acknowledged while others append survives a power cut", "[sce
   }
 }
 
-TEST_CASE("acknowledged records survive the end of a process that closed nothing", "[scenario]") {
+TEST_CASE("acknowledged records survive a process exit without Close", "[scenario]") {
   Place place(World::kDirectory);
   const Durability durability = GENERATE(Durability::kProcess, Durability::kDisk);
   const auto append = [&] {
@@ -120,7 +120,7 @@ TEST_CASE("acknowledged records survive the end of a process that closed nothing
   CHECK_FALSE(log.CommittedOffsets("g")->empty());
 }
 
-TEST_CASE("of a write everything is there after a power cut or nothing",
+TEST_CASE("an atomic write survives power loss completely or not at all",
           "[scenario][promise:atomic-write]") {
   MemoryFileSystem memory;
   int kept = 0;
@@ -155,24 +155,25 @@ TEST_CASE("of a write everything is there after a power cut or nothing",
     Log log = OpenLog(options);
     auto a = log.OpenTopic("a");
     auto b = log.OpenTopic("b");
-    const int64_t there =
+    const int64_t stored =
         a->GetWatermarks(0)->high_watermark + a->GetWatermarks(1)->high_watermark +
         b->GetWatermarks(0)->high_watermark + log.CommittedOffsets("g")->front().offset - 1;
-    INFO("cut at call " << cut_at << ", acknowledged: " << acknowledged);
-    CHECK((there == 0 || there == 4));
-    if (acknowledged) CHECK(there == 4);
-    ++(there == 4 ? kept : lost);
+    INFO("power loss at call " << cut_at << ", acknowledged: " << acknowledged);
+    CHECK((stored == 0 || stored == 4));
+    if (acknowledged) CHECK(stored == 4);
+    ++(stored == 4 ? kept : lost);
   }
   CHECK(kept > 0);
   CHECK(lost > 0);
 }
 
-TEST_CASE("the log says what recovery found", "[scenario][promise:recovery-report]") {
+TEST_CASE("the recovery report and the observer describe what recovery found",
+          "[scenario][promise:recovery-report]") {
   Place place(World::kDirectory);
-  std::vector<std::string> told;
+  std::vector<std::string> events;
   LogOptions options = place.options();
   options.observer = [&](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kRecovered) told.emplace_back(event.message);
+    if (event.kind == LogEvent::Kind::kRecovered) events.emplace_back(event.message);
   };
   {
     Log log = OpenLog(options);
@@ -180,14 +181,14 @@ TEST_CASE("the log says what recovery found", "[scenario][promise:recovery-repor
     REQUIRE(log.OpenTopic("t")->Append({.value = "v"}).ok());
     REQUIRE(log.Close().ok());
   }
-  CHECK(told.size() == 1);
+  CHECK(events.size() == 1);
   {
     Log log = OpenLog(options);
     CHECK(log.recovery_report().clean);
     CHECK(log.recovery_report().records_replayed == 0);
-    CHECK(log.Reopen().ok());  // nothing was wrong: nothing is done
+    CHECK(log.Reopen().ok());  // a no-op on a healthy log
   }
-  CHECK(told.size() == 2);
+  CHECK(events.size() == 2);
   const int answer = RunInChild([&] {
     auto log = Log::Open(place.options());
     if (log.ok() && log->OpenTopic("t")->Append({.value = "w"}).ok()) _exit(0);
@@ -201,7 +202,7 @@ TEST_CASE("the log says what recovery found", "[scenario][promise:recovery-repor
   CHECK(log.recovery_report().text.find("1 records were replayed") != std::string::npos);
 }
 
-TEST_CASE("a log with one durable record takes no more than a mebibyte", "[scenario]") {
+TEST_CASE("a log with one durable record uses at most 1 MiB of disk", "[scenario]") {
   Place place(World::kDirectory);
   const auto bytes_on_disk = [&] {
     int64_t bytes = 0;
@@ -219,7 +220,7 @@ TEST_CASE("a log with one durable record takes no more than a mebibyte", "[scena
   CHECK(bytes_on_disk() <= 1 << 20);
 }
 
-TEST_CASE("the directory may be left after the log was opened by a relative path", "[scenario]") {
+TEST_CASE("a log opened by a relative path keeps working after chdir", "[scenario]") {
   TempDir temp;
   const int answer = RunInChild([&] {
     if (chdir(temp.path().c_str()) != 0) return 2;
@@ -237,9 +238,9 @@ TEST_CASE("the directory may be left after the log was opened by a relative path
   CHECK_FALSE(std::filesystem::exists(temp / "shop"));
 }
 
-// Counted by a file system on top of a real directory. A sync takes as long as all of them need to
-// come to it, however fast the device is.
-TEST_CASE("sixteen threads that append at once share their syncs", "[scenario]") {
+// Counts fsyncs with a wrapper around the real file system. Each fsync is delayed, so that all
+// threads reach it however fast the device is.
+TEST_CASE("sixteen concurrent appenders share fsyncs through group commit", "[scenario]") {
   constexpr int kThreads = 16;
   constexpr int kRounds = 50;
   Place place(World::kDirectory);
@@ -275,8 +276,8 @@ TEST_CASE("sixteen threads that append at once share their syncs", "[scenario]")
   for (std::thread& thread : threads) thread.join();
   CHECK(failures == 0);
   std::sort(syncs.begin(), syncs.end());
-  INFO("syncs per round: least " << syncs.front() << ", median " << syncs[kRounds / 2] << ", most "
-                                 << syncs.back());
+  INFO("fsyncs per round: min " << syncs.front() << ", median " << syncs[kRounds / 2] << ", max "
+                                << syncs.back());
   CHECK(syncs[kRounds / 2] <= 3);
   CHECK(syncs.front() >= 1);
 }

@@ -1,4 +1,5 @@
-// Removed records leave every file of the log, including the journal and the arena.
+// Tests that removed records are erased from every file of the log, including the journal and the
+// arena.
 #include <atomic>
 #include <string>
 #include <thread>
@@ -40,7 +41,7 @@ struct SecretLog {
     keys = *log.OpenTopic("keys",
                           {.durability = durability, .cleanup_policy = CleanupPolicy::kCompact});
     other = *log.OpenTopic("other", {.durability = durability});
-    // Later records do not overwrite a secret that is this far into the files.
+    // Pad the files, so that later records do not overwrite the secret by chance.
     for (int i = 0; i < 20; ++i) {
       REQUIRE(keys.Append({.key = "bob", .value = std::string(500, 'b')}).ok());
     }
@@ -152,7 +153,7 @@ TEST_CASE("erasure is complete and loses nothing during concurrent appends and r
   CHECK(ReadTopic(&world.log, "other") == appended);
 }
 
-TEST_CASE("a power loss at any call of an erasure loses no record, and a retry completes it",
+TEST_CASE("a power loss at any point of an erasure loses no record, and a retry completes it",
           "[scenario]") {
   for (int64_t last_call = 1;; ++last_call) {
     INFO("power loss at call " << last_call);
@@ -176,7 +177,7 @@ TEST_CASE("a power loss at any call of an erasure loses no record, and a retry c
   }
 }
 
-TEST_CASE("a full disk does not block deletion, and the erasure is reported and retried",
+TEST_CASE("DeleteTopic succeeds on a full disk, and erasing its data is reported and retried",
           "[scenario]") {
   SecretLog world(World::kMemoryFileSystem);
   world.FillDisk();
@@ -190,7 +191,8 @@ TEST_CASE("a full disk does not block deletion, and the erasure is reported and 
   CHECK(world.WithSecret() == Paths());
 }
 
-TEST_CASE("Compact fails while a file still contains removed records", "[scenario]") {
+TEST_CASE("Compact returns an error if it cannot erase the removed records from every file",
+          "[scenario]") {
   SecretLog world(World::kMemoryFileSystem);
   REQUIRE(world.keys.Append({.key = "ann"}).ok());
   SECTION("a journal file") { world.FillDisk(); }
@@ -217,7 +219,8 @@ TEST_CASE("max.compaction.lag.ms erases a deleted value in an idle log", "[scena
   CHECK(world.WithSecret() == Paths());
 }
 
-TEST_CASE("max.compaction.lag.ms erases a value that retention has removed first", "[scenario]") {
+TEST_CASE("max.compaction.lag.ms erases a value from disk even if retention deleted it first",
+          "[scenario]") {
   SecretLog world(World::kMemoryFileSystem);
   const TopicOptions options = {.configs = {{"cleanup.policy", "compact,delete"},
                                             {"segment.ms", "60000"},
@@ -229,7 +232,8 @@ TEST_CASE("max.compaction.lag.ms erases a value that retention has removed first
   CHECK(world.WithSecret() == Paths());
 }
 
-TEST_CASE("deleting many topics erases the journal once", "[scenario]") {
+TEST_CASE("deleting many topics in a row overwrites the journal only for the first one",
+          "[scenario]") {
   SecretLog world(World::kMemoryFileSystem);
   for (int i = 0; i < 20; ++i) {
     REQUIRE(world.log.OpenTopic(std::to_string(i))->Append({.value = kSecret}).ok());

@@ -1,5 +1,5 @@
-// Errors that a user can run into: what they say, and that nothing is changed by what is refused.
-// That each that is documented happens is shown in tests/errors.
+// Tests the messages of errors that users can encounter, and that a rejected call changes nothing.
+// tests/errors checks that every documented error can occur.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,7 +23,8 @@ bool Mentions(const absl::Status& status, const std::string& text) {
   return std::string(status.message()).find(text) != std::string::npos;
 }
 
-TEST_CASE("a second opener is told who has the log", "[scenario][promise:one-process]") {
+TEST_CASE("Open of a locked log fails and names the process that holds the lock",
+          "[scenario][promise:one-process]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const absl::Status here = Log::Open(place.options()).status();
@@ -32,7 +33,8 @@ TEST_CASE("a second opener is told who has the log", "[scenario][promise:one-pro
   CHECK(Mentions(here, std::to_string(getpid())));
   const int there = RunInChild([&] {
     LogOptions options = place.options();
-    options.background_thread = false;  // the child of a program with threads should start none
+    // the child of a multithreaded process must not start threads
+    options.background_thread = false;
     const absl::Status status = Log::Open(options).status();
     const bool told =
         ReasonOf(status) == ErrorReason::kLocked && Mentions(status, std::to_string(getppid()));
@@ -44,7 +46,7 @@ TEST_CASE("a second opener is told who has the log", "[scenario][promise:one-pro
   CHECK(Log::Open(place.options()).ok());
 }
 
-TEST_CASE("a second opener waits as long as it was told to", "[scenario]") {
+TEST_CASE("Open waits up to lock_timeout for a locked log", "[scenario]") {
   Place place(World::kDirectory);
   std::optional<Log> log = OpenLog(place.options());
   LogOptions options = place.options();
@@ -65,7 +67,7 @@ TEST_CASE("a second opener waits as long as it was told to", "[scenario]") {
   CHECK(OpenLog(place.options()).ListTopics()->size() == 1);
 }
 
-TEST_CASE("a directory that cannot hold a log is refused", "[scenario]") {
+TEST_CASE("Open and Destroy reject a path that is not a usable log directory", "[scenario]") {
   TempDir temp;
   const std::string file = temp / "file";
   std::ofstream(file) << "not a directory";
@@ -89,7 +91,7 @@ TEST_CASE("a directory that cannot hold a log is refused", "[scenario]") {
   CHECK(Log::Open({.directory = empty, .open_mode = OpenMode::kExisting}).ok());
 }
 
-TEST_CASE("a log behind a symbolic link is destroyed with its directory", "[scenario]") {
+TEST_CASE("Destroy through a symbolic link removes the target directory", "[scenario]") {
   TempDir temp;
   const std::string link = temp / "link";
   const std::string directory = temp / "log";
@@ -101,17 +103,17 @@ TEST_CASE("a log behind a symbolic link is destroyed with its directory", "[scen
   CHECK(Log::Open({.directory = link}).ok());
 }
 
-TEST_CASE("a volume that everybody may write to holds a log", "[scenario]") {
-  const TempDir volume;  // as containers have it
+TEST_CASE("a log can be opened in a world-writable directory", "[scenario]") {
+  const TempDir volume;  // like a container volume
   REQUIRE(chmod(volume.path().c_str(), 01777) == 0);
   CHECK(Log::Open({.directory = volume.path()}).ok());
 }
 
-TEST_CASE("a directory that may not be written is refused", "[scenario]") {
+TEST_CASE("Open rejects a directory without write permission", "[scenario]") {
   TempDir temp;
   const std::string closed = temp / "closed";
   REQUIRE(mkdir(closed.c_str(), 0500) == 0);
-  const int answer = RunInChild([&] {  // root may write everywhere: be somebody else
+  const int answer = RunInChild([&] {  // root ignores permissions, so switch users
     if (geteuid() == 0 && (chown(closed.c_str(), 65534, 65534) != 0 ||
                            chmod(temp.path().c_str(), 0755) != 0 || seteuid(65534) != 0)) {
       return 2;
@@ -121,7 +123,7 @@ TEST_CASE("a directory that may not be written is refused", "[scenario]") {
   CHECK(answer == 1);
 }
 
-TEST_CASE("everything wrong with options is named at once", "[scenario]") {
+TEST_CASE("one error lists all invalid options", "[scenario]") {
   LogOptions options;
   options.max_record_bytes = 5;
   options.tuning.max_open_files = 1;
@@ -157,7 +159,7 @@ TEST_CASE("everything wrong with options is named at once", "[scenario]") {
   }
 }
 
-TEST_CASE("names of topics are checked wherever one is taken", "[scenario]") {
+TEST_CASE("every call that takes a topic name validates it", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   for (const std::string& name :
@@ -186,7 +188,8 @@ TEST_CASE("names of topics are checked wherever one is taken", "[scenario]") {
   CHECK(log.OpenTopic(std::string(249, 'a')).ok());
 }
 
-TEST_CASE("a topic that is not as asked for is refused", "[scenario]") {
+TEST_CASE("OpenTopic and CreateTopic fail if the topic exists with a different configuration",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.CreateTopic("t", {.partitions = 2}).ok());
@@ -206,7 +209,7 @@ TEST_CASE("a topic that is not as asked for is refused", "[scenario]") {
   CHECK(log.AlterTopic("t", {.partitions = 2}).ok());
 }
 
-TEST_CASE("records that cannot be appended are refused by their index", "[scenario]") {
+TEST_CASE("Append and AppendAll reject invalid records and report their index", "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.max_record_bytes = 1024;
@@ -238,7 +241,8 @@ TEST_CASE("records that cannot be appended are refused by their index", "[scenar
   CHECK(topic->GetWatermarks(0)->log_end_offset + topic->GetWatermarks(1)->log_end_offset == 0);
 }
 
-TEST_CASE("a write that cannot be is refused by its index and changes nothing", "[scenario]") {
+TEST_CASE("an invalid Write reports the index of the failing entry and changes nothing",
+          "[scenario]") {
   Place place(AnyWorld());
   Place elsewhere(World::kMemoryLog);
   LogOptions options = place.options();
@@ -284,7 +288,7 @@ TEST_CASE("a write that cannot be is refused by its index and changes nothing", 
   CHECK(log.ListGroups()->empty());
 }
 
-TEST_CASE("a group has one open consumer at a time", "[scenario]") {
+TEST_CASE("an exclusive group allows only one open consumer at a time", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.OpenTopic("t").ok());
@@ -300,12 +304,12 @@ TEST_CASE("a group has one open consumer at a time", "[scenario]") {
     auto third = log.NewConsumer({.group = "g", .topics = {"t"}});
     CHECK(third.ok());
   }
-  // A consumer that could not be made has not joined.
+  // A failed NewConsumer does not join the group.
   CHECK_FALSE(log.NewConsumer({.group = "g", .topics = {"none"}}).ok());
   CHECK(log.NewConsumer({.group = "g", .topics = {"t"}}).ok());
 }
 
-TEST_CASE("committing needs a group and a place that there is", "[scenario]") {
+TEST_CASE("Commit requires a group and a valid topic, partition and offset", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.OpenTopic("t").ok());
@@ -329,7 +333,7 @@ TEST_CASE("committing needs a group and a place that there is", "[scenario]") {
   CHECK(log.CommittedOffsets("g")->empty());
 }
 
-TEST_CASE("an observer may call anything but what ends the log", "[scenario]") {
+TEST_CASE("an observer may append, but Close and Reopen fail with kInCallback", "[scenario]") {
   Place place(AnyWorld());
   Log log;
   std::vector<ErrorReason> reasons;

@@ -1,4 +1,4 @@
-// Devices that fail and disks that are full: nothing that was acknowledged is lost.
+// Tests that I/O errors and full disks lose no acknowledged records.
 #include <algorithm>
 #include <atomic>
 #include <string>
@@ -25,7 +25,7 @@ struct FaultyLog {
     REQUIRE(opened.ok());
     log = *std::move(opened);
   }
-  // Calls of this name on paths that contain `where` fail with `error`.
+  // Makes the file system call named `call` fail with `error` on paths that contain `where`.
   void Fail(std::string call, std::string where, absl::Status error) {
     files.Intercept([=](const FaultFileSystem::Call& made) {
       return made.name == call && made.path.find(where) != std::string::npos ? error
@@ -45,7 +45,7 @@ struct FaultyLog {
 
 const absl::Status kBroken = absl::InternalError("the device is broken");
 
-TEST_CASE("a journal that fails stops all appends until the log is reopened",
+TEST_CASE("after a journal I/O error, all appends fail until Reopen",
           "[scenario][promise:failed-sync][rule:R19]") {
   const std::string call = GENERATE("SyncData", "WriteAt");
   FaultyLog faulty;
@@ -78,7 +78,7 @@ TEST_CASE("a journal that fails stops all appends until the log is reopened",
     CHECK(ReasonOf(status) == ErrorReason::kPoisoned);
   }
   CHECK(faulty.Count(LogEvent::Kind::kPoisoned) == 1);
-  CHECK(ReadTopic(&faulty.log, "t") == acknowledged);  // reads go on
+  CHECK(ReadTopic(&faulty.log, "t") == acknowledged);  // reads still work
   const absl::Status reopened = faulty.log.Reopen();
   INFO(reopened);
   REQUIRE(reopened.ok());
@@ -90,25 +90,25 @@ TEST_CASE("a journal that fails stops all appends until the log is reopened",
   REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
   CHECK(records[0].value() == "after");
   CHECK(consumer->Commit().ok());
-  faulty.Fail(call, "journal", kBroken);  // a second time is told again
+  faulty.Fail(call, "journal", kBroken);  // a second failure is reported again
   CHECK_FALSE(topic->Append({.value = "unacknowledged"}).ok());
   CHECK(faulty.Count(LogEvent::Kind::kPoisoned) == 2);
   faulty.Heal();
-  faulty.log = Log();  // and a restart instead of Reopen
+  faulty.log = Log();  // restart instead of Reopen
   auto log = Log::Open({.directory = "log", .file_system = &faulty.memory});
   REQUIRE(log.ok());
   std::vector<std::string> found = ReadTopic(&*log, "t");
-  if (found.size() == acknowledged.size() + 1) found.pop_back();  // it may be there or not
+  if (found.size() == acknowledged.size() + 1) found.pop_back();  // the failed append
   CHECK(found == acknowledged);
 }
 
-TEST_CASE("a segment that fails stops all appends until the log is reopened",
+TEST_CASE("after a segment I/O error, all appends fail until Reopen",
           "[scenario][promise:failed-sync][rule:R20]") {
   const std::string call = GENERATE("SyncData", "WriteAt");
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "small"}).ok());
-  const std::string large(400'000, 'x');  // past the journal
+  const std::string large(400'000, 'x');  // bypasses the journal
   REQUIRE(topic->Append({.value = large}).ok());
   faulty.Fail(call, "segments", kBroken);
   CHECK_FALSE(topic->Append({.value = large}).ok());
@@ -125,11 +125,10 @@ TEST_CASE("a segment that fails stops all appends until the log is reopened",
   CHECK(found[0] == "small");
   CHECK(found[1] == large);
   CHECK(found.back() == "after");
-  CHECK(found.size() <= 5);  // the one in between may be there or not
+  CHECK(found.size() <= 5);  // the failed append may or may not be stored
 }
 
-TEST_CASE("a sync that failed is not tried again behind the caller's back",
-          "[scenario][promise:failed-sync][rule:R20]") {
+TEST_CASE("a failed fsync is never silently retried", "[scenario][promise:failed-sync][rule:R20]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
@@ -137,7 +136,7 @@ TEST_CASE("a sync that failed is not tried again behind the caller's back",
   faulty.files.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name != "SyncData" || call.path.find("segments") == std::string::npos)
       return absl::OkStatus();
-    return failed.exchange(true) ? absl::OkStatus() : kBroken;  // the first one only
+    return failed.exchange(true) ? absl::OkStatus() : kBroken;  // only the first fsync fails
   });
   std::atomic<int> acknowledged{0};
   std::vector<std::thread> threads;
@@ -152,7 +151,7 @@ TEST_CASE("a sync that failed is not tried again behind the caller's back",
   CHECK(ReasonOf(topic->Append({.value = "v"}).status()) == ErrorReason::kPoisoned);
 }
 
-TEST_CASE("a reopening that fails leaves the log as it was", "[scenario]") {
+TEST_CASE("a failed Reopen leaves the log poisoned but readable", "[scenario]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "kept"}).ok());
@@ -174,7 +173,8 @@ TEST_CASE("a reopening that fails leaves the log as it was", "[scenario]") {
   CHECK(ReadTopic(&faulty.log, "t").back() == "after");
 }
 
-TEST_CASE("a full disk is an error that passes", "[scenario][promise:full-disk]") {
+TEST_CASE("a full disk is a retriable error that does not poison the log",
+          "[scenario][promise:full-disk]") {
   const std::string call = GENERATE("Allocate", "WriteAt", "OpenFile");
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t", {.partitions = 2, .segment_bytes = 64 << 10});
@@ -196,14 +196,14 @@ TEST_CASE("a full disk is an error that passes", "[scenario][promise:full-disk]"
   for (int i = 0; i < 20; ++i) append(10'000);
   CHECK(refused == 0);
   faulty.files.Intercept([&](const FaultFileSystem::Call& made) {
-    // Writes into space that was reserved succeed, as they do on a disk that is full.
+    // Writes to preallocated space succeed, as they do on a real full disk.
     const bool grows =
         made.name == call && (call != "WriteAt" || made.path.find(".tmp") != made.path.npos);
     return grows ? FaultFileSystem::ErrorOf(Fault::kDiskFull, made) : absl::OkStatus();
   });
   for (int i = 0; i < 60; ++i) append(i % 3 == 0 ? 300'000 : 10'000);
   if (call != "WriteAt") CHECK(refused > 0);
-  if (call != "Allocate") {  // nothing is reserved for a catalog
+  if (call != "Allocate") {  // the catalog is not preallocated
     CHECK(ReasonOf(faulty.log.CreateTopic("new").status()) == ErrorReason::kDiskFull);
   }
   CHECK(ReadTopic(&faulty.log, "t") == acknowledged);
@@ -221,7 +221,7 @@ TEST_CASE("a full disk is an error that passes", "[scenario][promise:full-disk]"
   CHECK(ReadTopic(&*log, "t") == acknowledged);
 }
 
-TEST_CASE("a log that cannot be opened keeps no lock", "[scenario]") {
+TEST_CASE("a failed Open releases the directory lock", "[scenario]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   LogOptions options;
@@ -253,7 +253,7 @@ TEST_CASE("a log that cannot be opened keeps no lock", "[scenario]") {
   }
 }
 
-TEST_CASE("a change of topics in doubt stops the log until it is read again", "[scenario]") {
+TEST_CASE("a catalog write with an unknown outcome poisons the log until Reopen", "[scenario]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
@@ -271,13 +271,13 @@ TEST_CASE("a change of topics in doubt stops the log until it is read again", "[
   const absl::Status reopened = faulty.log.Reopen();
   INFO(reopened);
   REQUIRE(reopened.ok());
-  CHECK(faulty.log.ListTopics()->empty());  // the rename had happened
+  CHECK(faulty.log.ListTopics()->empty());  // the rename had succeeded
   CHECK(ReasonOf(topic->Append({.value = "v"}).status()) == ErrorReason::kUnknownTopic);
   CHECK(faulty.log.CreateTopic("t").ok());
 }
 
-// Both may be in one group of the journal, which ends with the sync.
-TEST_CASE("a write that was acknowledged outlives the failed sync of another", "[scenario]") {
+// Both writes may be in the same journal group, whose fsync then fails.
+TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write", "[scenario]") {
   for (int round = 0; round < 20; ++round) {
     FaultyLog faulty;
     const Topic process = *faulty.log.OpenTopic("p", {.durability = Durability::kProcess});
@@ -299,14 +299,14 @@ TEST_CASE("a write that was acknowledged outlives the failed sync of another", "
     REQUIRE(faulty.log.Reopen().ok());
     const std::vector<std::string> left = ReadTopic(&faulty.log, "p");
     CHECK(std::count(left.begin(), left.end(), "mine") >= acknowledged);
-    // The failed write is there as a whole or not at all.
+    // The failed write is stored completely or not at all.
     const std::vector<std::string> others = ReadTopic(&faulty.log, "q");
     CHECK(std::count(left.begin(), left.end(), "mine") == std::ssize(others));
   }
 }
 
-// What failed is in the journal all the same: the next sync of the file takes it to the device.
-TEST_CASE("records that were refused never come back behind later ones", "[scenario]") {
+// The rejected records are still in the journal file, and its next fsync makes them durable.
+TEST_CASE("records rejected by a failed fsync never reappear after later records", "[scenario]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "first"}).ok());

@@ -1,4 +1,4 @@
-// Consumers that share the partitions of a group.
+// Tests of consumer groups whose members share partitions.
 #include <algorithm>
 #include <atomic>
 #include <map>
@@ -35,7 +35,7 @@ absl::Status Poll(Consumer* consumer, ConsumerRecords* records) {
   return consumer->Poll(absl::ZeroDuration(), records);
 }
 
-TEST_CASE("consumers of a group share its partitions when they ask for it", "[scenario]") {
+TEST_CASE("group members with the uniform assignor share the partitions", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 4, 8);
@@ -51,7 +51,7 @@ TEST_CASE("consumers of a group share its partitions when they ask for it", "[sc
   CHECK(others.empty());
   CHECK(second.Assignment().empty());
 
-  // The first one is told what it loses, and can still commit it.
+  // The first consumer is notified of the revoked partitions, and can still commit them.
   REQUIRE(Poll(&first, &records).ok());
   CHECK(records.empty());
   const std::vector<TopicPartition> revoked(records.revoked().begin(), records.revoked().end());
@@ -68,13 +68,14 @@ TEST_CASE("consumers of a group share its partitions when they ask for it", "[sc
 
   REQUIRE(Poll(&second, &others).ok());
   CHECK(second.Assignment() == revoked);
-  CHECK(others.empty());  // they were committed
+  CHECK(others.empty());  // the first consumer committed these records
   REQUIRE(first.Close().ok());
   REQUIRE(Poll(&second, &others).ok());
   CHECK(second.Assignment().size() == 4);
 }
 
-TEST_CASE("who does not share is refused and told how", "[scenario]") {
+TEST_CASE("a group cannot have both an exclusive consumer and consumers with the uniform assignor",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 2, 0);
@@ -93,7 +94,7 @@ TEST_CASE("who does not share is refused and told how", "[scenario]") {
         ErrorReason::kInvalidOption);
 }
 
-TEST_CASE("added partitions go to the members that have the fewest", "[scenario]") {
+TEST_CASE("added partitions are assigned to the members with the fewest partitions", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = MakeTopic(&log, 1, 0);
@@ -109,7 +110,8 @@ TEST_CASE("added partitions go to the members that have the fewest", "[scenario]
   CHECK(records[0].value() == "new");
 }
 
-TEST_CASE("a member learns that its topic was deleted, and a new one is for others", "[scenario]") {
+TEST_CASE("after a topic is recreated, old group members get kUnknownTopic and new ones read it",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 1, 0);
@@ -134,10 +136,11 @@ std::vector<std::string> ValuesOf(const ConsumerRecords& records) {
   return values;
 }
 
-TEST_CASE("a pattern follows the topics that match it", "[scenario][promise:added-partitions]") {
+TEST_CASE("a pattern subscription tracks the topics that match it",
+          "[scenario][promise:added-partitions]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
-  // Alone, in a group, and sharing one.
+  // Without a group, in an exclusive group, and in a shared group.
   const auto [group, assignor] = GENERATE(table<std::string, Assignor>(
       {{"", Assignor::kExclusive}, {"g", Assignor::kExclusive}, {"g", Assignor::kUniform}}));
   Consumer consumer = *log.NewConsumer({.group = group,
@@ -171,7 +174,8 @@ TEST_CASE("a pattern follows the topics that match it", "[scenario][promise:adde
   CHECK(consumer.Assignment().size() == 3);
 }
 
-TEST_CASE("a pattern with an end reads what there is", "[scenario]") {
+TEST_CASE("with the until option, a pattern subscription reads only topics that already exist",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   ConsumerRecords records;
@@ -186,7 +190,7 @@ TEST_CASE("a pattern with an end reads what there is", "[scenario]") {
   CHECK(records.caught_up());
 }
 
-TEST_CASE("members that read different topics share those that both read", "[scenario]") {
+TEST_CASE("members with different subscriptions share only their common topics", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   for (const char* const name : {"a", "b"}) REQUIRE(log.OpenTopic(name, {.partitions = 4}).ok());
@@ -208,7 +212,7 @@ TEST_CASE("members that read different topics share those that both read", "[sce
   CHECK(all.Assignment().size() == 4);
 }
 
-TEST_CASE("a group that begins with the latest records loses none to a new member", "[scenario]") {
+TEST_CASE("a group with kLatest reset loses no records when a new member joins", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = MakeTopic(&log, 2, 4);
@@ -234,7 +238,7 @@ TEST_CASE("a group that begins with the latest records loses none to a new membe
   CHECK(seen == 2);
 }
 
-TEST_CASE("a group that was there when partitions were added begins with their first record",
+TEST_CASE("a group with kLatest reset reads added partitions from their first record",
           "[scenario][promise:added-partitions]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
@@ -245,7 +249,7 @@ TEST_CASE("a group that was there when partitions were added begins with their f
         {.group = group, .topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kLatest});
   };
   REQUIRE(log.AlterOffsets("other", {{"t", 0, 0}}).ok());
-  Consumer before = join("before");  // its first commit comes after
+  Consumer before = join("before");  // first commits after AlterTopic
   bool joined = false;
   files.Intercept([&](const FaultFileSystem::Call& call) {
     if (joined || call.name != "Rename" || call.path.find("catalog") == call.path.npos) {
@@ -270,7 +274,7 @@ TEST_CASE("a group that was there when partitions were added begins with their f
   }
 }
 
-TEST_CASE("a group is described with its members and its lag", "[scenario]") {
+TEST_CASE("DescribeGroup reports the members and the lag", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -281,7 +285,7 @@ TEST_CASE("a group is described with its members and its lag", "[scenario]") {
   Consumer first = Join(&log);
   Consumer second = Join(&log);
   ConsumerRecords records;
-  REQUIRE(Poll(&first, &records).ok());  // is told to give one away
+  REQUIRE(Poll(&first, &records).ok());  // one partition is revoked
   REQUIRE(first.Commit({{"t", 0, 1}, {"t", 1, 9}}).ok());
   const absl::Time polled = clock.Now();
   clock.Advance(absl::Seconds(5));
@@ -313,7 +317,8 @@ TEST_CASE("a group is described with its members and its lag", "[scenario]") {
   CHECK(group.partitions[0].lag == -1);
 }
 
-TEST_CASE("a waiting member wakes up when another one has left", "[scenario]") {
+TEST_CASE("a member that is blocked in Poll takes over the partitions of a member that leaves",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 1, 1);
@@ -328,7 +333,8 @@ TEST_CASE("a waiting member wakes up when another one has left", "[scenario]") {
   CHECK(records.size() == 1);
 }
 
-TEST_CASE("members that come and go process each record once", "[scenario][promise:shared-group]") {
+TEST_CASE("each record is processed once while members join and leave",
+          "[scenario][promise:shared-group]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   constexpr int kRecords = 4000;

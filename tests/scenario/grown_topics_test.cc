@@ -15,7 +15,7 @@ namespace {
 
 using Values = std::vector<std::string>;
 
-// A key that is in these partitions when the topic has 2, 3, ... partitions.
+// Returns a key that maps to the given partitions when the topic has 2, 3, ... partitions.
 std::string KeyIn(std::initializer_list<int32_t> partitions) {
   for (int i = 0;; ++i) {
     std::string key = "key-" + std::to_string(i);
@@ -78,7 +78,8 @@ struct GrowingLog {
   Topic topic;
 };
 
-TEST_CASE("keys are found and cannot be claimed again after partitions were added", "[scenario]") {
+TEST_CASE("Latest and expected_version still see existing keys after partitions are added",
+          "[scenario]") {
   GrowingLog world(AnyWorld());
   const int keys = GENERATE(3, 300);
   for (int i = 0; i < keys; ++i) world.Append({.key = std::to_string(i), .value = "taken"});
@@ -105,7 +106,8 @@ TEST_CASE("keys are found and cannot be claimed again after partitions were adde
   CHECK(world.Latest("new").value == "v");
 }
 
-TEST_CASE("a topic that grew before it indexed its keys finds them", "[scenario]") {
+TEST_CASE("key lookups work in a topic that gained partitions before key_index was enabled",
+          "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const Topic topic = *log.OpenTopic("t");
@@ -147,7 +149,8 @@ TEST_CASE("a key's history continues in its new partition", "[scenario]") {
   world.Append({.key = key, .value = "e", .expected_version = old_version + 1});
 }
 
-TEST_CASE("a key that returns to an earlier partition never yields its older value", "[scenario]") {
+TEST_CASE("Latest is correct for a key that adding partitions moves away and then back again",
+          "[scenario]") {
   GrowingLog world(World::kMemoryFileSystem);
   const std::string key = KeyIn({0, 1, 0});
   const absl::Duration skew = GENERATE(absl::Seconds(-1), absl::ZeroDuration(), absl::Seconds(1));
@@ -166,7 +169,8 @@ TEST_CASE("a key that returns to an earlier partition never yields its older val
   CHECK(world.Latest(key).value == "newest");
 }
 
-TEST_CASE("keys are found if the oldest keys of each partition have not moved", "[scenario]") {
+TEST_CASE("Latest finds a key whose partition changed, even if it is the only such key",
+          "[scenario]") {
   GrowingLog world(World::kMemoryFileSystem);
   for (int i = 0; i < 1000; ++i) {
     const std::string key = "stays-" + std::to_string(i);
@@ -184,7 +188,8 @@ TEST_CASE("keys are found if the oldest keys of each partition have not moved", 
   }
 }
 
-TEST_CASE("a tombstone stays while another partition has a value of its key", "[scenario]") {
+TEST_CASE("compaction keeps a tombstone while another partition has a value for its key",
+          "[scenario]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0, 2});
   const std::string new_key = KeyIn({1, 2});
@@ -261,7 +266,8 @@ TEST_CASE("retention never exposes a key's older value in another partition", "[
   CHECK(world.History(key) == Values{"again@2"});
 }
 
-TEST_CASE("a key is claimed once while partitions are being added", "[scenario]") {
+TEST_CASE("only one conditional append claims a key while partitions are being added",
+          "[scenario]") {
   constexpr int kKeys = 3000;
   GrowingLog world(World::kMemoryLog);
   std::atomic<int> claimed{0};

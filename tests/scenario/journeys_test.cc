@@ -1,4 +1,4 @@
-// What a user does on an ordinary day, on each kind of log.
+// End-to-end tests of common usage, on each kind of log.
 #include <map>
 #include <string>
 #include <vector>
@@ -27,7 +27,7 @@ absl::Status Quickstart(LogOptions options, std::vector<std::string>* seen) {
 
 World AnyDisk() { return GENERATE(World::kMemoryFileSystem, World::kDirectory); }
 
-// Everything that `consumer` can read now: values, in order within each partition.
+// Returns the values of all currently available records, in order within each partition.
 std::vector<std::string> ReadAll(Consumer* consumer) {
   std::vector<std::string> values;
   ConsumerRecords records;
@@ -38,7 +38,7 @@ std::vector<std::string> ReadAll(Consumer* consumer) {
   return values;
 }
 
-TEST_CASE("the first program of the manual works", "[scenario]") {
+TEST_CASE("the quickstart example works", "[scenario]") {
   Place place(AnyWorld());
   std::vector<std::string> seen;
   const absl::Status status = Quickstart(place.options(), &seen);
@@ -47,11 +47,11 @@ TEST_CASE("the first program of the manual works", "[scenario]") {
   CHECK(seen == std::vector<std::string>{"order-1: placed"});
   seen.clear();
   REQUIRE(Quickstart(place.options(), &seen).ok());
-  // The second run reads what the first had not committed: its own record.
+  // The second run reads only its own record, because the first run committed.
   CHECK(seen == std::vector<std::string>{"order-1: placed"});
 }
 
-TEST_CASE("records come back as they went in", "[scenario]") {
+TEST_CASE("keys, values, headers and timestamps round-trip unchanged", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -92,7 +92,7 @@ TEST_CASE("records come back as they went in", "[scenario]") {
   for (int64_t i = 0; i < 5; ++i) CHECK(records[static_cast<std::size_t>(i)].offset() == i);
 }
 
-TEST_CASE("records with a key stay together and in order", "[scenario]") {
+TEST_CASE("records with the same key stay in one partition and in order", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 5});
@@ -124,7 +124,7 @@ TEST_CASE("records with a key stay together and in order", "[scenario]") {
   CHECK(count == 200);
 }
 
-TEST_CASE("topics are described and listed and altered", "[scenario]") {
+TEST_CASE("topics can be described, listed and altered", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto orders = log.CreateTopic("orders", {.partitions = 2, .durability = Durability::kProcess});
@@ -150,7 +150,7 @@ TEST_CASE("topics are described and listed and altered", "[scenario]") {
   CHECK(ReadTopic(&log, "orders") == std::vector<std::string>{"a", "b"});
 }
 
-TEST_CASE("topics survive a restart as they were and deleted ones stay away", "[scenario]") {
+TEST_CASE("created, altered and deleted topics keep their state after a restart", "[scenario]") {
   Place place(AnyDisk());
   {
     Log log = OpenLog(place.options());
@@ -178,7 +178,7 @@ TEST_CASE("topics survive a restart as they were and deleted ones stay away", "[
   CHECK(ReasonOf(log.DescribeTopic("deleted").status()) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("committed offsets survive restarts and the newest wins",
+TEST_CASE("a group resumes from its latest committed offset after each restart",
           "[scenario][promise:group-continues]") {
   Place place(AnyDisk());
   for (int round = 0; round < 3; ++round) {
@@ -202,7 +202,8 @@ TEST_CASE("committed offsets survive restarts and the newest wins",
   }
 }
 
-TEST_CASE("a new topic of an old name starts without the old one's offsets", "[scenario]") {
+TEST_CASE("a recreated topic does not inherit the committed offsets of its predecessor",
+          "[scenario]") {
   Place place(AnyDisk());
   {
     Log log = OpenLog(place.options());
@@ -223,7 +224,7 @@ TEST_CASE("a new topic of an old name starts without the old one's offsets", "[s
   CHECK(ReadAll(&*consumer) == std::vector<std::string>{"new"});
 }
 
-TEST_CASE("a write joins records of topics and offsets of groups", "[scenario]") {
+TEST_CASE("one Write stores both records and group offsets", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto in = log.OpenTopic("in");
@@ -251,7 +252,7 @@ TEST_CASE("a write joins records of topics and offsets of groups", "[scenario]")
   CHECK(metadata.empty());
 }
 
-TEST_CASE("a write places its records in their order whatever their partitions", "[scenario]") {
+TEST_CASE("Write returns metadata in batch order across topics and partitions", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto a = log.OpenTopic("a", {.partitions = 3});
@@ -268,7 +269,7 @@ TEST_CASE("a write places its records in their order whatever their partitions",
   CHECK(ReadTopic(&log, "a") == std::vector<std::string>{"2", "1", "3"});
 }
 
-TEST_CASE("several records are appended at once and placed in their order", "[scenario]") {
+TEST_CASE("AppendAll returns metadata in the order of its records", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -289,7 +290,7 @@ TEST_CASE("several records are appended at once and placed in their order", "[sc
   CHECK(metadata.empty());
 }
 
-TEST_CASE("views of records outlive consumer and log and topic",
+TEST_CASE("polled records remain valid after their consumer, topic and log are gone",
           "[scenario][promise:polled-records]") {
   Place place(AnyWorld());
   ConsumerRecords records;
@@ -318,7 +319,7 @@ TEST_CASE("views of records outlive consumer and log and topic",
   CHECK(moved[7].key() == "7");
 }
 
-TEST_CASE("compressed records come back after a restart and take less space", "[scenario]") {
+TEST_CASE("compressed records are readable after a restart and use less space", "[scenario]") {
   Place place(AnyDisk());
   {
     Log log = OpenLog(place.options());
@@ -338,11 +339,11 @@ TEST_CASE("compressed records come back after a restart and take less space", "[
   CHECK(log.DescribeTopic("lz4")->partitions[0].bytes < plain_bytes / 10);
 }
 
-TEST_CASE("segments roll and everything stays readable from anywhere", "[scenario]") {
+TEST_CASE("records are readable by offset and timestamp across rolled segments", "[scenario]") {
   Place place(AnyWorld());
   int rolled = 0;
   LogOptions options = place.options();
-  options.background_thread = false;  // the observer counts on this thread only
+  options.background_thread = false;  // so the observer runs on this thread
   options.observer = [&](const LogEvent& event) {
     if (event.kind != LogEvent::Kind::kRolled) return;
     ++rolled;
@@ -371,8 +372,8 @@ TEST_CASE("segments roll and everything stays readable from anywhere", "[scenari
   }
 }
 
-TEST_CASE("a hundred topics need no more than sixteen open files", "[scenario]") {
-  // Creating a thousand directories durably takes its time on a real disk.
+TEST_CASE("a log with a hundred topics works with max_open_files = 16", "[scenario]") {
+  // Use fewer topics on a real disk, where durably creating a thousand directories is slow.
   const World world = AnyDisk();
   const int topics = world == World::kDirectory ? 10 : 100;
   Place place(world);

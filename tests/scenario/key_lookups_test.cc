@@ -1,4 +1,4 @@
-// How much key lookups read, and their results while segments and index files change.
+// Tests the read cost of key lookups, and their results while segments and index files change.
 #include <algorithm>
 #include <atomic>
 #include <map>
@@ -41,7 +41,7 @@ Events History(const Topic& topic, const std::string& key, int64_t from = 0) {
   return events;
 }
 
-// A log with one topic, without caches of records and without a background thread.
+// A log with one topic, no record cache and no background thread.
 struct KeyedLog {
   explicit KeyedLog(const TopicOptions& topic_options) {
     log = OpenLog(Options());
@@ -112,7 +112,8 @@ struct KeyedLog {
     Must((*file)->WriteAt(0, {bytes}));
     Must((*file)->Truncate(std::ssize(bytes)));
   }
-  // The read calls of 100 lookups of absent keys, after other lookups have loaded the filters.
+  // Returns the number of read calls for 100 lookups of absent keys, after earlier lookups have
+  // loaded the filters.
   int64_t ReadsForAbsentKeys(const Topic& in) {
     const auto look_up = [&](int first) {
       for (int i = first; i < first + 100; ++i) Must(in.Latest(Key(-i)));
@@ -129,7 +130,8 @@ struct KeyedLog {
   int64_t end = 0;
 };
 
-TEST_CASE("History reads single records in rolled and active segments", "[scenario]") {
+TEST_CASE("History reads only the matching records from disk, not their whole batches",
+          "[scenario]") {
   KeyedLog keyed(GENERATE(as<int64_t>{}, 1 << 20, 64 << 20));
   keyed.Append(40'000, 100, [](int64_t offset) { return offset % 1000; });
   keyed.Reopen();
@@ -141,7 +143,8 @@ TEST_CASE("History reads single records in rolled and active segments", "[scenar
   CHECK(reads.bytes < 32 << 10);  // of 4.8 MB
 }
 
-TEST_CASE("a batch of the active segment is read whole at most once by lookups", "[scenario]") {
+TEST_CASE("repeated key lookups in the active segment read single records, not whole batches",
+          "[scenario]") {
   KeyedLog keyed(64 << 20);
   const auto round_robin = [](int64_t offset) { return offset % 1000; };
   keyed.Append(5000, 100, round_robin);
@@ -157,7 +160,7 @@ TEST_CASE("a batch of the active segment is read whole at most once by lookups",
   CHECK(keyed.reads.During([&] { History(keyed.topic, Key(2)); }).bytes < 10 * 200);
 }
 
-TEST_CASE("lookups of a frequent key read few index pages and coalesce adjacent records",
+TEST_CASE("lookups of a key with many records read few index pages and merge adjacent reads",
           "[scenario]") {
   KeyedLog keyed(1 << 20);
   keyed.Append(30'000, 10, [](int64_t) { return 7; });
@@ -177,7 +180,8 @@ TEST_CASE("lookups of a frequent key read few index pages and coalesce adjacent 
       64 << 10);
 }
 
-TEST_CASE("a corrupt record is an error when it is read without its batch", "[scenario]") {
+TEST_CASE("Latest and History fail with DataLoss if the record that they read is corrupt",
+          "[scenario]") {
   KeyedLog keyed(GENERATE(as<int64_t>{}, kSmallSegmentBytes, 64 << 20));
   Must(keyed.topic.Append({.key = "victim", .value = "original value"}));
   keyed.AppendSegments(3);
@@ -192,7 +196,8 @@ TEST_CASE("a corrupt record is an error when it is read without its batch", "[sc
   CHECK(absl::IsDataLoss(keyed.topic.Latest("victim").status()));
 }
 
-TEST_CASE("lookups in hundreds of segments read a few pages", "[scenario]") {
+TEST_CASE("a key lookup needs only a few reads even if the topic has hundreds of segments",
+          "[scenario]") {
   KeyedLog keyed(kSmallSegmentBytes);
   for (int i = 0; i < 30; ++i) {
     keyed.AppendSegments(10);
@@ -207,7 +212,7 @@ TEST_CASE("lookups in hundreds of segments read a few pages", "[scenario]") {
     // Without summaries, these would read a filter or a page of every segment.
     CHECK(keyed.reads.During([&] { CHECK(Must(topic.Latest(Key(3))).offset == 3); }).calls < 40);
     CHECK(keyed.reads.During([&] { CHECK(History(topic, Key(70)).size() == 1); }).calls < 40);
-    CHECK(keyed.ReadsForAbsentKeys(topic) < 50);  // the filters answer most
+    CHECK(keyed.ReadsForAbsentKeys(topic) < 50);  // the filters exclude most
   }
   const Reads append = keyed.reads.During([&] {
     Must(keyed.topic.Append({.key = "new", .value = "v", .expected_version = kNoValue}));
@@ -226,7 +231,7 @@ TEST_CASE("a missing or corrupt key summary is rebuilt after the first lookup", 
   const std::string path = keyed.Files(kSummary).at(0);
   const std::string good = keyed.Contents(path);
   CHECK(good.find("account") == std::string::npos);
-  // The header, a filter page, an entry page, the segment table, and the whole file.
+  // Corrupt the header, a filter page, an entry page or the segment table, or delete the file.
   const int64_t position = GENERATE_COPY(as<int64_t>{}, 9, 519, 3000, std::ssize(good) - 1, -1);
   keyed.Reopen([&] {
     if (position < 0) return Must(keyed.memory.Remove(path));
@@ -239,7 +244,8 @@ TEST_CASE("a missing or corrupt key summary is rebuilt after the first lookup", 
   CHECK((keyed.Contents(path) == good));
 }
 
-TEST_CASE("a key summary of other segments is not trusted", "[scenario]") {
+TEST_CASE("key lookups ignore a key summary file that was built for different segments",
+          "[scenario]") {
   KeyedLog keyed(kSmallSegmentBytes);
   keyed.AppendSegments(12);
   Must(keyed.log.RunMaintenance());
@@ -253,7 +259,8 @@ TEST_CASE("a key summary of other segments is not trusted", "[scenario]") {
   for (int64_t i = 0; i < keyed.end; ++i) REQUIRE(Must(keyed.topic.Latest(Key(i))).offset == i);
 }
 
-TEST_CASE("key summaries shrink and disappear with their segments", "[scenario]") {
+TEST_CASE("a key summary shrinks as its segments are deleted, and is removed with the last one",
+          "[scenario]") {
   KeyedLog keyed(kSmallSegmentBytes);
   keyed.AppendSegments(30);
   Must(keyed.log.RunMaintenance());
@@ -266,7 +273,7 @@ TEST_CASE("key summaries shrink and disappear with their segments", "[scenario]"
   CHECK(keyed.Files(kSummary).empty());
 }
 
-TEST_CASE("a merge of key summaries that fails leaves no file and is retried", "[scenario]") {
+TEST_CASE("a failed merge of key summaries leaves no file and is retried", "[scenario]") {
   KeyedLog keyed(kSmallSegmentBytes);
   const std::string failing = GENERATE("OpenFile", "WriteAt", "SyncData", "Rename");
   keyed.faults.Intercept([&](const FaultFileSystem::Call& call) {
@@ -285,7 +292,7 @@ TEST_CASE("a merge of key summaries that fails leaves no file and is retried", "
   CHECK(keyed.Files(kSummary).size() == 1);
 }
 
-TEST_CASE("the key table is bounded when maintenance never runs", "[scenario]") {
+TEST_CASE("the in-memory key table stays bounded even if maintenance never runs", "[scenario]") {
   KeyedLog keyed(64 << 20);
   Must(keyed.topic.Latest("absent"));  // appends now fill the key table
   keyed.Append(600'000, 0, [](int64_t offset) { return offset; });
@@ -351,7 +358,7 @@ TEST_CASE("a read-only log builds a key index while the writer is building the s
   CHECK(Must(Must(reader.OpenTopic("t")).Latest(Key(0))).offset == 0);
 }
 
-// Changes a log at random and compares lookups with a map of the records that must exist.
+// Applies random operations to a log, and compares lookups with a model of the expected records.
 class RandomKeyedLog {
  public:
   RandomKeyedLog(uint32_t seed, bool compacted)
@@ -370,8 +377,8 @@ class RandomKeyedLog {
     if (choice == 14) DeleteRecords();
     if (choice == 15 && compacted_) Compact();
     if (choice == 16) keyed_.Reopen();
-    if (choice == 17) keyed_.Reopen([&] { SpoilIndexFile(); });
-    if (choice == 18) SpoilIndexFile();
+    if (choice == 17) keyed_.Reopen([&] { CorruptIndexFile(); });
+    if (choice == 18) CorruptIndexFile();
     if (choice == 19) {
       Log reader = OpenLog(keyed_.Options(OpenMode::kReadOnly));
       Compare(Must(reader.OpenTopic("t")));
@@ -413,7 +420,7 @@ class RandomKeyedLog {
     }
   }
   // Deletes, corrupts or truncates an index file, or replaces a summary with an outdated one.
-  void SpoilIndexFile() {
+  void CorruptIndexFile() {
     const std::vector<std::string> paths = keyed_.Files(Below(2) == 0 ? kSummary : ".keyindex");
     if (paths.empty()) return;
     const std::string& path = paths[static_cast<std::size_t>(Below(std::ssize(paths)))];
@@ -450,7 +457,7 @@ class RandomKeyedLog {
   int64_t start_ = 0;
 };
 
-TEST_CASE("lookups match a model across rolls, deletion, compaction, reopening and bad index files",
+TEST_CASE("key lookups match a reference model under random operations and corrupt indexes",
           "[scenario][promise:key-history]") {
   const uint32_t seed = GENERATE(range(1u, 9u));
   RandomKeyedLog log(seed, /*compacted=*/seed % 2 == 0);

@@ -1,4 +1,4 @@
-// The newest record and the history of a key, and appends that expect a version.
+// Tests of Latest, History and conditional appends.
 #include <atomic>
 #include <map>
 #include <optional>
@@ -51,8 +51,7 @@ int64_t Append(const Topic& topic, const ProducerRecord& record) {
   return appended->offset;
 }
 
-TEST_CASE("a topic that indexes its keys knows the newest record and the history of each",
-          "[scenario]") {
+TEST_CASE("Latest and History return the newest record and all records of a key", "[scenario]") {
   const World world = AnyWorld();
   Place place(world);
   Log log = OpenLog(place.options());
@@ -90,7 +89,7 @@ TEST_CASE("a topic that indexes its keys knows the newest record and the history
   CHECK(History(topic, "b") == Values{"2", "4"});
 }
 
-TEST_CASE("a tombstone is told from a key that never was", "[scenario]") {
+TEST_CASE("Latest distinguishes a tombstone from a key that never existed", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log);
@@ -101,12 +100,12 @@ TEST_CASE("a tombstone is told from a key that never was", "[scenario]") {
   CHECK(Latest(topic, "never").offset == kNoValue);
   CHECK_FALSE(Latest(topic, "never").value.has_value());
   CHECK(History(topic, "a") == Values{"1", "-"});
-  // Who expects no value does not care which of the two it is.
+  // expected_version = kNoValue matches both cases.
   CHECK(Append(topic, {.key = "a", .value = "2", .expected_version = kNoValue}) == 2);
   CHECK(Append(topic, {.key = "never", .value = "3", .expected_version = kNoValue}) == 3);
 }
 
-TEST_CASE("keys that were deleted with their records are gone", "[scenario]") {
+TEST_CASE("key lookups do not return records that DeleteRecords removed", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log);
@@ -118,7 +117,8 @@ TEST_CASE("keys that were deleted with their records are gone", "[scenario]") {
   CHECK(History(topic, "a") == Values{"3"});
 }
 
-TEST_CASE("an append that expects another version is refused with the right one", "[scenario]") {
+TEST_CASE("an append with a wrong expected_version fails and reports the actual version",
+          "[scenario]") {
   Place place(AnyWorld());
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   Log log = OpenLog(place.options());
@@ -138,7 +138,7 @@ TEST_CASE("an append that expects another version is refused with the right one"
   CHECK(topic.GetWatermarks(0)->log_end_offset == 3);
 }
 
-TEST_CASE("an append that expects another offset is refused with the end", "[scenario]") {
+TEST_CASE("an append with a wrong expected_offset fails and reports the end offset", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = *log.OpenTopic("t");  // needs no index
@@ -156,7 +156,8 @@ TEST_CASE("an append that expects another offset is refused with the end", "[sce
   CHECK(ReadTopic(&log, "t") == Values{"1", "2", "3"});
 }
 
-TEST_CASE("a call with one wrong expectation appends nothing", "[scenario][promise:version]") {
+TEST_CASE("AppendAll and Write append nothing if one expected_version is wrong",
+          "[scenario][promise:version]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log, 8);
@@ -180,7 +181,8 @@ TEST_CASE("a call with one wrong expectation appends nothing", "[scenario][promi
   CHECK(metadata.size() == 2);
 }
 
-TEST_CASE("records of one call are compared with what was there before it", "[scenario]") {
+TEST_CASE("all expected versions in a Write are checked before any of its records is applied",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log);
@@ -191,7 +193,8 @@ TEST_CASE("records of one call are compared with what was there before it", "[sc
   CHECK(History(topic, "a") == Values{"1", "2"});
 }
 
-TEST_CASE("a write can depend on a key that it does not change", "[scenario]") {
+TEST_CASE("ExpectVersion makes a Write conditional on the version of a key it does not write",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log, 4);
@@ -210,7 +213,8 @@ TEST_CASE("a write can depend on a key that it does not change", "[scenario]") {
   CHECK(absl::IsAborted(log.Write(WriteBatch().ExpectVersion(topic, "nobody", 5))));
 }
 
-TEST_CASE("a producer gets a conflict in the callback, in its turn", "[scenario]") {
+TEST_CASE("Producer reports a version conflict to the record's callback, in send order",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = OpenIndexed(&log);
@@ -229,7 +233,8 @@ TEST_CASE("a producer gets a conflict in the callback, in its turn", "[scenario]
   CHECK(ReasonOf(producer.Flush()) == ErrorReason::kConflict);
 }
 
-TEST_CASE("everything that is wrong with keys is said at once", "[scenario]") {
+TEST_CASE("invalid keys and expectations are rejected with one error that lists them all",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic plain = *log.OpenTopic("plain", {.partitions = 2});
@@ -283,7 +288,7 @@ TEST_CASE("kNoRecord conflicts with any record of the key, even a tombstone", "[
         2);
 }
 
-TEST_CASE("histories over many segments agree with a scan", "[scenario][promise:key-history]") {
+TEST_CASE("History across many segments matches a full scan", "[scenario][promise:key-history]") {
   Place place(AnyWorld());
   std::mt19937 random(GENERATE(1u, 2u, 3u));
   Log log = OpenLog(place.options());
@@ -305,7 +310,8 @@ TEST_CASE("histories over many segments agree with a scan", "[scenario][promise:
   }
 }
 
-TEST_CASE("no update is lost when many threads expect versions", "[scenario][promise:version]") {
+TEST_CASE("concurrent updates with expected_version lose no increments",
+          "[scenario][promise:version]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic =
@@ -337,12 +343,13 @@ TEST_CASE("no update is lost when many threads expect versions", "[scenario][pro
   CHECK(Latest(topic, "b").value == std::to_string(kThreads * kIncrements / 2));
 }
 
-TEST_CASE("of two writes that depend on what the other changes one is refused",
+TEST_CASE("ExpectVersion prevents write skew between two concurrent writes",
           "[scenario][promise:version]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = *log.OpenTopic("t", {.partitions = 8, .key_index = true});
-  // Both doctors are on call, and each may leave if the other stays.
+  // The classic write skew example: two doctors are on call, and each may leave only if the other
+  // remains.
   const auto leave = [&](const std::string& who, const std::string& other, int64_t version) {
     WriteBatch batch;
     batch.ExpectVersion(topic, other, version)
@@ -361,7 +368,8 @@ TEST_CASE("of two writes that depend on what the other changes one is refused",
   }
 }
 
-TEST_CASE("a file that cannot be deleted is in nobody's way", "[scenario]") {
+TEST_CASE("segment files that cannot be deleted do not break key lookups or appends",
+          "[scenario]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = *Log::Open({.directory = "log", .file_system = &files});
@@ -371,25 +379,26 @@ TEST_CASE("a file that cannot be deleted is in nobody's way", "[scenario]") {
   }
   files.FailAll("Remove", FaultFileSystem::Fault::kIoError);
   CHECK_FALSE(topic.DeleteRecords(0, 10).ok());
-  CHECK_FALSE(topic.DeleteRecords(0, 10).ok());  // the files are still there
+  CHECK_FALSE(topic.DeleteRecords(0, 10).ok());  // the files still exist
   files.Heal();
   CHECK(Latest(topic, "never").offset == kNoValue);
   CHECK(topic.Append({.key = "new", .value = "v", .expected_version = kNoValue}).ok());
   CHECK(topic.DeleteRecords(0, 15).ok());
 }
 
-TEST_CASE("a history takes any offset and any key", "[scenario]") {
+TEST_CASE("History accepts a negative start offset, and a key that aliases its output buffer",
+          "[scenario]") {
   Log log = OpenLog({.memory = true});
   const Topic topic = OpenIndexed(&log);
   for (const char* value : {"1", "2"}) Append(topic, {.key = "a", .value = value});
   CHECK(History(topic, "a", kNoValue) == Values{"1", "2"});
   ConsumerRecords records;
   REQUIRE(topic.History("a", 0, &records).ok());
-  REQUIRE(topic.History(records[0].key(), 0, &records).ok());  // a key that the call clears
+  REQUIRE(topic.History(records[0].key(), 0, &records).ok());  // the call clears this key
   CHECK(records.size() == 2);
 }
 
-TEST_CASE("a topic whose index was switched off and on knows its keys", "[scenario]") {
+TEST_CASE("key lookups are correct after key_index is disabled and enabled again", "[scenario]") {
   Log log = OpenLog({.memory = true});
   const Topic topic = OpenIndexed(&log);
   Append(topic, {.key = "a", .value = "1"});
@@ -400,7 +409,7 @@ TEST_CASE("a topic whose index was switched off and on knows its keys", "[scenar
   CHECK(Latest(topic, "a").value == "2");
 }
 
-TEST_CASE("a write that expects any version expects nothing", "[scenario]") {
+TEST_CASE("ExpectVersion with kAnyOffset always succeeds", "[scenario]") {
   Log log = OpenLog({.memory = true});
   const Topic topic = OpenIndexed(&log);
   Append(topic, {.key = "a", .value = "1"});

@@ -1,4 +1,4 @@
-// Positions, and waiting for records.
+// Tests of consumer positions and of blocking polls.
 #include <sys/resource.h>
 
 #include <atomic>
@@ -39,7 +39,7 @@ absl::Duration TimeOf(const std::function<void()>& call) {
   return absl::FromChrono(std::chrono::steady_clock::now() - start);
 }
 
-TEST_CASE("a poll that waits wakes up for an append", "[scenario]") {
+TEST_CASE("a blocked Poll returns when a record is appended", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -58,8 +58,9 @@ TEST_CASE("a poll that waits wakes up for an append", "[scenario]") {
   CHECK(took < absl::Seconds(5));
 }
 
-// Nobody else completes the records of the producer, at once or when their linger is over.
-TEST_CASE("a poll that waits does the work of a log without a thread", "[scenario]") {
+// Only Poll can complete the producer's records here, either immediately or after their linger
+// time.
+TEST_CASE("a blocked Poll runs maintenance if the log has no background thread", "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = false;
@@ -90,7 +91,7 @@ TEST_CASE("a poll that waits does the work of a log without a thread", "[scenari
   CHECK(records[0].value() == "meanwhile");
 }
 
-TEST_CASE("a poll that waits burns no processor time", "[scenario]") {
+TEST_CASE("a blocked Poll uses no CPU time", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -108,7 +109,7 @@ TEST_CASE("a poll that waits burns no processor time", "[scenario]") {
   CHECK(burned < 0.1);
 }
 
-TEST_CASE("a poll spins for as long as it was told and sleeps from then on", "[scenario]") {
+TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -121,12 +122,12 @@ TEST_CASE("a poll spins for as long as it was told and sleeps from then on", "[s
   };
   CHECK(burned_by(absl::Milliseconds(100)) < 0.15);
   const double burned = burned_by(absl::Milliseconds(700));
-  CHECK(burned > 0.02);  // of the 0.2 s, on a machine that has others to serve
+  CHECK(burned > 0.02);  // of 0.2 s; allows for a busy machine
   CHECK(burned < 0.4);
   CHECK(records.caught_up());
 }
 
-TEST_CASE("a poll that spins sees what comes meanwhile and what comes later", "[scenario]") {
+TEST_CASE("Poll sees appends and Wakeup both during and after its spin phase", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -148,7 +149,7 @@ TEST_CASE("a poll that spins sees what comes meanwhile and what comes later", "[
   producer.join();
 }
 
-TEST_CASE("closing the log or deleting the topic wakes a poll", "[scenario]") {
+TEST_CASE("closing the log or deleting the topic wakes a blocked Poll", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -168,7 +169,7 @@ TEST_CASE("closing the log or deleting the topic wakes a poll", "[scenario]") {
   CHECK(took < absl::Seconds(5));
 }
 
-TEST_CASE("on a clock that is moved by hand a poll takes its time at once", "[scenario]") {
+TEST_CASE("Poll advances a manual clock by its timeout instead of waiting", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -186,11 +187,11 @@ TEST_CASE("on a clock that is moved by hand a poll takes its time at once", "[sc
   CHECK(took < absl::Seconds(20));
   REQUIRE(topic->Append({.value = "v"}).ok());
   REQUIRE(consumer->Poll(absl::Hours(2), &records).ok());
-  CHECK(clock.Monotonic() - before == absl::Hours(2));  // there is something: no waiting
+  CHECK(clock.Monotonic() - before == absl::Hours(2));  // a record is available, so no wait
   CHECK(records[0].timestamp() == clock.Now());
 }
 
-TEST_CASE("positions are found as they are asked for", "[scenario]") {
+TEST_CASE("Seek resolves every kind of OffsetSpec", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -223,7 +224,7 @@ TEST_CASE("positions are found as they are asked for", "[scenario]") {
   CHECK(ReasonOf(consumer->Position({"u", 0}).status()) == ErrorReason::kUnknownPartition);
 }
 
-TEST_CASE("a place outside the log is refused with the nearest inside", "[scenario]") {
+TEST_CASE("Seek rejects an out-of-range offset and reports the nearest valid one", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -244,7 +245,7 @@ TEST_CASE("a place outside the log is refused with the nearest inside", "[scenar
         ErrorReason::kBeyondHighWatermark);
 }
 
-TEST_CASE("a seek moves every partition or none", "[scenario]") {
+TEST_CASE("Seek moves all partitions or none", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2});
@@ -260,7 +261,7 @@ TEST_CASE("a seek moves every partition or none", "[scenario]") {
   CHECK(*consumer->Position({"t", 1}) == 2);
 }
 
-TEST_CASE("what is assigned is replaced as a whole or not at all", "[scenario]") {
+TEST_CASE("Assign replaces the whole assignment or changes nothing", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 3});
@@ -283,7 +284,8 @@ TEST_CASE("what is assigned is replaced as a whole or not at all", "[scenario]")
   CHECK(absl::IsFailedPrecondition(subscribed->Assign({{"t", 0}})));
 }
 
-TEST_CASE("where nothing is committed a consumer begins by its reset policy", "[scenario]") {
+TEST_CASE("a consumer without committed offsets starts according to auto_offset_reset",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -313,7 +315,8 @@ TEST_CASE("where nothing is committed a consumer begins by its reset policy", "[
   CHECK(*none->Position({"t", 0}) == 4);
 }
 
-TEST_CASE("a reader whose log was cut is told where", "[scenario][promise:cut-position]") {
+TEST_CASE("Seek and Poll detect truncation by leader epoch and report the diverging offset",
+          "[scenario][promise:cut-position]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   int32_t old_epoch = 0;
   {
@@ -335,7 +338,7 @@ TEST_CASE("a reader whose log was cut is told where", "[scenario][promise:cut-po
   CHECK(seek(4, old_epoch).ok());
   CHECK(seek(7, old_epoch + 1).ok());
   CHECK(seek(7, -1).ok());
-  const absl::Status cut = seek(8, old_epoch);  // it had read 4 to 7 under the old epoch
+  const absl::Status cut = seek(8, old_epoch);  // as if 4 to 7 were read in the old epoch
   CHECK(ReasonOf(cut) == ErrorReason::kLogTruncated);
   CHECK(ActualOffset(cut) == 4);
   REQUIRE(consumer->Commit(std::vector<TopicPartitionOffset>{{"t", 0, 8, old_epoch, ""}}).ok());
@@ -348,7 +351,7 @@ TEST_CASE("a reader whose log was cut is told where", "[scenario][promise:cut-po
   CHECK(ActualOffset(polled) == 4);
 }
 
-TEST_CASE("consumers read beside producers and miss nothing", "[scenario]") {
+TEST_CASE("consumers miss no records while producers append concurrently", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 2,
@@ -388,7 +391,7 @@ TEST_CASE("consumers read beside producers and miss nothing", "[scenario]") {
   CHECK(failures == 0);
 }
 
-TEST_CASE("appends to a topic that is being deleted end", "[scenario]") {
+TEST_CASE("concurrent appends fail with kUnknownTopic when their topic is deleted", "[scenario]") {
   Place place(AnyWorld());
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   Log log = OpenLog(place.options());

@@ -1,4 +1,4 @@
-// Producers: what is promised about callbacks, the buffer, linger, flush, close and failures.
+// Tests the Producer's guarantees for callbacks, buffering, linger, Flush, Close and failures.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -18,11 +18,11 @@
 namespace eventlog::test {
 namespace {
 
-// What callbacks said, from any thread.
-class Told {
+// Records the results passed to send callbacks. Thread-safe.
+class CallbackResults {
  public:
-  // A callback that notes what it is told; kNone: acknowledged.
-  SendCallback Note() {
+  // Returns a callback that records its result. kNone means acknowledged.
+  SendCallback Callback() {
     return [this](const absl::StatusOr<RecordMetadata>& at) {
       const std::lock_guard<std::mutex> lock(mutex_);
       reasons_.push_back(ReasonOf(at.status()));
@@ -38,7 +38,7 @@ class Told {
     return placed_;
   }
   std::size_t size() const { return reasons().size(); }
-  // False: they did not come.
+  // Waits for `count` results. Returns false on timeout.
   bool Await(std::size_t count) const {
     for (int i = 0; i < 20000 && size() < count; ++i) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -64,7 +64,7 @@ std::vector<std::string> ReadAll(Log* log, const TopicPartition& partition) {
   return values;
 }
 
-// A log whose device stands still, or fails, when the test says so.
+// A log whose disk the test can stall or fail.
 struct SlowLog {
   explicit SlowLog(bool background = true, Clock* clock = nullptr) {
     LogOptions options;
@@ -75,8 +75,8 @@ struct SlowLog {
     log = OpenLog(std::move(options));
     topic = *log.OpenTopic("t", {.partitions = 2});
   }
-  ~SlowLog() { GoOn(); }
-  // Syncs stand still from now on.
+  ~SlowLog() { Resume(); }
+  // Blocks all fsyncs until Resume.
   void Stop() {
     stopped = true;
     files.Intercept([this](const FaultFileSystem::Call& call) {
@@ -86,10 +86,10 @@ struct SlowLog {
       return absl::OkStatus();
     });
   }
-  void GoOn() { stopped = false; }
+  void Resume() { stopped = false; }
   void Heal() { files.Heal(); }
 
-  Told told;
+  CallbackResults results;
   std::atomic<bool> stopped{false};
   MemoryFileSystem memory;
   FaultFileSystem files{&memory};
@@ -97,7 +97,7 @@ struct SlowLog {
   Topic topic;
 };
 
-TEST_CASE("each callback runs once and in order in each partition",
+TEST_CASE("each send callback runs exactly once, in order within its partition",
           "[scenario][promise:callback-once]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
@@ -108,8 +108,8 @@ TEST_CASE("each callback runs once and in order in each partition",
   constexpr int32_t kPartitions = 3;
   auto topic = log.OpenTopic("t", {.partitions = kPartitions});
   auto producer = log.NewProducer({.buffer_bytes = 1024});
-  // By thread and partition: numbers and offsets, as told.
-  std::vector<std::map<int32_t, std::vector<std::pair<int, int64_t>>>> told(kThreads);
+  // The record numbers and offsets that the callbacks received, by thread and partition.
+  std::vector<std::map<int32_t, std::vector<std::pair<int, int64_t>>>> results(kThreads);
   std::mutex mutex;
   std::atomic<int> refused{0};
   std::vector<std::thread> threads;
@@ -119,7 +119,7 @@ TEST_CASE("each callback runs once and in order in each partition",
         const std::string value = std::to_string(t) + ":" + std::to_string(i);
         const auto note = [&, t, i](const absl::StatusOr<RecordMetadata>& at) {
           const std::lock_guard<std::mutex> lock(mutex);
-          told[static_cast<std::size_t>(t)][at.ok() ? at->partition : -1].emplace_back(
+          results[static_cast<std::size_t>(t)][at.ok() ? at->partition : -1].emplace_back(
               i, at.ok() ? at->offset : -1);
         };
         const ProducerRecord record = {.value = value, .partition = i % kPartitions};
@@ -136,7 +136,7 @@ TEST_CASE("each callback runs once and in order in each partition",
   }
   for (int t = 0; t < kThreads; ++t) {
     for (int32_t partition = 0; partition < kPartitions; ++partition) {
-      const auto& here = told[static_cast<std::size_t>(t)][partition];
+      const auto& here = results[static_cast<std::size_t>(t)][partition];
       const auto& values = stored[static_cast<std::size_t>(partition)];
       CHECK(static_cast<int>(here.size()) ==
             (kRecords + kPartitions - 1 - partition) / kPartitions);
@@ -151,98 +151,99 @@ TEST_CASE("each callback runs once and in order in each partition",
       }
       CHECK(wrong == 0);
     }
-    CHECK(told[static_cast<std::size_t>(t)].count(-1) == 0);
+    CHECK(results[static_cast<std::size_t>(t)].count(-1) == 0);
   }
 }
 
-TEST_CASE("a flush does not linger and returns when the callbacks have run", "[scenario]") {
+TEST_CASE("Flush ignores linger and returns after all callbacks have run", "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = GENERATE(true, false);
   Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});
-  Told told;
+  CallbackResults results;
   auto producer = log.NewProducer();
   for (int i = 0; i < 100; ++i) {
-    REQUIRE(producer->Send(*topic, {.value = "v"}, told.Note()).ok());
+    REQUIRE(producer->Send(*topic, {.value = "v"}, results.Callback()).ok());
   }
   REQUIRE(producer->Flush().ok());
-  CHECK(told.reasons() == std::vector<ErrorReason>(100, ErrorReason::kNone));
+  CHECK(results.reasons() == std::vector<ErrorReason>(100, ErrorReason::kNone));
   CHECK(topic->GetWatermarks(0)->high_watermark == 100);
-  CHECK(producer->Flush(absl::ZeroDuration()).ok());  // nothing is under way
+  CHECK(producer->Flush(absl::ZeroDuration()).ok());  // nothing is in flight
 }
 
-TEST_CASE("a batch that is full does not linger and others do", "[scenario]") {
+TEST_CASE("a full batch is sent immediately while other batches linger", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto full = log.OpenTopic("full", {.batch_bytes = 1024, .linger = absl::Hours(1)});
   auto slow = log.OpenTopic("slow", {.linger = absl::Hours(1)});
-  Told told;
-  Told told_slow;
+  CallbackResults results;
+  CallbackResults slow_results;
   auto producer = log.NewProducer();
-  REQUIRE(producer->Send(*slow, {.value = "v"}, told_slow.Note()).ok());
+  REQUIRE(producer->Send(*slow, {.value = "v"}, slow_results.Callback()).ok());
   for (int i = 0; i < 4; ++i) {
-    REQUIRE(producer->Send(*full, {.value = std::string(400, 'x')}, told.Note()).ok());
+    REQUIRE(producer->Send(*full, {.value = std::string(400, 'x')}, results.Callback()).ok());
   }
-  CHECK(told.Await(3));
-  CHECK(told_slow.size() == 0);
+  CHECK(results.Await(3));
+  CHECK(slow_results.size() == 0);
   REQUIRE(producer->Close().ok());
-  CHECK(told.size() == 4);
-  CHECK(told_slow.size() == 1);
+  CHECK(results.size() == 4);
+  CHECK(slow_results.size() == 1);
 }
 
-TEST_CASE("a record is told when its linger is over", "[scenario]") {
+TEST_CASE("a record's callback runs when its linger time has elapsed", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
   options.clock = &clock;
   Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t", {.linger = absl::Seconds(5)});
-  Told told;
+  CallbackResults results;
   auto producer = log.NewProducer();
-  REQUIRE(producer->Send(*topic, {.value = "1"}, told.Note()).ok());
+  REQUIRE(producer->Send(*topic, {.value = "1"}, results.Callback()).ok());
   clock.Advance(absl::Seconds(3));
-  REQUIRE(producer->Send(*topic, {.value = "2"}, told.Note()).ok());
+  REQUIRE(producer->Send(*topic, {.value = "2"}, results.Callback()).ok());
   CHECK(log.UntilMaintenance() == absl::Seconds(2));
   REQUIRE(log.RunMaintenance().ok());
-  CHECK(told.size() == 0);
+  CHECK(results.size() == 0);
   clock.Advance(absl::Seconds(2));
   REQUIRE(log.RunMaintenance().ok());
-  CHECK(told.size() == 2);
-  REQUIRE(producer->Send(*topic, {.value = "3"}, told.Note()).ok());
+  CHECK(results.size() == 2);
+  REQUIRE(producer->Send(*topic, {.value = "3"}, results.Callback()).ok());
   auto consumer = log.NewConsumer({.topics = {"t"}, .from = OffsetSpec::At(2)});
   ConsumerRecords records;
-  REQUIRE(consumer->Poll(absl::Hours(1), &records).ok());  // lets the clock come to it
+  REQUIRE(consumer->Poll(absl::Hours(1), &records).ok());  // advances the clock
   CHECK(records.size() == 1);
   CHECK(clock.Monotonic() <= absl::Seconds(10));
 }
 
-TEST_CASE("what an append makes safe is seen before its linger is over", "[scenario]") {
+TEST_CASE("a lingering record becomes visible when an Append makes it durable", "[scenario]") {
   ManualClock clock;
   SlowLog slow(/*background=*/false, &clock);
   REQUIRE(slow.log.AlterTopic("t", {.linger = absl::Seconds(5)}).ok());
   auto producer = slow.log.NewProducer();
-  REQUIRE(producer->Send(slow.topic, {.value = "sent", .partition = 1}, slow.told.Note()).ok());
+  REQUIRE(
+      producer->Send(slow.topic, {.value = "sent", .partition = 1}, slow.results.Callback()).ok());
   CHECK(ReadAll(&slow.log, {"t", 1}).empty());
   REQUIRE(slow.topic.Append({.value = "appended", .partition = 1}).ok());
   CHECK(ReadAll(&slow.log, {"t", 1}) == std::vector<std::string>{"sent", "appended"});
   slow.files.ResetCounts();
   clock.Advance(absl::Seconds(5));
   REQUIRE(slow.log.RunMaintenance().ok());
-  CHECK(slow.told.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
-  CHECK(slow.files.Count("SyncData") == 0);  // it was safe
+  CHECK(slow.results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
+  CHECK(slow.files.Count("SyncData") == 0);  // it was already durable
 }
 
-TEST_CASE("a record is routed by itself or the partitioner or its key", "[scenario]") {
+TEST_CASE("Send routes a record by explicit partition, custom partitioner or key", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.partitions = 5, .batch_bytes = 1024});
-  Told told;
+  CallbackResults results;
   auto plain = log.NewProducer();
   const auto place_of = [&](Producer* producer, const ProducerRecord& record) {
-    REQUIRE(producer->Send(*topic, record, told.Note()).ok());
+    REQUIRE(producer->Send(*topic, record, results.Callback()).ok());
     REQUIRE(producer->Flush().ok());
-    return told.placed().back().partition;
+    return results.placed().back().partition;
   };
   CHECK(place_of(&*plain, {.value = "v", .partition = 4}) == 4);
   for (const char* key : {"a", "b", "order-17"}) {
@@ -266,16 +267,17 @@ TEST_CASE("a record is routed by itself or the partitioner or its key", "[scenar
   CHECK(asked == std::vector<std::string>{"t/k/5"});
   CHECK(place_of(&*own, {.key = "k", .partition = 1}) == 1);
   CHECK(asked.size() == 1);
-  const std::size_t told_before = told.size();
+  const std::size_t results_before = results.size();
   for (const int32_t wrong : {5, -1, -2}) {
     answer = wrong;
-    CHECK(ReasonOf(own->Send(*topic, {.key = "k"}, told.Note())) == ErrorReason::kUnknownPartition);
+    CHECK(ReasonOf(own->Send(*topic, {.key = "k"}, results.Callback())) ==
+          ErrorReason::kUnknownPartition);
   }
   CHECK(own->Close().ok());
-  CHECK(told.size() == told_before);
+  CHECK(results.size() == results_before);
 }
 
-TEST_CASE("a send is refused for what it asks", "[scenario]") {
+TEST_CASE("Send rejects invalid records and topics without calling the callback", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   Log other = OpenLog({.memory = true});
@@ -283,10 +285,10 @@ TEST_CASE("a send is refused for what it asks", "[scenario]") {
   auto foreign = other.OpenTopic("t");
   auto gone = log.OpenTopic("gone");
   REQUIRE(log.DeleteTopic("gone").ok());
-  Told told;
+  CallbackResults results;
   auto producer = log.NewProducer({.buffer_bytes = 4096});
   const auto reason = [&](const Topic& to, const ProducerRecord& record) {
-    return ReasonOf(producer->Send(to, record, told.Note()));
+    return ReasonOf(producer->Send(to, record, results.Callback()));
   };
   const std::string large(4096, 'x');
   CHECK(reason(*foreign, {.value = "v"}) == ErrorReason::kWrongLog);
@@ -299,10 +301,10 @@ TEST_CASE("a send is refused for what it asks", "[scenario]") {
   CHECK(reason(*topic, {.value = "v"}) == ErrorReason::kClosed);
   CHECK(ReasonOf(producer->Flush()) == ErrorReason::kClosed);
   CHECK(producer->Close().ok());
-  CHECK(told.size() == 0);
+  CHECK(results.size() == 0);
 }
 
-TEST_CASE("a full buffer is waited for as long as max_block says",
+TEST_CASE("Send waits up to max_block when the buffer is full",
           "[scenario][promise:producer-memory]") {
   SlowLog slow;
   const std::string value(700, 'x');
@@ -311,7 +313,7 @@ TEST_CASE("a full buffer is waited for as long as max_block says",
   auto for_ever = slow.log.NewProducer({.buffer_bytes = 1024});
   slow.Stop();
   for (Producer* producer : {&*never, &*a_while, &*for_ever}) {
-    REQUIRE(producer->Send(slow.topic, {.value = value}, slow.told.Note()).ok());
+    REQUIRE(producer->Send(slow.topic, {.value = value}, slow.results.Callback()).ok());
   }
   CHECK(ReasonOf(never->Send(slow.topic, {.value = value})) == ErrorReason::kBufferFull);
   const auto start = std::chrono::steady_clock::now();
@@ -319,56 +321,58 @@ TEST_CASE("a full buffer is waited for as long as max_block says",
   CHECK(absl::IsDeadlineExceeded(late));
   CHECK(ReasonOf(late) == ErrorReason::kTimedOut);
   CHECK(std::chrono::steady_clock::now() - start >= std::chrono::milliseconds(45));
-  absl::Status patient = absl::UnknownError("not back");
+  absl::Status patient = absl::UnknownError("Send has not returned");
   std::thread waiting(
-      [&] { patient = for_ever->Send(slow.topic, {.value = value}, slow.told.Note()); });
+      [&] { patient = for_ever->Send(slow.topic, {.value = value}, slow.results.Callback()); });
   std::this_thread::sleep_for(std::chrono::milliseconds(30));
-  CHECK(slow.told.size() == 0);
-  slow.GoOn();
+  CHECK(slow.results.size() == 0);
+  slow.Resume();
   waiting.join();
   CHECK(patient.ok());
   REQUIRE(for_ever->Flush().ok());
-  CHECK(slow.told.reasons() == std::vector<ErrorReason>(4, ErrorReason::kNone));
+  CHECK(slow.results.reasons() == std::vector<ErrorReason>(4, ErrorReason::kNone));
 }
 
-TEST_CASE("closing the producer or the log wakes who waits for space", "[scenario]") {
+TEST_CASE("closing the producer or the log wakes a Send that waits for buffer space",
+          "[scenario]") {
   SlowLog slow;
   const bool close_log = GENERATE(true, false);
   auto producer = slow.log.NewProducer({.buffer_bytes = 1024});
   const std::string value(700, 'x');
   slow.Stop();
-  REQUIRE(producer->Send(slow.topic, {.value = value}, slow.told.Note()).ok());
+  REQUIRE(producer->Send(slow.topic, {.value = value}, slow.results.Callback()).ok());
   absl::Status woken;
   std::thread waiting(
-      [&] { woken = producer->Send(slow.topic, {.value = value}, slow.told.Note()); });
+      [&] { woken = producer->Send(slow.topic, {.value = value}, slow.results.Callback()); });
   std::this_thread::sleep_for(std::chrono::milliseconds(30));
   std::thread closing([&] {
     static_cast<void>(close_log ? slow.log.Close() : producer->Close(absl::ZeroDuration()));
   });
-  waiting.join();  // before the device goes on
-  slow.GoOn();
+  waiting.join();  // returns while the disk is still stalled
+  slow.Resume();
   closing.join();
   CHECK(ReasonOf(woken) == ErrorReason::kClosed);
-  CHECK(slow.told.reasons() ==
+  CHECK(slow.results.reasons() ==
         std::vector<ErrorReason>{close_log ? ErrorReason::kNone : ErrorReason::kTimedOut});
 }
 
-TEST_CASE("a send that waits without a background thread sends itself", "[scenario]") {
+TEST_CASE("without a background thread, Send frees buffer space by writing pending records itself",
+          "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = false;
   Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});
-  Told told;
+  CallbackResults results;
   auto producer = log.NewProducer({.buffer_bytes = 1024});
   const std::string value(700, 'x');
   for (int i = 0; i < 10; ++i) {
-    REQUIRE(producer->Send(*topic, {.value = value}, told.Note()).ok());
+    REQUIRE(producer->Send(*topic, {.value = value}, results.Callback()).ok());
   }
-  CHECK(told.size() == 9);
+  CHECK(results.size() == 9);
 }
 
-TEST_CASE("on a clock that is moved by hand max_block passes at once", "[scenario]") {
+TEST_CASE("Send advances a manual clock by max_block instead of waiting", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -378,20 +382,20 @@ TEST_CASE("on a clock that is moved by hand max_block passes at once", "[scenari
   auto producer = log.NewProducer({.buffer_bytes = 1024, .max_block = absl::Hours(3)});
   const std::string value(700, 'x');
   std::atomic<bool> in_callback{false};
-  std::atomic<bool> go_on{false};
+  std::atomic<bool> may_return{false};
   const auto block = [&](const absl::StatusOr<RecordMetadata>&) {
     in_callback = true;
-    while (!go_on) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    while (!may_return) std::this_thread::sleep_for(std::chrono::milliseconds(1));
   };
   REQUIRE(producer->Send(*topic, {.value = value}, block).ok());
   std::thread flushing([&] { static_cast<void>(producer->Flush()); });
   while (!in_callback) std::this_thread::yield();
-  // What comes next cannot be told before that callback has returned.
+  // Later records cannot complete until that callback returns.
   const absl::Status second = producer->Send(*topic, {.value = value});
   const absl::Duration before = clock.Monotonic();
   const absl::Status third = producer->Send(*topic, {.value = value});
   const absl::Duration took = clock.Monotonic() - before;
-  go_on = true;
+  may_return = true;
   flushing.join();
   CHECK(second.ok());
   CHECK(ReasonOf(third) == ErrorReason::kTimedOut);
@@ -399,7 +403,7 @@ TEST_CASE("on a clock that is moved by hand max_block passes at once", "[scenari
   CHECK(producer->Flush().ok());
 }
 
-TEST_CASE("a large record gets in while small ones keep coming",
+TEST_CASE("a steady stream of small records does not starve a large Send",
           "[scenario][promise:producer-memory]") {
   Place place(World::kMemoryFileSystem);
   Log log = OpenLog(place.options());
@@ -427,26 +431,28 @@ TEST_CASE("a large record gets in while small ones keep coming",
   CHECK(in_time == 20);
 }
 
-TEST_CASE("a producer that closes too early says so to every callback", "[scenario]") {
+TEST_CASE("a Producer::Close that times out reports kTimedOut to every pending callback",
+          "[scenario]") {
   SlowLog slow;
   auto producer = slow.log.NewProducer();
   slow.Stop();
   for (int32_t i = 0; i < 10; ++i) {
-    REQUIRE(producer->Send(slow.topic, {.value = "v", .partition = i % 2}, slow.told.Note()).ok());
+    REQUIRE(producer->Send(slow.topic, {.value = "v", .partition = i % 2}, slow.results.Callback())
+                .ok());
   }
   CHECK(ReasonOf(producer->Flush(absl::Milliseconds(20))) == ErrorReason::kTimedOut);
-  CHECK(slow.told.size() == 0);
+  CHECK(slow.results.size() == 0);
   const absl::Status closed = producer->Close(absl::Milliseconds(20));
   CHECK(absl::IsDeadlineExceeded(closed));
-  CHECK(slow.told.reasons() == std::vector<ErrorReason>(10, ErrorReason::kTimedOut));
+  CHECK(slow.results.reasons() == std::vector<ErrorReason>(10, ErrorReason::kTimedOut));
   CHECK(producer->Close().ok());
-  slow.GoOn();
+  slow.Resume();
   REQUIRE(slow.topic.Append({.value = "v", .partition = 0}).ok());
-  CHECK(slow.told.size() == 10);
-  CHECK(ReadAll(&slow.log, {"t", 0}).size() == 6);  // they may be there, and here they are
+  CHECK(slow.results.size() == 10);
+  CHECK(ReadAll(&slow.log, {"t", 0}).size() == 6);  // timed-out records may be stored
 }
 
-TEST_CASE("a close waits for the callback that runs", "[scenario]") {
+TEST_CASE("Producer::Close waits for a running callback", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -466,42 +472,48 @@ TEST_CASE("a close waits for the callback that runs", "[scenario]") {
   CHECK(ended);
 }
 
-TEST_CASE("a full disk is told and does not last", "[scenario][promise:refused-records]") {
+TEST_CASE("Producer reports a full disk and recovers when space is available",
+          "[scenario][promise:refused-records]") {
   SlowLog slow(/*background=*/GENERATE(true, false));
   auto producer = slow.log.NewProducer();
-  REQUIRE(producer->Send(slow.topic, {.value = "v", .partition = 0}, slow.told.Note()).ok());
+  REQUIRE(producer->Send(slow.topic, {.value = "v", .partition = 0}, slow.results.Callback()).ok());
   REQUIRE(producer->Flush().ok());
   slow.files.FailAll("Allocate", FaultFileSystem::Fault::kDiskFull);
   const std::string large(600 << 10, 'x');
   for (int i = 0; i < 2; ++i) {
-    REQUIRE(producer->Send(slow.topic, {.value = large, .partition = 0}, slow.told.Note()).ok());
-    REQUIRE(producer->Flush().ok());  // its callback was told
+    REQUIRE(
+        producer->Send(slow.topic, {.value = large, .partition = 0}, slow.results.Callback()).ok());
+    REQUIRE(producer->Flush().ok());  // the error went to the callback
   }
-  CHECK(slow.told.reasons() == std::vector<ErrorReason>{ErrorReason::kNone, ErrorReason::kDiskFull,
-                                                        ErrorReason::kDiskFull});
+  CHECK(slow.results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone,
+                                                           ErrorReason::kDiskFull,
+                                                           ErrorReason::kDiskFull});
   REQUIRE(producer->Send(slow.topic, {.value = large, .partition = 0}).ok());
   const absl::Status first = producer->Flush();
   CHECK(ReasonOf(first) == ErrorReason::kDiskFull);
-  CHECK(producer->Flush().ok());  // told once
+  CHECK(producer->Flush().ok());  // the error is reported once
   slow.Heal();
-  REQUIRE(producer->Send(slow.topic, {.value = large, .partition = 0}, slow.told.Note()).ok());
+  REQUIRE(
+      producer->Send(slow.topic, {.value = large, .partition = 0}, slow.results.Callback()).ok());
   REQUIRE(producer->Close().ok());
-  CHECK(slow.told.reasons().back() == ErrorReason::kNone);
+  CHECK(slow.results.reasons().back() == ErrorReason::kNone);
   CHECK(ReadAll(&slow.log, {"t", 0}).back() == large);
 }
 
-TEST_CASE("a log that fails tells everybody and goes on when it is reopened",
+TEST_CASE("a poisoned log fails all pending sends, and Producer works again after Reopen",
           "[scenario][promise:refused-records]") {
   SlowLog slow(/*background=*/GENERATE(true, false));
   const std::string call = GENERATE("SyncData", "WriteAt");
   auto lazy = slow.log.OpenTopic("lazy", {.linger = absl::Hours(1)});
-  Told told_lazy;
+  CallbackResults lazy_results;
   auto producer = slow.log.NewProducer();
-  REQUIRE(producer->Send(slow.topic, {.value = "safe", .partition = 0}, slow.told.Note()).ok());
+  REQUIRE(
+      producer->Send(slow.topic, {.value = "safe", .partition = 0}, slow.results.Callback()).ok());
   REQUIRE(producer->Flush().ok());
   slow.files.FailAll(call, FaultFileSystem::Fault::kIoError);
-  REQUIRE(producer->Send(*lazy, {.value = "lingers"}, told_lazy.Note()).ok());
-  REQUIRE(producer->Send(slow.topic, {.value = "unsafe", .partition = 0}, slow.told.Note()).ok());
+  REQUIRE(producer->Send(*lazy, {.value = "lingers"}, lazy_results.Callback()).ok());
+  REQUIRE(producer->Send(slow.topic, {.value = "unsafe", .partition = 0}, slow.results.Callback())
+              .ok());
   if (GENERATE(true, false)) {
     REQUIRE(producer->Flush().ok());
   } else {
@@ -510,43 +522,44 @@ TEST_CASE("a log that fails tells everybody and goes on when it is reopened",
   slow.Heal();
   CHECK(ReasonOf(producer->Send(slow.topic, {.value = "v"})) == ErrorReason::kPoisoned);
   REQUIRE(slow.log.Reopen().ok());
-  CHECK(slow.told.reasons() ==
+  CHECK(slow.results.reasons() ==
         std::vector<ErrorReason>{ErrorReason::kNone, ErrorReason::kPoisoned});
-  CHECK(told_lazy.reasons() == std::vector<ErrorReason>{ErrorReason::kPoisoned});
-  REQUIRE(producer->Send(slow.topic, {.value = "after", .partition = 0}, slow.told.Note()).ok());
+  CHECK(lazy_results.reasons() == std::vector<ErrorReason>{ErrorReason::kPoisoned});
+  REQUIRE(
+      producer->Send(slow.topic, {.value = "after", .partition = 0}, slow.results.Callback()).ok());
   REQUIRE(producer->Flush().ok());
-  CHECK(slow.told.reasons().back() == ErrorReason::kNone);
+  CHECK(slow.results.reasons().back() == ErrorReason::kNone);
   const auto values = ReadAll(&slow.log, {"t", 0});
   CHECK(values.front() == "safe");
   CHECK(values.back() == "after");
-  CHECK(values[static_cast<std::size_t>(slow.told.placed().back().offset)] == "after");
+  CHECK(values[static_cast<std::size_t>(slow.results.placed().back().offset)] == "after");
 }
 
-TEST_CASE("deleting a topic tells those who had sent to it", "[scenario]") {
+TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});
-  Told told;
+  CallbackResults results;
   auto producer = log.NewProducer();
-  REQUIRE(producer->Send(*topic, {.value = "v"}, told.Note()).ok());
+  REQUIRE(producer->Send(*topic, {.value = "v"}, results.Callback()).ok());
   REQUIRE(log.DeleteTopic("t").ok());
-  CHECK(told.Await(1));
-  CHECK(told.reasons() == std::vector<ErrorReason>{ErrorReason::kUnknownTopic});
+  CHECK(results.Await(1));
+  CHECK(results.reasons() == std::vector<ErrorReason>{ErrorReason::kUnknownTopic});
 }
 
-TEST_CASE("a log that closes completes what producers had sent",
+TEST_CASE("Log::Close completes the pending sends of all producers",
           "[scenario][promise:callback-once]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = GENERATE(true, false);
-  Told told;
+  CallbackResults results;
   Producer producer;
   ErrorReason in_callback = ErrorReason::kNone;
   {
     Log log = OpenLog(options);
     auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});
     producer = *log.NewProducer();
-    REQUIRE(producer.Send(*topic, {.value = "1"}, told.Note()).ok());
+    REQUIRE(producer.Send(*topic, {.value = "1"}, results.Callback()).ok());
     REQUIRE(producer
                 .Send(*topic, {.value = "2"},
                       [&, topic = *topic](const absl::StatusOr<RecordMetadata>&) {
@@ -554,17 +567,17 @@ TEST_CASE("a log that closes completes what producers had sent",
                       })
                 .ok());
     REQUIRE(log.Close().ok());
-    CHECK(told.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
+    CHECK(results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
     CHECK(in_callback == ErrorReason::kClosed);
   }
   CHECK(producer.Close().ok());
-  CHECK(told.size() == 1);
+  CHECK(results.size() == 1);
   if (!place.survives_close()) return;
   Log log = OpenLog(options);
   CHECK(ReadAll(&log, {"t", 0}) == std::vector<std::string>{"1", "2"});
 }
 
-TEST_CASE("handles may be destroyed in any order", "[scenario]") {
+TEST_CASE("Log, Topic and Producer may be destroyed in any order", "[scenario]") {
   const World world = AnyWorld();
   const bool background = GENERATE(true, false);
   std::vector<int> order = {0, 1, 2};
@@ -572,23 +585,23 @@ TEST_CASE("handles may be destroyed in any order", "[scenario]") {
     Place place(world);
     LogOptions options = place.options();
     options.background_thread = background;
-    Told told;
+    CallbackResults results;
     auto log = std::make_unique<Log>(OpenLog(std::move(options)));
     auto topic = std::make_unique<Topic>(*log->OpenTopic("t", {.linger = absl::Hours(1)}));
     auto producer = std::make_unique<Producer>(*log->NewProducer());
     for (int i = 0; i < 3; ++i) {
-      REQUIRE(producer->Send(*topic, {.value = "v"}, told.Note()).ok());
+      REQUIRE(producer->Send(*topic, {.value = "v"}, results.Callback()).ok());
     }
     for (const int which : order) {
       if (which == 0) log.reset();
       if (which == 1) topic.reset();
       if (which == 2) producer.reset();
     }
-    CHECK(told.reasons() == std::vector<ErrorReason>(3, ErrorReason::kNone));
+    CHECK(results.reasons() == std::vector<ErrorReason>(3, ErrorReason::kNone));
   } while (std::next_permutation(order.begin(), order.end()));
 }
 
-TEST_CASE("a callback may call anything but what would wait for itself",
+TEST_CASE("a send callback may make any call except those that would deadlock",
           "[scenario][promise:callback-once]") {
   Place place(AnyWorld());
   ManualClock clock;
@@ -598,7 +611,7 @@ TEST_CASE("a callback may call anything but what would wait for itself",
   if (kind == 2) options.clock = &clock;
   Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t", {.partitions = 2});
-  Told told;
+  CallbackResults results;
   std::vector<ErrorReason> refused;
   std::vector<absl::Status> allowed;
   auto producer = log.NewProducer({.buffer_bytes = 1024});
@@ -609,14 +622,16 @@ TEST_CASE("a callback may call anything but what would wait for itself",
                        refused = {ReasonOf(producer->Flush()), ReasonOf(producer->Close()),
                                   ReasonOf(log.Close()), ReasonOf(log.Reopen()),
                                   ReasonOf(log.RunMaintenance())};
-                       allowed.push_back(producer->Send(*topic, {.value = value}, told.Note()));
+                       allowed.push_back(
+                           producer->Send(*topic, {.value = value}, results.Callback()));
                        refused.push_back(ReasonOf(producer->Send(*topic, {.value = value})));
                        allowed.push_back(topic->Append({.value = "v", .partition = 1}).status());
                        allowed.push_back(log.OpenTopic("made.in.a.callback").status());
                        auto consumer = log.NewConsumer({.assignment = {{"t", 1}}});
                        ConsumerRecords records;
                        allowed.push_back(consumer->Poll(absl::Seconds(20), &records));
-                       // Nothing more comes: on the manual clock it runs what is due meanwhile.
+                       // No more records arrive. With the manual clock, this Poll runs the due
+                       // maintenance while it waits.
                        allowed.push_back(consumer->Poll(absl::Milliseconds(20), &records));
                      })
               .ok());
@@ -630,7 +645,7 @@ TEST_CASE("a callback may call anything but what would wait for itself",
     CHECK(status.ok());
   }
   CHECK(allowed.size() == 5);
-  CHECK(told.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
+  CHECK(results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
   CHECK(producer->Close().ok());
 }
 
@@ -638,23 +653,23 @@ TEST_CASE("a producer may be destroyed by its own callback", "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.background_thread = GENERATE(true, false);
-  Told told;
+  CallbackResults results;
   Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t");
   auto lazy = log.OpenTopic("lazy", {.linger = absl::Hours(1)});
   auto producer = std::make_unique<Producer>(*log.NewProducer());
   Producer* const raw = producer.get();
-  REQUIRE(raw->Send(*lazy, {.value = "v"}, told.Note()).ok());
+  REQUIRE(raw->Send(*lazy, {.value = "v"}, results.Callback()).ok());
   REQUIRE(raw->Send(*topic, {.value = "v"},
                     [&, owned = std::move(producer)](
                         const absl::StatusOr<RecordMetadata>&) mutable { owned.reset(); })
               .ok());
   if (!GENERATE(true, false)) {
     REQUIRE(log.RunMaintenance().ok());
-    CHECK(told.Await(1));  // nobody waited for it, and it is told all the same
+    CHECK(results.Await(1));  // the callback still runs without a Flush
   }
   REQUIRE(log.Close().ok());
-  CHECK(told.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
+  CHECK(results.reasons() == std::vector<ErrorReason>{ErrorReason::kNone});
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Work queues: each record goes to one worker, which says what became of it.
+// Tests of work queues, in which each record is delivered to one worker, which accepts, releases or
+// rejects it.
 #include <poll.h>
 
 #include <algorithm>
@@ -31,7 +32,7 @@ Topic MakeJobs(Log* log, int count, const TopicOptions& options = {}) {
   return jobs;
 }
 
-// The value of the next job, which `job` holds. Empty: there is none now.
+// Polls into *job and returns the value of the first job, or "" if none is available.
 std::string Take(ShareConsumer* queue, ConsumerRecords* job,
                  absl::Duration timeout = absl::ZeroDuration()) {
   const absl::Status polled = queue->Poll(timeout, job);
@@ -40,7 +41,7 @@ std::string Take(ShareConsumer* queue, ConsumerRecords* job,
   return job->empty() ? "" : std::string((*job)[0].value());
 }
 
-TEST_CASE("each job goes to one worker and is done when it is accepted", "[scenario]") {
+TEST_CASE("each job is delivered to one worker and is complete once accepted", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 3);
@@ -72,7 +73,8 @@ TEST_CASE("each job goes to one worker and is done when it is accepted", "[scena
   CHECK(Take(&queue, &first) == "");
 }
 
-TEST_CASE("a job says how often it was handed out, and its group what is left", "[scenario]") {
+TEST_CASE("a job reports its delivery count, and its group reports the remaining lag",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 1);
@@ -97,7 +99,7 @@ TEST_CASE("a job says how often it was handed out, and its group what is left", 
   CHECK(others[0].delivery_count() == 0);
 }
 
-TEST_CASE("a job that was held when its process ended is handed out again", "[scenario]") {
+TEST_CASE("a job that was held when the log closed is redelivered after reopening", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   MakeJobs(&log, 3, {.durability = GENERATE(Durability::kDisk, Durability::kProcess)});
@@ -116,11 +118,12 @@ TEST_CASE("a job that was held when its process ended is handed out again", "[sc
   REQUIRE(again.size() == 2);
   CHECK(again[1].value() == "2");
   CHECK(ReasonOf(queue.Accept(jobs[0])) == ErrorReason::kNotHeld);
-  jobs.Clear();  // lets go of nothing that others have
+  jobs.Clear();  // does not release the redelivered jobs
   CHECK(queue.Accept(again[0]).ok());
 }
 
-TEST_CASE("a job that ends its process again and again goes to the dead letters", "[scenario]") {
+TEST_CASE("a job is dead-lettered if the log is repeatedly closed while a worker holds it",
+          "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   for (int processes = 0; processes < 4; ++processes) {
     Log log = OpenLog(place.options());
@@ -133,7 +136,8 @@ TEST_CASE("a job that ends its process again and again goes to the dead letters"
   }
 }
 
-TEST_CASE("a job that kills its process again and again goes to the dead letters", "[scenario]") {
+TEST_CASE("a job is dead-lettered if the process repeatedly exits while a worker holds it",
+          "[scenario]") {
   Place place(World::kDirectory);
   for (int processes = 0; processes < 4; ++processes) {
     const std::string taken = ReportOfChild([&]() -> std::string {
@@ -142,7 +146,7 @@ TEST_CASE("a job that kills its process again and again goes to the dead letters
       static ShareConsumer queue = *log.NewShareConsumer(
           {.group = "workers", .topics = {"jobs"}, .delivery_count_limit = 3});
       static ConsumerRecords job;
-      if (!queue.Poll(absl::ZeroDuration(), &job).ok()) return "not polled";
+      if (!queue.Poll(absl::ZeroDuration(), &job).ok()) return "Poll failed";
       return job.empty() ? "" : std::string(job[0].value());
     });
     CHECK(taken == (processes < 3 ? "0" : ""));
@@ -151,7 +155,8 @@ TEST_CASE("a job that kills its process again and again goes to the dead letters
   CHECK(ReadTopic(&log, "workers.dead-letters") == std::vector<std::string>{"0"});
 }
 
-TEST_CASE("a job that ends its processes takes no others to the dead letters", "[scenario]") {
+TEST_CASE("a job that crashes its worker is dead-lettered, but jobs polled with it are not",
+          "[scenario]") {
   Place place(World::kMemoryFileSystem);
   const int32_t limit = GENERATE(3, 5);
   std::vector<std::string> done;
@@ -180,7 +185,7 @@ TEST_CASE("a job that ends its processes takes no others to the dead letters", "
   CHECK(done.size() == 19);
 }
 
-TEST_CASE("a job that fails comes back later and later", "[scenario]") {
+TEST_CASE("a released job is redelivered with exponential backoff", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -192,7 +197,7 @@ TEST_CASE("a job that fails comes back later and later", "[scenario]") {
   REQUIRE(Take(&queue, &job) == "0");
   absl::Duration backoff = absl::Seconds(1);
   for (int failures = 1; failures <= 14; ++failures) {
-    // A container that is refilled or cleared lets go of its records.
+    // Refilling or clearing a ConsumerRecords also releases its jobs.
     if (failures % 2 == 0) REQUIRE(queue.Release(job[0]).ok());
     const absl::Duration before = clock.Monotonic();
     REQUIRE(Take(&queue, &job, absl::Hours(2)) == "0");
@@ -205,7 +210,8 @@ TEST_CASE("a job that fails comes back later and later", "[scenario]") {
   CHECK(queue.Accept(job[0]).ok());
 }
 
-TEST_CASE("a job that cannot succeed goes to the dead letters and says why", "[scenario]") {
+TEST_CASE("a rejected or repeatedly failing job is dead-lettered with headers that give the cause",
+          "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -241,7 +247,7 @@ TEST_CASE("a job that cannot succeed goes to the dead letters and says why", "[s
   CHECK(dead[1].headers().Last("__dlq.errors.delivery.count") == "2");
 }
 
-TEST_CASE("the largest record fits into the dead letters", "[scenario]") {
+TEST_CASE("a record of the maximum size can be dead-lettered", "[scenario]") {
   Place place(AnyWorld());
   LogOptions options = place.options();
   options.max_record_bytes = options.max_write_bytes = 64 << 10;
@@ -252,7 +258,7 @@ TEST_CASE("the largest record fits into the dead letters", "[scenario]") {
   ShareConsumer queue = OpenQueue(&log);
   ConsumerRecords job;
   REQUIRE(Take(&queue, &job) == value);
-  CHECK(queue.Reject(job[0], std::string(1 << 20, 'r')).ok());  // 4 KiB of the reason are kept
+  CHECK(queue.Reject(job[0], std::string(1 << 20, 'r')).ok());  // the reason is truncated to 4 KiB
   Consumer consumer = *log.NewConsumer({.topics = {"workers.dead-letters"}});
   ConsumerRecords dead;
   REQUIRE(consumer.Poll(absl::ZeroDuration(), &dead).ok());
@@ -261,7 +267,7 @@ TEST_CASE("the largest record fits into the dead letters", "[scenario]") {
   CHECK(dead[0].headers().Last("__dlq.errors.message")->size() == 4096);
 }
 
-TEST_CASE("the results of a job and its acknowledgement are one write", "[scenario]") {
+TEST_CASE("a job's results and its acknowledgement are written atomically", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 2);
@@ -270,7 +276,7 @@ TEST_CASE("the results of a job and its acknowledgement are one write", "[scenar
   ConsumerRecords jobs;
   REQUIRE(Take(&queue, &jobs) == "0");
 
-  // A write that is refused accepts nothing.
+  // A rejected write accepts no job.
   const ProducerRecord stale = {.key = "k", .value = "r", .expected_version = 7};
   CHECK(ReasonOf(log.Write(WriteBatch().Append(results, stale).Accept(jobs[0]))) ==
         ErrorReason::kConflict);
@@ -288,7 +294,7 @@ TEST_CASE("the results of a job and its acknowledgement are one write", "[scenar
   CHECK(Take(&queue, &jobs) == "");
 }
 
-TEST_CASE("a delayed job comes when its time has come", "[scenario]") {
+TEST_CASE("wait_for_timestamp delivers each job at its timestamp", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -316,7 +322,7 @@ TEST_CASE("a delayed job comes when its time has come", "[scenario]") {
   CHECK(Take(&queue, &job, absl::Hours(9)) == "");
 }
 
-TEST_CASE("one job that never gets done does not stop the others", "[scenario]") {
+TEST_CASE("a job that is never completed does not block the other jobs", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 0, {.durability = Durability::kProcess});
@@ -339,7 +345,7 @@ TEST_CASE("one job that never gets done does not stop the others", "[scenario]")
   CHECK(log.CommittedOffsets("workers")->at(0).offset == 5001);
 }
 
-TEST_CASE("a group commits offsets or is a queue but never both", "[scenario]") {
+TEST_CASE("a group is either a consumer group or a share group, never both", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 1);
@@ -353,13 +359,13 @@ TEST_CASE("a group commits offsets or is a queue but never both", "[scenario]") 
   const WriteBatch commit = std::move(WriteBatch().CommitOffsets({.group = "workers"}, first));
   CHECK(ReasonOf(log.Write(commit)) == ErrorReason::kInconsistentGroupProtocol);
   CHECK(*log.ListGroups() == std::vector<std::string>{"readers", "workers"});
-  // Of a group that has done nothing, nothing stays.
+  // A share group that has done no work disappears when it is closed.
   queue = ShareConsumer();
   CHECK(*log.ListGroups() == std::vector<std::string>{"readers"});
   CHECK(log.NewConsumer({.group = "workers", .topics = {"jobs"}}).ok());
 }
 
-TEST_CASE("a queue that nobody uses can be set back and deleted", "[scenario]") {
+TEST_CASE("an inactive queue can be reset and deleted", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 4);
@@ -396,7 +402,8 @@ TEST_CASE("a queue that nobody uses can be set back and deleted", "[scenario]") 
   CHECK(Take(&queue, &job) == "0");
 }
 
-TEST_CASE("a queue ends with its topic and a new one of that name begins anew", "[scenario]") {
+TEST_CASE("a queue fails when its topic is deleted and starts over on a recreated topic",
+          "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 2);
@@ -412,7 +419,7 @@ TEST_CASE("a queue ends with its topic and a new one of that name begins anew", 
   CHECK(Take(&queue, &job) == "0");
 }
 
-TEST_CASE("retention waits for the jobs that are not done", "[scenario]") {
+TEST_CASE("retain_for_groups keeps the unfinished jobs of a queue", "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -438,7 +445,7 @@ TEST_CASE("retention waits for the jobs that are not done", "[scenario]") {
   CHECK(log.CommittedOffsets("workers")->at(0).offset == 3);
 }
 
-TEST_CASE("workers of a closed queue finish what they have", "[scenario]") {
+TEST_CASE("workers can still accept their jobs after the ShareConsumer is closed", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 1);
@@ -457,7 +464,7 @@ TEST_CASE("workers of a closed queue finish what they have", "[scenario]") {
   queue.Close();
 }
 
-TEST_CASE("the descriptor of a queue is readable when there is a job", "[scenario]") {
+TEST_CASE("a queue's ReadyFd is readable when a job is available", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 0);
@@ -475,7 +482,7 @@ TEST_CASE("the descriptor of a queue is readable when there is a job", "[scenari
   ConsumerRecords job;
   REQUIRE(Take(&queue, &job) == "j");
   CHECK_FALSE(is_ready(0));
-  // Nobody else does anything when the time of a retry has come.
+  // The descriptor becomes readable when the retry is due, without any other activity.
   REQUIRE(queue.Release(job[0]).ok());
   for (job.Clear(); job.empty();) {
     REQUIRE(is_ready(10'000));
@@ -484,7 +491,7 @@ TEST_CASE("the descriptor of a queue is readable when there is a job", "[scenari
   CHECK(queue.Accept(job[0]).ok());
 }
 
-TEST_CASE("a queue takes jobs of all partitions and of those that are added", "[scenario]") {
+TEST_CASE("a queue delivers jobs from all partitions, including added ones", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 0, {.partitions = 3});
@@ -501,7 +508,7 @@ TEST_CASE("a queue takes jobs of all partitions and of those that are added", "[
   CHECK(taken.partitions().size() == 5);
 }
 
-TEST_CASE("a queue takes jobs of topics that come and go when a pattern names them", "[scenario]") {
+TEST_CASE("a queue with a pattern tracks topics that are created and deleted", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   ShareConsumer queue = OpenQueue(&log, {.topics = {"*"}});
@@ -512,14 +519,14 @@ TEST_CASE("a queue takes jobs of topics that come and go when a pattern names th
   REQUIRE(queue.Reject(job[0], "bad").ok());
   REQUIRE(Take(&queue, &job) == "1");
   REQUIRE(queue.Accept(job[0]).ok());
-  CHECK(Take(&queue, &job) == "");  // not what was rejected
+  CHECK(Take(&queue, &job) == "");  // not the dead letter
   REQUIRE(log.DeleteTopic("jobs").ok());
   CHECK(Take(&queue, &job) == "");
   MakeJobs(&log, 1);
   CHECK(Take(&queue, &job) == "0");
 }
 
-TEST_CASE("a queue is described as its offsets are", "[scenario]") {
+TEST_CASE("DescribeGroup reports the lag of a queue", "[scenario]") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("jobs")->Append({.value = "job"}).ok());
   auto worker = log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
@@ -531,7 +538,7 @@ TEST_CASE("a queue is described as its offsets are", "[scenario]") {
   CHECK(described->partitions[0].lag == 1);
 }
 
-TEST_CASE("dead letters do not go where compaction would delete them", "[scenario]") {
+TEST_CASE("NewShareConsumer rejects a compacted dead-letter topic", "[scenario]") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("jobs").ok());
   REQUIRE(log.OpenTopic("letters", {.cleanup_policy = CleanupPolicy::kCompact}).ok());

@@ -1,4 +1,4 @@
-// A log that is only read, beside the program that writes it.
+// Tests of read-only logs with a concurrent writer.
 #include <unistd.h>
 
 #include <cstdint>
@@ -18,10 +18,10 @@
 namespace eventlog::test {
 namespace {
 
-// Long enough for a busy machine: the test ends when the record is there.
-constexpr absl::Duration kPatience = absl::Seconds(30);
+// Long enough for a busy machine. Tests continue as soon as the record arrives.
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
-// With and without a thread of its own.
+// Opens the log read-only. The test runs both with and without a background thread.
 Log OpenToRead(Place* place) {
   LogOptions options = place->options();
   options.open_mode = OpenMode::kReadOnly;
@@ -29,12 +29,12 @@ Log OpenToRead(Place* place) {
   return OpenLog(std::move(options));
 }
 
-// The next values that the consumer gets, as many as there are in `expected` if all goes well.
+// Polls until at least `count` values have arrived or a poll times out, and returns them.
 std::vector<std::string> Next(Consumer* consumer, std::size_t count) {
   std::vector<std::string> values;
   ConsumerRecords records;
   while (values.size() < count) {
-    const absl::Status polled = consumer->Poll(kPatience, &records);
+    const absl::Status polled = consumer->Poll(kTimeout, &records);
     INFO(polled);
     REQUIRE(polled.ok());
     if (records.empty()) break;
@@ -43,9 +43,9 @@ std::vector<std::string> Next(Consumer* consumer, std::size_t count) {
   return values;
 }
 
-// Looks at the files until the log shows it.
-bool Comes(Log* log, const std::function<bool()>& it) {
-  const absl::Time end = absl::Now() + kPatience;
+// Refreshes the log until the condition holds. Returns false on timeout.
+bool RefreshUntil(Log* log, const std::function<bool()>& it) {
+  const absl::Time end = absl::Now() + kTimeout;
   while (!it() && absl::Now() < end) REQUIRE(log->RunMaintenance().ok());
   return it();
 }
@@ -56,7 +56,7 @@ std::vector<std::string> Numbered(int first, int end) {
   return values;
 }
 
-TEST_CASE("a reader gets each record while the writer goes on", "[scenario]") {
+TEST_CASE("a read-only log delivers every record while the writer keeps appending", "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
@@ -72,7 +72,7 @@ TEST_CASE("a reader gets each record while the writer goes on", "[scenario]") {
     REQUIRE(topic->Append({.value = std::to_string(i)}).ok());
     if (i % 10 == 0) CHECK(Next(&*consumer, 10) == Numbered(i - 9, i + 1));
   }
-  // Past the journal, directly into a segment.
+  // A large record bypasses the journal and goes directly to a segment.
   const std::string large(600'000, '.');
   REQUIRE(topic->Append({.value = large}).ok());
   REQUIRE(topic->Append({.value = "100"}).ok());
@@ -84,7 +84,7 @@ TEST_CASE("a reader gets each record while the writer goes on", "[scenario]") {
   CHECK(ReadTopic(&reader, "t").size() == 102);
 }
 
-TEST_CASE("what would change the log is refused", "[scenario]") {
+TEST_CASE("a read-only log rejects every modification with kReadOnly", "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const auto written = log.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
@@ -126,7 +126,7 @@ TEST_CASE("what would change the log is refused", "[scenario]") {
   CHECK(OpenLog(place.options()).recovery_report().clean);
 }
 
-TEST_CASE("reading goes on when the writer is killed and another one follows", "[scenario]") {
+TEST_CASE("a read-only log keeps reading across kills and restarts of the writer", "[scenario]") {
   Place place(World::kDirectory);
   REQUIRE(OpenLog(place.options()).OpenTopic("t").ok());
   Log reader = OpenToRead(&place);
@@ -136,7 +136,7 @@ TEST_CASE("reading goes on when the writer is killed and another one follows", "
     const int first = round * 20;
     CHECK(RunInChild([&] {
             LogOptions options = place.options();
-            options.background_thread = false;  // not all sanitizers allow threads behind a fork
+            options.background_thread = false;  // some sanitizers forbid threads after fork
             Log log = *Log::Open(options);
             const Topic topic = *log.OpenTopic("t");
             for (int i = first; i < first + 20; ++i) {
@@ -148,7 +148,7 @@ TEST_CASE("reading goes on when the writer is killed and another one follows", "
   }
 }
 
-TEST_CASE("a reader sees topics come, grow and go", "[scenario]") {
+TEST_CASE("a read-only log sees topics being created, extended and deleted", "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   Log reader = OpenToRead(&place);
@@ -172,7 +172,7 @@ TEST_CASE("a reader sees topics come, grow and go", "[scenario]") {
   CHECK(*reader.ListTopics() == std::vector<std::string>{"events-1"});
 }
 
-TEST_CASE("a reader follows retention, compaction and the keys", "[scenario]") {
+TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const auto topic = log.OpenTopic(
@@ -189,7 +189,7 @@ TEST_CASE("a reader follows retention, compaction and the keys", "[scenario]") {
     }
     REQUIRE(topic->Compact().ok());
     const std::string newest = std::to_string(round) + padding;
-    const bool all = Comes(&reader, [&] {
+    const bool all = RefreshUntil(&reader, [&] {
       const auto latest = read->Latest("99");
       UNSCOPED_INFO(latest.status() << latest.value_or(Record()).offset);
       return latest.ok() && latest->value == newest;
@@ -207,12 +207,12 @@ TEST_CASE("a reader follows retention, compaction and the keys", "[scenario]") {
       reader.NewConsumer({.topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone});
   const int64_t end = topic->GetWatermarks(0)->high_watermark;
   REQUIRE(topic->DeleteRecords(0, end).ok());
-  REQUIRE(Comes(&reader, [&] { return read->GetWatermarks(0)->log_start_offset == end; }));
+  REQUIRE(RefreshUntil(&reader, [&] { return read->GetWatermarks(0)->log_start_offset == end; }));
   ConsumerRecords records;
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kBelowLogStart);
 }
 
-TEST_CASE("a reader that looks for a key writes none of its batches", "[scenario]") {
+TEST_CASE("a key lookup in a read-only log does not try to seal its batches", "[scenario]") {
   Place place(World::kDirectory);
   LogOptions options = place.options();
   options.background_thread = false;
@@ -224,18 +224,20 @@ TEST_CASE("a reader that looks for a key writes none of its batches", "[scenario
   const std::string value(300, '.');
   const auto append = [&](const char* key) {
     const int64_t end = topic->Append({.key = key, .value = value})->offset + 1;
-    REQUIRE(Comes(&reader, [&] { return read->GetWatermarks(0)->high_watermark == end; }));
+    REQUIRE(RefreshUntil(&reader, [&] { return read->GetWatermarks(0)->high_watermark == end; }));
   };
   append("a");
   append("b");
-  // The segment has these two now, and the reader's first batch goes on behind them.
+  // The backup seals these two records into the segment, while the reader's first batch continues
+  // after them.
   REQUIRE(log.Backup(TempDir() / "copy").ok());
   append("c");
   append("d");
   CHECK(read->Latest("d")->offset == 3);
 }
 
-TEST_CASE("a reader sees what groups have committed, and goes on from there", "[scenario]") {
+TEST_CASE("a read-only log sees committed offsets, and its consumers start from them",
+          "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const auto topic = log.OpenTopic("t");
@@ -246,7 +248,7 @@ TEST_CASE("a reader sees what groups have committed, and goes on from there", "[
   for (int64_t offset = 4; offset <= 8; offset += 4) {
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
     REQUIRE(consumer->Commit().ok());
-    REQUIRE(Comes(&reader, [&] {
+    REQUIRE(RefreshUntil(&reader, [&] {
       const auto committed = reader.CommittedOffsets("g");
       return committed->size() == 1 && committed->front().offset == offset;
     }));
@@ -256,7 +258,7 @@ TEST_CASE("a reader sees what groups have committed, and goes on from there", "[
   CHECK(Next(&*second, 2) == Numbered(8, 10));
 }
 
-TEST_CASE("a reader says why when the log is gone", "[scenario]") {
+TEST_CASE("a read-only log reports kDirectoryNotFound when the log is deleted", "[scenario]") {
   Place place(World::kDirectory);
   LogOptions options = place.options();
   options.open_mode = OpenMode::kReadOnly;
@@ -266,12 +268,13 @@ TEST_CASE("a reader says why when the log is gone", "[scenario]") {
   auto consumer = reader.NewConsumer({.topics = {"t"}});
   REQUIRE(Log::Destroy(place.directory()).ok());
   ConsumerRecords records;
-  CHECK(ReasonOf(consumer->Poll(kPatience, &records)) == ErrorReason::kDirectoryNotFound);
+  CHECK(ReasonOf(consumer->Poll(kTimeout, &records)) == ErrorReason::kDirectoryNotFound);
   CHECK(ReasonOf(reader.ListTopics().status()) == ErrorReason::kDirectoryNotFound);
   CHECK(reader.Close().ok());
 }
 
-TEST_CASE("a damaged partition refuses its own readers alone until it is repaired", "[scenario]") {
+TEST_CASE("in a read-only log, corruption fails reads of that partition only, until a repair",
+          "[scenario]") {
   Place place(World::kDirectory);
   {
     Log log = OpenLog(place.options());
@@ -297,14 +300,14 @@ TEST_CASE("a damaged partition refuses its own readers alone until it is repaire
   repair.recovery_mode = RecoveryMode::kTruncate;
   Log log = OpenLog(std::move(repair));
   REQUIRE(log.OpenTopic("bad")->Append({.value = "new", .partition = 1}).ok());
-  CHECK(Comes(&reader, [&] {
+  CHECK(RefreshUntil(&reader, [&] {
     const auto marks = bad->GetWatermarks(1);
     return marks.ok() && marks->high_watermark > marks->log_start_offset;
   }));
   CHECK(ReadTopic(&reader, "bad") == std::vector<std::string>{"new"});
 }
 
-TEST_CASE("reading goes on in a copy that takes the place of the log", "[scenario]") {
+TEST_CASE("a read-only log keeps reading when its directory is replaced by a copy", "[scenario]") {
   Place place(World::kDirectory);
   const std::string copy = place.directory() + ".copy";
   REQUIRE(OpenLog(place.options()).OpenTopic("t")->Append({.value = "0"}).ok());
@@ -318,7 +321,8 @@ TEST_CASE("reading goes on in a copy that takes the place of the log", "[scenari
   CHECK(Next(&*consumer, 1) == Numbered(1, 2));
 }
 
-TEST_CASE("a loop that reads without a thread looks at once and can sleep then", "[scenario]") {
+TEST_CASE("RunMaintenance refreshes a read-only log immediately and leaves no work due",
+          "[scenario]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   const auto topic = log.OpenTopic("t", {.durability = Durability::kProcess});
@@ -337,7 +341,7 @@ TEST_CASE("a loop that reads without a thread looks at once and can sleep then",
   }
 }
 
-TEST_CASE("a log is read where nothing can be written", "[scenario]") {
+TEST_CASE("a read-only log creates no files", "[scenario]") {
   Place place(World::kDirectory);
   {
     Log log = OpenLog(place.options());

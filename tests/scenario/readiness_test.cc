@@ -1,4 +1,4 @@
-// Consumers in event loops, and consumers that are woken up.
+// Tests of Consumer::ReadyFd for event loops, and of Consumer::Wakeup.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/epoll.h>
@@ -26,7 +26,7 @@ bool IsReadable(int fd) {
   return poll(&polled, 1, 0) == 1;
 }
 
-// A consumer of three partitions, with its descriptor.
+// A consumer of a topic with three partitions, and its ReadyFd.
 struct Watched {
   explicit Watched(LogOptions options, ConsumerOptions consumer_options = {.topics = {"t"}})
       : log(OpenLog(std::move(options))) {
@@ -39,7 +39,7 @@ struct Watched {
   void Append(int32_t partition = 0) {
     REQUIRE(topic.Append({.value = "v", .partition = partition}).ok());
   }
-  // How many records a poll that does not wait hands out.
+  // Polls without waiting and returns the number of records.
   std::size_t Poll() {
     const absl::Status polled = consumer.Poll(absl::ZeroDuration(), &records);
     INFO(polled);
@@ -56,7 +56,7 @@ struct Watched {
   int fd = -1;
 };
 
-TEST_CASE("a descriptor is readable while a poll has records to hand out", "[scenario]") {
+TEST_CASE("ReadyFd is readable while Poll has records to return", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.topics = {"t"}, .max_poll_records = 2});
   CHECK_FALSE(watched.ready());
@@ -82,7 +82,7 @@ TEST_CASE("a descriptor is readable while a poll has records to hand out", "[sce
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("a descriptor that is asked for late knows what was before", "[scenario]") {
+TEST_CASE("ReadyFd reflects records that were appended before it was first called", "[scenario]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -91,12 +91,12 @@ TEST_CASE("a descriptor that is asked for late knows what was before", "[scenari
   CHECK(IsReadable(*consumer->ReadyFd()));
   auto lost =
       log.NewConsumer({.group = "g", .topics = {"t"}, .auto_offset_reset = AutoOffsetReset::kNone});
-  CHECK(IsReadable(*lost->ReadyFd()));  // an error is something to say
+  CHECK(IsReadable(*lost->ReadyFd()));  // a pending error also makes it readable
   REQUIRE(lost->Seek(OffsetSpec::Latest()).ok());
   CHECK_FALSE(IsReadable(*lost->ReadyFd()));
 }
 
-TEST_CASE("a descriptor leaves paused partitions out", "[scenario]") {
+TEST_CASE("ReadyFd ignores paused partitions", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   REQUIRE(watched.consumer.Pause({{"t", 1}}).ok());
@@ -112,7 +112,7 @@ TEST_CASE("a descriptor leaves paused partitions out", "[scenario]") {
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("a descriptor follows the assignment", "[scenario]") {
+TEST_CASE("ReadyFd reflects only the current assignment", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.assignment = {{"t", 0}}});
   watched.Append(1);
@@ -128,7 +128,7 @@ TEST_CASE("a descriptor follows the assignment", "[scenario]") {
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("a descriptor tells of the end of what is read", "[scenario]") {
+TEST_CASE("ReadyFd is not readable for records after the until position", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.topics = {"t"}, .until = OffsetSpec::Latest()});
   watched.Append();
@@ -136,7 +136,7 @@ TEST_CASE("a descriptor tells of the end of what is read", "[scenario]") {
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("a descriptor tells of partitions that are added", "[scenario]") {
+TEST_CASE("ReadyFd becomes readable when partitions are added", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   REQUIRE(watched.consumer.Pause({{"t", 0}}).ok());
@@ -149,7 +149,7 @@ TEST_CASE("a descriptor tells of partitions that are added", "[scenario]") {
   CHECK(watched.Poll() == 1);
 }
 
-TEST_CASE("a descriptor stays readable for an error that stays", "[scenario]") {
+TEST_CASE("ReadyFd remains readable while an error persists", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   const bool close = GENERATE(true, false);
@@ -164,7 +164,7 @@ TEST_CASE("a descriptor stays readable for an error that stays", "[scenario]") {
   CHECK(ReasonOf(watched.consumer.ReadyFd().status()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("a descriptor goes on after its log was reopened", "[scenario]") {
+TEST_CASE("ReadyFd keeps working after Reopen", "[scenario]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   LogOptions options;
@@ -189,7 +189,7 @@ TEST_CASE("a descriptor goes on after its log was reopened", "[scenario]") {
   CHECK(watched.Poll() == 1);
 }
 
-TEST_CASE("a consumer that is woken up says so once", "[scenario]") {
+TEST_CASE("Poll returns kWokenUp once after any number of Wakeup calls", "[scenario]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   watched.Append();
@@ -201,7 +201,7 @@ TEST_CASE("a consumer that is woken up says so once", "[scenario]") {
   CHECK(ReasonOf(woken) == ErrorReason::kWokenUp);
   CHECK(watched.records.empty());
   CHECK(watched.ready());
-  CHECK(watched.Poll() == 1);  // nothing was lost
+  CHECK(watched.Poll() == 1);  // the record was not lost
   CHECK_FALSE(watched.ready());
   watched.consumer.Wakeup();
   CHECK(watched.ready());
@@ -213,7 +213,8 @@ TEST_CASE("a consumer that is woken up says so once", "[scenario]") {
   Consumer().Wakeup();
 }
 
-TEST_CASE("a poll that waits is woken up however its clock goes", "[scenario]") {
+TEST_CASE("Wakeup interrupts a blocked Poll with both the system clock and a manual clock",
+          "[scenario]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -229,44 +230,44 @@ TEST_CASE("a poll that waits is woken up however its clock goes", "[scenario]") 
   const absl::Status polled = consumer->Poll(absl::InfiniteDuration(), &records);
   waker.join();
   CHECK(ReasonOf(polled) == ErrorReason::kWokenUp);
-  CHECK_FALSE(records.caught_up());  // what came with the wake-up is not looked at yet
+  CHECK_FALSE(records.caught_up());  // records may have arrived with the wakeup
 }
 
-// The system's time; does something when it is asked for it.
-class AskedClock final : public Clock {
+// The system clock, with a hook that runs on each call of Monotonic.
+class HookedClock final : public Clock {
  public:
   absl::Time Now() override { return Clock::System()->Now(); }
   absl::Duration Monotonic() override {
-    if (asked_) asked_();
+    if (hook_) hook_();
     return Clock::System()->Monotonic();
   }
-  void WhenAsked(std::function<void()> asked) { asked_ = std::move(asked); }
+  void SetHook(std::function<void()> hook) { hook_ = std::move(hook); }
 
  private:
-  std::function<void()> asked_;
+  std::function<void()> hook_;
 };
 
-TEST_CASE("a wake-up between the look and the wait of a poll is not slept over", "[scenario]") {
+TEST_CASE("Poll does not miss a Wakeup that arrives just before it blocks", "[scenario]") {
   Place place(World::kMemoryLog);
-  AskedClock clock;
+  HookedClock clock;
   LogOptions options = place.options();
   options.clock = &clock;
   options.background_thread = false;
   Log log = OpenLog(std::move(options));
   REQUIRE(log.OpenTopic("t").ok());
   auto consumer = log.NewConsumer({.topics = {"t"}});
-  int times = 0;  // first for the deadline, before it looks
-  clock.WhenAsked([&] {
+  int times = 0;  // the first call computes the deadline, before Poll checks for records
+  clock.SetHook([&] {
     if (++times == 2) consumer->Wakeup();
   });
   const auto began = std::chrono::steady_clock::now();
   ConsumerRecords records;
   CHECK(ReasonOf(consumer->Poll(absl::Seconds(10), &records)) == ErrorReason::kWokenUp);
   CHECK(std::chrono::steady_clock::now() - began < std::chrono::seconds(5));
-  clock.WhenAsked(nullptr);
+  clock.SetHook(nullptr);
 }
 
-TEST_CASE("no wake-up is lost beside polls", "[scenario][promise:wake-ups]") {
+TEST_CASE("no Wakeup is lost while another thread polls", "[scenario][promise:wake-ups]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   REQUIRE(log.OpenTopic("t", {.partitions = 2}).ok());
@@ -286,12 +287,13 @@ TEST_CASE("no wake-up is lost beside polls", "[scenario][promise:wake-ups]") {
     if (ReasonOf(polled) != ErrorReason::kWokenUp) break;
     ++woken;
   }
-  const int counted = woken.exchange(kRounds);  // lets the waker go
+  const int counted = woken.exchange(kRounds);  // releases the waker thread
   waker.join();
   CHECK(counted == kRounds);
 }
 
-TEST_CASE("wake-ups meet the closing of log and consumer", "[scenario][promise:wake-ups]") {
+TEST_CASE("Wakeup is safe while the log and the consumer are being closed",
+          "[scenario][promise:wake-ups]") {
   Place place(World::kMemoryLog);
   for (int round = 0; round < 100; ++round) {
     Watched watched(place.options());
@@ -314,7 +316,8 @@ TEST_CASE("wake-ups meet the closing of log and consumer", "[scenario][promise:w
   }
 }
 
-// Appends in a rhythm that lets the loop run dry, and now and then does not.
+// Appends records, and usually waits until each is consumed, so that the event loop often becomes
+// idle.
 void AppendInRhythm(const Topic& topic, int count, const std::atomic<int>& seen,
                     std::atomic<int>* failures) {
   for (int i = 0; i < count; ++i) {
@@ -324,7 +327,8 @@ void AppendInRhythm(const Topic& topic, int count, const std::atomic<int>& seen,
   }
 }
 
-TEST_CASE("an event loop sleeps between records and misses none", "[scenario][promise:wake-ups]") {
+TEST_CASE("an epoll loop on ReadyFd sleeps between records and misses none",
+          "[scenario][promise:wake-ups]") {
   const World world = AnyWorld();
   Place place(world);
   Log log = OpenLog(place.options());
@@ -342,7 +346,7 @@ TEST_CASE("an event loop sleeps between records and misses none", "[scenario][pr
   ConsumerRecords records;
   while (seen.load() < count && failures == 0) {
     epoll_event ready{};
-    if (epoll_wait(epoll_fd, &ready, 1, 30'000) != 1) ++failures;  // a lost wake-up
+    if (epoll_wait(epoll_fd, &ready, 1, 30'000) != 1) ++failures;  // a lost wakeup
     ++wakes;
     if (!consumer->Poll(absl::ZeroDuration(), &records).ok()) ++failures;
     seen += static_cast<int>(records.size());
@@ -350,13 +354,13 @@ TEST_CASE("an event loop sleeps between records and misses none", "[scenario][pr
   producer.join();
   CHECK(failures == 0);
   CHECK(seen == count);
-  CHECK(wakes <= 2 * count);  // it is woken by records, and does not spin
+  CHECK(wakes <= 2 * count);  // the loop does not spin
   REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
   CHECK(epoll_wait(epoll_fd, &event, 1, 0) == 0);
   close(epoll_fd);
 }
 
-TEST_CASE("a forked child touches nothing of a descriptor", "[scenario]") {
+TEST_CASE("a forked child does not affect the parent's ReadyFd", "[scenario]") {
   Place place(AnyWorld());
   std::optional<Watched> watched(std::in_place, place.options());
   const int wrong = RunInChild([&] {

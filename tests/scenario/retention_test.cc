@@ -1,4 +1,4 @@
-// What is deleted, by retention and by DeleteRecords, when, and what its readers see.
+// Tests which records retention and DeleteRecords delete, when they do so, and what consumers see.
 #include <filesystem>
 #include <string>
 #include <string_view>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr absl::Duration kTenYears = absl::Hours(10 * 365 * 24);
 
-// One topic "t" on a clock that the test moves.
+// A log with one topic "t" and a manual clock.
 class RetentionLog {
  public:
   RetentionLog(World world, TopicOptions topic_options)
@@ -48,7 +48,8 @@ class RetentionLog {
       REQUIRE(topic.Append({.value = std::string(bytes, 'v'), .timestamp = timestamp}).ok());
     }
   }
-  // Seals what is old enough, makes checkpoints, and looks for what has outlived its retention.
+  // Advances the clock and runs maintenance, which seals old batches, makes checkpoints and applies
+  // retention.
   void Pass(absl::Duration time) {
     clock.Advance(time);
     const absl::Status maintained = log.RunMaintenance();
@@ -77,7 +78,7 @@ class RetentionLog {
 
   Place place;
   ManualClock clock;
-  FaultFileSystem disk{place.file_system()};  // in the world of the memory file system
+  FaultFileSystem disk{place.file_system()};  // used only with World::kMemoryFileSystem
   Log log;
   Topic topic;
   int64_t retained_bytes = 0;
@@ -94,8 +95,7 @@ std::vector<int64_t> Range(int64_t from, int64_t to) {
   return range;
 }
 
-TEST_CASE("records that have outlived their retention are deleted and offsets go on",
-          "[scenario]") {
+TEST_CASE("retention deletes expired records without resetting offsets", "[scenario]") {
   RetentionLog world(AnyWorld(), {.retention = absl::Hours(1)});
   world.Append(3);
   world.Pass(absl::Minutes(59));
@@ -113,7 +113,7 @@ TEST_CASE("records that have outlived their retention are deleted and offsets go
   CHECK(world.start() == 5);
 }
 
-TEST_CASE("what retention has deleted stays deleted over a restart", "[scenario]") {
+TEST_CASE("records that retention deleted remain deleted after a restart", "[scenario]") {
   RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
                      {.retention = absl::Hours(1)});
   world.Append(3);
@@ -131,7 +131,7 @@ TEST_CASE("what retention has deleted stays deleted over a restart", "[scenario]
   CHECK(world.Offsets() == Range(3, 4));
 }
 
-TEST_CASE("the age of records counts over restarts", "[scenario]") {
+TEST_CASE("restarts do not reset the age of records for time-based retention", "[scenario]") {
   RetentionLog world(GENERATE(World::kMemoryFileSystem, World::kDirectory),
                      {.retention = absl::Hours(10)});
   world.Append(3);
@@ -143,25 +143,26 @@ TEST_CASE("the age of records counts over restarts", "[scenario]") {
   }
   world.clock.Advance(absl::Hours(1));
   world.Reopen();
-  world.Pass(absl::ZeroDuration());  // the first look comes with the opening
+  world.Pass(absl::ZeroDuration());  // the first retention check is due on open
   CHECK(world.start() == 3);
 }
 
-TEST_CASE("segments go one after another as their newest records expire", "[scenario]") {
+TEST_CASE("retention deletes each segment when its newest record expires", "[scenario]") {
   RetentionLog world(AnyWorld(),
                      {.retention = absl::Hours(24), .configs = {{"segment.ms", "3600000"}}});
   for (int i = 0; i < 48; ++i) {
     world.Append(1);
     world.Pass(absl::Hours(1));
   }
-  // A segment an hour and a record; the ones that are left end within the last day.
+  // Each hour adds one segment with one record. Only the segments of the last day remain.
   CHECK(world.end() == 48);
   CHECK(world.start() >= 22);
   CHECK(world.start() <= 24);
   CHECK(world.Offsets() == Range(world.start(), 48));
 }
 
-TEST_CASE("timestamps neither shorten nor lengthen retention", "[scenario][promise:retention]") {
+TEST_CASE("record timestamps neither shorten nor lengthen retention",
+          "[scenario][promise:retention]") {
   RetentionLog world(AnyWorld(), {.retention = absl::Hours(1)});
   world.Append(1, 10, world.clock.Now() + kTenYears);
   world.Append(1, 10, absl::UnixEpoch());
@@ -171,7 +172,7 @@ TEST_CASE("timestamps neither shorten nor lengthen retention", "[scenario][promi
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a wall clock that jumps while the log is open deletes nothing early and nothing late",
+TEST_CASE("wall clock jumps do not affect retention while the log is open",
           "[scenario][promise:retention]") {
   RetentionLog world(AnyWorld(), {.retention = absl::Hours(1)});
   const absl::Duration jump = GENERATE(as<absl::Duration>(), kTenYears, -kTenYears);
@@ -186,11 +187,11 @@ TEST_CASE("a wall clock that jumps while the log is open deletes nothing early a
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a machine that was suspended deletes no fresh records", "[scenario]") {
+TEST_CASE("retention deletes no fresh records after the machine was suspended", "[scenario]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(24)});
-  world.clock.SetWall(world.clock.Now() + absl::Hours(30));  // the monotonic clock stood still
+  world.clock.SetWall(world.clock.Now() + absl::Hours(30));  // the monotonic clock was paused
   world.Append(2);
-  world.Pass(absl::Minutes(2));  // a checkpoint is made in that time
+  world.Pass(absl::Minutes(2));  // long enough for a checkpoint
   world.Reopen();
   world.Pass(absl::Hours(23));
   CHECK(world.Offsets() == Range(0, 2));
@@ -198,7 +199,8 @@ TEST_CASE("a machine that was suspended deletes no fresh records", "[scenario]")
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a clock that was set only after the start deletes no fresh records", "[scenario]") {
+TEST_CASE("retention deletes no fresh records if the wall clock is first set after startup",
+          "[scenario]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(24)});
   REQUIRE(world.log.Close().ok());
   world.clock.SetWall(absl::UnixEpoch() + absl::Minutes(1));  // a device without a clock battery
@@ -212,7 +214,7 @@ TEST_CASE("a clock that was set only after the start deletes no fresh records", 
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a wall clock that is set back between openings keeps records a retention longer",
+TEST_CASE("if the clock is set back between opens, records expire one retention period after Open",
           "[scenario]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(1)});
   world.Append(2);
@@ -221,23 +223,24 @@ TEST_CASE("a wall clock that is set back between openings keeps records a retent
   world.Open();
   world.Pass(absl::Minutes(55));
   CHECK(world.Offsets() == Range(0, 2));
-  world.Reopen();  // what recovery made of the time is kept
+  world.Reopen();  // the time that recovery adjusted is persisted
   world.Pass(absl::Minutes(10));
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("the oldest segments go while the others hold retention_bytes", "[scenario]") {
+TEST_CASE("retention deletes the oldest segments while the rest still total retention_bytes",
+          "[scenario]") {
   RetentionLog world(AnyWorld(), {.retention_bytes = 300 << 10, .segment_bytes = 64 << 10});
   world.Append(100, 10'000);
   world.Pass(absl::Minutes(5));
-  world.Pass(absl::Minutes(5));  // by now all is in segments
+  world.Pass(absl::Minutes(5));  // by now all records are in segments
   CHECK(world.end() == 100);
   CHECK(world.start() > 50);
   CHECK(world.bytes() >= 300 << 10);
   CHECK(world.bytes() <= (300 + 64 + 64) << 10);
   CHECK(world.Offsets() == Range(world.start(), 100));
   const int64_t start = world.start();
-  world.Pass(absl::Hours(24));  // by size, time does nothing
+  world.Pass(absl::Hours(24));  // size-based retention ignores time
   CHECK(world.start() == start);
   if (world.place.survives_close()) {
     world.Reopen();
@@ -245,7 +248,7 @@ TEST_CASE("the oldest segments go while the others hold retention_bytes", "[scen
   }
 }
 
-TEST_CASE("the deleted segments' space is free", "[scenario]") {
+TEST_CASE("retention frees the disk space of deleted segments", "[scenario]") {
   RetentionLog world(World::kDirectory, {.segment_bytes = 256 << 10});
   const auto used_bytes = [&] {
     int64_t total = 0;
@@ -263,7 +266,7 @@ TEST_CASE("the deleted segments' space is free", "[scenario]") {
   CHECK(used_bytes() < 1'000'000);
 }
 
-TEST_CASE("a retention that is altered holds for what is there", "[scenario]") {
+TEST_CASE("an altered retention applies to existing records", "[scenario]") {
   RetentionLog world(AnyWorld(), {});
   world.Append(3);
   world.Pass(absl::Hours(100));
@@ -280,8 +283,8 @@ TEST_CASE("a retention that is altered holds for what is there", "[scenario]") {
   CHECK(world.Offsets() == Range(3, 4));
 }
 
-// Whatever a batch has begun before there was anything to look for.
-TEST_CASE("a retention that is set later is for a partition that is always written to as well",
+// Covers a batch that was opened before the topic had any retention.
+TEST_CASE("retention enabled on an existing topic deletes old records while appends continue",
           "[scenario]") {
   RetentionLog world(AnyWorld(), {});
   world.Append(3);
@@ -297,7 +300,7 @@ TEST_CASE("a retention that is set later is for a partition that is always writt
   CHECK(world.end() - world.start() < 24);
 }
 
-TEST_CASE("a log without retention has nothing to look for", "[scenario]") {
+TEST_CASE("a log without retention schedules no retention checks", "[scenario]") {
   RetentionLog world(AnyWorld(), {});
   world.Append(1);
   world.Pass(absl::Hours(1));
@@ -307,7 +310,7 @@ TEST_CASE("a log without retention has nothing to look for", "[scenario]") {
   CHECK(world.log.UntilMaintenance() <= absl::Minutes(5));
 }
 
-TEST_CASE("a reader whose records are deleted goes on as its reset says",
+TEST_CASE("a consumer whose next records were deleted follows auto_offset_reset",
           "[scenario][promise:deleted-records]") {
   RetentionLog world(AnyWorld(), {.retention = absl::Hours(1)});
   world.Append(4);
@@ -320,7 +323,7 @@ TEST_CASE("a reader whose records are deleted goes on as its reset says",
   ConsumerRecords held;
   REQUIRE(earliest->Poll(absl::ZeroDuration(), &held).ok());
   REQUIRE(held.size() == 2);
-  // It has nothing of the deleted ones in hand any more.
+  // Seek, so that the consumer has none of the deleted records buffered.
   REQUIRE(earliest->Seek({"t", 0}, OffsetSpec::At(1)).ok());
   world.Pass(absl::Hours(2));
   world.Append(1);
@@ -337,30 +340,30 @@ TEST_CASE("a reader whose records are deleted goes on as its reset says",
   CHECK(offsets == Range(4, 5));
 }
 
-TEST_CASE("records before an offset are deleted wherever it lies", "[scenario]") {
-  // The retention is what has a memory log seal in time.
+TEST_CASE("DeleteRecords accepts any offset up to the high watermark", "[scenario]") {
+  // A retention setting makes a memory log seal its batches by age.
   RetentionLog world(AnyWorld(), {.retention = kTenYears, .segment_bytes = 64 << 10});
   world.Append(40, 10'000);
   world.Pass(absl::Seconds(10));
   const int64_t bytes = world.bytes();
-  REQUIRE(world.topic.DeleteRecords(0, 17).ok());  // in the middle of a batch or a segment
+  REQUIRE(world.topic.DeleteRecords(0, 17).ok());  // inside a batch or segment
   CHECK(world.start() == 17);
   CHECK(world.Offsets() == Range(17, 40));
   CHECK(world.bytes() < bytes);
   CHECK(world.retained_bytes == bytes - world.bytes());
-  REQUIRE(world.topic.DeleteRecords(0, 5).ok());  // it is there or beyond
+  REQUIRE(world.topic.DeleteRecords(0, 5).ok());  // below the log start: no effect
   CHECK(world.start() == 17);
   world.Append(2);
   REQUIRE(world.topic.DeleteRecords(0, 41).ok());
   CHECK(world.Offsets() == Range(41, 42));
-  REQUIRE(world.topic.DeleteRecords(0, 42).ok());  // all
+  REQUIRE(world.topic.DeleteRecords(0, 42).ok());  // all records
   CHECK(world.Offsets().empty());
   CHECK(world.bytes() == 0);
   world.Append(1);
   CHECK(world.Offsets() == Range(42, 43));
 }
 
-TEST_CASE("records cannot be deleted beyond the high watermark", "[scenario]") {
+TEST_CASE("DeleteRecords rejects an offset beyond the high watermark", "[scenario]") {
   RetentionLog world(AnyWorld(), {});
   world.Append(3);
   const absl::Status beyond = world.topic.DeleteRecords(0, 4);
@@ -375,7 +378,7 @@ TEST_CASE("records cannot be deleted beyond the high watermark", "[scenario]") {
   CHECK(ReasonOf(topic.DeleteRecords(0, 1)) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("deleted records stay deleted over restarts and power cuts",
+TEST_CASE("deleted records remain deleted after restarts and power loss",
           "[scenario][promise:deleted-records]") {
   const bool power_cut = GENERATE(true, false);
   const int64_t offset = GENERATE(as<int64_t>(), 1, 7, 20);
@@ -400,7 +403,7 @@ TEST_CASE("deleted records stay deleted over restarts and power cuts",
   CHECK(world.Offsets() == Range(offset, 21));
 }
 
-TEST_CASE("a timestamp and a count are looked up above the log start", "[scenario]") {
+TEST_CASE("lookups by timestamp and count never return offsets below the log start", "[scenario]") {
   RetentionLog world(AnyWorld(), {});
   for (int i = 0; i < 10; ++i) world.Append(1, 10, absl::FromUnixMillis(1000 + i));
   REQUIRE(world.topic.DeleteRecords(0, 4).ok());
@@ -415,7 +418,8 @@ TEST_CASE("a timestamp and a count are looked up above the log start", "[scenari
   CHECK(at(OffsetSpec::Last(100)) == 4);
 }
 
-TEST_CASE("a full disk at the checkpoint deletes nothing and a later round does", "[scenario]") {
+TEST_CASE("DeleteRecords and retention delete nothing while the checkpoint cannot be written",
+          "[scenario]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(1)});
   world.Append(3);
   world.Pass(absl::Minutes(30));
@@ -435,7 +439,7 @@ TEST_CASE("a full disk at the checkpoint deletes nothing and a later round does"
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a poisoned log deletes nothing", "[scenario]") {
+TEST_CASE("a poisoned log deletes no records", "[scenario]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(1)});
   world.Append(3);
   world.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -453,7 +457,7 @@ TEST_CASE("a poisoned log deletes nothing", "[scenario]") {
   CHECK(world.start() == world.end());
 }
 
-TEST_CASE("retention waits for the groups that a topic names", "[scenario]") {
+TEST_CASE("retention waits for the groups in retain_for_groups", "[scenario]") {
   RetentionLog world(AnyWorld(),
                      {.retention = absl::Hours(1), .retain_for_groups = {"audit", "relay"}});
   const auto commit = [&](const char* group, int64_t offset) {
@@ -471,7 +475,8 @@ TEST_CASE("retention waits for the groups that a topic names", "[scenario]") {
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a partition that is too large waits for no group, and says so", "[scenario]") {
+TEST_CASE("retention deletes and reports unread records once they exceed retain.for.groups.bytes",
+          "[scenario]") {
   RetentionLog world(AnyWorld(), {.retention = absl::Hours(1),
                                   .segment_bytes = 64 << 10,
                                   .batch_bytes = 1 << 10,

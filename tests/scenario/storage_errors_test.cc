@@ -1,4 +1,5 @@
-// Storage errors reach the observer and the metrics, whether a call or a background task hits them.
+// Tests that storage errors reach the observer and the metrics, whether they occur in a call or in
+// a background task.
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -30,7 +31,7 @@ struct ObservedLog {
     };
     log = *Log::Open(options);
   }
-  // Leaves the log closed, with several segments of the topic "t".
+  // Writes several segments to the topic "t" and closes the log.
   void FillAndClose(TopicOptions options = {}) {
     options.segment_bytes = 64 << 10;
     const Topic topic = *log.OpenTopic("t", options);

@@ -14,7 +14,7 @@ using internal::StoredBatch;
 
 constexpr int64_t kRunBytes = 1000;
 
-// A run of three batches from `position` on, that takes kRunBytes and a little.
+// Returns a run of three batches starting at `position`, which uses about kRunBytes.
 std::vector<StoredBatch> MakeRun(int64_t position) {
   const auto bytes = std::make_shared<const std::string>(kRunBytes, 'b');
   std::vector<StoredBatch> run(3);
@@ -43,7 +43,7 @@ std::vector<StoredBatch> Find(BatchCache* cache, uint64_t segment, int64_t posit
   return batches;
 }
 
-// What reading a file of these batches gives.
+// Writes these batches to a segment and returns the result of reading them.
 std::vector<StoredBatch> ReadRun(const std::vector<SealedBatch>& batches) {
   SegmentFixture fixture;
   std::vector<StoredBatch> run;
@@ -53,7 +53,7 @@ std::vector<StoredBatch> ReadRun(const std::vector<SealedBatch>& batches) {
   return run;
 }
 
-// What one run takes in a cache.
+// Returns the cache space that one run uses.
 int64_t BytesOfRun() {
   BatchCache cache(1 << 20);
   Add(&cache, 1, 0);
@@ -62,7 +62,8 @@ int64_t BytesOfRun() {
 
 }  // namespace
 
-TEST_CASE("a run is found by the position of each of its batches", "[segment]") {
+TEST_CASE("BatchCache finds a cached range of batches by the file position of any batch in it",
+          "[segment]") {
   BatchCache cache(1 << 20);
   CHECK(Add(&cache, 1, 5000).size() == 3);
   CHECK(Find(&cache, 1, 5000).size() == 3);
@@ -79,7 +80,7 @@ TEST_CASE("a run is found by the position of each of its batches", "[segment]") 
   CHECK(Find(&cache, 2, 5000).empty());
 }
 
-TEST_CASE("a batch keeps its bytes alive when the cache has dropped its run", "[segment]") {
+TEST_CASE("a batch stays valid after BatchCache has evicted it", "[segment]") {
   auto cache = std::make_unique<BatchCache>(1 << 20);
   Add(cache.get(), 1, 0);
   const auto found = Find(cache.get(), 1, 300);
@@ -87,14 +88,14 @@ TEST_CASE("a batch keeps its bytes alive when the cache has dropped its run", "[
   CHECK(found[1].records == std::string(300 - internal::kBatchHeaderBytes, 'b'));
 }
 
-TEST_CASE("a cache of no bytes keeps nothing", "[segment]") {
+TEST_CASE("a BatchCache with zero capacity caches nothing", "[segment]") {
   BatchCache cache(0);
   CHECK(Add(&cache, 1, 0).size() == 3);
   CHECK(cache.bytes() == 0);
   CHECK(Find(&cache, 1, 0).empty());
 }
 
-TEST_CASE("the run that was not asked for longest makes room", "[segment]") {
+TEST_CASE("BatchCache evicts the least recently used batches first", "[segment]") {
   BatchCache cache(2 * BytesOfRun());
   Add(&cache, 1, 0);
   Add(&cache, 1, 5000);
@@ -105,7 +106,8 @@ TEST_CASE("the run that was not asked for longest makes room", "[segment]") {
   CHECK(cache.bytes() == 2 * BytesOfRun());
 }
 
-TEST_CASE("what is held counts and stays", "[segment]") {
+TEST_CASE("batches in use by readers count toward the BatchCache capacity and are not evicted",
+          "[segment]") {
   BatchCache cache(2 * BytesOfRun());
   const auto held = Add(&cache, 1, 0);
   const auto also_held = Add(&cache, 1, 5000);
@@ -115,13 +117,14 @@ TEST_CASE("what is held counts and stays", "[segment]") {
   CHECK(Find(&cache, 1, 0).size() == 3);
 }
 
-TEST_CASE("a scan does not take the place of what is asked for again", "[segment]") {
+TEST_CASE("a sequential scan does not evict frequently requested batches from BatchCache",
+          "[segment]") {
   BatchCache cache(8 * BytesOfRun());
   for (int64_t i = 0; i < 4; ++i) Add(&cache, 1, i * 5000);
   for (int64_t i = 0; i < 4; ++i) CHECK(!Find(&cache, 1, i * 5000).empty());
   for (int64_t i = 0; i < 100; ++i) Add(&cache, 2, i * 5000);
   for (int64_t i = 0; i < 4; ++i) CHECK(!Find(&cache, 1, i * 5000).empty());
-  // Nor does what was asked for again take all the place for ever.
+  // Conversely, repeatedly requested runs do not occupy the whole cache forever.
   for (int64_t i = 0; i < 100; ++i) {
     Add(&cache, 3, i * 5000);
     CHECK(!Find(&cache, 3, i * 5000).empty());
@@ -131,7 +134,8 @@ TEST_CASE("a scan does not take the place of what is asked for again", "[segment
   CHECK(Find(&cache, 4, 0).size() == 3);
 }
 
-TEST_CASE("a run that has grown takes the place of the shorter one", "[segment]") {
+TEST_CASE("BatchCache replaces a cached range of batches with a longer one at the same position",
+          "[segment]") {
   BatchCache cache(1 << 20);
   auto shorter = MakeRun(0);
   shorter.pop_back();
@@ -143,7 +147,8 @@ TEST_CASE("a run that has grown takes the place of the shorter one", "[segment]"
   CHECK(cache.bytes() == BytesOfRun());
 }
 
-TEST_CASE("what is asked for a third time is decoded for those to come", "[segment]") {
+TEST_CASE("BatchCache also caches the decoded records of batches that are read three times",
+          "[segment]") {
   BatchCache cache(1 << 20);
   std::vector<StoredBatch> batches;
   cache.Add(1, ReadRun(MakeCountedBatches(3, 5)), &batches);
@@ -169,7 +174,8 @@ TEST_CASE("what is asked for a third time is decoded for those to come", "[segme
   for (const StoredBatch& batch : batches) CHECK(batch.views.empty());
 }
 
-TEST_CASE("views take the place of nothing that was asked for meanwhile", "[segment]") {
+TEST_CASE("BatchCache does not evict recently used batches to make room for decoded records",
+          "[segment]") {
   const auto add = [](BatchCache* cache, uint64_t segment) {
     std::vector<StoredBatch> batches;
     cache->Add(segment, ReadRun(MakeCountedBatches(3, 5)), &batches);
@@ -190,7 +196,8 @@ TEST_CASE("views take the place of nothing that was asked for meanwhile", "[segm
   CHECK(cache.bytes() <= 2 * measured.bytes());
 }
 
-TEST_CASE("views for which there is no room drop nothing", "[segment]") {
+TEST_CASE("BatchCache evicts nothing if a batch's decoded records would not fit anyway",
+          "[segment]") {
   const auto run = ReadRun(MakeCountedBatches(3, 40));
   BatchCache measured(1 << 20);
   std::vector<StoredBatch> batches;
@@ -208,8 +215,9 @@ TEST_CASE("views for which there is no room drop nothing", "[segment]") {
   CHECK(Find(&cache, 2, 5000).size() == 3);
 }
 
-TEST_CASE("a batch whose offsets do not rise is left to its reader", "[segment]") {
-  const int32_t second = GENERATE(0, 1, 2);  // of three: behind it only when it is 1
+TEST_CASE("BatchCache caches no decoded records for a batch whose offsets do not increase",
+          "[segment]") {
+  const int32_t second = GENERATE(0, 1, 2);  // middle delta of three; only 1 is in order
   std::string records;
   for (const int32_t delta : {0, second, 2}) {
     const ProducerRecord record = {.value = "v"};
@@ -228,7 +236,8 @@ TEST_CASE("a batch whose offsets do not rise is left to its reader", "[segment]"
   CHECK(Find(&cache, 1, 0).front().views.size() == (second == 1 ? 3 : 0));
 }
 
-TEST_CASE("a batch whose records are not as many as it says is left to its reader", "[segment]") {
+TEST_CASE("BatchCache caches no decoded records for a batch with a wrong record count",
+          "[segment]") {
   auto run = ReadRun(MakeCountedBatches(2, 5));
   run[1].header.record_count = GENERATE(0, 4, 6, INT32_MAX);
   BatchCache cache(1 << 20);
@@ -243,7 +252,7 @@ TEST_CASE("a batch whose records are not as many as it says is left to its reade
   }
 }
 
-TEST_CASE("a cached batch is read without a call and where it was verified", "[segment]") {
+TEST_CASE("a cached batch is returned without a read call or a copy", "[segment]") {
   SegmentFixture fixture;
   BatchCache cache(1 << 20);
   const auto batches = MakeCountedBatches(8, 3);
@@ -261,7 +270,8 @@ TEST_CASE("a cached batch is read without a call and where it was verified", "[s
   }
 }
 
-TEST_CASE("what recovery makes of a file is not taken from what was read before", "[segment]") {
+TEST_CASE("a segment reopened after recovery never returns batches cached from its old contents",
+          "[segment]") {
   SegmentFixture fixture;
   BatchCache cache(1 << 20);
   const auto before = MakeCountedBatches(2, 3, 20);
@@ -275,7 +285,7 @@ TEST_CASE("what recovery makes of a file is not taken from what was read before"
   }
 }
 
-TEST_CASE("threads share a cache", "[segment]") {
+TEST_CASE("BatchCache is safe for concurrent use", "[segment]") {
   BatchCache cache(3 * BytesOfRun());
   const auto work = [&cache](int64_t first) {
     for (int64_t i = 0; i < 2000; ++i) {

@@ -15,7 +15,7 @@ using internal::kSegmentHeaderBytes;
 using internal::ReadBatches;
 using internal::StoredBatch;
 
-TEST_CASE("a read fetches many batches with one call", "[segment]") {
+TEST_CASE("ReadBatches fetches many batches with one read call", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(50, 10);
   const int64_t end = fixture.WriteFile(batches, 1000);
@@ -30,7 +30,7 @@ TEST_CASE("a read fetches many batches with one call", "[segment]") {
   }
 }
 
-TEST_CASE("a read stops at max_bytes and the next one goes on there", "[segment]") {
+TEST_CASE("ReadBatches stops at max_bytes, and the next call resumes there", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(40, 10);
   const int64_t end = fixture.WriteFile(batches);
@@ -53,7 +53,7 @@ TEST_CASE("a read stops at max_bytes and the next one goes on there", "[segment]
   CHECK(read.size() == batches.size());
 }
 
-TEST_CASE("a batch larger than max_bytes is read whole", "[segment]") {
+TEST_CASE("ReadBatches returns a whole batch that is larger than max_bytes", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 10, 1000);
   const int64_t end = fixture.WriteFile(batches);
@@ -69,7 +69,7 @@ TEST_CASE("a batch larger than max_bytes is read whole", "[segment]") {
   }
 }
 
-TEST_CASE("compressed batches come out decompressed beside plain ones", "[segment]") {
+TEST_CASE("ReadBatches handles a mix of compressed and uncompressed batches", "[segment]") {
   SegmentFixture fixture;
   const std::vector<SealedBatch> batches = {
       MakeCountedBatch(TestIdentity(), 0, 20, 50, CompressionType::kLz4),
@@ -82,7 +82,7 @@ TEST_CASE("compressed batches come out decompressed beside plain ones", "[segmen
   REQUIRE(ReadBatches(file.get(), "f", fixture.seed, {kSegmentHeaderBytes, end}, &read).ok());
   CHECK(fixture.disk.Count("ReadAt") == 1);
   REQUIRE(read.size() == 3);
-  // Each batch's views live as long as its own pin, whatever happens to the others.
+  // Each batch's views remain valid as long as its own pin, regardless of the other batches.
   for (std::size_t i = 0; i < 3; ++i) {
     const StoredBatch kept = read[i];
     if (i == 2) read.clear();
@@ -119,7 +119,8 @@ TEST_CASE("a flipped byte anywhere in a batch is reported with file and position
   }
 }
 
-TEST_CASE("a batch of another partition is damage", "[segment][promise:foreign-bytes]") {
+TEST_CASE("ReadBatches reports a batch of another partition as corrupt",
+          "[segment][promise:foreign-bytes]") {
   SegmentFixture fixture;
   const int64_t end = fixture.WriteFile({MakeCountedBatch(TestIdentity(1), 0, 3)});
   std::vector<StoredBatch> read;
@@ -129,7 +130,8 @@ TEST_CASE("a batch of another partition is damage", "[segment][promise:foreign-b
   CHECK(read.empty());
 }
 
-TEST_CASE("a batch that the limit or the file's end cuts off is damage", "[segment]") {
+TEST_CASE("ReadBatches reports a batch truncated by the limit or the end of file as corrupt",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 30);
   const int64_t end = fixture.WriteFile(batches);
@@ -140,7 +142,7 @@ TEST_CASE("a batch that the limit or the file's end cuts off is damage", "[segme
       const auto file = fixture.OpenFile();
       REQUIRE(file->Truncate(stored).ok());
       std::vector<StoredBatch> read;
-      // A file shorter than its limit must not be read as if it went on.
+      // A file that is shorter than the limit must not be read past its end.
       const int64_t read_to = stored == end ? limit : end;
       CHECK(ReadBatches(file.get(), "f", fixture.seed, {kSegmentHeaderBytes, read_to}, &read).ok());
       CHECK(read.size() == 1);
@@ -156,7 +158,7 @@ TEST_CASE("a batch that the limit or the file's end cuts off is damage", "[segme
         ErrorReason::kCorruptData);
 }
 
-TEST_CASE("gaps between batches are read over and falling offsets are damage", "[segment]") {
+TEST_CASE("ReadBatches accepts offset gaps and stops at decreasing offsets", "[segment]") {
   SegmentFixture fixture;
   const SealedBatch first = MakeCountedBatch(TestIdentity(), 0, 5);
   std::vector<StoredBatch> read;
@@ -173,7 +175,7 @@ TEST_CASE("gaps between batches are read over and falling offsets are damage", "
   CHECK(read.size() == 1);
 }
 
-TEST_CASE("a batch of a newer format is told from damage", "[segment]") {
+TEST_CASE("ReadBatches distinguishes a newer format from corruption", "[segment]") {
   SegmentFixture fixture;
   SealedBatch newer = MakeCountedBatch(TestIdentity(), 0, 5);
   newer.bytes = OfNewerVersion(newer.bytes, fixture.seed);
@@ -185,10 +187,10 @@ TEST_CASE("a batch of a newer format is told from damage", "[segment]") {
   CHECK(read.empty());
 }
 
-TEST_CASE("the next batch is found behind damage of any length", "[segment]") {
+TEST_CASE("FindNextBatch finds a batch after corruption of any length", "[segment]") {
   SegmentFixture fixture;
   const SealedBatch batch = MakeCountedBatch(TestIdentity(), 70, 5);
-  constexpr std::size_t kChunkBytes = 1 << 20;  // that the search looks through at once
+  constexpr std::size_t kChunkBytes = 1 << 20;  // the read size of the search
   for (const std::size_t garbage :
        {std::size_t{0}, std::size_t{1}, std::size_t{1000}, kChunkBytes - 57, kChunkBytes - 1,
         kChunkBytes, kChunkBytes + 1, 2 * kChunkBytes + 5}) {
@@ -209,7 +211,7 @@ TEST_CASE("the next batch is found behind damage of any length", "[segment]") {
   }
 }
 
-TEST_CASE("the search passes batches that do not verify", "[segment]") {
+TEST_CASE("FindNextBatch skips batches that fail verification", "[segment]") {
   SegmentFixture fixture;
   const SealedBatch good = MakeCountedBatch(TestIdentity(), 20, 5);
   SealedBatch bad_header = MakeCountedBatch(TestIdentity(), 10, 5);
@@ -225,14 +227,15 @@ TEST_CASE("the search passes batches that do not verify", "[segment]") {
   CHECK(FindNextBatch(file.get(), fixture.seed, 0, end, 0).value() == Positions(batches)[4]);
 }
 
-TEST_CASE("the search ends where the file does though its limit is beyond", "[segment]") {
+TEST_CASE("FindNextBatch stops at the end of the file even if its limit is beyond it",
+          "[segment]") {
   SegmentFixture fixture;
   const int64_t end = fixture.WriteFile({});
   CHECK(FindNextBatch(fixture.OpenFile().get(), fixture.seed, 0, end + (4 << 20), 0).value() == -1);
   CHECK(fixture.disk.Count("ReadAt") == 1);
 }
 
-TEST_CASE("a compressed batch whose body is no such thing is damage and passed by the search",
+TEST_CASE("a batch that cannot be decompressed is corrupt, and FindNextBatch skips it",
           "[segment]") {
   SegmentFixture fixture;
   SealedBatch bad = MakeCountedBatch(TestIdentity(), 0, 50, 20, CompressionType::kLz4);
@@ -254,7 +257,7 @@ TEST_CASE("a compressed batch whose body is no such thing is damage and passed b
         kSegmentHeaderBytes + bad.header.batch_bytes());
 }
 
-TEST_CASE("an error of any read ends a read or a search", "[segment]") {
+TEST_CASE("ReadBatches and FindNextBatch return the error of any failed read", "[segment]") {
   SegmentFixture fixture;
   const int64_t end = fixture.WriteFile({MakeCountedBatch(TestIdentity(), 0, 30)});
   const auto file = fixture.OpenFile();

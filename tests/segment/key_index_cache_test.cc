@@ -32,7 +32,7 @@ TEST_CASE("the key index cache evicts unused entries first", "[segment]") {
   const auto first = Keep(&cache, 1);
   const auto second = Keep(&cache, 1);
   const auto third = Keep(&cache, 1);
-  const auto fourth = Keep(&cache, 1);  // all were new: the oldest goes
+  const auto fourth = Keep(&cache, 1);  // all are new, so the oldest is evicted
   CHECK(first.expired());
   second.lock()->MarkUsed();
   const auto fifth = Keep(&cache, 1);

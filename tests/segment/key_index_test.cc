@@ -21,13 +21,13 @@ using internal::Segment;
 
 const std::string kIndexPath = internal::KeyIndexPath("/p", 0);
 
-// Where each key is.
+// The offsets of each key.
 using Places = std::map<std::string, std::vector<int64_t>>;
 
 std::vector<int64_t> Find(KeyIndex* index, const std::string& key,
                           KeyIndexCache* filters = nullptr) {
   if (!index->MayHave(HashKey(key, TestIdentity().Seed()), filters).value()) return {};
-  std::vector<KeyEntry> entries = {{.hash = 7}};  // it appends
+  std::vector<KeyEntry> entries = {{.hash = 7}};  // Find must append to this
   const absl::Status found = index->Find(HashKey(key, TestIdentity().Seed()), &entries, filters);
   INFO(found);
   REQUIRE(found.ok());
@@ -44,7 +44,7 @@ void CheckAgrees(KeyIndex* index, const Places& places, KeyIndexCache* filters =
   }
 }
 
-// Batches of random keys, some of them often, with records without a key and gaps in the offsets.
+// Returns batches with random keys, some of them frequent, plus keyless records and offset gaps.
 std::vector<SealedBatch> MakeRandomBatches(std::mt19937_64* random, int records, int keys,
                                            Places* places) {
   std::vector<SealedBatch> batches;
@@ -68,7 +68,7 @@ std::vector<SealedBatch> MakeRandomBatches(std::mt19937_64* random, int records,
   return batches;
 }
 
-TEST_CASE("a lookup finds what a scan finds", "[segment]") {
+TEST_CASE("a key index lookup returns the same offsets as a full scan", "[segment]") {
   std::mt19937_64 random(7);
   for (const int records : {1, 300, 4000}) {
     for (const int keys : {1, 40, 100'000}) {
@@ -80,7 +80,7 @@ TEST_CASE("a lookup finds what a scan finds", "[segment]") {
       KeyIndexCache filters(1 << 20);
       CheckAgrees(segment->Keys().get(), places, &filters);
       CHECK(filters.bytes() > 0);
-      // Another object reads the file.
+      // A second Segment object reads the existing index file.
       fixture.disk.FailAll("Rename", FaultFileSystem::Fault::kIoError);
       const auto again = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(),
                                         segment->next_offset(), /*sealed=*/true);
@@ -89,7 +89,8 @@ TEST_CASE("a lookup finds what a scan finds", "[segment]") {
   }
 }
 
-TEST_CASE("a key index finds the entries from an offset and the newest one below it", "[segment]") {
+TEST_CASE("a key index finds a key's entries at or above an offset, and its newest one below it",
+          "[segment]") {
   std::mt19937_64 random(13);
   SegmentFixture fixture;
   Places places;
@@ -109,7 +110,8 @@ TEST_CASE("a key index finds the entries from an offset and the newest one below
   }
 }
 
-TEST_CASE("an entry leads to its record", "[segment]") {
+TEST_CASE("a key index entry is enough to read and verify a record without reading its batch",
+          "[segment]") {
   std::mt19937_64 random(11);
   SegmentFixture fixture;
   Places places;
@@ -146,8 +148,8 @@ TEST_CASE("an entry leads to its record", "[segment]") {
   CHECK_FALSE(segment->OpenRecords().Read({internal::RecordPlace()}, &batch));
 }
 
-// They would need the rest of the batch, or the fate of its transaction.
-TEST_CASE("records that cannot be read alone have no place", "[segment]") {
+// Reading them requires the rest of the batch, or the outcome of its transaction.
+TEST_CASE("compressed and transactional records have no location in the key index", "[segment]") {
   SegmentFixture fixture;
   SealedBatch compressed =
       MakeBatch(TestIdentity(), {.records = {{.key = "a", .value = std::string(1000, 'a')}}});
@@ -167,7 +169,7 @@ TEST_CASE("records that cannot be read alone have no place", "[segment]") {
   }
 }
 
-TEST_CASE("an index of an older version is used as it is", "[segment]") {
+TEST_CASE("a key index of an older version is used without being rebuilt", "[segment]") {
   std::mt19937_64 random(12);
   SegmentFixture fixture;
   Places places;
@@ -181,7 +183,7 @@ TEST_CASE("an index of an older version is used as it is", "[segment]") {
   REQUIRE(internal::ReplaceFile(&fixture.memory, kIndexPath, [&](File* file) {
             return file->WriteAt(0, {old});
           }).ok());
-  fixture.disk.FailAll("Rename", FaultFileSystem::Fault::kIoError);  // it is not built again
+  fixture.disk.FailAll("Rename", FaultFileSystem::Fault::kIoError);  // prevents a rebuild
   fixture.files.Forget(kIndexPath);
   const auto again = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(),
                                     segment->next_offset(), /*sealed=*/true);
@@ -190,7 +192,7 @@ TEST_CASE("an index of an older version is used as it is", "[segment]") {
   CHECK(cursor.Next()->size() == 3 * internal::kMostKeyPageEntries);
 }
 
-TEST_CASE("a cursor goes through all entries in order", "[segment]") {
+TEST_CASE("a key index cursor returns all entries in order", "[segment]") {
   std::mt19937_64 random(8);
   SegmentFixture fixture;
   Places places;
@@ -216,7 +218,7 @@ TEST_CASE("a cursor goes through all entries in order", "[segment]") {
   }
 }
 
-TEST_CASE("an index of more records than fit into memory is the same", "[segment]") {
+TEST_CASE("a key index built in several passes is identical to one built in memory", "[segment]") {
   std::mt19937_64 random(9);
   SegmentFixture fixture;
   Places places;
@@ -232,7 +234,7 @@ TEST_CASE("an index of more records than fit into memory is the same", "[segment
   }
 }
 
-TEST_CASE("a key index that is damaged anywhere is built again", "[segment]") {
+TEST_CASE("a key index that is corrupt at any position is rebuilt", "[segment]") {
   std::mt19937_64 random(10);
   SegmentFixture fixture;
   Places places;
@@ -240,7 +242,7 @@ TEST_CASE("a key index that is damaged anywhere is built again", "[segment]") {
   REQUIRE(segment->Keys()->Prepare().ok());
   const int64_t bytes = fixture.OpenFile(kIndexPath)->Size().value();
   for (int64_t position = 0; position < bytes; position += 97) {
-    // Noticed by an object that has the directory in memory, and by one that reads the file anew.
+    // Test both an object that has the page directory in memory and one that loads the file.
     for (const bool loaded : {false, true}) {
       const auto index = Segment::Adopt(&fixture.files, fixture.place, segment->end_position(),
                                         segment->next_offset(), true)
@@ -259,8 +261,8 @@ TEST_CASE("a key index that is damaged anywhere is built again", "[segment]") {
   }
 }
 
-// The file has the same name and size, and records that were written after a power cut.
-TEST_CASE("an index of records that are no more is built again", "[segment]") {
+// The segment has the same name and size, but contains records written after a power loss.
+TEST_CASE("a key index is rebuilt if its segment's records were replaced", "[segment]") {
   SegmentFixture fixture;
   const auto make = [&](const std::string& key, int32_t epoch) {
     return fixture.Adopt(
@@ -272,7 +274,7 @@ TEST_CASE("an index of records that are no more is built again", "[segment]") {
   CHECK(Find(later->Keys().get(), "lost").empty());
 }
 
-TEST_CASE("a segment without keys or records has an empty index", "[segment]") {
+TEST_CASE("a segment without keys or records has an empty key index", "[segment]") {
   SegmentFixture fixture;
   SimpleRecord plain;
   plain.has_key = false;
@@ -283,7 +285,7 @@ TEST_CASE("a segment without keys or records has an empty index", "[segment]") {
   CHECK(Find(empty.Adopt({}, true)->Keys().get(), "k").empty());
 }
 
-TEST_CASE("an index knows when tombstones are due", "[segment]") {
+TEST_CASE("a key index stores the earliest delete horizon of its tombstones", "[segment]") {
   const auto horizon_ms = [](const std::vector<std::pair<bool, int64_t>>& spec) {
     SegmentFixture fixture;
     std::vector<SealedBatch> batches;
@@ -312,7 +314,7 @@ TEST_CASE("the keys of control records are not indexed", "[segment]") {
   CHECK(Find(fixture.Adopt({batch}, true)->Keys().get(), "1").empty());
 }
 
-TEST_CASE("a segment that is damaged has no index and says so", "[segment]") {
+TEST_CASE("building the key index of a corrupt segment fails with DataLoss", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Adopt(MakeCountedBatches(3, 10), true);
   fixture.Flip(fixture.path, 300);
@@ -328,7 +330,8 @@ TEST_CASE("a segment that is damaged has no index and says so", "[segment]") {
   CHECK(absl::IsDataLoss(cut->Keys()->Prepare().status()));
 }
 
-TEST_CASE("an index goes with its segment and does not come back", "[segment]") {
+TEST_CASE("removing a segment removes its key index, and later lookups do not rebuild it",
+          "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Adopt(MakeCountedBatches(3, 10), true);
   REQUIRE(segment->Keys()->Prepare().ok());
@@ -341,7 +344,7 @@ TEST_CASE("an index goes with its segment and does not come back", "[segment]") 
   CHECK_FALSE(fixture.Exists(kIndexPath));
 }
 
-TEST_CASE("a key index without space is an error and is built later", "[segment]") {
+TEST_CASE("building a key index fails on a full disk and succeeds later", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Adopt(MakeCountedBatches(3, 10), true);
   fixture.disk.FailAll("WriteAt", FaultFileSystem::Fault::kDiskFull);

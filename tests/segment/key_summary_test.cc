@@ -14,7 +14,8 @@ namespace {
 
 using Ages = std::vector<std::size_t>;
 
-TEST_CASE("a key summary finds entries that overflow their home pages", "[segment]") {
+TEST_CASE("a key summary lookup finds entries that overflowed from their hash page into the next",
+          "[segment]") {
   std::mt19937_64 random(3);
   const std::size_t most_segments_of_key = GENERATE(1u, 63u, 2000u);
   std::map<uint64_t, Ages> model = {{0, {0}}, {UINT64_MAX << 16, {0, 1}}};
@@ -47,7 +48,7 @@ TEST_CASE("a key summary finds entries that overflow their home pages", "[segmen
   for (int i = 0; i < 200; ++i) {
     fixture.disk.ResetCounts();
     REQUIRE(find(random()).empty());
-    REQUIRE(fixture.disk.Count("ReadAt") <= 20);  // of up to 4,000 pages
+    REQUIRE(fixture.disk.Count("ReadAt") <= 20);  // out of up to 4,000 pages
   }
 }
 

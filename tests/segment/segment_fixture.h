@@ -1,4 +1,4 @@
-// A partition's directory in memory, files in it made of sealed batches, and ways to harm them.
+// An in-memory partition directory, with helpers to write segment files and to corrupt them.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +23,14 @@ struct SegmentFixture {
   SegmentFixture() { EVENTLOG_ASSERT(memory.CreateDirectory("/p").ok()); }
 
   MemoryFileSystem memory;
-  FaultFileSystem disk{&memory};  // what the segment sees
+  FaultFileSystem disk{&memory};  // the file system that the segment uses
   internal::FileCache files{&disk, 100, 100};
   internal::Segment::Place place = {"/p", TestIdentity(), 0};
   const uint64_t seed = TestIdentity().Seed();
   const std::string path = internal::SegmentPath("/p", 0);
 
-  // The file of the segment, with its header and `batches`, `zeros` behind them. Returns the end.
+  // Writes the segment file: a header, `batches`, then `zeros` zero bytes. Returns the end position
+  // of the batches.
   int64_t WriteFile(const std::vector<SealedBatch>& batches, std::size_t zeros = 0) {
     std::string bytes = internal::EncodeSegmentHeader({place.identity, place.name.base_offset, 1});
     for (const SealedBatch& batch : batches) bytes += batch.bytes;
@@ -50,7 +51,7 @@ struct SegmentFixture {
     EVENTLOG_ASSERT(file.ok());
     return *std::move(file);
   }
-  // Inverts bits of one byte; the same call again restores it.
+  // Flips bits of one byte. Repeating the call restores it.
   void Flip(const std::string& name, int64_t position, char bits = 1) {
     const auto file = OpenFile(name);
     char byte = 0;
@@ -63,7 +64,7 @@ struct SegmentFixture {
     return memory.OpenFile(name, FileSystem::Open::kReadOnly).ok();
   }
 
-  // Reserves and appends; a test that is about one of them calls it itself.
+  // Calls Reserve and Append. Tests of those methods call them directly.
   static void Append(internal::Segment* segment, const SealedBatch& batch) {
     EVENTLOG_ASSERT(segment->Reserve(batch.header.batch_bytes()).ok());
     const auto sealed = internal::AsSealedBatch(batch.header, batch.bytes);
@@ -75,7 +76,7 @@ struct SegmentFixture {
     for (const SealedBatch& batch : batches) Append(segment->get(), batch);
     return *segment;
   }
-  // A file of these batches, taken over as recovery would.
+  // Writes a file with these batches and adopts it, as recovery would.
   std::shared_ptr<internal::Segment> Adopt(const std::vector<SealedBatch>& batches, bool sealed) {
     const int64_t end = WriteFile(batches);
     const int64_t next_offset =
@@ -84,7 +85,7 @@ struct SegmentFixture {
   }
 };
 
-// `batches` batches of `records` records each, without gaps, from `base_offset` on.
+// Returns `batches` contiguous batches of `records` records each, starting at `base_offset`.
 inline std::vector<SealedBatch> MakeCountedBatches(int batches, int32_t records,
                                                    std::size_t value_bytes = 20,
                                                    int64_t base_offset = 0) {
@@ -96,7 +97,7 @@ inline std::vector<SealedBatch> MakeCountedBatches(int batches, int32_t records,
   return made;
 }
 
-// Where each batch starts in a file written by WriteFile.
+// Returns the position of each batch in a file written by WriteFile.
 inline std::vector<int64_t> Positions(const std::vector<SealedBatch>& batches) {
   std::vector<int64_t> positions;
   int64_t position = internal::kSegmentHeaderBytes;
@@ -107,7 +108,7 @@ inline std::vector<int64_t> Positions(const std::vector<SealedBatch>& batches) {
   return positions;
 }
 
-// The batch as a later format version would begin, with a good hash.
+// Returns the batch with a newer format version in its header, and a valid checksum.
 inline std::string OfNewerVersion(std::string batch_bytes, uint64_t seed) {
   internal::HeaderFormat format = internal::kRecordBatchFormat;
   ++format.version;
@@ -115,7 +116,7 @@ inline std::string OfNewerVersion(std::string batch_bytes, uint64_t seed) {
   return batch_bytes;
 }
 
-// Whether `batch` is what was sealed, at that position.
+// Whether `batch` equals `sealed` and is at `position`.
 inline bool Same(const internal::StoredBatch& batch, const SealedBatch& sealed, int64_t position) {
   return batch.header == sealed.header && batch.position == position &&
          batch.stored == sealed.bytes && batch.records == sealed.records;

@@ -10,7 +10,8 @@ using internal::BatchHeader;
 using internal::kSegmentHeaderBytes;
 using internal::SegmentIndex;
 
-// Batches of 1,000 bytes with ten offsets each; `timestamp_ms` gives the largest of each.
+// Indexes batches of 1,000 bytes with ten offsets each. `timestamp_ms` returns each batch's
+// maximum.
 template <typename F>
 SegmentIndex MakeIndex(int batches, F timestamp_ms) {
   SegmentIndex index(100);
@@ -24,7 +25,7 @@ SegmentIndex MakeIndex(int batches, F timestamp_ms) {
   return index;
 }
 
-TEST_CASE("an offset is found within one interval", "[segment]") {
+TEST_CASE("SegmentIndex finds an offset to within one index interval", "[segment]") {
   const SegmentIndex index = MakeIndex(200, [](int i) { return i; });
   for (int64_t offset = 100; offset < 2100; ++offset) {
     const int64_t exact = kSegmentHeaderBytes + 1000 * ((offset - 100) / 10);
@@ -36,7 +37,8 @@ TEST_CASE("an offset is found within one interval", "[segment]") {
   CHECK(SegmentIndex(0).FindOffset(5, 7) == 7);
 }
 
-TEST_CASE("no record below the offset found for a timestamp is at or after it", "[segment]") {
+TEST_CASE("SegmentIndex::FindTimestamp never skips a record at or after the timestamp",
+          "[segment]") {
   const auto jumping = [](int i) { return int64_t{(i * 37) % 101 + i}; };
   const auto still = [](int) { return int64_t{5}; };
   const auto falling = [](int i) { return int64_t{1000 - i}; };
@@ -55,13 +57,13 @@ TEST_CASE("no record below the offset found for a timestamp is at or after it", 
       const int64_t first_offset = 100 + 10 * first;
       const int64_t found = index.FindTimestamp(wanted_ms);
       REQUIRE(found <= first_offset);
-      // Not further away than an interval: 17 batches of 1,000 bytes.
+      // At most one index interval away: 17 batches of 1,000 bytes.
       REQUIRE(first_offset - found <= 180);
     }
   }
 }
 
-TEST_CASE("a saved index loads as it was", "[segment]") {
+TEST_CASE("a saved SegmentIndex returns the same results after loading", "[segment]") {
   SegmentFixture fixture;
   for (const int batches : {0, 1, 20, 200}) {
     const SegmentIndex index = MakeIndex(batches, [](int i) { return int64_t{i % 150}; });
@@ -79,7 +81,8 @@ TEST_CASE("a saved index loads as it was", "[segment]") {
   }
 }
 
-TEST_CASE("an index of other data or with a flipped byte is refused", "[segment]") {
+TEST_CASE("SegmentIndex::Load rejects an index that is corrupt or belongs to another segment",
+          "[segment]") {
   SegmentFixture fixture;
   const SegmentIndex index = MakeIndex(60, [](int i) { return int64_t{i}; });
   const int64_t end = kSegmentHeaderBytes + 1000 * 60;
@@ -98,7 +101,7 @@ TEST_CASE("an index of other data or with a flipped byte is refused", "[segment]
     }
     REQUIRE(SegmentIndex::Load(&fixture.memory, "/p", 100, end, fixture.seed).ok());
   }
-  // Under the name of another segment.
+  // Rename the files to those of another segment.
   REQUIRE(fixture.memory
               .Rename(internal::OffsetIndexPath("/p", 100), internal::OffsetIndexPath("/p", 101))
               .ok());
@@ -109,7 +112,7 @@ TEST_CASE("an index of other data or with a flipped byte is refused", "[segment]
       absl::IsDataLoss(SegmentIndex::Load(&fixture.memory, "/p", 101, end, fixture.seed).status()));
 }
 
-TEST_CASE("a rebuilt index is the one that was built batch by batch", "[segment]") {
+TEST_CASE("a rebuilt SegmentIndex equals one that was built incrementally", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 7, 40);
   const int64_t end = fixture.WriteFile(batches);
@@ -127,7 +130,7 @@ TEST_CASE("a rebuilt index is the one that was built batch by batch", "[segment]
   REQUIRE(built.FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
 }
 
-TEST_CASE("a rebuilt index leaves damage out and goes on behind it", "[segment]") {
+TEST_CASE("SegmentIndex::Rebuild skips corrupt batches and continues after them", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 7, 40);
   const auto positions = Positions(batches);
@@ -136,7 +139,7 @@ TEST_CASE("a rebuilt index leaves damage out and goes on behind it", "[segment]"
   fixture.Flip(fixture.path, positions[200] + 100);
   const auto rebuilt = SegmentIndex::Rebuild(fixture.OpenFile().get(), "f", fixture.seed, 0, end);
   REQUIRE(rebuilt.ok());
-  // The damage may hold any time: no lookup steps over it.
+  // The corrupt batch may contain any timestamp, so no lookup may skip it.
   CHECK(rebuilt->max_timestamp_ms() == INT64_MAX);
   CHECK(rebuilt->FindTimestamp(2099) <= 700);
   CHECK(rebuilt->FindOffset(2099, 1) > end - 2 * SegmentIndex::kIntervalBytes);
@@ -145,7 +148,7 @@ TEST_CASE("a rebuilt index leaves damage out and goes on behind it", "[segment]"
   }
 }
 
-TEST_CASE("a rebuilt index leaves out a batch that goes back", "[segment]") {
+TEST_CASE("SegmentIndex::Rebuild treats a batch with overlapping offsets as corrupt", "[segment]") {
   SegmentFixture fixture;
   const std::vector<SealedBatch> batches = {MakeCountedBatch(TestIdentity(), 0, 10),
                                             MakeCountedBatch(TestIdentity(), 5, 10),

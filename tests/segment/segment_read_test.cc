@@ -1,4 +1,4 @@
-// What readers see of a segment: offsets, hints, timestamps, damage.
+// Tests the read path of a segment: offsets, hints, timestamps and corruption.
 #include <atomic>
 #include <thread>
 
@@ -17,7 +17,7 @@ using internal::kSegmentHeaderBytes;
 using internal::Segment;
 using internal::StoredBatch;
 
-// The offsets that a read hands out batches for: [first, last].
+// The offsets [first, last] of the batches that a read returns.
 struct Span {
   int64_t first = -1;
   int64_t last = -1;
@@ -31,7 +31,7 @@ Span ReadSpan(Segment* segment, int64_t offset, int64_t hint = -1, int64_t max_b
   return {batches.front().header.base_offset, batches.back().header.last_offset()};
 }
 
-TEST_CASE("every offset is read from the batch that holds it", "[segment]") {
+TEST_CASE("Segment::Read returns the batch that contains each offset", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(200, 7, 100);
   const int kind = GENERATE(0, 1, 2);
@@ -45,7 +45,7 @@ TEST_CASE("every offset is read from the batch that holds it", "[segment]") {
   CHECK(ReadSpan(segment.get(), 5000) == Span{});
 }
 
-TEST_CASE("what is read is appended to what the caller has", "[segment]") {
+TEST_CASE("Segment::Read appends to the caller's existing batches", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(5, 10));
   std::vector<StoredBatch> batches;
@@ -59,7 +59,7 @@ TEST_CASE("what is read is appended to what the caller has", "[segment]") {
   }
 }
 
-TEST_CASE("a wrong hint costs time but never truth", "[segment]") {
+TEST_CASE("a wrong position hint never changes the result of Segment::Read", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(8, 3);
   const auto segment = fixture.Create(batches);
@@ -71,7 +71,7 @@ TEST_CASE("a wrong hint costs time but never truth", "[segment]") {
   }
 }
 
-TEST_CASE("a right hint reads with one call", "[segment]") {
+TEST_CASE("Segment::Read with a correct position hint needs one read call", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(1000, 10, 100);
   const auto segment = fixture.Adopt(batches, false);
@@ -83,7 +83,8 @@ TEST_CASE("a right hint reads with one call", "[segment]") {
   CHECK(fixture.disk.Count("ReadAt") == 3);
 }
 
-TEST_CASE("a read by offset alone takes two calls whatever the segment's size", "[segment]") {
+TEST_CASE("Segment::Read without a hint needs at most two read calls in a large segment",
+          "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(1000, 10, 100));
   REQUIRE(segment->end_position() > 1'000'000);
@@ -94,7 +95,7 @@ TEST_CASE("a read by offset alone takes two calls whatever the segment's size", 
   }
 }
 
-TEST_CASE("a read that fails appends nothing of what the cache has", "[segment]") {
+TEST_CASE("a failed Segment::Read returns no cached batches", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Adopt(MakeCountedBatches(3, 10), /*sealed=*/true);
   internal::BatchCache cache(1 << 20);
@@ -109,7 +110,7 @@ TEST_CASE("a read that fails appends nothing of what the cache has", "[segment]"
   CHECK(batches.empty());
 }
 
-TEST_CASE("an offset in a gap reads from the first batch after it", "[segment]") {
+TEST_CASE("reading an offset in a gap returns the first batch after it", "[segment]") {
   SegmentFixture fixture;
   fixture.place.name = 0;
   const std::vector<SealedBatch> batches = {MakeCountedBatch(TestIdentity(), 5, 5),
@@ -126,7 +127,7 @@ TEST_CASE("an offset in a gap reads from the first batch after it", "[segment]")
   }
 }
 
-TEST_CASE("a flipped byte hides its own batch and no other", "[segment][promise:damage]") {
+TEST_CASE("a flipped byte makes only its own batch unreadable", "[segment][promise:damage]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(5, 2, 5);
   const auto positions = Positions(batches);
@@ -157,7 +158,7 @@ TEST_CASE("a flipped byte hides its own batch and no other", "[segment][promise:
   }
 }
 
-TEST_CASE("damage shows behind the good batches before it", "[segment]") {
+TEST_CASE("Segment::Read returns the valid batches before it reports corruption", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(5, 10);
   const auto segment = fixture.Adopt(batches, true);
@@ -168,7 +169,8 @@ TEST_CASE("damage shows behind the good batches before it", "[segment]") {
   CHECK(ReadSpan(segment.get(), 40, -1, 1 << 20) == Span{40, 49});
 }
 
-TEST_CASE("the first record at or after a timestamp is found", "[segment]") {
+TEST_CASE("Segment::FindTimestamp returns the first record at or after the timestamp",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 7, 100);
   const auto segment =
@@ -182,7 +184,8 @@ TEST_CASE("the first record at or after a timestamp is found", "[segment]") {
   CHECK(segment->FindTimestamp(2100, 0).value() == std::nullopt);
 }
 
-TEST_CASE("timestamps without order are found in offset order", "[segment]") {
+TEST_CASE("Segment::FindTimestamp returns the lowest matching offset for unordered timestamps",
+          "[segment]") {
   SegmentFixture fixture;
   std::vector<SealedBatch> batches;
   std::vector<int64_t> timestamps_ms;
@@ -206,7 +209,7 @@ TEST_CASE("timestamps without order are found in offset order", "[segment]") {
   }
 }
 
-TEST_CASE("a timestamp is found behind offsets that compaction took away", "[segment]") {
+TEST_CASE("Segment::FindTimestamp handles offset gaps left by compaction", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create({MakeBatch(
       TestIdentity(), {.base_offset = 10,
@@ -216,7 +219,7 @@ TEST_CASE("a timestamp is found behind offsets that compaction took away", "[seg
   CHECK(segment->FindTimestamp(6, 0).value() == 17);
 }
 
-TEST_CASE("a timestamp that only earlier records have is not found", "[segment]") {
+TEST_CASE("Segment::FindTimestamp ignores matches before from_offset", "[segment]") {
   SegmentFixture fixture;
   std::vector<SealedBatch> batches = MakeCountedBatches(60, 10, 5000);  // more than one read
   batches.insert(
@@ -232,15 +235,15 @@ TEST_CASE("a timestamp that only earlier records have is not found", "[segment]"
   CHECK(segment->FindTimestamp(9000, 1).value() == std::nullopt);
 }
 
-// What the hash holds good and its writer did not: a timestamp is looked for in records.
-TEST_CASE("records that contradict their batch are damage for who looks for a timestamp",
+// The checksum is valid, but the records are malformed. A timestamp search decodes them.
+TEST_CASE("Segment::FindTimestamp reports records that contradict their batch header as corrupt",
           "[segment]") {
   SegmentFixture fixture;
   SealedBatch batch =
       MakeBatch(TestIdentity(), {.records = {{.timestamp_ms = 1, .offset_delta = 5},
                                              {.timestamp_ms = 9, .offset_delta = 1}}});
-  SECTION("by an offset") {}
-  SECTION("by a length") {
+  SECTION("an offset is out of range") {}
+  SECTION("a length is wrong") {
     batch = MakeCountedBatch(TestIdentity(), 0, 2);
     batch.records[0] = static_cast<char>(batch.records[0] + 100);
     batch.bytes =
@@ -261,7 +264,7 @@ TEST_CASE("an empty segment has no batch and no timestamp", "[segment]") {
   CHECK(segment->FindTimestamp(0, 0).value() == std::nullopt);
 }
 
-TEST_CASE("an error of the disk is not taken for damage", "[segment]") {
+TEST_CASE("a segment does not report an I/O error as corruption", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Adopt(MakeCountedBatches(5, 10), true);
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -276,7 +279,7 @@ TEST_CASE("an error of the disk is not taken for damage", "[segment]") {
   CHECK(ReadSpan(segment.get(), 12) == Span{10, 19});
 }
 
-// Follows a writer until `records` were read, and says whether every one was in its place.
+// Tails a writer until `records` records were read. Returns whether all were at the right offsets.
 bool FollowsTo(Segment* segment, int64_t records, bool with_hints) {
   int64_t offset = 0;
   int64_t hint = -1;
@@ -297,7 +300,7 @@ bool FollowsTo(Segment* segment, int64_t records, bool with_hints) {
   return true;
 }
 
-TEST_CASE("readers follow the writer and see whole batches only", "[segment]") {
+TEST_CASE("segment readers concurrent with the writer see only complete batches", "[segment]") {
   const bool in_memory = GENERATE(true, false);
   const bool adopted = GENERATE(true, false);
   SegmentFixture fixture;

@@ -28,7 +28,8 @@ SealedBatch OfEpoch(int64_t base_offset, int32_t leader_epoch) {
                                     .leader_epoch = leader_epoch});
 }
 
-TEST_CASE("a segment's header says whose it is", "[segment]") {
+TEST_CASE("ReadSegmentHeader returns the partition identity and rejects a corrupt header",
+          "[segment]") {
   SegmentFixture fixture;
   fixture.WriteFile({});
   const auto header = ReadSegmentHeader(fixture.OpenFile().get());
@@ -43,7 +44,7 @@ TEST_CASE("a segment's header says whose it is", "[segment]") {
         ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a scan visits every batch and ends at zeros or the end of the file", "[segment]") {
+TEST_CASE("ScanSegment visits every batch and ends at zeros or the end of the file", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(20, 5, 50);
   for (const std::size_t zeros :
@@ -66,7 +67,7 @@ TEST_CASE("a scan visits every batch and ends at zeros or the end of the file", 
   }
 }
 
-TEST_CASE("a scan reads many batches with one call", "[segment]") {
+TEST_CASE("ScanSegment fetches many batches with one read call", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2000, 10, 100);
   const int64_t end = fixture.WriteFile(batches);
@@ -78,7 +79,7 @@ TEST_CASE("a scan reads many batches with one call", "[segment]") {
   CHECK(fixture.disk.Count("ReadAt") <= 1 + end / (1 << 20) + 1);
 }
 
-TEST_CASE("a scan starts where it is told", "[segment]") {
+TEST_CASE("ScanSegment starts at the given position", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(4, 5);
   const int64_t end = fixture.WriteFile(batches, 10);
@@ -94,12 +95,12 @@ TEST_CASE("a scan starts where it is told", "[segment]") {
   CHECK(result->end_position == end);
 }
 
-TEST_CASE("a scan stops before a torn batch and says so", "[segment]") {
+TEST_CASE("ScanSegment stops before a torn batch and reports its file and position", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(3, 5, 100);
   const int64_t end = fixture.WriteFile(batches);
   const int64_t last = Positions(batches)[2];
-  // (The last byte is a zero: a batch that lacks it before zeros lacks nothing.)
+  // Skip the last byte: it is zero, so a batch without it is still intact if zeros follow.
   for (int64_t cut = last + 1; cut < end - 1; ++cut) {
     for (const bool zeros : {false, true}) {
       fixture.WriteFile(batches);
@@ -116,7 +117,8 @@ TEST_CASE("a scan stops before a torn batch and says so", "[segment]") {
   }
 }
 
-TEST_CASE("a scan stops at the first damaged batch whatever comes behind it", "[segment]") {
+TEST_CASE("ScanSegment stops at the first corrupt batch even if valid batches follow",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(3, 3);
   const auto positions = Positions(batches);
@@ -132,7 +134,7 @@ TEST_CASE("a scan stops at the first damaged batch whatever comes behind it", "[
   }
 }
 
-TEST_CASE("a hole of zeros ends a scan though a good batch comes behind it", "[segment]") {
+TEST_CASE("ScanSegment stops at a hole of zeros even if a valid batch follows", "[segment]") {
   SegmentFixture fixture;
   auto batches = MakeCountedBatches(3, 5);
   batches[1].bytes.assign(batches[1].bytes.size(), '\0');
@@ -143,7 +145,8 @@ TEST_CASE("a hole of zeros ends a scan though a good batch comes behind it", "[s
   CHECK(result.stopped.ok());
 }
 
-TEST_CASE("a scan stops at a batch that does not continue the one before", "[segment]") {
+TEST_CASE("ScanSegment stops at an offset overlap, and at a gap unless gaps are allowed",
+          "[segment]") {
   SegmentFixture fixture;
   const std::vector<SealedBatch> gap = {MakeCountedBatch(TestIdentity(), 0, 5),
                                         MakeCountedBatch(TestIdentity(), 6, 5)};
@@ -167,7 +170,7 @@ TEST_CASE("a scan stops at a batch that does not continue the one before", "[seg
   }
 }
 
-TEST_CASE("a scan stops at a leader epoch above the largest", "[segment]") {
+TEST_CASE("ScanSegment stops at a leader epoch above max_epoch", "[segment]") {
   SegmentFixture fixture;
   const std::vector<SealedBatch> batches = {OfEpoch(0, kMaxEpoch), OfEpoch(1, kMaxEpoch + 1)};
   fixture.WriteFile(batches);
@@ -176,7 +179,7 @@ TEST_CASE("a scan stops at a leader epoch above the largest", "[segment]") {
   CHECK_THAT(Message(result.stopped), Catch::Contains("epoch 6"));
 }
 
-TEST_CASE("a scan tells a newer format from damage", "[segment]") {
+TEST_CASE("ScanSegment distinguishes a newer format from corruption", "[segment]") {
   SegmentFixture fixture;
   auto batches = MakeCountedBatches(2, 5);
   batches[1].bytes = OfNewerVersion(batches[1].bytes, fixture.seed);
@@ -187,7 +190,7 @@ TEST_CASE("a scan tells a newer format from damage", "[segment]") {
   CHECK(result.end_position == Positions(batches)[1]);
 }
 
-TEST_CASE("an error of the visitor ends a scan", "[segment]") {
+TEST_CASE("ScanSegment stops at the first error from its visitor", "[segment]") {
   SegmentFixture fixture;
   fixture.WriteFile(MakeCountedBatches(5, 5));
   int visited = 0;
@@ -200,9 +203,9 @@ TEST_CASE("an error of the visitor ends a scan", "[segment]") {
   CHECK(visited == 2);
 }
 
-TEST_CASE("an error of any call ends a scan", "[segment]") {
+TEST_CASE("ScanSegment returns the error of any failed file system call", "[segment]") {
   SegmentFixture fixture;
-  // The file's size, its batches, its zeros, and whether they are zeros.
+  // Four calls: the file size, the batches, the trailing zeros, and the check that they are zeros.
   fixture.WriteFile(MakeCountedBatches(5, 5), 200);
   const auto file = fixture.OpenFile();
   const auto scan = [&] {

@@ -1,4 +1,5 @@
-// The writer's half: space, appends, sealing, removal, and indexes that have to be made anew.
+// Tests the write path of a segment: space reservation, appends, sealing, removal and index
+// rebuilds.
 #include "segment/segment.h"
 
 #include "base/error.h"
@@ -50,14 +51,14 @@ TEST_CASE("a new segment has its header and room for the first batch", "[segment
   }
 }
 
-TEST_CASE("a segment that exists is not created again", "[segment]") {
+TEST_CASE("Segment::Create fails if the file already exists", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(1, 5));
   CHECK(absl::IsAlreadyExists(Segment::Create(&fixture.files, fixture.place, 1, 0).status()));
   CHECK(FirstOffsetRead(segment.get(), 3) == 0);
 }
 
-TEST_CASE("a full disk leaves no new file behind", "[segment]") {
+TEST_CASE("Segment::Create on a full disk leaves no file", "[segment]") {
   SegmentFixture fixture;
   fixture.disk.Intercept(FullDisk);
   const auto segment = Segment::Create(&fixture.files, fixture.place, 1, 0);
@@ -68,7 +69,7 @@ TEST_CASE("a full disk leaves no new file behind", "[segment]") {
   CHECK(Segment::Create(&fixture.files, fixture.place, 1, 0).ok());
 }
 
-TEST_CASE("reserve on a full disk changes nothing", "[segment]") {
+TEST_CASE("Segment::Reserve on a full disk changes nothing", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 10);
   const auto segment =
@@ -88,7 +89,8 @@ TEST_CASE("reserve on a full disk changes nothing", "[segment]") {
   CHECK(FirstOffsetRead(segment.get(), 13) == 10);
 }
 
-TEST_CASE("a disk with too little space for a step gives what is needed", "[segment]") {
+TEST_CASE("a segment allocates only the bytes it needs if preallocating more hits a full disk",
+          "[segment]") {
   SegmentFixture fixture;
   fixture.disk.FailNext("Allocate", FaultFileSystem::Fault::kDiskFull);
   const auto segment = Segment::Create(&fixture.files, fixture.place, 1, 500);
@@ -101,7 +103,7 @@ TEST_CASE("a disk with too little space for a step gives what is needed", "[segm
   CHECK(fixture.OpenFile()->Size().value() > 64 << 10);
 }
 
-TEST_CASE("space that is reserved is not asked for again", "[segment]") {
+TEST_CASE("Segment::Reserve does not allocate space that is already reserved", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create({});
   fixture.disk.ResetCounts();
@@ -112,13 +114,13 @@ TEST_CASE("space that is reserved is not asked for again", "[segment]") {
   CHECK(fixture.OpenFile()->Size().value() == 128 << 10);
 }
 
-TEST_CASE("reserved steps double up to 16 MiB", "[segment]") {
+TEST_CASE("segment preallocation steps double up to 16 MiB", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create({});
   const auto file = fixture.OpenFile();
   int64_t size = 64 << 10;
   while (size < 80 << 20) {
-    REQUIRE(segment->Reserve(size).ok());  // one header too much
+    REQUIRE(segment->Reserve(size).ok());  // exceeds the file by the header size
     const int64_t step = file->Size().value() - size;
     REQUIRE(step == std::min<int64_t>(size, 16 << 20));
     size += step;
@@ -127,7 +129,8 @@ TEST_CASE("reserved steps double up to 16 MiB", "[segment]") {
   CHECK(file->Size().value() == size + (30 << 20) + kSegmentHeaderBytes);
 }
 
-TEST_CASE("an adopted segment learns its space from the file", "[segment]") {
+TEST_CASE("a segment opened from an existing file treats the whole file size as preallocated",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 10);
   int64_t end = fixture.WriteFile({batches[0]}, 100000);
@@ -143,7 +146,7 @@ TEST_CASE("an adopted segment learns its space from the file", "[segment]") {
   CHECK(ReasonOf(segment->Reserve(1)) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("adopting a segment does not touch its file", "[segment]") {
+TEST_CASE("Segment::Adopt does not access the segment's file", "[segment]") {
   SegmentFixture fixture;
   const int64_t end = fixture.WriteFile(MakeCountedBatches(2, 10));
   fixture.disk.ResetCounts();
@@ -153,7 +156,7 @@ TEST_CASE("adopting a segment does not touch its file", "[segment]") {
   CHECK(fixture.disk.Count("OpenFile") == 0);
 }
 
-TEST_CASE("a segment has its age from its own header only", "[segment]") {
+TEST_CASE("Segment::CreatedMs rejects the header of another segment", "[segment]") {
   SegmentFixture fixture;
   const auto age = [&] {
     return internal::Segment::Adopt(&fixture.files, fixture.place, internal::kSegmentHeaderBytes, 0,
@@ -172,7 +175,8 @@ TEST_CASE("a segment has its age from its own header only", "[segment]") {
   CHECK(ReasonOf(age().status()) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("an append is dirty until it is synced and then survives a power cut", "[segment]") {
+TEST_CASE("a segment is dirty until it is synced, and its batches then survive a power loss",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(4, 10);
   const auto segment = fixture.Create({batches[0], batches[1], batches[2]});
@@ -184,7 +188,7 @@ TEST_CASE("an append is dirty until it is synced and then survives a power cut",
   fixture.disk.ResetCounts();
   REQUIRE(segment->Sync().ok());
   CHECK(fixture.disk.Count("SyncData") == 0);
-  fixture.Append(segment.get(), batches[3]);  // into space that is there already
+  fixture.Append(segment.get(), batches[3]);  // into already reserved space
   CHECK(fixture.disk.Count("Allocate") == 0);
   CHECK(fixture.files.IsDirty(fixture.path));
   REQUIRE(segment->Sync().ok());
@@ -194,7 +198,7 @@ TEST_CASE("an append is dirty until it is synced and then survives a power cut",
   CHECK(FirstOffsetRead(segment.get(), 35) == 30);
 }
 
-TEST_CASE("a failed write shows nothing to readers", "[segment]") {
+TEST_CASE("a failed segment write exposes no batches to readers", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 10);
   const auto segment = fixture.Create({batches[0]});
@@ -209,11 +213,12 @@ TEST_CASE("a failed write shows nothing to readers", "[segment]") {
   CHECK(FirstOffsetRead(segment.get(), 10) == -1);
 }
 
-TEST_CASE("of a write without space nothing is left that recovery would find", "[segment]") {
+TEST_CASE("a segment write that fails on a full disk leaves no batch for recovery to find",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(3, 10);
   const int64_t end = fixture.WriteFile({batches[0]});
-  // What the refused write has left: the first batch of it, or only a part of that.
+  // The failed write has left either its whole first batch or only a part of it.
   const bool whole = GENERATE(true, false);
   const auto left = whole ? batches[1].bytes : batches[1].bytes.substr(0, 100);
   auto file = fixture.OpenFile();
@@ -235,7 +240,7 @@ TEST_CASE("of a write without space nothing is left that recovery would find", "
   CHECK(FirstOffsetRead(segment.get(), 15) == 10);
 }
 
-TEST_CASE("trim cuts the preallocated rest and a reserve brings it back", "[segment]") {
+TEST_CASE("Segment::Trim removes preallocated space, and Reserve allocates it again", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(2, 10);
   const auto segment = fixture.Create({batches[0]});
@@ -247,7 +252,8 @@ TEST_CASE("trim cuts the preallocated rest and a reserve brings it back", "[segm
   CHECK(FirstOffsetRead(segment.get(), 15) == 10);
 }
 
-TEST_CASE("a sealed segment has index files and a new one reads them", "[segment]") {
+TEST_CASE("Segment::Seal writes index files that are used when the segment is opened again",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(500, 10, 100);
   const auto segment =
@@ -267,7 +273,7 @@ TEST_CASE("a sealed segment has index files and a new one reads them", "[segment
   CHECK(segment->MaxTimestamp().value() == 4999);
 }
 
-TEST_CASE("a stale or damaged or missing index is rebuilt", "[segment]") {
+TEST_CASE("a stale, corrupt or missing segment index is rebuilt", "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 10, 100);
   const auto segment = fixture.Create(batches);
@@ -275,10 +281,10 @@ TEST_CASE("a stale or damaged or missing index is rebuilt", "[segment]") {
   segment->Seal();
   const std::string index_path =
       GENERATE(0, 1) == 0 ? OffsetIndexPath("/p", 0) : TimeIndexPath("/p", 0);
-  const int harm = GENERATE(0, 1, 2);
-  if (harm == 0) fixture.Flip(index_path, 60);
-  if (harm == 1) REQUIRE(fixture.memory.Remove(index_path).ok());
-  if (harm == 2) {
+  const int corruption = GENERATE(0, 1, 2);
+  if (corruption == 0) fixture.Flip(index_path, 60);
+  if (corruption == 1) REQUIRE(fixture.memory.Remove(index_path).ok());
+  if (corruption == 2) {
     REQUIRE(internal::SegmentIndex(0).Save(&fixture.memory, "/p", end - 1, fixture.seed).ok());
   }
   const auto adopted = Segment::Adopt(&fixture.files, fixture.place, end, 3000, true);
@@ -289,7 +295,8 @@ TEST_CASE("a stale or damaged or missing index is rebuilt", "[segment]") {
   CHECK(adopted->MaxTimestamp().value() == 2999);
 }
 
-TEST_CASE("an index that lies is found out", "[segment][promise:untrusted-index]") {
+TEST_CASE("reads return the correct batch even if the index has wrong positions",
+          "[segment][promise:untrusted-index]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 10, 100);
   const auto positions = Positions(batches);
@@ -297,7 +304,7 @@ TEST_CASE("an index that lies is found out", "[segment][promise:untrusted-index]
   const int64_t shift = GENERATE(0, 1, -1, 5);
   internal::SegmentIndex lying(0);
   for (std::size_t i = 0; i + 1 < batches.size(); ++i) {
-    // Into the middle of something, or at a whole batch that is too far.
+    // Points either into the middle of a batch or at the following batch.
     lying.Add(batches[i].header, shift != 0 ? positions[i] + shift : positions[i + 1]);
   }
   REQUIRE(lying.Save(&fixture.memory, "/p", end, fixture.seed).ok());
@@ -307,7 +314,8 @@ TEST_CASE("an index that lies is found out", "[segment][promise:untrusted-index]
   }
 }
 
-TEST_CASE("an index loaded late knows what was appended before and after", "[segment]") {
+TEST_CASE("a lazily loaded segment index covers batches appended before and after loading",
+          "[segment]") {
   SegmentFixture fixture;
   const auto batches = MakeCountedBatches(300, 10, 100);
   const std::vector<SealedBatch> old(batches.begin(), batches.begin() + 100);
@@ -324,8 +332,7 @@ TEST_CASE("an index loaded late knows what was appended before and after", "[seg
   }
 }
 
-TEST_CASE("an index that cannot be written does not keep a segment from being sealed",
-          "[segment]") {
+TEST_CASE("Segment::Seal succeeds even if its index cannot be written", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(300, 10, 100));
   fixture.disk.Intercept([](const FaultFileSystem::Call& call) {
@@ -337,7 +344,7 @@ TEST_CASE("an index that cannot be written does not keep a segment from being se
   CHECK(segment->MaxTimestamp().value() == 2999);
 }
 
-TEST_CASE("remove takes data and indexes away", "[segment]") {
+TEST_CASE("Segment::Remove deletes the data and index files", "[segment]") {
   SegmentFixture fixture;
   const auto segment = fixture.Create(MakeCountedBatches(3, 10));
   segment->Seal();

@@ -1,5 +1,5 @@
-// Logs, topics and producers do the same in an owner, in a guest, and in a guest that has become
-// the owner.
+// Tests that logs, topics and producers behave the same in an owner, in a guest, and in a guest
+// that has become the owner.
 #include <poll.h>
 
 #include <atomic>
@@ -15,12 +15,13 @@
 namespace eventlog::test {
 namespace {
 
-TEST_CASE("each process reads at once what any has appended", "[shared][promise:shared-reads]") {
+TEST_CASE("every process of a shared log immediately reads what any process has appended",
+          "[shared][promise:shared-reads]") {
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.durability = durability}));
   Consumer consumer = Must(two.log.NewConsumer({.topics = {"t"}}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   const Topic theirs = Must(two.other.OpenTopic("t"));
   Consumer their_consumer = Must(two.other.NewConsumer({.topics = {"t"}}));
   ConsumerRecords records;
@@ -41,8 +42,8 @@ TEST_CASE("each process reads at once what any has appended", "[shared][promise:
   }
 }
 
-TEST_CASE("a guest reads its own records beside an owner that never rests", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a guest reads its own writes while the owner appends continuously", "[shared]") {
+  const SharedLogDir place;
   Log owner = place.Open();
   Log guest = place.Open();
   const TopicOptions small = {.durability = Durability::kProcess, .segment_bytes = 1 << 20};
@@ -63,11 +64,11 @@ TEST_CASE("a guest reads its own records beside an owner that never rests", "[sh
   }
 }
 
-TEST_CASE("a record of another process wakes a poll and its descriptor", "[shared]") {
+TEST_CASE("an append by another process wakes a blocked Poll and signals ReadyFd", "[shared]") {
   TwoProcesses two;
   Must(two.log.OpenTopic("t"));
   Consumer consumer = Must(two.log.NewConsumer({.topics = {"t"}}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   const Topic theirs = Must(two.other.OpenTopic("t"));
   ConsumerRecords records;
   {
@@ -86,10 +87,11 @@ TEST_CASE("a record of another process wakes a poll and its descriptor", "[share
   CHECK(ValuesOf(records) == Values{"second"});
 }
 
-TEST_CASE("many records get their places, or the index of the one that is refused", "[shared]") {
+TEST_CASE("AppendAll on a shared log returns each offset, or the index of the rejected record",
+          "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.partitions = 3}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   std::vector<ProducerRecord> records = {{.value = "a", .partition = 2},
                                          {.value = "b", .partition = 0},
                                          {.value = "c", .partition = 2}};
@@ -105,14 +107,14 @@ TEST_CASE("many records get their places, or the index of the one that is refuse
   CHECK(ReadTopic(&two.other, "t") == Values{"b", "a", "c"});
 }
 
-TEST_CASE("a guest expects kNoRecord, and finds keys after partitions were added", "[shared]") {
+TEST_CASE("expected_version works in a shared log after partitions were added", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
   for (int i = 0; i < 20; ++i) {
     Must(topic.Append({.key = std::to_string(i), .expected_version = kNoRecord}));
   }
   Must(two.other.AlterTopic("t", {.partitions = 3}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   for (int i = 0; i < 20; ++i) {
     const std::string key = std::to_string(i);
     const ProducerRecord again = {.key = key, .value = "v", .expected_version = kNoRecord};
@@ -123,12 +125,12 @@ TEST_CASE("a guest expects kNoRecord, and finds keys after partitions were added
   }
 }
 
-TEST_CASE("of two processes that expect one version the second gets a conflict", "[shared]") {
+TEST_CASE("when two processes expect the same version, the second gets a conflict", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.key_index = true}));
   const Topic notes = Must(two.log.OpenTopic("notes"));
   Must(topic.Append({.key = "k", .value = "first", .expected_version = kNoValue}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   Must(Must(two.other.OpenTopic("t"))
            .Append({.key = "k", .value = "theirs", .expected_version = 0}));
   const absl::Status late =
@@ -154,10 +156,10 @@ TEST_CASE("of two processes that expect one version the second gets a conflict",
   CHECK(ValuesOf(history) == Values{"first", "theirs"});
 }
 
-TEST_CASE("all processes see a topic change and go", "[shared]") {
+TEST_CASE("topic changes and deletions are visible to all processes of a shared log", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.CreateTopic("t"));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   CheckError(two.log.CreateTopic("t").status(), ErrorReason::kTopicExists);
   CheckError(two.log.OpenTopic("t", {.partitions = 2}).status(), ErrorReason::kConfigMismatch);
   CheckError(two.log.CreateTopic("a b").status(), ErrorReason::kInvalidTopicName);
@@ -178,9 +180,9 @@ TEST_CASE("all processes see a topic change and go", "[shared]") {
   CheckError(two.log.DeleteTopic("t"), ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("a guest can use a topic as soon as it sees it", "[shared]") {
+TEST_CASE("a guest can append to a topic that the owner is creating concurrently", "[shared]") {
   constexpr int kTopics = 200;
-  const SharedPlace place;
+  const SharedLogDir place;
   Log owner = place.Open();
   Log guest = place.Open();
   const std::jthread creator([&] {
@@ -191,11 +193,12 @@ TEST_CASE("a guest can use a topic as soon as it sees it", "[shared]") {
   }
 }
 
-TEST_CASE("any process deletes records, compacts, maintains and backs up", "[shared]") {
+TEST_CASE("any process of a shared log can delete records, compact, run maintenance and back up",
+          "[shared]") {
   TwoProcesses two;
   const Topic plain = Must(two.log.OpenTopic("plain"));
   const Topic keyed = Must(two.log.OpenTopic("keyed", {.cleanup_policy = CleanupPolicy::kCompact}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   for (const char* const value : {"a", "b", "c"}) {
     Must(plain.Append({.value = value}));
     Must(keyed.Append({.key = "k", .value = value}));
@@ -215,14 +218,14 @@ TEST_CASE("any process deletes records, compacts, maintains and backs up", "[sha
   }
 }
 
-TEST_CASE("an idle guest does not keep the space of deleted segments", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("an idle guest closes deleted segments so that their space is freed", "[shared]") {
+  const SharedLogDir place;
   Log owner = place.Open();
-  Log guest = place.Open({}, {.between_looks = absl::Milliseconds(10)});
+  Log guest = place.Open({}, {.refresh_interval = absl::Milliseconds(10)});
   const Topic topic = Must(owner.OpenTopic("t", {.segment_bytes = 1 << 20}));
   for (int i = 0; i < 10; ++i) Must(topic.Append({.value = std::string(500'000, 'v')}));
   CHECK(ReadTopic(&guest, "t").size() == 10);
-  absl::SleepFor(absl::Milliseconds(20));  // until there is no more news
+  absl::SleepFor(absl::Milliseconds(20));  // let pending notifications arrive
   Must(topic.DeleteRecords(0, 9));
   CHECK(Eventually([] {
     const std::filesystem::directory_iterator open("/proc/self/fd");
@@ -233,7 +236,7 @@ TEST_CASE("an idle guest does not keep the space of deleted segments", "[shared]
   }));
 }
 
-TEST_CASE("a producer keeps its order, also over a take-over", "[shared]") {
+TEST_CASE("a producer preserves record order across an owner failover", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t"));
   Producer producer = Must(two.log.NewProducer({.buffer_bytes = 1 << 20}));
@@ -241,7 +244,7 @@ TEST_CASE("a producer keeps its order, also over a take-over", "[shared]") {
   std::atomic<int> in_order = 0;
   Values values;
   for (int i = 0; i < kRecords; ++i) {
-    if (i == kRecords / 2) two.TakeOverIfHeir();
+    if (i == kRecords / 2) two.FailOverIfSuccessor();
     const std::string& value = values.emplace_back(std::to_string(i) + std::string(500, '.'));
     Must(producer.Send(topic, {.value = value},
                        [&, i](const absl::StatusOr<RecordMetadata>& stored) {
@@ -257,23 +260,23 @@ TEST_CASE("a producer keeps its order, also over a take-over", "[shared]") {
   CHECK_FALSE(two.log.is_owner());
 }
 
-TEST_CASE("metrics and events say who the owner is", "[shared]") {
-  const SharedPlace place;
-  Told told_owner;
-  Told told_guest;
-  Log owner = place.Open(told_owner.observer());
-  Log guest = place.Open(told_guest.observer());
+TEST_CASE("metrics and log events report which process is the owner", "[shared]") {
+  const SharedLogDir place;
+  EventRecorder owner_events;
+  EventRecorder guest_events;
+  Log owner = place.Open(owner_events.observer());
+  Log guest = place.Open(guest_events.observer());
   const auto metric = [](const Log& log, const std::string& name) {
     return PrometheusReader::Read(PrometheusText(log)).at("eventlog_shared_" + name);
   };
-  CHECK(told_owner.Await(LogEvent::Kind::kOwner) == "this process is the owner of the log");
+  CHECK(owner_events.Await(LogEvent::Kind::kOwner) == "this process is the owner of the log");
   CHECK(metric(owner, "owner") == 1);
   CHECK(metric(owner, "guests") == 1);
   CHECK(metric(guest, "owner") == 0);
   CHECK(metric(guest, "owner_available") == 1);
-  CHECK(told_guest.Of(LogEvent::Kind::kOwner).empty());
+  CHECK(guest_events.Of(LogEvent::Kind::kOwner).empty());
   Must(owner.Close());
-  CHECK(told_guest.Await(LogEvent::Kind::kOwner) == "this process has taken over the log");
+  CHECK(guest_events.Await(LogEvent::Kind::kOwner) == "this process has taken over the log");
   CHECK(metric(guest, "owner") == 1);
   CHECK(metric(guest, "guests") == 0);
 }

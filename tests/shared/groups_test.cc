@@ -1,4 +1,4 @@
-// Groups and work queues whose members are in several processes.
+// Tests consumer groups and work queues whose members are in different processes.
 #include <string>
 #include <vector>
 
@@ -13,7 +13,7 @@ const ShareConsumerOptions kWorker = {.group = "w",
                                       .retry_backoff = absl::Milliseconds(1),
                                       .dead_letter_topic = "dead"};
 
-// Polls them until each has so many partitions. There must be no records.
+// Polls the members until each has this many partitions. No poll may return records.
 void Balance(const std::vector<Consumer*>& members, std::size_t partitions) {
   ConsumerRecords records;
   REQUIRE(Eventually([&] {
@@ -27,7 +27,7 @@ void Balance(const std::vector<Consumer*>& members, std::size_t partitions) {
   }));
 }
 
-TEST_CASE("a group has one exclusive consumer in all processes, and the next one goes on",
+TEST_CASE("an exclusive group admits one consumer across all processes and keeps its offsets",
           "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t"));
@@ -36,7 +36,7 @@ TEST_CASE("a group has one exclusive consumer in all processes, and the next one
   Consumer first = Must(two.log.NewConsumer(options));
   ConsumerRecords records;
   Must(first.Poll(kLong, &records));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   CheckError(two.other.NewConsumer(options).status(), ErrorReason::kGroupActive);
   CheckError(two.other.DeleteGroup("g"), ErrorReason::kGroupActive);
   Must(first.Commit());
@@ -58,13 +58,13 @@ TEST_CASE("a group has one exclusive consumer in all processes, and the next one
   CheckError(two.log.DescribeGroup("g").status(), ErrorReason::kUnknownGroup);
 }
 
-TEST_CASE("members in two processes share the partitions, and hand them over with their commits",
+TEST_CASE("group members in two processes share partitions and resume at each other's commits",
           "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.partitions = 4}));
   Consumer ours = Must(two.log.NewConsumer(kMember));
   Balance({&ours}, 4);
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   Consumer theirs = Must(two.other.NewConsumer(kMember));
   Balance({&ours, &theirs}, 2);
   CHECK(ours.Assignment() != theirs.Assignment());
@@ -86,48 +86,48 @@ TEST_CASE("members in two processes share the partitions, and hand them over wit
   Balance({&ours}, 5);
 }
 
-TEST_CASE("a pattern in a guest takes the topics that others make", "[shared]") {
+TEST_CASE("a pattern subscription picks up topics that another process creates", "[shared]") {
   TwoProcesses two;
   Must(two.log.OpenTopic("orders-0"));
   Consumer consumer = Must(two.log.NewConsumer({.group = "g", .topics = {"orders-*"}}));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   Must(Must(two.other.OpenTopic("orders-1")).Append({.value = "new"}));
   ConsumerRecords records;
   Must(consumer.Poll(kLong, &records));
   CHECK(ValuesOf(records) == Values{"new"});
 }
 
-TEST_CASE("members and workers keep what they have while a third process takes over", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("consumers keep their partitions and jobs across an owner failover", "[shared]") {
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
-  Log heir = place.Open();
+  Log successor = place.Open();
   Log guest = place.Open({}, {.for_others = absl::Hours(1)});
   const Topic topic = Must(guest.OpenTopic("t", {.partitions = 4}));
-  Consumer of_heir = Must(heir.NewConsumer(kMember));
+  Consumer of_successor = Must(successor.NewConsumer(kMember));
   Consumer of_guest = Must(guest.NewConsumer(kMember));
-  Balance({&of_heir, &of_guest}, 2);
+  Balance({&of_successor, &of_guest}, 2);
   const std::vector<TopicPartition> before = of_guest.Assignment();
   Must(topic.Append({.value = "held", .partition = before[0].partition}));
   ConsumerRecords records;
   Must(of_guest.Poll(kLong, &records));
   ShareConsumer worker = Must(guest.NewShareConsumer(kWorker));
-  ShareConsumer idle = Must(heir.NewShareConsumer(kWorker));
+  ShareConsumer idle = Must(successor.NewShareConsumer(kWorker));
   ConsumerRecords job;
   Must(worker.Poll(kLong, &job));
   REQUIRE(job.size() == 1);
 
   owner.Kill();
   Must(of_guest.Commit());
-  REQUIRE(heir.is_owner());
+  REQUIRE(successor.is_owner());
   Must(idle.Poll(absl::Milliseconds(50), &records));
   CHECK(records.empty());
   Must(worker.Accept(job[0]));
-  Balance({&of_heir, &of_guest}, 2);
+  Balance({&of_successor, &of_guest}, 2);
   CHECK(of_guest.Assignment() == before);
 }
 
-TEST_CASE("members keep their partitions when two owners close one after the other", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("members keep their partitions when two owners close in quick succession", "[shared]") {
+  const SharedLogDir place;
   for (int microseconds = 0; microseconds < 3000; microseconds += 100) {
     Log first = place.Open();
     Log second = place.Open();
@@ -145,8 +145,8 @@ TEST_CASE("members keep their partitions when two owners close one after the oth
   }
 }
 
-TEST_CASE("the partitions and jobs of a killed process are free at once", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("the partitions and jobs of a killed process are released immediately", "[shared]") {
+  const SharedLogDir place;
   ChildWithLog child(place.options(), [](Log* log, const ChildWithLog::Idle& idle) {
     EVENTLOG_ASSIGN_OR_RETURN(Consumer member, log->NewConsumer(kMember));
     EVENTLOG_ASSIGN_OR_RETURN(ShareConsumer worker, log->NewShareConsumer(kWorker));
@@ -181,7 +181,7 @@ TEST_CASE("workers in two processes accept, release, reject and drop jobs", "[sh
   Must(ours.Poll(kLong, &job));
   REQUIRE(ValuesOf(job) == Values{"first"});
   CHECK((job[0].topic() == "t" && job[0].key() == "k" && job[0].headers().Last("h") == "v"));
-  two.TakeOverIfHeir();
+  two.FailOverIfSuccessor();
   ShareConsumer theirs = Must(two.other.NewShareConsumer(kWorker));
   ConsumerRecords their_job;
   Must(theirs.Poll(absl::Milliseconds(20), &their_job));

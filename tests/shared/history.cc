@@ -1,9 +1,9 @@
-// A crew reads keys with Latest and appends with expected_version, while one after another is
-// killed. Prints each call for linearizable/main.go, a line each:
+// A pool of processes reads keys with Latest and appends with expected_version while they are
+// killed one by one. Prints one line per call for linearizable/main.go:
 //
 //      process  key  began  ended  kind  expected  value  offset
 //
-// Times are nanoseconds; a call of a killed process has ended at 0.
+// Times are in nanoseconds. A call interrupted by a kill has the end time 0.
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -14,7 +14,7 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "lab/crew.h"
+#include "lab/process_pool.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
@@ -28,8 +28,8 @@ struct Call {
   int64_t began;
   std::atomic<int64_t> ended;
   int64_t expected;
-  int64_t value;   // the number of the call that appends it; −1: none
-  int64_t offset;  // of the record that was read, appended, or in the way
+  int64_t value;   // number of the call that appended it; -1 if none
+  int64_t offset;  // of the record that was read, appended, or caused the conflict
 };
 struct Calls {
   std::atomic<std::size_t> count;
@@ -38,12 +38,11 @@ struct Calls {
 
 int64_t Now() { return absl::ToInt64Nanoseconds(Clock::System()->Monotonic()); }
 
-// Reads a key, and mostly appends what it has read it for. Even keys are in a `disk` topic.
-absl::Status Step(const std::array<Topic, 2>& topics, std::size_t process, Dice* dice,
-                  Calls* calls) {
+// Reads a key, then usually appends with the version just read. Even keys are in a `disk` topic.
+absl::Status Step(const std::array<Topic, 2>& topics, std::size_t process, Rng* rng, Calls* calls) {
   const std::size_t first = calls->count.fetch_add(2);
   if (first >= calls->all.size()) return absl::ResourceExhaustedError("too many calls");
-  const uint64_t key = dice->Below(4);
+  const uint64_t key = rng->Below(4);
   const Topic& topic = topics[key % 2];
   const auto begin = [&](std::size_t number, Kind kind, int64_t expected) -> Call& {
     Call& call = calls->all[number];
@@ -60,7 +59,7 @@ absl::Status Step(const std::array<Topic, 2>& topics, std::size_t process, Dice*
   read.value = std::stoll(last.value.value_or("-1"));
   read.offset = last.offset;
   read.ended.store(Now());
-  if (dice->Chance(64)) return absl::OkStatus();
+  if (rng->Chance(64)) return absl::OkStatus();
 
   Call& write = begin(first + 1, kAppend, read.offset);
   const absl::StatusOr<RecordMetadata> stored = topic.Append({.key = std::to_string(key),
@@ -77,16 +76,17 @@ absl::Status Step(const std::array<Topic, 2>& topics, std::size_t process, Dice*
 int Main(uint64_t seed) {
   const TempDir parent;
   SharedMemory<Calls> calls;
-  Crew crew({.directory = parent / "log"}, seed,
-            [&](Log* log, std::size_t process) -> absl::StatusOr<Crew::Step> {
-              const TopicOptions fast = {.durability = Durability::kProcess, .key_index = true};
-              std::array<Topic, 2> topics;
-              EVENTLOG_ASSIGN_OR_RETURN(topics[0], log->OpenTopic("safe", {.key_index = true}));
-              EVENTLOG_ASSIGN_OR_RETURN(topics[1], log->OpenTopic("fast", fast));
-              const auto dice = std::make_shared<Dice>(seed * Crew::kMostProcesses + process);
-              return Crew::Step([=, &calls] { return Step(topics, process, dice.get(), &*calls); });
-            });
-  const std::string wrong = crew.Run(/*take_overs=*/20);
+  ProcessPool pool(
+      {.directory = parent / "log"}, seed,
+      [&](Log* log, std::size_t process) -> absl::StatusOr<ProcessPool::Step> {
+        const TopicOptions fast = {.durability = Durability::kProcess, .key_index = true};
+        std::array<Topic, 2> topics;
+        EVENTLOG_ASSIGN_OR_RETURN(topics[0], log->OpenTopic("safe", {.key_index = true}));
+        EVENTLOG_ASSIGN_OR_RETURN(topics[1], log->OpenTopic("fast", fast));
+        const auto rng = std::make_shared<Rng>(seed * ProcessPool::kMaxProcesses + process);
+        return ProcessPool::Step([=, &calls] { return Step(topics, process, rng.get(), &*calls); });
+      });
+  const std::string wrong = pool.Run(/*failovers=*/20);
   for (std::size_t i = 0; wrong.empty() && i < calls->count.load(); ++i) {
     const Call& call = calls->all[i];
     const Kind kind = call.kind.load();
@@ -104,7 +104,7 @@ int Main(uint64_t seed) {
 }  // namespace
 }  // namespace eventlog::test
 
-// Only a lack of memory, or a seed that is no number, throws here and ends it.
+// Only running out of memory or a non-numeric seed throws here, which terminates the process.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 int main(int argc, char** argv) {
   return eventlog::test::Main(argc > 1 ? std::stoull(argv[1]) : 1);

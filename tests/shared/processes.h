@@ -1,5 +1,5 @@
-// The processes of a test. Two logs of one process are owner and guest like those of two, so only a
-// process that is killed or stopped needs a child.
+// Helpers for multi-process tests. Two Log objects in one process act as owner and guest just as in
+// two processes, so a child is needed only to kill or stop a process.
 #pragma once
 
 #include <signal.h>
@@ -20,16 +20,16 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "lab/shared_memory.h"
-#include "shared/open_shared.h"
+#include "multiprocess/open_shared.h"
 #include "support/catch.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
 
-using Times = internal::shared::Times;
+using Times = internal::multiprocess::Times;
 using Values = std::vector<std::string>;
 
-inline constexpr absl::Duration kLong = absl::Seconds(60);  // for what must come
+inline constexpr absl::Duration kLong = absl::Seconds(60);  // timeout for expected events
 
 template <typename Condition>
 bool Eventually(Condition holds) {
@@ -78,8 +78,8 @@ class ScopedLimit {
   rlimit before_ = {};
 };
 
-// What observers were told. Thread-safe.
-class Told {
+// Records the log events that observers receive. Thread-safe.
+class EventRecorder {
  public:
   Observer observer() {
     return [this](const LogEvent& event) {
@@ -87,7 +87,7 @@ class Told {
       events_.emplace_back(event.kind, event.message);
     };
   }
-  // The messages of one kind.
+  // Returns the messages of all events of this kind.
   Values Of(LogEvent::Kind kind) const {
     const std::lock_guard lock(mutex_);
     Values messages;
@@ -107,32 +107,33 @@ class Told {
 };
 
 // The directory of a shared log.
-class SharedPlace {
+class SharedLogDir {
  public:
   std::string directory() const { return parent_ / "log"; }
   LogOptions options(Observer observer = {}) const {
     return {.directory = directory(), .observer = std::move(observer), .shared = true};
   }
   Log Open(Observer observer = {}, const Times& times = {}) const {
-    return Must(internal::shared::OpenShared(options(std::move(observer)), times));
+    return Must(internal::multiprocess::OpenShared(options(std::move(observer)), times));
   }
 
  private:
   TempDir parent_;
 };
 
-enum class Role { kOwner, kGuest, kHeir };
+enum class Role { kOwner, kGuest, kSuccessor };
 
-// A log that the test uses, and that of another process. It runs the test in each role.
+// The log under test and the log of a second process. The test runs once for each Role.
 struct TwoProcesses {
-  TwoProcesses() : role(GENERATE(Role::kOwner, Role::kGuest, Role::kHeir)) {
+  TwoProcesses() : role(GENERATE(Role::kOwner, Role::kGuest, Role::kSuccessor)) {
     (role == Role::kOwner ? log : other) = place.Open();
     (role == Role::kOwner ? other : log) = place.Open();
   }
-  // Call it when the handles are made. An heir is a guest until then, and the owner afterwards.
-  void TakeOverIfHeir() {
+  // Call it after creating the handles. In the role kSuccessor, the log is a guest until this call
+  // and the owner afterwards.
+  void FailOverIfSuccessor() {
     UNSCOPED_INFO("role " << static_cast<int>(role));
-    if (role == Role::kHeir) {
+    if (role == Role::kSuccessor) {
       Must(other.Close());
       REQUIRE(Eventually([this] { return log.is_owner(); }));
       other = place.Open();
@@ -142,19 +143,20 @@ struct TwoProcesses {
   }
 
   const Role role;
-  SharedPlace place;
+  SharedLogDir place;
   Log log;
   Log other;
 };
 
-// A process that has a log open until it is killed. Make it while the test has only one thread.
+// A child process that keeps a log open until it is killed. Create it while the test is
+// single-threaded.
 class ChildWithLog {
  public:
-  // `work` calls `idle` when it is ready for the test, which never returns.
+  // `work` calls `idle` when it is ready for the test. `idle` never returns.
   using Idle = std::function<absl::Status()>;
   using Work = std::function<absl::Status(Log* log, const Idle& idle)>;
 
-  // It waits for Open or Begin.
+  // The child waits until Open or Begin is called.
   ChildWithLog(const LogOptions& options, const Work& work) : pid_(fork()) {
     if (pid_ != 0) return;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -169,7 +171,7 @@ class ChildWithLog {
     fputs(failed.ToString().c_str(), stderr);
     _exit(1);
   }
-  // It has opened the log when this returns.
+  // Returns once the child has opened the log.
   explicit ChildWithLog(const LogOptions& options)
       : ChildWithLog(options, [](Log*, const Idle& idle) { return idle(); }) {
     Begin();
@@ -182,7 +184,7 @@ class ChildWithLog {
     if (phase_->load() == kMade) phase_->store(kOpening);
     Await(kOpen);
   }
-  // Returns when it has opened the log, has worked and is idle.
+  // Returns once the child has opened the log, done its work and become idle.
   void Begin() {
     Open();
     phase_->store(kWorking);

@@ -1,4 +1,4 @@
-// What cannot share a log is told why.
+// Tests the errors for configurations and environments in which a log cannot be shared.
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -23,7 +23,7 @@
 namespace eventlog::test {
 namespace {
 
-void LetAllUsersIn(const SharedPlace& place) {
+void LetAllUsersIn(const SharedLogDir& place) {
   namespace fs = std::filesystem;
   fs::permissions(fs::path(place.directory()).parent_path(), fs::perms::all);
 }
@@ -35,17 +35,17 @@ std::string OpenInChild(const LogOptions& options, void (*before)()) {
   });
 }
 
-TEST_CASE("options that do not go with shared are refused before anything is made", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("options that conflict with shared are rejected before any file is created", "[shared]") {
+  const SharedLogDir place;
   MemoryFileSystem files;
   ManualClock clock;
   const std::string path = place.directory();
   const std::vector<std::pair<LogOptions, std::string>> wrong = {
       {{.memory = true}, "a memory log"},
       {{.directory = path, .open_mode = OpenMode::kReadOnly}, "kReadOnly"},
-      {{.directory = path, .file_system = &files}, "the system's file system"},
+      {{.directory = path, .file_system = &files}, "the POSIX file system"},
       {{.directory = path, .background_thread = false}, "background_thread"},
-      {{.directory = path, .clock = &clock}, "also with a manual clock"}};
+      {{.directory = path, .clock = &clock}, "even with a manual clock"}};
   for (auto [options, says] : wrong) {
     options.shared = true;
     CheckError(Log::Open(options).status(), ErrorReason::kInvalidOption, says);
@@ -56,8 +56,8 @@ TEST_CASE("options that do not go with shared are refused before anything is mad
   CHECK_FALSE(std::filesystem::exists(path));
 }
 
-TEST_CASE("a log is shared only if both processes want that", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("Open fails with kLocked unless both processes open the log as shared", "[shared]") {
+  const SharedLogDir place;
   const LogOptions alone = {.directory = place.directory()};
   const bool first_shares = GENERATE(false, true);
   Log first = OpenLog(first_shares ? place.options() : alone);
@@ -67,36 +67,36 @@ TEST_CASE("a log is shared only if both processes want that", "[shared]") {
   CheckError(Log::Destroy(place.directory()), ErrorReason::kLocked);
 }
 
-TEST_CASE("Destroy takes the socket that a killed owner has left", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("Destroy removes the socket that a killed owner left behind", "[shared]") {
+  const SharedLogDir place;
   ChildWithLog(place.options()).Kill();
   Must(Log::Destroy(place.directory()));
   CHECK_FALSE(std::filesystem::exists(place.directory()));
 }
 
-#ifndef __SANITIZE_THREAD__  // it allows no thread in the child of a process with threads
-TEST_CASE("a forked child cannot use its parent's handles, and is a guest with its own",
+#ifndef __SANITIZE_THREAD__  // TSan forbids threads after a multithreaded fork
+TEST_CASE("a forked child cannot use its parent's handles, but can open the log as a guest",
           "[shared]") {
-  const SharedPlace place;
+  const SharedLogDir place;
   Log parent = place.Open();
   const Topic inherited = Must(parent.OpenTopic("t"));
   CHECK(ReportOfChild([&]() -> std::string {
           if (ReasonOf(inherited.Append({.value = "no"}).status()) != ErrorReason::kForked)
             return "no";
           absl::StatusOr<Log> own = Log::Open(place.options());
-          if (!own.ok() || own->is_owner()) return "no guest: " + own.status().ToString();
+          if (!own.ok() || own->is_owner()) return "not a guest: " + own.status().ToString();
           return own->OpenTopic("t")->Append({.value = "of the child"}).status().ToString();
         }) == "OK");
   CHECK(ReadTopic(&parent, "t") == Values{"of the child"});
 }
 #endif
 
-TEST_CASE("another user is refused, and root is a guest that never takes over", "[shared]") {
+TEST_CASE("a shared log rejects other users, and admits root only as a guest", "[shared]") {
   if (geteuid() != 0) {
-    WARN("only root can be another user: skipped");
+    WARN("skipped: switching users requires root");
     return;
   }
-  const SharedPlace place;
+  const SharedLogDir place;
   LetAllUsersIn(place);
   SharedMemory<std::atomic<bool>> is_open;
   const pid_t owner = fork();
@@ -119,8 +119,8 @@ TEST_CASE("another user is refused, and root is a guest that never takes over", 
   CHECK_FALSE(root.is_owner());
 }
 
-TEST_CASE("a socket that this process may not use is no kLocked", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("an inaccessible owner socket causes PermissionDenied rather than kLocked", "[shared]") {
+  const SharedLogDir place;
   LetAllUsersIn(place);
   const std::string report = ReportOfChild([&] {
     StopBeingRoot();
@@ -131,7 +131,8 @@ TEST_CASE("a socket that this process may not use is no kLocked", "[shared]") {
   CHECK_THAT(report, Catch::StartsWith("PERMISSION_DENIED") && Catch::Contains("SELinux"));
 }
 
-TEST_CASE("a path that is too long for a socket needs /proc", "[shared]") {
+TEST_CASE("a shared log whose path is too long for a socket works only with /proc mounted",
+          "[shared]") {
   const TempDir parent;
   const LogOptions options = {.directory = parent / std::string(150, 'd'), .shared = true};
   const std::string without = OpenInChild(options, [] {
@@ -142,7 +143,7 @@ TEST_CASE("a path that is too long for a socket needs /proc", "[shared]") {
     if (!is_hidden) _exit(77);
   });
   if (without != " exited with 77") {
-    CHECK_THAT(without, Catch::Contains("a socket's path can have 107, unless /proc is mounted"));
+    CHECK_THAT(without, Catch::Contains("a socket path is limited to 107 unless /proc is mounted"));
   }
   Log owner = OpenLog(options);
   Log guest = OpenLog(options);
@@ -150,11 +151,12 @@ TEST_CASE("a path that is too long for a socket needs /proc", "[shared]") {
   CHECK(ReadTopic(&owner, "t") == Values{"v"});
 }
 
-TEST_CASE("nobody takes over another log in the place of its own", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a guest does not take over after the log's directory was moved or replaced",
+          "[shared]") {
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
-  Told told;
-  Log guest = place.Open(told.observer());
+  EventRecorder events;
+  Log guest = place.Open(events.observer());
   const Topic topic = Must(guest.OpenTopic("t"));
   std::filesystem::rename(place.directory(), place.directory() + ".moved");
   const bool is_replaced = GENERATE(false, true);
@@ -162,13 +164,13 @@ TEST_CASE("nobody takes over another log in the place of its own", "[shared]") {
   owner.Kill();
   CheckError(topic.Append({.value = "v"}).status(), ErrorReason::kDirectoryNotFound);
   CheckError(guest.ListTopics().status(), ErrorReason::kDirectoryNotFound);
-  CHECK_THAT(told.Await(LogEvent::Kind::kNoOwner), Catch::Contains(place.directory()));
+  CHECK_THAT(events.Await(LogEvent::Kind::kNoOwner), Catch::Contains(place.directory()));
   CHECK(std::filesystem::exists(place.directory()) == is_replaced);
   CHECK_FALSE(guest.is_owner());
 }
 
-TEST_CASE("what is above the limits of the owner gets an answer", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a guest's append above the owner's size limits fails with kRecordTooLarge", "[shared]") {
+  const SharedLogDir place;
   LogOptions small = place.options();
   small.max_write_bytes = small.max_record_bytes = 64 << 10;
   Log owner = OpenLog(small);
@@ -186,8 +188,8 @@ TEST_CASE("what is above the limits of the owner gets an answer", "[shared]") {
   CHECK(Must(topic.Append({.value = "small"})).offset == 0);
 }
 
-TEST_CASE("a file system without sockets is named", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("opening a shared log reports a file system that does not support sockets", "[shared]") {
+  const SharedLogDir place;
   const std::string report = OpenInChild(place.options(), [] {
     sock_filter refuse_bind[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
                                  BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_bind, 0, 1),
@@ -197,23 +199,24 @@ TEST_CASE("a file system without sockets is named", "[shared]") {
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) _exit(77);
   });
-  if (report == " exited with 77") return;  // in an emulator
-  CHECK_THAT(report, Catch::Contains("NOT_ON_THIS_FILE_SYSTEM") && Catch::Contains("no sockets"));
+  if (report == " exited with 77") return;  // seccomp is unavailable in an emulator
+  CHECK_THAT(report, Catch::Contains("NOT_ON_THIS_FILE_SYSTEM") &&
+                         Catch::Contains("does not support Unix sockets"));
   Must(Log::Open({.directory = place.directory()}));
 }
 
-TEST_CASE("the guests of a poisoned owner are told, and can reopen it", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("the guests of a poisoned owner are notified and can reopen the log", "[shared]") {
+  const SharedLogDir place;
   Log owner = place.Open();
-  Told told;
-  Log guest = place.Open(told.observer());
+  EventRecorder events;
+  Log guest = place.Open(events.observer());
   const Topic topic = Must(guest.OpenTopic("t"));
   internal::Engine* const engine = internal::HandleAccess::State(owner).get();
   const_cast<internal::Health&>(engine->health())
       .Poison(internal::Health::Failure::kJournal, absl::InternalError("a bad sector"))
       .IgnoreError();
   CheckError(topic.Append({.value = "refused"}).status(), ErrorReason::kPoisoned, "a bad sector");
-  CHECK_THAT(told.Await(LogEvent::Kind::kPoisoned), Catch::Contains("a bad sector"));
+  CHECK_THAT(events.Await(LogEvent::Kind::kPoisoned), Catch::Contains("a bad sector"));
   CheckError(guest.CheckWritable(), ErrorReason::kPoisoned);
   Must(guest.Reopen());
   Must(owner.CheckWritable());
@@ -221,15 +224,17 @@ TEST_CASE("the guests of a poisoned owner are told, and can reopen it", "[shared
   CHECK(ReadTopic(&guest, "t") == Values{"stored"});
 }
 
-TEST_CASE("a process that can start no thread cannot share", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("opening a shared log fails with ResourceExhausted if no thread can be started",
+          "[shared]") {
+  const SharedLogDir place;
   LetAllUsersIn(place);
   CHECK_THAT(OpenInChild(place.options(), AllowNoFurtherThread),
              Catch::StartsWith("RESOURCE_EXHAUSTED") && Catch::Contains("thread"));
 }
 
-TEST_CASE("an owner without a descriptor says so, and serves those that it has", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("an owner out of file descriptors rejects new guests but serves existing ones",
+          "[shared]") {
+  const SharedLogDir place;
   ChildWithLog owner(place.options(), [](Log*, const ChildWithLog::Idle& idle) {
     const ScopedLimit few(RLIMIT_NOFILE, 100);
     while (open("/dev/null", O_RDONLY) >= 0) continue;

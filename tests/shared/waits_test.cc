@@ -1,23 +1,24 @@
-// A process that stands still holds up nobody without end, or without a word.
+// Tests that an unresponsive process never blocks other processes indefinitely or silently.
 #include <future>
 #include <string>
 
 #include "eventlog/metrics.h"
 #include "format/file_names.h"
-#include "shared/door.h"
+#include "multiprocess/acceptor.h"
 #include "shared/processes.h"
 
 namespace eventlog::test {
 namespace {
 
-const Times kImpatient = {.tell_silence = absl::Milliseconds(300), .give_up = absl::Seconds(1)};
+const Times kShortTimeouts = {.report_unresponsive = absl::Milliseconds(300),
+                              .give_up = absl::Seconds(1)};
 
-TEST_CASE("a stopped owner is named, changes give up, and reading goes on",
+TEST_CASE("when the owner is stopped, writes time out with its PID and reads continue",
           "[shared][promise:shared-waits]") {
-  const SharedPlace place;
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
-  Told told;
-  Log guest = place.Open(told.observer(), kImpatient);
+  EventRecorder events;
+  Log guest = place.Open(events.observer(), kShortTimeouts);
   const Topic topic = Must(guest.OpenTopic("t"));
   Must(topic.Append({.value = "before"}));
   Consumer member = Must(guest.NewConsumer({.group = "g", .topics = {"t"}}));
@@ -27,11 +28,11 @@ TEST_CASE("a stopped owner is named, changes give up, and reading goes on",
   const absl::Status refused = topic.Append({.value = "withdrawn"}).status();
   CheckError(refused, ErrorReason::kTimedOut, owner.name());
   CheckError(refused, ErrorReason::kTimedOut, "nothing was changed");
-  CHECK_THAT(told.Await(LogEvent::Kind::kOwnerSilent), Catch::Contains(owner.name()));
+  CHECK_THAT(events.Await(LogEvent::Kind::kOwnerSilent), Catch::Contains(owner.name()));
   CHECK_THAT(PrometheusText(guest), Catch::Contains("\neventlog_shared_owner_available 0"));
   CheckError(guest.NewConsumer({.group = "h", .topics = {"t"}}).status(), ErrorReason::kTimedOut);
-  CheckError(internal::shared::OpenShared(place.options(), kImpatient).status(),
-             ErrorReason::kLocked, owner.name() + ", which does not answer");
+  CheckError(internal::multiprocess::OpenShared(place.options(), kShortTimeouts).status(),
+             ErrorReason::kLocked, owner.name() + ", which is not responding");
   ConsumerRecords records;
   Must(member.Poll(absl::ZeroDuration(), &records));
   CHECK(ValuesOf(records) == Values{"before"});
@@ -41,29 +42,29 @@ TEST_CASE("a stopped owner is named, changes give up, and reading goes on",
   owner.Continue();
   Must(topic.Append({.value = "after"}));
   CHECK(ReadTopic(&guest, "t") == Values{"before", "after"});
-  CHECK(told.Of(LogEvent::Kind::kOwnerSilent).size() == 1);
+  CHECK(events.Of(LogEvent::Kind::kOwnerSilent).size() == 1);
   Must(worker.Poll(kLong, &records));
   CHECK(ValuesOf(records) == Values{"before"});
 }
 
-TEST_CASE("a call that waits for a stopped owner goes on when that does, or is killed",
+TEST_CASE("an append blocked on a stopped owner completes once the owner resumes or is killed",
           "[shared]") {
   const bool is_killed = GENERATE(false, true);
-  const SharedPlace place;
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
-  Told told;
-  Log guest = place.Open(told.observer(), {.tell_silence = absl::Milliseconds(100)});
+  EventRecorder events;
+  Log guest = place.Open(events.observer(), {.report_unresponsive = absl::Milliseconds(100)});
   const Topic topic = Must(guest.OpenTopic("t"));
   owner.Stop();
   auto appended = std::async([&] { return topic.Append({.value = "once"}).status(); });
-  told.Await(LogEvent::Kind::kOwnerSilent);
+  events.Await(LogEvent::Kind::kOwnerSilent);
   is_killed ? owner.Kill() : owner.Continue();
   Must(appended.get());
   CHECK(ReadTopic(&guest, "t") == Values{"once"});
 }
 
-TEST_CASE("a caller ends its own waits for a stopped owner", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a caller can interrupt its wait for a stopped owner", "[shared]") {
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
   Log guest = place.Open({}, {.give_up = absl::InfiniteDuration()});
   const Topic topic = Must(guest.OpenTopic("t"));
@@ -86,8 +87,9 @@ TEST_CASE("a caller ends its own waits for a stopped owner", "[shared]") {
   CHECK(ReadTopic(&guest, "t") == Values{"before", "after"});
 }
 
-TEST_CASE("a caller ends the wait of Open for a process that has the log", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a caller can interrupt Open while it waits for the process that holds the lock",
+          "[shared]") {
+  const SharedLogDir place;
   LogOptions options = place.options();
   options.shared = GENERATE(false, true);
   ChildWithLog holder(options);
@@ -101,11 +103,11 @@ TEST_CASE("a caller ends the wait of Open for a process that has the log", "[sha
 }
 
 TEST_CASE("Close and destructors end all waits for a stopped owner", "[shared]") {
-  const SharedPlace place;
+  const SharedLogDir place;
   ChildWithLog owner(place.options());
-  Told told;
-  Log guest = place.Open(told.observer(), {.tell_silence = absl::Milliseconds(100),
-                                           .give_up = absl::InfiniteDuration()});
+  EventRecorder events;
+  Log guest = place.Open(events.observer(), {.report_unresponsive = absl::Milliseconds(100),
+                                             .give_up = absl::InfiniteDuration()});
   const Topic topic = Must(guest.OpenTopic("t"));
   Must(topic.Append({.value = "job"}));
   Producer producer = Must(guest.NewProducer());
@@ -123,17 +125,17 @@ TEST_CASE("Close and destructors end all waits for a stopped owner", "[shared]")
                      [&](const absl::StatusOr<RecordMetadata>& r) { sent.set_value(r.status()); }));
   CheckError(producer.Flush(absl::Milliseconds(50)), ErrorReason::kTimedOut);
   auto appended = std::async([&] { return topic.Append({.value = "appended"}).status(); });
-  told.Await(LogEvent::Kind::kOwnerSilent);
+  events.Await(LogEvent::Kind::kOwnerSilent);
   Must(guest.Close());
   CheckError(appended.get(), ErrorReason::kClosed);
   CheckError(sent.get_future().get(), ErrorReason::kClosed);
 }
 
-TEST_CASE("a process that does not share, and has taken the lock in between, is named",
+TEST_CASE("a guest's append times out and names the PID if a non-shared Open has taken the lock",
           "[shared]") {
-  const SharedPlace place;
+  const SharedLogDir place;
   Log owner = place.Open();
-  Times times = kImpatient;
+  Times times = kShortTimeouts;
   times.for_others = absl::Milliseconds(500);
   Log guest = place.Open({}, times);
   const Topic topic = Must(guest.OpenTopic("t"));
@@ -149,16 +151,18 @@ TEST_CASE("a process that does not share, and has taken the lock in between, is 
   CHECK(ReadTopic(&guest, "t") == Values{"stored"});
 }
 
-TEST_CASE("a guest that stops within a message, or sends no message, holds up nobody", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("a guest that stalls mid-message or sends garbage does not block other guests",
+          "[shared]") {
+  const SharedLogDir place;
   Log owner = place.Open();
-  const auto door = Must(internal::SocketPlace::Find(internal::SocketPath(place.directory())));
-  internal::LocalSocket stopped = Must(door.Connect());
+  const auto endpoint =
+      Must(internal::SocketEndpoint::Find(internal::SocketPath(place.directory())));
+  internal::LocalSocket stopped = Must(endpoint.Connect());
   std::string part;
   internal::AppendLe(&part, uint64_t{16} << 20);
   CHECK(stopped.Send(part + std::string(100'000, 'x')) > 0);
-  internal::shared::Channel mad(Must(door.Connect()));
-  mad.Send(internal::shared::Welcome{77});
+  internal::multiprocess::Channel mad(Must(endpoint.Connect()));
+  mad.Send(internal::multiprocess::Welcome{77});
 
   Log guest = place.Open();
   Must(Must(guest.OpenTopic("t")).Append({.value = std::string(1'000'000, 'v')}));
@@ -170,8 +174,9 @@ TEST_CASE("a guest that stops within a message, or sends no message, holds up no
   Must(owner.Close());
 }
 
-TEST_CASE("a new owner does not wait long for a stopped guest that has partitions", "[shared]") {
-  const SharedPlace place;
+TEST_CASE("after a failover, the partitions of a suspended guest are reassigned after a timeout",
+          "[shared]") {
+  const SharedLogDir place;
   const ConsumerOptions options = {.group = "g", .topics = {"t"}, .assignor = Assignor::kUniform};
   ChildWithLog stopped(place.options(), [&](Log* log, const ChildWithLog::Idle& idle) {
     EVENTLOG_ASSIGN_OR_RETURN(Consumer member, log->NewConsumer(options));
@@ -180,11 +185,11 @@ TEST_CASE("a new owner does not wait long for a stopped guest that has partition
     return idle();
   });
   Log owner = place.Open();
-  Log heir = place.Open({}, {.for_guests = absl::Milliseconds(200)});
-  Must(Must(heir.OpenTopic("t")).Append({.value = "uncommitted"}));
+  Log successor = place.Open({}, {.for_guests = absl::Milliseconds(200)});
+  Must(Must(successor.OpenTopic("t")).Append({.value = "uncommitted"}));
   stopped.Begin();
   stopped.Stop();
-  Consumer member = Must(heir.NewConsumer(options));
+  Consumer member = Must(successor.NewConsumer(options));
   Must(owner.Close());
   ConsumerRecords records;
   Must(member.Poll(kLong, &records));

@@ -1,4 +1,5 @@
-// Records and functions that fail: they leave a dead letter or stop the program, and nothing else.
+// Tests that a failing record or function either produces a dead letter or stops the application,
+// and has no other effect.
 #include <string>
 #include <vector>
 
@@ -38,7 +39,7 @@ std::vector<Record> ReadRecords(Log* log, const std::string& topic) {
   return result;
 }
 
-// Counts all, and then refuses what `is_bad` says.
+// Builds a topology that counts all records, and then fails for those that match `is_bad`.
 StreamsBuilder CountAndCheck(bool (*is_bad)(const Text&)) {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
@@ -50,7 +51,7 @@ StreamsBuilder CountAndCheck(bool (*is_bad)(const Text&)) {
   return builder;
 }
 
-TEST_CASE("a record that a function refuses is a dead letter and has no other effect") {
+TEST_CASE("a record that a function rejects is dead-lettered and has no other effect") {
   const StreamsBuilder program = CountAndCheck([](const Text& value) { return value == "bad"; });
   TopologyTestDriver driver = StartDriver(program, kWithDeadLetters);
   for (const char* value : {"1", "bad", "2"}) Pipe(&driver, "in", "key", value);
@@ -65,8 +66,7 @@ TEST_CASE("a record that a function refuses is a dead letter and has no other ef
   CHECK(driver.streams().Describe().tasks[0].dead_letters == 1);
 }
 
-TEST_CASE(
-    "without dead letters a program stops at the record, and its next version goes on there") {
+TEST_CASE("without a dead-letter topic, Streams stops at a bad record and later resumes there") {
   const int threads = GENERATE(0, 2);
   Log log = OpenLog({.memory = true});
   for (const char* topic : {"in", "out", "checked"}) REQUIRE(log.OpenTopic(topic).ok());
@@ -89,13 +89,13 @@ TEST_CASE(
   }
   CHECK(ReadTopic(&log, "checked") == Lines{"1"});
   CHECK(ReadTopic(&log, "out") == Lines{ToBytes(int64_t{1})});
-  const StreamsBuilder mended = CountAndCheck([](const Text&) { return false; });
-  auto streams = Streams::Start(log, mended, options);
+  const StreamsBuilder fixed = CountAndCheck([](const Text&) { return false; });
+  auto streams = Streams::Start(log, fixed, options);
   REQUIRE(streams->CatchUp().ok());
   CHECK(ReadTopic(&log, "checked") == Lines{"1", "bad", "2"});
 }
 
-TEST_CASE("a record that a Serde refuses is a dead letter, with its key and headers") {
+TEST_CASE("a record that cannot be deserialized is dead-lettered with its key and headers") {
   StreamsBuilder builder;
   builder.Stream<Text, int64_t>("in").To("out");
   TopologyTestDriver driver = StartDriver(builder, kWithDeadLetters);
@@ -106,11 +106,12 @@ TEST_CASE("a record that a Serde refuses is a dead letter, with its key and head
   REQUIRE(dead.size() == 1);
   CHECK(dead[0].key == "k");
   CHECK(HeaderOf(dead[0], "trace") == "7");
-  CHECK(HeaderOf(dead[0], "__streams.errors.message") == "a number of 8 bytes has 9");
+  CHECK(HeaderOf(dead[0], "__streams.errors.message") ==
+        "cannot deserialize a number: expected 8 bytes, got 9");
   CHECK(ReadRecords(&driver.log(), "out").empty());
 }
 
-TEST_CASE("a record from the far future closes no windows") {
+TEST_CASE("a record with a far-future timestamp is dead-lettered and closes no windows") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .GroupByKey()
@@ -133,7 +134,7 @@ TEST_CASE("a record from the far future closes no windows") {
   CHECK_THAT(HeaderOf(dead[0], "__streams.errors.message"), Contains("ahead of the clock"));
 }
 
-// A log in which only little fits into one write.
+// A log with a small max_write_bytes.
 struct SmallWrites {
   ManualClock clock;
   Log log = OpenLog(
@@ -143,7 +144,7 @@ struct SmallWrites {
   Topic dead = *log.OpenTopic("dead");
 };
 
-TEST_CASE("results of a record that fit into no write make it a dead letter") {
+TEST_CASE("a record whose results exceed the write size limit is dead-lettered") {
   SmallWrites small;
   StreamsBuilder builder;
   builder.Stream<Text, int64_t>("in")
@@ -166,7 +167,7 @@ TEST_CASE("results of a record that fit into no write make it a dead letter") {
   CHECK_THAT(HeaderOf(dead[0], "__streams.errors.message"), Contains("max_write_bytes"));
 }
 
-TEST_CASE("results and entries that are larger than a record may be are dead letters") {
+TEST_CASE("a record is dead-lettered if a result or store entry exceeds max_record_bytes") {
   SmallWrites small;
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
@@ -189,7 +190,7 @@ TEST_CASE("results and entries that are larger than a record may be are dead let
   CHECK_THAT(HeaderOf(dead[0], "__streams.errors.message"), Contains("max_record_bytes"));
 }
 
-TEST_CASE("any number of records of any size can be dead letters") {
+TEST_CASE("Streams dead-letters many large records despite a small write size limit") {
   SmallWrites small;
   StreamsBuilder builder;
   builder.Stream<Text, int64_t>("in").To("out");
@@ -204,7 +205,7 @@ TEST_CASE("any number of records of any size can be dead letters") {
   CHECK(ReadRecords(&small.log, "dead").size() == 21);
 }
 
-TEST_CASE("a program that stops at a record first writes what came before, when there is room") {
+TEST_CASE("Streams writes the results that precede a bad record, even if the disk was full first") {
   MemoryFileSystem disk;
   FaultFileSystem calls(&disk);
   ManualClock clock;
@@ -226,7 +227,7 @@ TEST_CASE("a program that stops at a record first writes what came before, when 
   CHECK(ReadTopic(&log, "checked") == Lines{"1"});
 }
 
-TEST_CASE("a program goes on behind records that were deleted before it could read them") {
+TEST_CASE("Streams skips input records that were deleted before it read them") {
   Log log = OpenLog({.memory = true});
   const Topic in = *log.OpenTopic("in");
   for (const char* topic : {"out", "checked"}) REQUIRE(log.OpenTopic(topic).ok());
@@ -248,12 +249,12 @@ TEST_CASE("a program goes on behind records that were deleted before it could re
   REQUIRE(streams->CatchUp().ok());
   CHECK(ReadTopic(&log, "checked").size() == 5);
   append(4);
-  REQUIRE(in.DeleteRecords(0, 10).ok());  // while it runs
+  REQUIRE(in.DeleteRecords(0, 10).ok());  // while the application runs
   REQUIRE(streams->CatchUp().ok());
   CHECK(ReadTopic(&log, "checked").size() == 7);
 }
 
-TEST_CASE("a topic that is made again while a program runs is read from its beginning") {
+TEST_CASE("Streams reads a recreated input topic from the beginning") {
   Log log = OpenLog({.memory = true});
   for (const char* topic : {"in", "out", "checked"}) REQUIRE(log.OpenTopic(topic).ok());
   const StreamsBuilder program = CountAndCheck([](const Text&) { return false; });

@@ -1,5 +1,5 @@
-// Exactly once, whatever happens to the machine. EVENTLOG_STREAMS_EVERY=1 crashes before every call
-// of the disk, and EVENTLOG_STREAMS_SEED=N begins with other input.
+// Tests exactly-once processing across crashes and disk errors. EVENTLOG_STREAMS_EVERY=1 simulates
+// a crash before every file system call, and EVENTLOG_STREAMS_SEED=N selects different input.
 #include <signal.h>
 #include <unistd.h>
 
@@ -22,10 +22,10 @@
 namespace eventlog::test {
 namespace {
 
-const absl::Time kBegin = absl::FromUnixSeconds(946'684'800);  // as a ManualClock
+const absl::Time kBegin = absl::FromUnixSeconds(946'684'800);  // ManualClock's start time
 constexpr int32_t kPartitions = 3;
 
-// On a manual clock the program has no threads, and everything can be repeated.
+// With a manual clock, the application has no threads, so runs are deterministic.
 LogOptions SmallLog(FileSystem* disk, Clock* clock) {
   LogOptions options = {.directory = "log", .clock = clock, .file_system = disk};
   options.max_write_bytes = 512 << 10;
@@ -41,7 +41,7 @@ Results Undisturbed(const Input& input, bool is_backlog = false) {
   REQUIRE(run.Run(SmallLog(&disk, &clock), is_backlog).ok());
   Results results = run.Read();
   REQUIRE(results.size() ==
-          WholeProgram::kOperators + results.count("late"));  // each operator has some
+          WholeProgram::kOperators + results.count("late"));  // every operator has results
   return results;
 }
 
@@ -50,13 +50,14 @@ struct Crash {
   std::unique_ptr<SimulatedDisk> disk;
 };
 
-// What crashes before some of the calls leave.
+// Runs the application, and returns the disk states that a crash would leave before a random sample
+// of file system calls.
 std::vector<Crash> CrashesOf(const Input& input, int32_t threads, Clock* clock, uint64_t seed) {
   const uint64_t every = FromEnvironment("EVENTLOG_STREAMS_EVERY", 50);
   SimulatedDisk disk;
   FaultFileSystem calls(&disk);
   std::mutex mutex;
-  Dice dice(seed);
+  Rng dice(seed);
   std::vector<Crash> crashes;
   calls.Intercept([&](const FaultFileSystem::Call& call) {
     const std::lock_guard lock(mutex);
@@ -64,8 +65,9 @@ std::vector<Crash> CrashesOf(const Input& input, int32_t threads, Clock* clock, 
     const auto where = fmt::format("before call {}, {} of {}", call.number, call.name, call.path);
     using Survival = SimulatedDisk::Survival;
     crashes.push_back({where + ", a kill", disk.AfterKill()});
-    crashes.push_back({where + ", a power cut", disk.AfterPowerCut(Survival::kNothing, 1)});
-    crashes.push_back({where + ", a torn write", disk.AfterPowerCut(Survival::kSome, dice.Next())});
+    crashes.push_back({where + ", power loss", disk.AfterPowerLoss(Survival::kNothing, 1)});
+    crashes.push_back(
+        {where + ", a torn write", disk.AfterPowerLoss(Survival::kSome, dice.Next())});
     return absl::OkStatus();
   });
   WholeRun run(input, kPartitions, threads);
@@ -73,7 +75,7 @@ std::vector<Crash> CrashesOf(const Input& input, int32_t threads, Clock* clock, 
   return crashes;
 }
 
-TEST_CASE("a crash before any call of the disk changes no result") {
+TEST_CASE("a crash before any file system call does not change the Streams results") {
   const int32_t threads = GENERATE(0, 4);
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const Input input = RandomInput(seed, 5, 30, kBegin, absl::Seconds(15));
@@ -91,8 +93,9 @@ TEST_CASE("a crash before any call of the disk changes no result") {
   }
 }
 
-// Calls fail at random: the disk is full for a while, or the log has to be reopened.
-TEST_CASE("a disk that fails now and then changes no result") {
+// File system calls fail at random, either with a full disk or with an I/O error that requires
+// Reopen.
+TEST_CASE("intermittent disk errors do not change the Streams results") {
   const uint64_t first = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   int errors = 0;
   for (uint64_t seed = first; seed < first + 20; ++seed) {
@@ -103,7 +106,7 @@ TEST_CASE("a disk that fails now and then changes no result") {
     ManualClock clock;
     WholeRun run(input, kPartitions);
     REQUIRE(run.Open(SmallLog(&calls, &clock)).ok());
-    Dice dice(seed);
+    Rng dice(seed);
     bool is_failing = true;
     calls.Intercept([&](const FaultFileSystem::Call& call) {
       using Fault = FaultFileSystem::Fault;
@@ -115,7 +118,7 @@ TEST_CASE("a disk that fails now and then changes no result") {
       INFO("seed " << seed << ": " << status);
       REQUIRE(run.streams().Describe().state != StreamsDescription::State::kStopped);
       is_failing = false;
-      REQUIRE(run.log().Reopen().ok());  // of a log that is not poisoned it does nothing
+      REQUIRE(run.log().Reopen().ok());  // a no-op unless the log is poisoned
       is_failing = true;
     }
     calls.Heal();
@@ -126,7 +129,7 @@ TEST_CASE("a disk that fails now and then changes no result") {
   CHECK(errors > 20);
 }
 
-TEST_CASE("a backlog gives what live records have given") {
+TEST_CASE("backlog and live processing produce identical results") {
   const int32_t partitions = GENERATE(1, 3, 8);
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const Input input = RandomInput(seed, 900, 1, kBegin);
@@ -138,7 +141,7 @@ TEST_CASE("a backlog gives what live records have given") {
     return live.Read();
   }();
   for (const int32_t threads : {0, 1, 4}) {
-    // With little room in a write there are many of them.
+    // A small max_write_bytes forces many writes.
     for (const int64_t max_write_bytes : {64 << 10, 16 << 20}) {
       INFO(partitions << " partitions, " << threads << " threads, " << max_write_bytes);
       WholeRun backlog(input, partitions, threads);
@@ -150,7 +153,7 @@ TEST_CASE("a backlog gives what live records have given") {
   }
 }
 
-TEST_CASE("a program that has stood still for days has forgotten nothing") {
+TEST_CASE("Streams keeps all state after being idle for days") {
   const Input input = RandomInput(1, 6, 30, kBegin, absl::Seconds(15));
   SimulatedDisk disk;
   ManualClock clock;
@@ -171,7 +174,7 @@ TEST_CASE("a program that has stood still for days has forgotten nothing") {
   CHECK(DifferenceByKey(Undisturbed(input), run.Read()) == "");
 }
 
-TEST_CASE("a program in the guest of a shared log has the same results, over a take-over") {
+TEST_CASE("Streams in a guest of a shared log produces the same results across a failover") {
   const Input input = RandomInput(1, 12, 30, kBegin, absl::Seconds(15));
   const TempDir directory;
   const LogOptions options = {.directory = directory / "log", .shared = true};
@@ -189,14 +192,14 @@ TEST_CASE("a program in the guest of a shared log has the same results, over a t
   CHECK(DifferenceByKey(Undisturbed(input), guest.Read()) == "");
 }
 
-TEST_CASE("a process that is killed again and again loses and doubles nothing") {
+TEST_CASE("Streams neither loses nor duplicates results when it is killed repeatedly") {
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const bool is_in_order = GENERATE(false, true);
   const Input input = RandomInput(seed, 60, 20, kBegin, absl::Seconds(is_in_order ? 0 : 15));
   const Results expected = Undisturbed(input, /*is_backlog=*/true);
   const TempDir directory;
   const LogOptions options = {.directory = directory / "log"};
-  Dice dice(seed);
+  Rng dice(seed);
   int kills = 0;
   const auto live = [&](std::chrono::milliseconds life) {
     return RunInChild([&] {
@@ -210,7 +213,7 @@ TEST_CASE("a process that is killed again and again loses and doubles nothing") 
   };
   int ended = kDiedOfSignal;
   for (; ended == kDiedOfSignal; ++kills) {
-    // They live longer and longer, so that the work ends on a slow machine, too.
+    // Each child lives longer than the last, so that the work finishes even on a slow machine.
     const std::chrono::milliseconds more(kills + kills * kills / 32);
     ended = live(std::chrono::milliseconds(5 + dice.Below(30)) + more);
   }

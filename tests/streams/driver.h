@@ -1,4 +1,4 @@
-// A program in a test: what goes in and what comes out, as text.
+// Helpers around TopologyTestDriver that represent input and output records as text.
 #pragma once
 
 #include <optional>
@@ -37,7 +37,7 @@ inline void Delete(TopologyTestDriver* driver, std::string_view topic, const std
 
 using Lines = std::vector<std::string>;
 
-// "key=value@second" for each new record, then its headers. What it has not is "null".
+// Returns "key=value@second" and the headers for each new record. A missing key or value is "null".
 inline Lines ReadTimed(TopologyTestDriver* driver, std::string_view topic) {
   const auto records = driver->ReadRecords(topic);
   REQUIRE(records.status() == absl::OkStatus());
@@ -53,7 +53,7 @@ inline Lines ReadTimed(TopologyTestDriver* driver, std::string_view topic) {
   return lines;
 }
 
-// Functions for joins, of which the second may lack one value, and the third either.
+// Value joiners for inner, left and outer joins.
 inline std::string Both(const std::string& one, const std::string& other) {
   return one + "+" + other;
 }
@@ -65,8 +65,8 @@ inline std::string OuterBoth(const std::optional<std::string>& one,
   return LeftBoth(one.value_or("none"), other);
 }
 
-// The message with which Start refuses the program.
-inline std::string MistakesOf(const StreamsBuilder& program) {
+// Returns the validation error message with which Start rejects the topology.
+inline std::string ValidationErrorsOf(const StreamsBuilder& program) {
   const absl::Status status = TopologyTestDriver::Start(program).status();
   CHECK(ReasonOf(status) == ErrorReason::kInvalidOption);
   return std::string(status.message());
@@ -81,7 +81,7 @@ std::string TextOf(const T& value) {
   }
 }
 
-// "key=value" for each new record; a tombstone has no value.
+// Returns "key=value" for each new record, or "key=" for a tombstone.
 template <typename V = std::string>
 std::vector<std::string> ReadLines(TopologyTestDriver* driver, std::string_view topic) {
   const auto records = driver->ReadRecords<std::string, V>(topic);

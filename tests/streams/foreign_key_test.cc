@@ -1,4 +1,4 @@
-// Joins of tables by a key in the values of one.
+// Tests of foreign-key joins between tables.
 #include <map>
 #include <optional>
 #include <random>
@@ -15,13 +15,13 @@ namespace {
 
 using Text = std::string;
 
-// "customer what". "-": none.
+// An order has the form "customer item". The customer "-" means no foreign key.
 std::optional<Text> CustomerOf(const Text& order) {
   if (order.starts_with('-')) return std::nullopt;
   return order.substr(0, order.find(' '));
 }
 
-TEST_CASE("a join by a foreign key follows both tables") {
+TEST_CASE("a foreign-key join is updated by changes to either table") {
   StreamsBuilder builder;
   const auto orders = builder.Table<Text, Text>("orders", "orders");
   const auto customers = builder.Table<Text, Text>("customers", "customers");
@@ -49,28 +49,28 @@ TEST_CASE("a join by a foreign key follows both tables") {
   expect({"2="}, {"2="});
 }
 
-TEST_CASE("a row that cannot be joined stops the program, and is joined by its next version") {
+TEST_CASE("an error in a foreign-key joiner stops Streams, and a restart retries the same row") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("orders")->Append({.key = "1", .value = "a tea"}).ok());
   for (const char* topic : {"customers", "dead"}) REQUIRE(log.OpenTopic(topic).ok());
-  for (const bool is_mended : {false, true}) {
+  for (const bool is_fixed : {false, true}) {
     StreamsBuilder builder;
     const auto joined =
         builder.Table<Text, Text>("orders", "orders")
             .LeftJoin(builder.Table<Text, Text>("customers", "customers"), "joined", CustomerOf,
                       [=](const Text& order, const std::optional<Text>&) -> absl::StatusOr<Text> {
-                        if (!is_mended) return absl::InternalError("not yet");
+                        if (!is_fixed) return absl::InternalError("not yet");
                         return order;
                       });
     auto streams =
         Streams::Start(log, builder, {.application_id = "app", .dead_letter_topic = "dead"});
-    CHECK(streams->CatchUp().ok() == is_mended);
-    CHECK(streams->Store(joined)->Get("1")->has_value() == is_mended);
+    CHECK(streams->CatchUp().ok() == is_fixed);
+    CHECK(streams->Store(joined)->Get("1")->has_value() == is_fixed);
   }
 }
 
-// With times in any order the partitions overtake each other. Then only the end is certain.
-TEST_CASE("a join by a foreign key ends with the join of the tables, and keeps nothing else") {
+// With random timestamps, partitions overtake each other, so only the final state is deterministic.
+TEST_CASE("a foreign-key join converges to the join of the tables and leaks no state") {
   const bool is_self_join = GENERATE(false, true);
   const bool is_inner = GENERATE(false, true);
   std::mt19937 random(GENERATE(1U, 2U, 3U, 4U, 5U));

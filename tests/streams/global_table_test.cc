@@ -1,4 +1,4 @@
-// Tables that every partition sees.
+// Tests of global tables, which are visible to all partitions.
 #include <optional>
 #include <string>
 #include <thread>
@@ -15,7 +15,7 @@ namespace {
 
 using Text = std::string;
 
-// Orders are "product amount", under any key.
+// Order values have the form "product amount", and their keys are arbitrary.
 struct Shop {
   StreamsBuilder builder;
   GlobalKTable<Text, Text> products = builder.GlobalTable<Text, Text>("products");
@@ -27,7 +27,7 @@ struct Shop {
   }
 };
 
-TEST_CASE("a stream joins a global table by any key, and keeps its own") {
+TEST_CASE("a stream joins a global table by a derived key and keeps its own key") {
   Shop shop;
   shop.orders.Join(shop.products, Shop::ProductOf, Both).To("inner");
   shop.orders.LeftJoin(shop.products, Shop::ProductOf, LeftBoth).To("left");
@@ -47,14 +47,14 @@ TEST_CASE("a stream joins a global table by any key, and keeps its own") {
   CHECK_THAT(shop.builder.Describe(), Catch::Contains("1 for global store"));
 }
 
-TEST_CASE("a global table is read to its end before the first record, also after a restart") {
+TEST_CASE("a global table is fully loaded before the first record, also after a restart") {
   Log log = OpenLog({.memory = true});
   const Topic products = *log.OpenTopic("products", {.partitions = 5});
   const Topic orders = *log.OpenTopic("orders", {.partitions = 2});
   const Topic out = *log.OpenTopic("out");
   Shop shop;
   shop.orders.Join(shop.products, Shop::ProductOf, Both).To("out");
-  constexpr int kProducts = 25'000;  // more than one poll has
+  constexpr int kProducts = 25'000;  // more than one poll returns
   for (int run = 1; run <= 2; ++run) {
     REQUIRE(orders.Append({.value = "0 first"}).ok());
     REQUIRE(orders.Append({.value = std::to_string(kProducts - 1) + " last"}).ok());
@@ -65,14 +65,14 @@ TEST_CASE("a global table is read to its end before the first record, also after
     CHECK(streams->Store(shop.products)->PrefixScan("2499")->size() == 11);
     REQUIRE(streams->CatchUp() == absl::OkStatus());
     CHECK(out.GetWatermarks(0)->high_watermark == 2 * run);
-    // Nobody commits there, and nothing is behind.
+    // No offsets are committed for the global table's topic, so the group shows no lag.
     const auto group = log.DescribeGroup("shop");
     REQUIRE(!group->partitions.empty());
     for (const auto& partition : group->partitions) CHECK(partition.lag == 0);
   }
 }
 
-TEST_CASE("a record finds the entry of a global table that was written just before it") {
+TEST_CASE("a record sees a global table entry that was written just before it") {
   Log log = OpenLog({.memory = true});
   const Topic products = *log.OpenTopic("products", {.partitions = 3});
   const Topic orders = *log.OpenTopic("orders", {.partitions = 2});
@@ -92,7 +92,7 @@ TEST_CASE("a record finds the entry of a global table that was written just befo
   CHECK(out.GetWatermarks(0)->high_watermark == kOrders);
 }
 
-TEST_CASE("a program of a global table alone follows its topic") {
+TEST_CASE("a topology with only a global table keeps it up to date") {
   Log log = OpenLog({.memory = true});
   const Topic prices = *log.OpenTopic("prices", {.partitions = 2});
   StreamsBuilder builder;
@@ -106,7 +106,7 @@ TEST_CASE("a program of a global table alone follows its topic") {
   CHECK(*store.Get("tea") == std::nullopt);
 }
 
-TEST_CASE("a bad value of a global table fails the records that look it up, and says so") {
+TEST_CASE("a join with an undecodable global table value fails, and the error names the cause") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("orders")
       .Join(
@@ -116,7 +116,7 @@ TEST_CASE("a bad value of a global table fails the records that look it up, and 
   auto driver = StartDriver(builder);
   Pipe(&driver, "prices", "tea", "three");
   CHECK_THAT(driver.PipeInput("orders", "ann", "tea").ToString(),
-             Catch::Contains("orders-0 offset 0: the value that the global table has"));
+             Catch::Contains("orders-0 offset 0: cannot read a value of the global table"));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Tables by another key, several streams in one aggregation, and results that are forgotten.
+// Tests of regrouped tables, cogroups, and aggregations that delete their result.
 #include <optional>
 #include <string>
 
@@ -17,7 +17,7 @@ std::optional<int64_t> AddOrForget(int64_t amount, int64_t so_far) {
   return so_far + amount;
 }
 
-TEST_CASE("a value of a table leaves its old group before it comes into the new one") {
+TEST_CASE("regrouping a table subtracts the old value before it adds the new one") {
   StreamsBuilder builder;
   const auto by_town =
       builder.Table<Text, Text>("homes", "homes").GroupBy([](const Text& who, const Text& home) {
@@ -34,7 +34,7 @@ TEST_CASE("a value of a table leaves its old group before it comes into the new 
   auto driver = StartDriver(builder);
   Pipe(&driver, "homes", "A", "Oslo 1");
   Pipe(&driver, "homes", "B", "Oslo 2");
-  Pipe(&driver, "homes", "A", "Oslo 3");  // one change, and none in between
+  Pipe(&driver, "homes", "A", "Oslo 3");  // same group: one update, no intermediate result
   Pipe(&driver, "homes", "B", "Rome 1");
   Delete(&driver, "homes", "A");
   Delete(&driver, "homes", "nobody");
@@ -45,7 +45,7 @@ TEST_CASE("a value of a table leaves its old group before it comes into the new 
   CHECK(ReadLines(&driver, "reduced") == names);
 }
 
-TEST_CASE("an aggregation that returns nothing forgets the key, the window or the session") {
+TEST_CASE("an aggregator that returns nullopt deletes the key, window or session") {
   StreamsBuilder builder;
   const auto grouped = builder.Stream<Text, int64_t>("in").GroupByKey();
   const auto open = grouped.Aggregate("open", int64_t{0}, AddOrForget);
@@ -63,7 +63,7 @@ TEST_CASE("an aggregation that returns nothing forgets the key, the window or th
   CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"k=5", "k=", "k=2"});
 }
 
-TEST_CASE("a sliding window cannot be forgotten") {
+TEST_CASE("a sliding window aggregator cannot delete its window") {
   StreamsBuilder builder;
   builder.Stream<Text, int64_t>("in")
       .GroupByKey()
@@ -73,7 +73,7 @@ TEST_CASE("a sliding window cannot be forgotten") {
              Catch::Contains("cannot be deleted"));
 }
 
-TEST_CASE("a cogroup adds streams of different types to one result") {
+TEST_CASE("a cogroup aggregates streams of different types into one result") {
   StreamsBuilder builder;
   const auto items = builder.Stream<Text, Text>("items").GroupByKey();
   const auto tips = builder.Stream<Text, int64_t>("tips").GroupBy(

@@ -35,8 +35,9 @@ Entries WithoutTimes(Entries entries) {
   return entries;
 }
 
-// Puts, deletes, failed records and writes at random, beside a map for each view.
-TEST_CASE("a store in memory keeps apart what a record, the task and others see") {
+// Applies random puts, deletes, undos and commits, and compares each view of the store with a
+// std::map.
+TEST_CASE("MemoryStore keeps uncommitted changes separate from what queries see") {
   const auto seed = static_cast<uint32_t>(GENERATE(range(0, 20)));
   INFO("seed " << seed);
   std::mt19937 random(seed);
@@ -76,7 +77,7 @@ TEST_CASE("a store in memory keeps apart what a record, the task and others see"
   }
 }
 
-TEST_CASE("entries that nothing has changed for the retention are gone") {
+TEST_CASE("MemoryStore expires entries that were not updated within the retention period") {
   MemoryStore store({.name = "s", .kind = StoreKind::kKeyValue, .retention = absl::Seconds(10)});
   store.SetTime(0);
   store.Put("old", "1", 0);
@@ -91,7 +92,7 @@ TEST_CASE("entries that nothing has changed for the retention are gone") {
   CHECK(store.Copy().size() == 1);
 }
 
-TEST_CASE("a session stays as long as a late record can join it to the next one") {
+TEST_CASE("MemoryStore keeps an old session while a late record could merge it with a newer one") {
   MemoryStore store({.name = "s",
                      .kind = StoreKind::kSession,
                      .retention = absl::Seconds(30),
@@ -105,10 +106,10 @@ TEST_CASE("a session stays as long as a late record can join it to the next one"
     store.Committed();
   };
   for (const int64_t time : {0, 15'000, 40'000}) store.Put(key_at("k", time), "1", time);
-  store.Put(key_at("l", 20'000), "1", 20'000);  // of another key
+  store.Put(key_at("l", 20'000), "1", 20'000);  // another key
   set_time(40'000);
   CHECK(store.Copy().size() == 4);
-  CHECK(store.oldest() == 0);  // so the changelog has it as long
+  CHECK(store.oldest() == 0);  // so the changelog retains it too
   set_time(45'001);
   CHECK(store.Get(key_at("k", 0)) == nullptr);
   CHECK(store.Get(key_at("k", 15'000)) == nullptr);
@@ -116,7 +117,7 @@ TEST_CASE("a session stays as long as a late record can join it to the next one"
   CHECK(store.oldest() == 15'001);
 }
 
-TEST_CASE("every kind of store finds its entries again in its changelog") {
+TEST_CASE("every kind of store restores its entries from its changelog") {
   const auto kind = GENERATE(StoreKind::kTable, StoreKind::kKeyValue, StoreKind::kWindow,
                              StoreKind::kSession, StoreKind::kJoin);
   auto log = Log::Open({.memory = true});
@@ -152,7 +153,7 @@ TEST_CASE("every kind of store finds its entries again in its changelog") {
   CHECK(found->timestamp == 9);
 }
 
-TEST_CASE("a changelog with an impossible key is refused") {
+TEST_CASE("restoring a store rejects a changelog record with an invalid key") {
   const auto kind = GENERATE(StoreKind::kWindow, StoreKind::kSession, StoreKind::kJoin);
   auto log = Log::Open({.memory = true});
   REQUIRE(log.ok());
@@ -165,7 +166,7 @@ TEST_CASE("a changelog with an impossible key is refused") {
   CHECK(ReasonOf(restored) == ErrorReason::kCorruptData);
 }
 
-TEST_CASE("a changelog has no session whose times cannot be") {
+TEST_CASE("FromChangelogKey rejects a session key with invalid times") {
   const auto key = [](int64_t end, int64_t start) {
     return FromChangelogKey(StoreKind::kSession, "k" + Ordered(end) + Ordered(start));
   };

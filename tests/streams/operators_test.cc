@@ -15,7 +15,7 @@ namespace {
 using Lines = std::vector<std::string>;
 using Text = std::string;
 
-TEST_CASE("each operator does what its name says") {
+TEST_CASE("the stateless stream operators produce the expected records") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   in.Filter([](const Text& value) { return value != "b"; }).To("filter");
@@ -41,7 +41,7 @@ TEST_CASE("each operator does what its name says") {
   CHECK(ReadLines(&driver, "merge") == Lines{"1=a", "2=b", "3=c"});
 }
 
-TEST_CASE("a record goes to the first branch that takes it, or to the last") {
+TEST_CASE("Branch sends a record to the first matching branch, or else to the default branch") {
   StreamsBuilder builder;
   const auto begins = [](const char* letter) {
     return [letter](const Text& value) { return value.starts_with(letter); };
@@ -58,7 +58,7 @@ TEST_CASE("a record goes to the first branch that takes it, or to the last") {
   CHECK(ReadLines(&driver, "others") == Lines{"k=b", "k="});
 }
 
-TEST_CASE("tombstones pass operators that keep the key, and no others") {
+TEST_CASE("tombstones pass through key-preserving operators and are dropped by the others") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   in.Filter([](const Text&) { return false; }).To("filter");
@@ -77,7 +77,7 @@ TEST_CASE("tombstones pass operators that keep the key, and no others") {
   CHECK(driver.streams().Describe().tasks[0].dropped == 2);
 }
 
-TEST_CASE("functions that take the value as a std::optional are called for deletions") {
+TEST_CASE("functions that take a std::optional value also receive tombstones") {
   using Value = std::optional<Text>;
   using Context = ProcessorContext<Text, Text>;
   const auto name = [](const Value& value) { return value.value_or("none"); };
@@ -85,7 +85,7 @@ TEST_CASE("functions that take the value as a std::optional are called for delet
   const auto in = builder.Stream<Text, Text>("in");
   in.Filter([](const Value& value) { return value.has_value(); }).To("filter");
   in.MapValues(name).To("map-values");
-  // They return deletions in the same way.
+  // Returning nullopt produces a tombstone.
   in.MapValues([](const Text& key, const Value& value) {
       return value.has_value() ? Value() : Value(key);
     }).To("turned");
@@ -104,7 +104,7 @@ TEST_CASE("functions that take the value as a std::optional are called for delet
       return value.has_value() ? context.Forward(key + "!", *value)
                                : context.Forward(key + "!", std::nullopt);
     }).To("process");
-  // So a table by another key forgets, too.
+  // So tombstones also delete rows of a rekeyed table.
   const auto table =
       in.SelectKey([](const Text& key, const Value&) { return key + "!"; }).ToTable("table");
 
@@ -127,7 +127,7 @@ TEST_CASE("functions that take the value as a std::optional are called for delet
   CHECK(driver.streams().Describe().tasks[0].dropped == 0);
 }
 
-TEST_CASE("a record without a key stays in a left join, also behind a repartition") {
+TEST_CASE("a left join keeps a record without a key, even after a repartition") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   const auto table = builder.Table<Text, Text>("table", "table");
@@ -144,7 +144,7 @@ TEST_CASE("a record without a key stays in a left join, also behind a repartitio
   }
 }
 
-TEST_CASE("what follows from a change of a table follows from both of its sides") {
+TEST_CASE("table operators consider both the old and the new value of an update") {
   StreamsBuilder builder;
   const auto left = builder.Table<Text, Text>("left", "left");
   const auto right = builder.Table<Text, Text>("right", "right");
@@ -162,7 +162,7 @@ TEST_CASE("what follows from a change of a table follows from both of its sides"
   CHECK(ReadLines(&driver, "filtered") == Lines{"k=a", "k="});
 }
 
-TEST_CASE("a function that takes the key refuses a record without one") {
+TEST_CASE("a keyless record is dead-lettered if the operator's function has a key parameter") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   in.MapValues([](const Text& key, const Text& value) { return key + value; }).To("out");
@@ -174,7 +174,7 @@ TEST_CASE("a function that takes the key refuses a record without one") {
   CHECK(ReadLines(&driver, "letters") == Lines{"=a"});
 }
 
-TEST_CASE("results have the headers of their record") {
+TEST_CASE("results inherit the headers of their input record") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .GroupBy([](const Text& value) { return value; })
@@ -194,7 +194,7 @@ TEST_CASE("results have the headers of their record") {
   CHECK(records[1].headers().empty());
 }
 
-TEST_CASE("a punctuation by the time of records comes with the records") {
+TEST_CASE("a stream-time punctuation is triggered by record timestamps") {
   StreamsBuilder builder;
   using Context = ProcessorContext<Text, int64_t>;
   using Counts = KeyValueStore<Text, int64_t>;
@@ -216,7 +216,7 @@ TEST_CASE("a punctuation by the time of records comes with the records") {
           counts)
       .To("out");
   TopologyTestDriver driver = StartDriver(builder);
-  // With the first one, and whenever a multiple of the interval is reached.
+  // It fires on the first record, and whenever stream time passes a multiple of the interval.
   const absl::Time start = absl::FromUnixSeconds(1'800'000'000);
   for (const int second : {4, 7, 13, 16, 39}) {
     Pipe(&driver, "in", second == 7 ? "b" : "a", "v", start + absl::Seconds(second));

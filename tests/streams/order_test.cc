@@ -1,4 +1,4 @@
-// In which order a program takes the records of several topics and partitions.
+// Tests the order in which records of several topics and partitions are processed.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -24,7 +24,7 @@ Text OrderOf(const Text& order, const std::optional<Text>& customer) {
   return order + " of " + customer.value_or("nobody");
 }
 
-// The same records as one write.
+// Appends the records in one atomic write.
 absl::Status Write(const Log& log, const std::vector<std::pair<const char*, Text>>& records) {
   Log here = log.NewHandle();
   WriteBatch batch;
@@ -34,9 +34,9 @@ absl::Status Write(const Log& log, const std::vector<std::pair<const char*, Text
   return here.Write(batch);
 }
 
-TEST_CASE("a stream finds what was written to a table together with its record") {
+TEST_CASE("a stream-table join sees a table update from the same atomic write as the record") {
   StreamsBuilder builder;
-  const auto orders = builder.Stream<Text, Text>("orders");  // named before all tables
+  const auto orders = builder.Stream<Text, Text>("orders");  // declared before the tables
   const auto names = builder.Table<Text, Text>("names", "names");
   const auto by_key = builder.Stream<Text, Text>("towns")
                           .SelectKey([](const Text&) { return Text("k"); })
@@ -59,7 +59,7 @@ TEST_CASE("a stream finds what was written to a table together with its record")
   CHECK(ReadLines(&driver, "counted") == Lines{"k=tea1"});
 }
 
-TEST_CASE("a stream finds what is written to a table while the program reads") {
+TEST_CASE("a stream-table join sees a table update that was written during processing") {
   StreamsBuilder builder;
   const Log* log = nullptr;
   builder.Stream<Text, Text>("orders")
@@ -70,7 +70,7 @@ TEST_CASE("a stream finds what is written to a table while the program reads") {
       .To("out");
   TopologyTestDriver driver = StartDriver(builder);
   log = &driver.log();
-  // More than one reading has, so the last order comes with the next one.
+  // More records than one poll returns, so the last order is read by the next poll.
   std::vector<std::pair<const char*, Text>> orders(4500, {"orders", "more"});
   orders.front().second = "first";
   REQUIRE(Write(*log, orders).ok());
@@ -81,14 +81,14 @@ TEST_CASE("a stream finds what is written to a table while the program reads") {
   CHECK(lines.back() == "k=last of ann");
 }
 
-TEST_CASE("what is written while a program reads closes no window before older records") {
+TEST_CASE("a record appended mid-poll is not dropped as late because another partition is ahead") {
   StreamsBuilder builder;
   const absl::Time begin = absl::FromUnixSeconds(1'800'000'000);
   std::optional<Topic> in;
   builder.Stream<Text, Text>("in")
       .SelectKey([&in, begin](const Text& value) {
         if (value == "first") {
-          // The first partition was read before, and the second one will be again.
+          // Partition 0 has already been polled, and partition 1 will be polled again.
           REQUIRE(in->Append({.value = "a", .timestamp = begin, .partition = 0}).ok());
           const absl::Time later = begin + absl::Seconds(20);
           REQUIRE(in->Append({.value = "b", .timestamp = later, .partition = 1}).ok());
@@ -111,8 +111,9 @@ TEST_CASE("what is written while a program reads closes no window before older r
   CHECK(late == 0);
 }
 
-// Each task reads its partition when its turn comes.
-TEST_CASE("a task processes what was written before the records of other tasks") {
+// Tasks poll their partitions at different times.
+TEST_CASE(
+    "a task polls again so that it is not behind records that another task has already read") {
   using namespace streams_internal;  // NOLINT(build/namespaces)
   Log log = OpenLog({.memory = true});
   const Topic in = *log.OpenTopic("in", {.partitions = 2});

@@ -14,7 +14,7 @@ using Text = std::string;
 
 constexpr JoinWindows kWindows = {absl::Seconds(2), absl::Seconds(10), absl::Seconds(1)};
 
-TEST_CASE("a left join tells a record that has found no partner when its wait is over") {
+TEST_CASE("a left join emits an unmatched record when its join window closes") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("orders")
       .LeftJoin(builder.Stream<Text, Text>("payments"), kWindows, "paid", LeftBoth)
@@ -23,7 +23,7 @@ TEST_CASE("a left join tells a record that has found no partner when its wait is
   Pipe(&driver, "orders", "a", "tea", At(100));
   for (const char* twin : {"jam", "more jam"}) Pipe(&driver, "orders", "b", twin, At(100));
   Pipe(&driver, "payments", "c", "stray", At(101));
-  Pipe(&driver, "payments", "a", "cash", At(111));  // too late for it, and not the end of the grace
+  Pipe(&driver, "payments", "a", "cash", At(111));  // outside the window, but within grace
   CHECK(ReadTimed(&driver, "out").empty());
   Pipe(&driver, "payments", "a", "card", At(110));
   CHECK(ReadTimed(&driver, "out") == Lines{"a=tea+card@110"});
@@ -36,7 +36,7 @@ TEST_CASE("a left join tells a record that has found no partner when its wait is
   CHECK(ReadTimed(&driver, "out") == Lines{"null=anonymous+none@112", "d=late+none@101"});
 }
 
-TEST_CASE("each side of an outer join waits as long as its partner may take") {
+TEST_CASE("an outer join emits each side's unmatched records when that side's window closes") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("orders")
       .OuterJoin(builder.Stream<Text, Text>("payments"), kWindows, "paid", OuterBoth)
@@ -47,11 +47,11 @@ TEST_CASE("each side of an outer join waits as long as its partner may take") {
   Pipe(&driver, "payments", "b", "cash", now + absl::Seconds(1));
   Pipe(&driver, "payments", "c", "card", now + absl::Seconds(5));
   CHECK(ReadLines(&driver, "out") == Lines{"b=none+cash"});
-  REQUIRE(driver.AdvanceWallClockTime(absl::Hours(2)).ok());  // no record ends the others' wait
+  REQUIRE(driver.AdvanceWallClockTime(absl::Hours(2)).ok());  // idle_time closes the other windows
   CHECK(ReadLines(&driver, "out") == Lines{"a=tea+none", "c=none+card"});
 }
 
-TEST_CASE("left and outer joins of tables follow both sides, and can be looked into") {
+TEST_CASE("left and outer table-table joins update when either table changes") {
   StreamsBuilder builder;
   const auto names = builder.Table<Text, Text>("names", "names");
   const auto phones = builder.Table<Text, Text>("phones", "phones");

@@ -1,4 +1,4 @@
-// What functions can do besides returning a value.
+// Tests of the Processor API: Process, ProcessValues, state stores and punctuations.
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,7 +17,7 @@ using Context = ProcessorContext<Text, Text>;
 using FixedContext = FixedKeyProcessorContext<Text>;
 using Store = KeyValueStore<Text, Text>;
 
-TEST_CASE("an aggregation behind ProcessValues moves no record") {
+TEST_CASE("an aggregation after ProcessValues needs no repartition topic") {
   StreamsBuilder builder;
   const auto changes = builder.Stream<Text, Text>("in").ProcessValues<Text>(
       [](FixedContext& context, const Text& key, const Text& value, Store& last) -> absl::Status {
@@ -34,7 +34,7 @@ TEST_CASE("an aggregation behind ProcessValues moves no record") {
         Lines{"in", "out", "test-changes-changelog", "test-last-changelog"});
 }
 
-TEST_CASE("ProcessValues needs no key, and lets deletions pass or takes them") {
+TEST_CASE("ProcessValues can receive keyless records and tombstones, and can forward tombstones") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   in.ProcessValues<Text>([](FixedContext& context, const Text&) {
@@ -50,7 +50,7 @@ TEST_CASE("ProcessValues needs no key, and lets deletions pass or takes them") {
   CHECK(ReadTimed(&driver, "named") == Lines{"null=v@1", "k=gone@2"});
 }
 
-TEST_CASE("a result can have a time and headers of its own, and the next one has not") {
+TEST_CASE("the timestamp and headers given to Forward apply only to that result") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .Process<Text, Text>([](Context& context, const Text& key, const Text& value) {
@@ -68,11 +68,12 @@ TEST_CASE("a result can have a time and headers of its own, and the next one has
   REQUIRE(driver.PipeInput("in", "k", "7", At(1), {{"trace", "t"}}).ok());
   CHECK(ReadTimed(&driver, "out") ==
         Lines{"k=own/one@7 step:one", "k=bare/@1", "k=plain/@1 trace:t"});
-  CHECK_THAT(driver.PipeInput("in", "k", "-1").ToString(), Catch::Contains("no time from 1970"));
+  CHECK_THAT(driver.PipeInput("in", "k", "-1").ToString(),
+             Catch::Contains("must be between the years 1970"));
 }
 
-TEST_CASE("a function has several punctuations, by records and by the clock") {
-  const auto tell = [](const char* name) {
+TEST_CASE("a processor can have several stream-time and wall-clock punctuations") {
+  const auto make_punctuator = [](const char* name) {
     return [name](Context& context, Store& store) -> absl::Status {
       EVENTLOG_ASSIGN_OR_RETURN(const auto last, store.Get("last"));
       return context.Forward(name, last.value_or(""));
@@ -85,9 +86,10 @@ TEST_CASE("a function has several punctuations, by records and by the clock") {
             store.Put("last", value);
             return absl::OkStatus();
           },
-          {.interval = absl::Seconds(10)}, tell("ten"), Punctuation{.interval = absl::Seconds(30)},
-          tell("thirty"), Punctuation{absl::Minutes(1), PunctuationType::kWallClockTime},
-          tell("clock"), builder.AddStateStore<Text, Text>("last"))
+          {.interval = absl::Seconds(10)}, make_punctuator("ten"),
+          Punctuation{.interval = absl::Seconds(30)}, make_punctuator("thirty"),
+          Punctuation{absl::Minutes(1), PunctuationType::kWallClockTime}, make_punctuator("clock"),
+          builder.AddStateStore<Text, Text>("last"))
       .To("out");
   auto driver = StartDriver(builder);
   for (const int second : {1, 12, 15, 31}) Pipe(&driver, "in", "k", TextOf(second), At(second));
@@ -96,7 +98,7 @@ TEST_CASE("a function has several punctuations, by records and by the clock") {
         Lines{"ten=1", "thirty=1", "ten=12", "ten=31", "thirty=31", "clock=31"});
 }
 
-TEST_CASE("a punctuation of ProcessValues changes its store") {
+TEST_CASE("a ProcessValues punctuation can update its store") {
   StreamsBuilder builder;
   const auto marks = builder.AddStateStore<Text, Text>("marks");
   builder.Stream<Text, Text>("in").ProcessValues<Text>(
@@ -112,7 +114,7 @@ TEST_CASE("a punctuation of ProcessValues changes its store") {
   CHECK(*driver.streams().Store(marks)->Get("last") == "12");
 }
 
-TEST_CASE("nothing of another program can be used") {
+TEST_CASE("streams, tables and stores of a different StreamsBuilder are rejected") {
   StreamsBuilder other;
   for (const char* name : {"a", "b", "c"}) other.Table<Text, Text>(name, name);
   const auto store = other.AddStateStore<Text, Text>("store");
@@ -128,7 +130,7 @@ TEST_CASE("nothing of another program can be used") {
   in.Join(table, Both).Join(global, same, Both).Merge(table.ToStream());
   in.Join(table.ToStream(), {}, "pairs", Both);
   in.ToTable("own").Join(table, Both).Join(table, "foreign", same, Both);
-  CHECK_THAT(MistakesOf(builder), Catch::Contains("of another program"));
+  CHECK_THAT(ValidationErrorsOf(builder), Catch::Contains("of a different StreamsBuilder"));
 }
 
 }  // namespace

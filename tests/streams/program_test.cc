@@ -1,4 +1,4 @@
-// How a program starts, stops, goes on, and what it says about itself.
+// Tests of starting, stopping, resuming and describing a streams application.
 #include <string>
 #include <vector>
 
@@ -43,7 +43,7 @@ int64_t CountOf(const Streams& streams, const CountProgram& program, const Text&
   return store->Get(key)->value_or(0);
 }
 
-TEST_CASE("a program goes on where it has stopped, with any number of threads") {
+TEST_CASE("Streams resumes where it stopped, with any number of threads") {
   const int threads = GENERATE(0, 1, 4);
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   for (int run = 0; run < 3; ++run) {
@@ -62,7 +62,7 @@ TEST_CASE("a program goes on where it has stopped, with any number of threads") 
   }
 }
 
-TEST_CASE("a restart repeats no punctuation") {
+TEST_CASE("Streams does not repeat a punctuation after a restart") {
   using Context = ProcessorContext<Text, Text>;
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
@@ -83,7 +83,7 @@ TEST_CASE("a restart repeats no punctuation") {
   }
 }
 
-TEST_CASE("one error lists all mistakes of a program, another one all missing topics") {
+TEST_CASE("Streams::Start reports all invalid settings together, and all missing topics together") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("orders", {.partitions = 4}).ok());
   REQUIRE(log.OpenTopic("customers", {.partitions = 2}).ok());
@@ -95,14 +95,14 @@ TEST_CASE("one error lists all mistakes of a program, another one all missing to
   orders.SelectKey([](const Text& order) { return order; }).Join(customers, both).To("out");
   orders.GroupByKey().Count("customers");
   orders.GroupByKey().WindowedBy(TimeWindows{.size = absl::ZeroDuration()}).Count("windows");
-  const absl::Status mistakes =
+  const absl::Status invalid =
       Streams::Start(log, builder, {.commit_interval = absl::Hours(2)}).status();
-  CHECK(ReasonOf(mistakes) == ErrorReason::kInvalidOption);
+  CHECK(ReasonOf(invalid) == ErrorReason::kInvalidOption);
   for (const char* part :
-       {"application_id must not be empty", "commit_interval must be 0 to 1 h", "customers: 2",
-        "orders: 4", "call Repartition", "two stores have the name \"customers\"",
+       {"'application_id' must not be empty", "'commit_interval' must be between 0 and 1 h",
+        "customers: 2", "orders: 4", "call Repartition", "duplicate store name \"customers\"",
         "TimeWindows of \"windows\""}) {
-    CHECK_THAT(std::string(mistakes.message()), Contains(part));
+    CHECK_THAT(std::string(invalid.message()), Contains(part));
   }
   StreamsBuilder other;
   other.Stream<Text, Text>("ordres").To("nowhere");
@@ -111,7 +111,7 @@ TEST_CASE("one error lists all mistakes of a program, another one all missing to
   CHECK_THAT(std::string(missing.message()), Contains("ordres, nowhere"));
 }
 
-TEST_CASE("a program runs once at a time, and Reset lets it begin anew") {
+TEST_CASE("only one instance of an application can run, and Reset makes it start over") {
   Place place(World::kMemoryFileSystem);
   Log log = OpenWithTopics(&place);
   const CountProgram program;
@@ -125,7 +125,7 @@ TEST_CASE("a program runs once at a time, and Reset lets it begin anew") {
   REQUIRE(streams->CatchUp().ok());
   REQUIRE(streams->Close().ok());
 
-  REQUIRE(log.OpenTopic("app-eu-counts-changelog").ok());  // of another program
+  REQUIRE(log.OpenTopic("app-eu-counts-changelog").ok());  // another application's topic
   REQUIRE(Streams::Reset(log, program.builder, "app").ok());
   CHECK(*log.ListTopics() == std::vector<std::string>{"app-eu-counts-changelog", "in", "out"});
   streams = Streams::Start(log, program.builder, {.application_id = "app"});
@@ -134,7 +134,7 @@ TEST_CASE("a program runs once at a time, and Reset lets it begin anew") {
   CHECK(CountOf(*streams, program, "3") == 1);
 }
 
-TEST_CASE("only what is kept can be asked for") {
+TEST_CASE("only materialized tables of the running topology can be queried") {
   StreamsBuilder builder;
   const auto table = builder.Table<Text, Text>("in", "table");
   const auto computed = table.MapValues([](const Text& value) { return value; });
@@ -149,7 +149,7 @@ TEST_CASE("only what is kept can be asked for") {
   CHECK(ReasonOf(Streams().CatchUp()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("a program describes itself as Kafka Streams does") {
+TEST_CASE("StreamsBuilder::Describe uses the format of Kafka Streams") {
   const CountProgram program;
   CHECK(program.builder.Describe() ==
         "Topologies:\n"
@@ -173,7 +173,7 @@ TEST_CASE("a program describes itself as Kafka Streams does") {
         "\n");
 }
 
-TEST_CASE("a program tells how far it is") {
+TEST_CASE("Streams::Describe reports the state, and the lag and record count of each task") {
   Place place(World::kMemoryFileSystem);
   Log log = OpenWithTopics(&place);
   Append(&log, 0, 30);
@@ -198,7 +198,7 @@ TEST_CASE("a program tells how far it is") {
   CHECK(streams->Describe().state == StreamsDescription::State::kStopped);
 }
 
-TEST_CASE("a record above today's limit can become a dead letter") {
+TEST_CASE("Streams can dead-letter a record that exceeds the current max_record_bytes") {
   Place place(World::kMemoryFileSystem);
   {
     Log log = OpenWithTopics(&place);

@@ -1,4 +1,5 @@
-// The same program beside each replica of a log: that of the leader works, the others follow.
+// Runs the same application on each replica. The leader's instance processes records, and the
+// others keep their stores up to date.
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,7 +14,7 @@ namespace {
 
 using State = StreamsDescription::State;
 
-const absl::Time kBegin = absl::FromUnixSeconds(946'684'800);  // as a ManualClock
+const absl::Time kBegin = absl::FromUnixSeconds(946'684'800);  // ManualClock's start time
 
 Results Undisturbed(const Input& input) {
   WholeRun run(input, 2);
@@ -28,13 +29,13 @@ int64_t CountOf(const WholeRun& run, const std::string& page) {
   return store->Get(page)->value_or(0);
 }
 
-TEST_CASE("a program beside a replica follows, answers, and goes on when its log leads") {
+TEST_CASE("Streams on a follower serves queries and starts processing after promotion") {
   const Input input = RandomInput(1, 4, 50, kBegin);
   Machines machines;
   Replica leader = machines.Open(&machines.disks[0], "a");
   Replica standby = machines.Open(&machines.disks[1], "b", "a");
   WholeRun second(input, 2, standby.log());
-  REQUIRE(second.Start().ok());  // before the log has its topics
+  REQUIRE(second.Start().ok());  // before the topics exist
   WholeRun first(input, 2, leader.log());
   REQUIRE(first.OpenTopics().ok());
   REQUIRE(first.Start().ok());
@@ -63,13 +64,13 @@ TEST_CASE("a program beside a replica follows, answers, and goes on when its log
   CHECK(CountOf(third, "page1") == CountOf(second, "page1"));
 }
 
-// A program may notice nothing between two turns in which its log leads.
-TEST_CASE("the lead goes to and fro, and each record has its effect once") {
+// An instance may miss a period as follower entirely, if it falls between two of its iterations.
+TEST_CASE("Streams processes each record exactly once across repeated leader changes") {
   const uint64_t first = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   for (uint64_t seed = first; seed < first + 10; ++seed) {
     INFO("seed " << seed);
     const Input input = RandomInput(seed, 12, 20, kBegin, absl::Seconds(15));
-    Dice dice(seed);
+    Rng dice(seed);
     ManualClock clock;
     FaultNetwork network(&clock);
     const std::string names[] = {"a", "b"};

@@ -1,4 +1,4 @@
-// Scans of stores, by functions and from outside.
+// Tests of store scans, both in processors and as interactive queries.
 #include <atomic>
 #include <map>
 #include <optional>
@@ -20,14 +20,14 @@ namespace {
 using Text = std::string;
 using Entries = ReadOnlyKeyValueStore<Text, Text>::Entries;
 
-// Short keys with the lowest and the highest byte.
+// Returns a short key that may contain the bytes 0x00 and 0xff.
 Text RandomKey(std::mt19937* random) {
   Text key;
   for (auto size = (*random)() % 4; size > 0; --size) key += "\0ab\xff"[(*random)() % 4];
   return key;
 }
 
-TEST_CASE("scans of a table find what a sorted map has, in all partitions") {
+TEST_CASE("table scans across all partitions match a sorted map") {
   std::mt19937 random(GENERATE(1U, 2U, 3U));
   Log log = OpenLog({.memory = true});
   const Topic in = *log.OpenTopic("in", {.partitions = 3});
@@ -42,7 +42,7 @@ TEST_CASE("scans of a table find what a sorted map has, in all partitions") {
     REQUIRE(in.Append({.key = key, .value = deletes ? BytesView() : value}).ok());
     model[key] = value;
     if (deletes) model.erase(key);
-    if (step < 50) continue;  // so that the first scan has something to sort
+    if (step < 50) continue;  // so the first scan indexes existing entries
     REQUIRE(streams->CatchUp().ok());
     const Text from = RandomKey(&random), to = RandomKey(&random);
     const std::size_t limit = random() % 12;
@@ -63,7 +63,7 @@ TEST_CASE("scans of a table find what a sorted map has, in all partitions") {
   CHECK(*store.Range(std::nullopt, std::nullopt) == Entries(model.begin(), model.end()));
 }
 
-TEST_CASE("a function scans its store with its own changes, and may change it meanwhile") {
+TEST_CASE("a processor's scan sees its own changes and may modify the store while scanning") {
   using Store = KeyValueStore<Text, Text>;
   StreamsBuilder builder;
   const auto carts = builder.AddStateStore<Text, Text>("carts");
@@ -93,7 +93,7 @@ TEST_CASE("a function scans its store with its own changes, and may change it me
   CHECK(*driver.streams().Store(carts)->PrefixScan("ann") == Entries{{"anna/milk", "milk"}});
 }
 
-TEST_CASE("a scan reads no entry that it does not return") {
+TEST_CASE("a scan does not deserialize entries that it does not return") {
   Log log = OpenLog({.memory = true});
   StreamsBuilder builder;
   const auto numbers = builder.GlobalTable<Text, int64_t>("numbers");
@@ -117,7 +117,7 @@ Lines Shown(const absl::StatusOr<std::vector<std::pair<Window, int64_t>>>& entri
   return lines;
 }
 
-TEST_CASE("windows and sessions are found by their key and time") {
+TEST_CASE("window and session stores can be queried by key and time range") {
   StreamsBuilder builder;
   const auto grouped = builder.Stream<Text, Text>("in").GroupByKey();
   const auto windows =
@@ -144,7 +144,7 @@ TEST_CASE("windows and sessions are found by their key and time") {
   CHECK(Shown(store.FetchAll(At(26), At(40))) == Lines{"a@31=1", "ab@31=1"});
 }
 
-TEST_CASE("a window store keeps a value for each key and time, until its retention") {
+TEST_CASE("a window store keeps one value per key and time until its retention expires") {
   using Store = WindowStore<Text, int64_t>;
   StreamsBuilder builder;
   const auto seen = builder.AddWindowStore<Text, int64_t>("seen", {.retention = absl::Minutes(1)});
@@ -175,7 +175,7 @@ TEST_CASE("a window store keeps a value for each key and time, until its retenti
   CHECK(Shown(driver.streams().Store(seen)->FetchAll(At(0), At(99))) == Lines{"a@30=1", "b@71=1"});
 }
 
-TEST_CASE("several keys and a scan show one moment, while threads change all partitions") {
+TEST_CASE("GetAll and scans return a consistent snapshot during concurrent updates") {
   Log log = OpenLog({.memory = true});
   const Topic in = *log.OpenTopic("homes", {.partitions = 1});
   REQUIRE(log.OpenTopic("towns", {.partitions = 8}).ok());
@@ -184,7 +184,7 @@ TEST_CASE("several keys and a scan show one moment, while threads change all par
       builder.Table<Text, Text>("homes", "homes")
           .GroupBy([](const Text& who, const Text& town) { return std::pair(town, who); })
           .Count("people");
-  people.Join(builder.Table<Text, Text>("towns", "towns"),  // which gives it eight partitions
+  people.Join(builder.Table<Text, Text>("towns", "towns"),  // forces eight partitions
               [](int64_t count, const Text&) { return count; });
   auto streams = Streams::Start(log, builder, {.application_id = "app", .num_stream_threads = 2});
   const Lines towns = {"a", "b", "c", "d", "e", "f", "g", "h"};

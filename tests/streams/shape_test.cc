@@ -1,4 +1,5 @@
-// A changed program finds the stores of the one before it, and does not take them for others.
+// Tests that a new version of an application does not misinterpret the stores of the previous
+// version.
 #include <functional>
 #include <string>
 #include <tuple>
@@ -36,7 +37,7 @@ struct eventlog::Serde<eventlog::test::Amount>
 namespace eventlog::test {
 namespace {
 
-// Runs one version of a program over a new record.
+// Appends a record and runs one version of the application.
 absl::Status RunOnce(Log* log, const Program& program) {
   StreamsBuilder builder;
   program(builder.Stream<Text, Text>("in").GroupByKey());
@@ -65,7 +66,7 @@ struct LogInMemory {
   Log log = OpenLog({.memory = true, .clock = &clock});
 };
 
-TEST_CASE("a program that has made something else of a store is refused") {
+TEST_CASE("Start rejects a topology that changes the windows or types of an existing store") {
   const TimeWindows minutes = {.size = absl::Minutes(1)};
   const auto [before, after, had, has] =
       GENERATE_COPY(values<std::tuple<Program, Program, Text, Text>>(
@@ -84,13 +85,13 @@ TEST_CASE("a program that has made something else of a store is refused") {
   for (int i = 0; i < 2; ++i) {
     const absl::Status refused = RunOnce(&memory.log, after);
     CHECK(ReasonOf(refused) == ErrorReason::kConfigMismatch);
-    CHECK_THAT(Text(refused.message()), Contains("the store \"store\" has " + had) &&
-                                            Contains("would have " + has) && Contains("Reset"));
+    CHECK_THAT(Text(refused.message()), Contains("the store \"store\" contains " + had) &&
+                                            Contains("expects " + has) && Contains("Reset"));
   }
   CHECK(RunOnce(&memory.log, before).ok());
 }
 
-TEST_CASE("what a store does not depend on can be changed") {
+TEST_CASE("Start accepts changes that do not affect the format of a store") {
   const TimeWindows minutes = {.size = absl::Minutes(1)};
   TimeWindows others = minutes;
   others.grace = absl::Minutes(1);
@@ -98,7 +99,8 @@ TEST_CASE("what a store does not depend on can be changed") {
   others.retention = absl::Hours(1);
   const auto [before, after] = GENERATE_COPY(
       values<std::pair<Program, Program>>({{Windows(minutes), Windows(others)},
-                                           // Its next version may be another class.
+                                           // A user-defined type may be replaced in a later
+                                           // version.
                                            {Aggregate<Amount>(), Aggregate<Text>()}}));
   LogInMemory memory;
   REQUIRE(RunOnce(&memory.log, before).ok());
@@ -107,12 +109,12 @@ TEST_CASE("what a store does not depend on can be changed") {
   CHECK(status.ok());
 }
 
-TEST_CASE("a store without a note of what it has is taken as it is, and gets one") {
+TEST_CASE("Start accepts a store whose types and windows were never recorded, and records them") {
   LogInMemory memory;
   const Program minutes = Windows({.size = absl::Minutes(1)});
   REQUIRE(RunOnce(&memory.log, minutes).ok());
   {
-    // As older versions have left it, and Kafka Streams does.
+    // Remove the shape, as in commits of older eventlog versions and of Kafka Streams.
     auto offsets = *memory.log.CommittedOffsets("app");
     REQUIRE(offsets.size() == 1);
     auto metadata = streams_internal::DecodeCommitMetadata(offsets[0].metadata);

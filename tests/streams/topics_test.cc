@@ -1,4 +1,4 @@
-// Where records come from and go to, and where their time comes from.
+// Tests of source topics, patterns, dynamic output topics and timestamp extractors.
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,14 +16,15 @@ namespace {
 using Text = std::string;
 using Catch::Contains;
 
-// "second what"
+// Extracts the time from a value of the form "second text".
 absl::StatusOr<absl::Time> TimeIn(const Text& value) {
   if (value == "never") return absl::InfiniteFuture();
   if (value.find(' ') == Text::npos) return absl::InvalidArgumentError("no time in it");
   return At(std::stoll(value));
 }
 
-TEST_CASE("the time in a value counts for results and for the order of topics") {
+TEST_CASE(
+    "a timestamp extractor sets the timestamps of results and the order across input topics") {
   Log log = OpenLog({.memory = true});
   const Topic prices = *log.OpenTopic("prices");
   const Topic orders = *log.OpenTopic("orders");
@@ -48,7 +49,7 @@ TEST_CASE("the time in a value counts for results and for the order of topics") 
   CHECK(records[1].value() == "40 two+30 dear");
 }
 
-TEST_CASE("a record without a usable time is a dead letter, and a deletion keeps its own") {
+TEST_CASE("a record with an invalid extracted timestamp is dead-lettered, but a tombstone is not") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in", TimeIn).To("out");
   auto driver = StartDriver(builder, {.application_id = "app", .dead_letter_topic = "dead"});
@@ -60,11 +61,11 @@ TEST_CASE("a record without a usable time is a dead letter, and a deletion keeps
   const Lines dead = ReadTimed(&driver, "dead");
   REQUIRE(dead.size() == 3);
   CHECK_THAT(dead[0], Catch::StartsWith("k=bad@50") && Contains("no time in it"));
-  CHECK_THAT(dead[1], Contains("no time from 1970 to 9999"));
-  CHECK_THAT(dead[2], Contains("no time from 1970 to 9999"));
+  CHECK_THAT(dead[1], Contains("must be between the years 1970 and 9999"));
+  CHECK_THAT(dead[2], Contains("must be between the years 1970 and 9999"));
 }
 
-TEST_CASE("a record chooses its topic, and is a dead letter if it cannot have that") {
+TEST_CASE("To routes records to dynamic topics and dead-letters those with an invalid topic") {
   StreamsBuilder builder;
   const auto in = builder.Stream<Text, Text>("in");
   in.To([](const Text& value) { return value; });
@@ -85,12 +86,12 @@ TEST_CASE("a record chooses its topic, and is a dead letter if it cannot have th
   REQUIRE(driver.log().DeleteTopic("us").ok());
   Pipe(&driver, "in", "k", "asia");
   CHECK(ReadLines(&driver, "asia") == Lines{"k=asia"});
-  CHECK(!driver.PipeInput("in", "k", "us").ok());  // the write fails, and the program begins again
+  CHECK(!driver.PipeInput("in", "k", "us").ok());  // the write fails and the tasks restart
   REQUIRE(driver.streams().CatchUp() == absl::OkStatus());
   CHECK(ReadLines(&driver, "dead") == Lines{"k=us"});
 }
 
-TEST_CASE("a topic that is missing fails its record, though a function ignores the error") {
+TEST_CASE("writing to a missing topic fails even if the processor ignores the result of Forward") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .ProcessValues<Text>([](FixedKeyProcessorContext<Text>& context, const Text& value) {
@@ -101,7 +102,7 @@ TEST_CASE("a topic that is missing fails its record, though a function ignores t
   CHECK(ReasonOf(StartDriver(builder).PipeInput("in", "k", "asia")) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("several topics are one stream, and a pattern leaves out the program's own") {
+TEST_CASE("a stream reads several topics, and patterns exclude the application's own topics") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>({"a", "b", "c.*"}).GroupByKey().Count("counts").ToStream().To("out");
   auto driver = StartDriver(builder, {.application_id = "c.app", .dead_letter_topic = "c.dead"});
@@ -112,7 +113,7 @@ TEST_CASE("several topics are one stream, and a pattern leaves out the program's
   CHECK(ReasonOf(driver.PipeInput("d", "k", "v")) == ErrorReason::kUnknownTopic);
 }
 
-TEST_CASE("a pattern follows the topics that come and go while the program runs") {
+TEST_CASE("a source pattern tracks topics that are created and deleted while Streams runs") {
   Log log = OpenLog({.memory = true});
   StreamsBuilder builder;
   const auto counts =
@@ -127,7 +128,7 @@ TEST_CASE("a pattern follows the topics that come and go while the program runs"
                 .ok());
   };
   add("shop.1", 2);
-  CHECK(Eventually([&] { return *store.Get("k") == 1; }));  // without being asked
+  CHECK(Eventually([&] { return *store.Get("k") == 1; }));  // without calling CatchUp
   add("shop.2", 5);
   REQUIRE(streams->CatchUp() == absl::OkStatus());
   CHECK(*store.Get("k") == 2);
@@ -139,7 +140,7 @@ TEST_CASE("a pattern follows the topics that come and go while the program runs"
   CHECK(streams->Describe().state == StreamsDescription::State::kRunning);
 }
 
-TEST_CASE("the time does not go back when the topic that has moved it is deleted") {
+TEST_CASE("stream time does not regress when the topic that advanced it is deleted") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in.*")
       .GroupByKey()
@@ -153,12 +154,12 @@ TEST_CASE("the time does not go back when the topic that has moved it is deleted
   Pipe(&driver, "in.b", "j", "v", At(70));
   REQUIRE(driver.log().DeleteTopic("in.b").ok());
   if (GENERATE(false, true)) REQUIRE(driver.log().DeleteTopic("in.a").ok());
-  driver.streams().CatchUp().IgnoreError();  // the program begins again
+  driver.streams().CatchUp().IgnoreError();  // the tasks restart
   Pipe(&driver, "in.a", "j", "v", At(71));
   CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"k=1"});
 }
 
-TEST_CASE("a running program says when the partitions of its topics do not fit any more") {
+TEST_CASE("a running application reports when its topics are no longer co-partitioned") {
   Log log = OpenLog({.memory = true});
   REQUIRE(log.OpenTopic("shop.1", {.partitions = 2}).ok());
   StreamsBuilder builder;
@@ -173,7 +174,7 @@ TEST_CASE("a running program says when the partitions of its topics do not fit a
   CHECK(ReasonOf(streams->CatchUp()) == ErrorReason::kConfigMismatch);
 }
 
-TEST_CASE("a program without stores reads the partitions that a topic gets") {
+TEST_CASE("a stateless application reads partitions that are added to its topic") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in").To("out");
   auto driver = StartDriver(builder);
@@ -183,7 +184,7 @@ TEST_CASE("a program without stores reads the partitions that a topic gets") {
   CHECK(ReadLines(&driver, "out") == Lines{"k=v"});
 }
 
-TEST_CASE("sources that cannot work are mistakes") {
+TEST_CASE("Start rejects invalid source topics and patterns") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>(std::vector<Text>());
   builder.Stream<Text, Text>({"a", "a"});
@@ -192,11 +193,11 @@ TEST_CASE("sources that cannot work are mistakes") {
   builder.Stream<Text, Text>("timed");
   builder.Stream<Text, Text>("ti*");
   builder.Stream<Text, Text>("round.*").Repartition("on").To("round.again");
-  CHECK_THAT(MistakesOf(builder), Contains("round.again matches the pattern"));
-  CHECK_THAT(MistakesOf(builder), Contains("a stream has no topic") && Contains("names a twice") &&
-                                      Contains("only * is special") &&
-                                      Contains("only one call may read it") &&
-                                      Contains("timed is read twice"));
+  CHECK_THAT(ValidationErrorsOf(builder), Contains("round.again matches the pattern"));
+  CHECK_THAT(ValidationErrorsOf(builder),
+             Contains("a stream must have at least one topic") &&
+                 Contains("lists the topic a twice") && Contains("only * is a wildcard") &&
+                 Contains("the source of only one stream") && Contains("timed is read twice"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A program that uses everything that remembers something, with random input. Whatever happens to
-// it, its results are those of an undisturbed run.
+// A topology that uses every stateful operator, and random input for it. After any fault, its
+// results must equal those of a fault-free run.
 #pragma once
 
 #include <algorithm>
@@ -15,13 +15,13 @@
 #include "eventlog/status_macros.h"
 #include "eventlog/streams.h"
 #include "fmt/format.h"
-#include "lab/dice.h"
+#include "lab/rng.h"
 #include "support/catch.h"
 
 namespace eventlog::test {
 
-// Who has clicked on which page, and who has paid how much. Each result goes to the topic
-// "results", and its key begins with the operator that it comes from.
+// Processes page clicks and payments, both keyed by user. All results go to the topic "results",
+// with the name of the producing operator as key prefix.
 struct WholeProgram {
   using Text = std::string;
 
@@ -32,25 +32,25 @@ struct WholeProgram {
       clicks.SelectKey([](const Text& page) { return page; }).Repartition("by-page");
   KTable<Text, int64_t> counts = by_page.GroupByKey().Count("counts");
   KTable<Text, Text> last_payments = payments.ToTable("last-payment");
-  // How many operators have results, besides late records.
+  // Number of operators that produce results, not counting late records.
   static constexpr std::size_t kOperators = 16;
 
   WholeProgram() {
-    Tell("count", counts.ToStream());
-    Tell("window", by_page.GroupByKey()
-                       .WindowedBy(TimeWindows{.size = absl::Seconds(10),
-                                               .grace = absl::Seconds(2),
-                                               .emit = EmitStrategy::kOnWindowClose,
-                                               .late_topic = "late"})
-                       .Count("windows")
-                       .ToStream());
-    Tell("session", clicks.GroupByKey()
-                        .WindowedBy(SessionWindows{.gap = absl::Seconds(3)})
-                        .Count("sessions")
-                        .ToStream());
+    EmitResults("count", counts.ToStream());
+    EmitResults("window", by_page.GroupByKey()
+                              .WindowedBy(TimeWindows{.size = absl::Seconds(10),
+                                                      .grace = absl::Seconds(2),
+                                                      .emit = EmitStrategy::kOnWindowClose,
+                                                      .late_topic = "late"})
+                              .Count("windows")
+                              .ToStream());
+    EmitResults("session", clicks.GroupByKey()
+                               .WindowedBy(SessionWindows{.gap = absl::Seconds(3)})
+                               .Count("sessions")
+                               .ToStream());
     const auto both = [](const Text& one, const Text& other) { return one + "+" + other; };
-    Tell("join", clicks.Join(payments, {absl::Seconds(2), absl::Seconds(2)}, "join", both));
-    Tell("last", clicks.Join(last_payments, both));
+    EmitResults("join", clicks.Join(payments, {absl::Seconds(2), absl::Seconds(2)}, "join", both));
+    EmitResults("last", clicks.Join(last_payments, both));
     AddTotals();
     AddTables();
     AddWaits();
@@ -59,7 +59,7 @@ struct WholeProgram {
 
  private:
   template <typename K, typename V>
-  static void Tell(const char* name, const KStream<K, V>& results) {
+  static void EmitResults(const char* name, const KStream<K, V>& results) {
     results
         .Map([name](const K& key, const std::optional<V>& value) {
           return std::pair(fmt::format("{} {}", name, TextOf(key)),
@@ -83,41 +83,42 @@ struct WholeProgram {
 
   void AddTables() {
     const auto pages = clicks.ToTable("last-page");
-    Tell("tables", pages.OuterJoin(last_payments, Outer).ToStream());
-    Tell("group",
-         pages.GroupBy([](const Text& user, const Text& page) { return std::pair(page, user); })
-             .Count("visitors")
-             .ToStream());
-    // Each page belongs to the user with its number.
+    EmitResults("tables", pages.OuterJoin(last_payments, Outer).ToStream());
+    EmitResults(
+        "group",
+        pages.GroupBy([](const Text& user, const Text& page) { return std::pair(page, user); })
+            .Count("visitors")
+            .ToStream());
+    // The foreign key of "pageN" is "userN".
     const auto owner = [](const Text& page) { return "user" + page.substr(4); };
     const auto prices = payments.Repartition("prices").ToTable("prices");
-    Tell("foreign", pages.LeftJoin(prices, "owners", owner, Outer).ToStream());
+    EmitResults("foreign", pages.LeftJoin(prices, "owners", owner, Outer).ToStream());
     const auto add = [](const Text& value, const Text& all) -> std::optional<Text> {
       if (all.size() > 20) return std::nullopt;
       return all + value;
     };
-    Tell("cogroup", clicks.GroupByKey()
-                        .Cogroup<Text>(add)
-                        .Cogroup(payments.GroupByKey(), add)
-                        .Aggregate("cogroup", "")
-                        .ToStream());
+    EmitResults("cogroup", clicks.GroupByKey()
+                               .Cogroup<Text>(add)
+                               .Cogroup(payments.GroupByKey(), add)
+                               .Aggregate("cogroup", "")
+                               .ToStream());
   }
 
   void AddWaits() {
     constexpr absl::Duration kShort = absl::Seconds(2);
-    Tell("outer", clicks.OuterJoin(payments, {kShort, 2 * kShort, kShort}, "outer", Outer));
-    Tell("held", last_payments.Suppress("held", {.time_limit = 3 * kShort}).ToStream());
+    EmitResults("outer", clicks.OuterJoin(payments, {kShort, 2 * kShort, kShort}, "outer", Outer));
+    EmitResults("held", last_payments.Suppress("held", {.time_limit = 3 * kShort}).ToStream());
     const auto versions = payments.ToTable("versions", {.history_retention = 5 * kShort});
-    Tell("version", clicks.LeftJoin(versions, kShort, "waiting", Outer));
+    EmitResults("version", clicks.LeftJoin(versions, kShort, "waiting", Outer));
     const auto users = clicks.GroupByKey();
-    Tell("sliding",
-         users.WindowedBy(SlidingWindows{3 * kShort, kShort}).Count("sliding").ToStream());
-    Tell("offset", users.WindowedBy(TimeWindows{.size = 5 * kShort, .offset = kShort})
-                       .Count("offset")
-                       .ToStream());
+    EmitResults("sliding",
+                users.WindowedBy(SlidingWindows{3 * kShort, kShort}).Count("sliding").ToStream());
+    EmitResults("offset", users.WindowedBy(TimeWindows{.size = 5 * kShort, .offset = kShort})
+                              .Count("offset")
+                              .ToStream());
   }
 
-  // The pages of each user in the last seconds.
+  // Emits each user's pages of the last few seconds.
   void AddRecent() {
     using Store = WindowStore<Text, Text>;
     const auto recent = [](FixedKeyProcessorContext<Text>& context, const Text& user,
@@ -131,38 +132,39 @@ struct WholeProgram {
                                            }));
       return context.Forward(pages);
     };
-    Tell("recent", clicks.ProcessValues<Text>(
-                       recent, builder.AddWindowStore<Text, Text>("recent", {absl::Seconds(9)})));
+    EmitResults("recent", clicks.ProcessValues<Text>(recent, builder.AddWindowStore<Text, Text>(
+                                                                 "recent", {absl::Seconds(9)})));
   }
 
-  // What each user has paid so far, and every few seconds what all have.
+  // Emits each user's total payments, and every few seconds the total of all users.
   void AddTotals() {
     using Context = ProcessorContext<Text, int64_t>;
     using Store = KeyValueStore<Text, int64_t>;
     const auto store = builder.AddStateStore<Text, int64_t>("totals");
-    Tell("total",
-         payments.Process<Text, int64_t>(
-             [](Context& context, const Text& user, const Text& cents, Store& totals) {
-               const auto total = totals.Get(user);
-               if (!total.ok()) return total.status();
-               const int64_t sum = total->value_or(0) + std::stoll(cents);
-               totals.Put(user, sum);
-               return context.Forward(user, sum);
-             },
-             {.interval = absl::Seconds(7)},
-             [](Context& context, Store& totals) -> absl::Status {
-               int64_t sum = 0;
-               EVENTLOG_RETURN_IF_ERROR(totals.All([&](const Text&, int64_t total, absl::Time) {
-                 sum += total;
-                 return true;
-               }));
-               return context.Forward("all", sum);
-             },
-             store));
+    EmitResults(
+        "total",
+        payments.Process<Text, int64_t>(
+            [](Context& context, const Text& user, const Text& cents, Store& totals) {
+              const auto total = totals.Get(user);
+              if (!total.ok()) return total.status();
+              const int64_t sum = total->value_or(0) + std::stoll(cents);
+              totals.Put(user, sum);
+              return context.Forward(user, sum);
+            },
+            {.interval = absl::Seconds(7)},
+            [](Context& context, Store& totals) -> absl::Status {
+              int64_t sum = 0;
+              EVENTLOG_RETURN_IF_ERROR(totals.All([&](const Text&, int64_t total, absl::Time) {
+                sum += total;
+                return true;
+              }));
+              return context.Forward("all", sum);
+            },
+            store));
   }
 };
 
-// What comes in, some at a time.
+// An input record. Input is a sequence of batches of them.
 struct InputRecord {
   std::string topic = {};
   std::string key = {};
@@ -171,10 +173,11 @@ struct InputRecord {
 };
 using Input = std::vector<std::vector<InputRecord>>;
 
-// Its times differ. With `disorder` some records come up to so much late.
+// Generates records with increasing timestamps. With `disorder`, some records are late by up to
+// that duration.
 inline Input RandomInput(uint64_t seed, int batches, int records, absl::Time begin,
                          absl::Duration disorder = absl::ZeroDuration()) {
-  Dice dice(seed);
+  Rng dice(seed);
   Input input(static_cast<std::size_t>(batches));
   absl::Time time = begin;
   for (auto& batch : input) {
@@ -197,14 +200,15 @@ inline Input RandomInput(uint64_t seed, int batches, int records, absl::Time beg
 // The results of each operator, in the order in which they were written.
 using Results = std::map<std::string, std::vector<std::string>>;
 
-// A log with that program, in which the next batch of the input is found out by what the log has.
+// Runs WholeProgram on a log. Determines the next input batch from the log's contents, so it can
+// resume after a crash.
 class WholeRun {
  public:
   WholeRun(const Input& input, int32_t partitions, int32_t threads = 0)
       : input_(input),
         partitions_(partitions),
         options_({.application_id = "app", .num_stream_threads = threads}) {}
-  // On a log that somebody else has opened.
+  // Uses a log that the caller has opened.
   WholeRun(const Input& input, int32_t partitions, const Log& log) : WholeRun(input, partitions) {
     log_ = log.NewHandle();
   }
@@ -213,8 +217,9 @@ class WholeRun {
     EVENTLOG_RETURN_IF_ERROR(OpenLog(options));
     return Start();
   }
-  // Does all that is missing. With `is_backlog` the whole input is there when the program starts:
-  // while somebody writes, its threads may see one partition before the other.
+  // Opens the log, and appends and processes all remaining input. With `is_backlog`, all input is
+  // appended before the application starts, because with concurrent appends its threads may see one
+  // partition ahead of another.
   absl::Status Run(const LogOptions& options, bool is_backlog) {
     EVENTLOG_RETURN_IF_ERROR(OpenLog(options));
     for (bool has_more = is_backlog; has_more;) {
@@ -239,25 +244,25 @@ class WholeRun {
     return absl::OkStatus();
   }
 
-  // Appends the next batch. False: there is none.
+  // Appends the next batch. Returns false if no batch is left.
   absl::StatusOr<bool> AppendNext() {
-    std::size_t there = 0;
+    std::size_t stored_records = 0;
     for (const char* topic : {"clicks", "payments"}) {
       EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription description, log_.DescribeTopic(topic));
       for (const auto& partition : description.partitions) {
-        there += static_cast<std::size_t>(partition.watermarks.high_watermark);
+        stored_records += static_cast<std::size_t>(partition.watermarks.high_watermark);
       }
     }
     for (const auto& batch : input_) {
-      if (there == 0) {
+      if (stored_records == 0) {
         EVENTLOG_RETURN_IF_ERROR(Append(batch));
         return true;
       }
-      there -= batch.size();  // which came by one write
+      stored_records -= batch.size();  // batches are written atomically
     }
     return false;
   }
-  // Appends what is missing, and processes each batch before the next one comes.
+  // Appends the remaining batches, and processes each before appending the next.
   absl::Status Finish() {
     for (bool has_more = true; has_more;) {
       EVENTLOG_RETURN_IF_ERROR(streams_.CatchUp());
@@ -306,24 +311,24 @@ class WholeRun {
   Streams streams_;
 };
 
-// The first difference, or an empty string.
+// Describes the first difference, or returns "" if the results are equal.
 inline std::string Difference(const Results& expected, const Results& found) {
   for (const auto& [name, lines] : expected) {
     const auto other = found.find(name);
-    if (other == found.end()) return "no results of " + name;
+    if (other == found.end()) return "no results for " + name;
     const auto [one, two] =
         std::mismatch(lines.begin(), lines.end(), other->second.begin(), other->second.end());
     if (one == lines.end() && two == other->second.end()) continue;
-    return fmt::format("result {} of {}: {} in place of {}", one - lines.begin(), name,
+    return fmt::format("result {} of {}: got {}, expected {}", one - lines.begin(), name,
                        two == other->second.end() ? "nothing" : *two,
                        one == lines.end() ? "nothing" : *one);
   }
-  return found.size() == expected.size() ? "" : "results of other operators";
+  return found.size() == expected.size() ? "" : "unexpected results from other operators";
 }
 
-// The same for input that is out of order: how the results of different keys follow each other is
-// then left to chance. So is which of two repartitions is ahead, and thus all but the last result
-// of the join by a foreign key.
+// Like Difference, for out-of-order input, where the interleaving of different keys is
+// nondeterministic. So is the relative progress of two repartitions, so only the last result per
+// key of the foreign-key join is compared.
 inline std::string DifferenceByKey(const Results& expected, const Results& found) {
   const auto by_key = [](const Results& results) {
     Results divided;

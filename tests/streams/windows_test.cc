@@ -1,4 +1,4 @@
-// Windows and sessions, and the tables that have them as keys.
+// Tests of time windows, session windows, and tables keyed by them.
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,7 +18,7 @@ using Text = std::string;
 
 const absl::Time kNoon = absl::FromUnixSeconds(1'800'000'000);
 
-TEST_CASE("a session that joins two others has their results in the order of time") {
+TEST_CASE("a record that bridges two sessions merges their results in time order") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .GroupByKey()
@@ -40,7 +40,7 @@ TEST_CASE("a session that joins two others has their results in the order of tim
   CHECK(ReadLines(&driver, "out") == Lines{"k=1", "k=3", "k=1k3k2"});
 }
 
-// In seconds: "1-9=3" for three records of that session.
+// Returns "start-end=count" for each session, with times in seconds, such as "1-9=3".
 Lines ReadSessions(TopologyTestDriver* driver, std::string_view topic) {
   const auto records = driver->ReadRecords<Session<Text>, int64_t>(topic);
   REQUIRE(records.ok());
@@ -53,7 +53,7 @@ Lines ReadSessions(TopologyTestDriver* driver, std::string_view topic) {
   return lines;
 }
 
-TEST_CASE("a late record joins the sessions on both sides, however old the first one is") {
+TEST_CASE("a late record merges the sessions before and after it, however old the earlier one is") {
   StreamsBuilder builder;
   builder.Stream<Text, Text>("in")
       .GroupByKey()
@@ -65,18 +65,18 @@ TEST_CASE("a late record joins the sessions on both sides, however old the first
   const auto pipe = [&](const char* key, int second) {
     Pipe(&driver, "in", key, "v", kNoon + absl::Seconds(second));
   };
-  SECTION("two moments") {
+  SECTION("two single-record sessions") {
     for (const int second : {0, 15}) pipe("k", second);
     pipe("other", 31);
     pipe("k", 5);
     CHECK(ReadSessions(&driver, "out").back() == "0-15=3");
   }
-  SECTION("a moment before a long session") {
+  SECTION("a single-record session followed by a long session") {
     for (const int second : {0, 15, 24, 33, 42, 51, 60, 69}) pipe("k", second);
     pipe("k", 7);
     CHECK(ReadSessions(&driver, "out").back() == "0-69=9");
   }
-  SECTION("but not a session that is closed") {
+  SECTION("the record is dropped if the merged session is already closed") {
     for (const int second : {0, 15}) pipe("k", second);
     pipe("other", 36);
     pipe("k", 5);
@@ -84,7 +84,7 @@ TEST_CASE("a late record joins the sessions on both sides, however old the first
   }
 }
 
-TEST_CASE("tables of windows and of sessions can be looked up like others") {
+TEST_CASE("tables keyed by windows or sessions can be joined like other tables") {
   const auto share = [](int64_t one, int64_t other) { return absl::StrCat(one, "/", other); };
   const auto share_if_any = [](int64_t one, const std::optional<int64_t>& other) {
     return absl::StrCat(one, "/", other.value_or(0));
@@ -100,7 +100,7 @@ TEST_CASE("tables of windows and of sessions can be looked up like others") {
   clicked.Join(viewed, share).ToStream().To("windows");
   clicked.ToStream().LeftJoin(viewed, share_if_any).To("left-join");
   clicked.ToStream().Join(viewed.MapValues(twice), share).To("map-values");
-  // It has the same keys in another order.
+  // The copy has the same keys in a different store order.
   clicked.Join(viewed.ToStream().ToTable("copy"), share).ToStream().To("copy");
   clicks.WindowedBy(visits)
       .Count("click-visits")
@@ -118,7 +118,7 @@ TEST_CASE("tables of windows and of sessions can be looked up like others") {
   CHECK(ReadTopic(&driver.log(), "map-values") == Lines{"1/6"});
 }
 
-TEST_CASE("a table has its windows as long as it should") {
+TEST_CASE("a table keeps closed windows and sessions for the configured retention") {
   const absl::Duration retention =
       GENERATE(absl::ZeroDuration(), absl::Minutes(5), absl::InfiniteDuration());
   StreamsBuilder builder;
@@ -140,7 +140,7 @@ TEST_CASE("a table has its windows as long as it should") {
   CHECK(window->has_value() == (retention > absl::ZeroDuration()));
   CHECK(session->has_value() == (retention > absl::ZeroDuration()));
   CHECK(ReadSessions(&driver, "out") == Lines{"0-0=1"});
-  // However long that is, a record from the far future closes no windows.
+  // With any retention, a far-future record is rejected instead of closing windows.
   const absl::Time future = kNoon + absl::Hours(24 * 365);
   REQUIRE(driver.log().OpenTopic("in")->Append({.key = "k", .timestamp = future}).ok());
   CHECK(absl::IsInvalidArgument(driver.streams().CatchUp()));

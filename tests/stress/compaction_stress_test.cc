@@ -1,7 +1,8 @@
-// Writers, readers and lookups of a topic that is compacted all the time. A reader that begins at
-// the log start ends with a value of each key that is as new as what was acknowledged before.
+// Runs writers, readers and key lookups on a continuously compacted topic. A reader that starts at
+// the log start must end with a value for each key that is at least as new as the last one
+// acknowledged before it started.
 //
-// EVENTLOG_STRESS_SECONDS changes how long.
+// EVENTLOG_STRESS_SECONDS sets the duration.
 #include <array>
 #include <atomic>
 #include <charconv>
@@ -21,11 +22,11 @@ namespace eventlog::test {
 namespace {
 
 constexpr int kWriters = 2;
-constexpr int kKeys = 20;  // of each writer
+constexpr int kKeys = 20;  // per writer
 
 std::string KeyOf(int key) { return fmt::format("key {}", key); }
 
-// The number that the value begins with; -1: none.
+// Returns the number at the start of the value, or -1.
 int64_t NumberOf(std::string_view value) {
   int64_t number = -1;
   std::from_chars(value.data(), value.data() + value.size(), number);
@@ -45,7 +46,7 @@ class Compacted {
     stopped_ = true;
     for (std::thread& thread : threads) thread.join();
   }
-  // How many records there are. They must have the newest value of each key.
+  // Reads the topic, checks that it has the newest value of each key, and returns the record count.
   int64_t ReadAll();
   void LookUp();
   int64_t written() const { return written_; }
@@ -72,7 +73,7 @@ class Compacted {
   std::array<std::atomic<int64_t>, std::size_t{kWriters}* kKeys> acknowledged_ = {};
   std::atomic<int64_t> written_{0};
   std::mutex mutex_;
-  std::string wrong_;  // the first
+  std::string wrong_;  // the first failure
 };
 
 void Compacted::Write(int writer) {
@@ -125,7 +126,8 @@ int64_t Compacted::ReadAll() {
     }
   } while (!records.caught_up() && wrong().empty());
   for (const auto& [key, number] : least) {
-    if (found[key] < number) Fail(fmt::format("{}: {} of {}", key, found[key], number));
+    if (found[key] < number)
+      Fail(fmt::format("{}: read value {}, but {} was acknowledged", key, found[key], number));
   }
   return count;
 }
@@ -141,7 +143,8 @@ void Compacted::LookUp() {
   }
 }
 
-TEST_CASE("readers beside writers and compaction find the newest record of each key", "[stress]") {
+TEST_CASE("readers find each key's newest record during concurrent writes and compaction",
+          "[stress]") {
   const auto seconds = static_cast<int64_t>(FromEnvironment("EVENTLOG_STRESS_SECONDS", 2));
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   LogOptions options = place.options();

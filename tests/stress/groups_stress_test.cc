@@ -1,7 +1,7 @@
-// Members of a group that come, go and crash on eight threads, which also append. Each record is
-// processed once, that is, committed by the member that was handed it.
+// Group members join, leave and crash on eight threads, which also append. Each record must be
+// processed exactly once, that is, committed by the member that received it.
 //
-// EVENTLOG_STRESS_RECORDS and EVENTLOG_STRESS_SEED change how much of it.
+// EVENTLOG_STRESS_RECORDS and EVENTLOG_STRESS_SEED set the record count and the seed.
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -60,7 +60,7 @@ class SharedWork {
       for (uint64_t polls = random() % 30; polls > 0 && done_ < size(); --polls) {
         Append(static_cast<int32_t>(random() % kPartitions), &next);
         Expect(consumer->Poll(absl::Milliseconds(1), &records));
-        if (polls == 1 && random() % 2 == 0) break;  // crashes with what it has
+        if (polls == 1 && random() % 2 == 0) break;  // crash without committing
         Expect(consumer->Commit(records.NextOffsets()));
         for (const RecordView& record : records) Count(record);
       }
@@ -88,13 +88,14 @@ class SharedWork {
 
   Log* const log_;
   const Topic topic_;
-  std::vector<std::atomic<uint8_t>> times_;  // that each record was processed
+  std::vector<std::atomic<uint8_t>> times_;  // how often each record was processed
   std::atomic<int64_t> done_{0};
   std::atomic<int64_t> joins_{0};
   std::atomic<int> errors_{0};
 };
 
-TEST_CASE("members on many threads process each record once", "[stress][promise:shared-group]") {
+TEST_CASE("group members on many threads process each record exactly once",
+          "[stress][promise:shared-group]") {
   Place place(World::kDirectory);
   Log log = OpenLog(place.options());
   SharedWork work(&log, static_cast<int64_t>(FromEnvironment("EVENTLOG_STRESS_RECORDS", 200'000)));

@@ -1,7 +1,7 @@
-// Lookups of keys beside writers, compaction and deletion. None returns less than what was
-// acknowledged before it, and none a record that was deleted before it.
+// Runs key lookups concurrently with writes, compaction and deletion. A lookup must not return a
+// record older than the last acknowledged one, or a record that was already deleted.
 //
-// EVENTLOG_STRESS_SECONDS changes how long.
+// EVENTLOG_STRESS_SECONDS sets the duration.
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -61,7 +61,7 @@ class Lookups {
       end_ = appended->offset + 1;
     }
   }
-  // Leaves the newest thousand records.
+  // Repeatedly deletes all but the newest 1000 records.
   void Delete() {
     while (!stopped_) {
       const int64_t below = end_ - 1000;
@@ -84,8 +84,9 @@ class Lookups {
       const bool is_gone = latest->offset == kNoValue;
       if (is_gone ? least >= deletes_below_
                   : latest->offset < std::max(least, deleted_below) || latest->key != KeyOf(key)) {
-        return Fail(fmt::format("{} is at {}; it was at {}, and all below {} deleted", KeyOf(key),
-                                latest->offset, least, deleted_below));
+        return Fail(fmt::format(
+            "{} is at offset {}, but offset {} was acknowledged and the log start is {}",
+            KeyOf(key), latest->offset, least, deleted_below));
       }
     }
   }
@@ -94,14 +95,15 @@ class Lookups {
   std::atomic<bool> stopped_{false};
   std::array<std::atomic<int64_t>, kKeys> acknowledged_;  // the newest offset of each key
   std::atomic<int64_t> end_{0};
-  std::atomic<int64_t> deletes_below_{0};  // set before they are deleted
-  std::atomic<int64_t> deleted_below_{0};  // and afterwards
+  std::atomic<int64_t> deletes_below_{0};  // set before DeleteRecords
+  std::atomic<int64_t> deleted_below_{0};  // set after DeleteRecords
   std::atomic<int64_t> lookups_{0};
   std::mutex mutex_;
-  std::string wrong_;  // the first
+  std::string wrong_;  // the first failure
 };
 
-TEST_CASE("no lookup beside writers, compaction and deletion is outdated", "[stress]") {
+TEST_CASE("key lookups are never stale during concurrent writes, compaction and deletion",
+          "[stress]") {
   const auto seconds = static_cast<int64_t>(FromEnvironment("EVENTLOG_STRESS_SECONDS", 2));
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   LogOptions options = place.options();

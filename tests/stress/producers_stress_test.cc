@@ -1,7 +1,7 @@
-// Many threads send through shared producers and their own, which close under them, beside plain
-// appends, consumers and checkpoints. What is promised about callbacks and records must hold.
+// Many threads send through shared and private producers, which are closed concurrently, while
+// plain appends, consumers and checkpoints run. Checks the guarantees for callbacks and records.
 //
-// EVENTLOG_STRESS_THREADS, EVENTLOG_STRESS_SECONDS and EVENTLOG_STRESS_SEED change how much of it.
+// EVENTLOG_STRESS_THREADS, EVENTLOG_STRESS_SECONDS and EVENTLOG_STRESS_SEED configure the run.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::size_t kPlaces = 6;  // partitions of all topics
 constexpr std::size_t kShared = 3;  // producers that all threads use
-constexpr int kNobody = -1;         // the thread of an echo, which a callback sends
+constexpr int kNoThread = -1;       // thread number of a record that a callback sends
 
 struct PartitionPlace {
   const char* topic;
@@ -34,13 +34,13 @@ struct PartitionPlace {
 constexpr std::array<PartitionPlace, kPlaces> kPlaceOf = {
     {{"disk", 0}, {"disk", 1}, {"disk", 2}, {"process", 0}, {"process", 1}, {"lazy", 0}}};
 
-// Order within one partition, of one thread's records through one producer.
+// Tracks the order of the records that one thread sends through one producer to one partition.
 struct Order {
   std::atomic<int64_t> last_number{-1};
   std::atomic<int64_t> last_offset{-1};
 };
 
-// A producer and what its callbacks may rely on.
+// A producer and the state that its callbacks check.
 struct Session {
   Session(Producer made, std::size_t threads) : producer(std::move(made)), orders(threads) {}
   Producer producer;
@@ -48,20 +48,20 @@ struct Session {
   std::vector<std::array<Order, kPlaces>> orders;  // by thread
 };
 
-// A record that was accepted, or refused.
+// A record that was passed to Send, whether accepted or rejected.
 struct Sent {
   Session* session = nullptr;
   std::size_t thread = 0;
   std::size_t place = 0;
-  int64_t number = 0;  // counts the thread's records
+  int64_t number = 0;  // sequence number within the thread
   bool accepted = false;
-  std::atomic<int> told{0};
+  std::atomic<int> reported{0};
   std::atomic<int64_t> offset{-1};  // -1: not acknowledged
 };
 
 struct Violations {
-  std::atomic<int> told_after_close{0};
-  std::atomic<int> told_out_of_order{0};
+  std::atomic<int> reported_after_close{0};
+  std::atomic<int> reported_out_of_order{0};
   std::atomic<int> offset_out_of_order{0};
   std::atomic<int> unexpected_error{0};
   std::atomic<int> read_out_of_order{0};
@@ -72,12 +72,12 @@ std::string ValueOf(const Sent& sent, std::size_t padding) {
          std::string(padding, 'x');
 }
 
-// Thread and number of a value; {kNobody, 0} for one that no thread sent.
+// Returns a value's thread and sequence number, or {kNoThread, 0} if no worker thread sent it.
 std::pair<int, int64_t> Parse(std::string_view value) {
-  int thread = kNobody;
+  int thread = kNoThread;
   int64_t number = 0;
   const std::size_t colon = value.find(':');
-  if (colon == std::string_view::npos) return {kNobody, 0};
+  if (colon == std::string_view::npos) return {kNoThread, 0};
   std::from_chars(value.data(), value.data() + colon, thread);
   std::from_chars(value.data() + colon + 1, value.data() + value.size(), number);
   return {thread, number};
@@ -106,11 +106,12 @@ class Campaign {
     violations.unexpected_error += echoes_.Close().ok() ? 0 : 1;
   }
 
-  // Every callback ran once where the record was accepted, and nowhere else.
-  int WronglyTold() const {
+  // Counts violations of the rule that a callback runs once for an accepted record, and otherwise
+  // never.
+  int WrongCallbackCount() const {
     int wrong = 0;
-    ForEach([&](const Sent& sent) { wrong += sent.told == (sent.accepted ? 1 : 0) ? 0 : 1; });
-    return wrong + (echoes_told_ == echoes_accepted_ ? 0 : 1);
+    ForEach([&](const Sent& sent) { wrong += sent.reported == (sent.accepted ? 1 : 0) ? 0 : 1; });
+    return wrong + (echoes_reported_ == echoes_accepted_ ? 0 : 1);
   }
   int64_t Count(bool acknowledged) const {
     int64_t count = 0;
@@ -119,7 +120,7 @@ class Campaign {
     });
     return count;
   }
-  // What was acknowledged and is not in the log where its callback said.
+  // Counts the acknowledged records that are not at the offset that their callback reported.
   int64_t Missing(Log* log) const {
     std::array<std::vector<std::pair<int, int64_t>>, kPlaces> stored;
     for (std::size_t place = 0; place < kPlaces; ++place) stored[place] = ReadPlace(log, place);
@@ -148,7 +149,7 @@ class Campaign {
     auto session = std::make_shared<Session>(
         *log_->NewProducer({.buffer_bytes = buffer_bytes, .max_block = max_block}), threads_);
     const std::lock_guard<std::mutex> lock(mutex_);
-    sessions_.push_back(session);  // what was sent points to it
+    sessions_.push_back(session);  // keep it alive for the Sent entries
     return session;
   }
 
@@ -158,11 +159,12 @@ class Campaign {
     if (!closed.ok() && ReasonOf(closed) != ErrorReason::kTimedOut) ++violations.unexpected_error;
   }
 
-  void OnTold(Sent* sent, const absl::StatusOr<RecordMetadata>& at) {
-    ++sent->told;
-    if (sent->session->closed) ++violations.told_after_close;
+  void OnResult(Sent* sent, const absl::StatusOr<RecordMetadata>& at) {
+    ++sent->reported;
+    if (sent->session->closed) ++violations.reported_after_close;
     Order& order = sent->session->orders[sent->thread][sent->place];
-    if (order.last_number.exchange(sent->number) >= sent->number) ++violations.told_out_of_order;
+    if (order.last_number.exchange(sent->number) >= sent->number)
+      ++violations.reported_out_of_order;
     if (!at.ok()) {
       if (ReasonOf(at.status()) != ErrorReason::kTimedOut) ++violations.unexpected_error;
       return;
@@ -172,7 +174,7 @@ class Campaign {
     if (sent->number % 16 != 0) return;
     const absl::Status echoed =
         echoes_.Send(topics_[1], {.value = "echo", .partition = 1},
-                     [this](const absl::StatusOr<RecordMetadata>&) { ++echoes_told_; });
+                     [this](const absl::StatusOr<RecordMetadata>&) { ++echoes_reported_; });
     if (echoed.ok()) ++echoes_accepted_;
   }
 
@@ -188,7 +190,7 @@ class Campaign {
     const std::size_t topic = sent.place < 3 ? 0 : sent.place < 5 ? 1 : 2;
     const absl::Status status = session->producer.Send(
         topics_[topic], {.value = value, .partition = place.partition},
-        [this, entry = &sent](const absl::StatusOr<RecordMetadata>& at) { OnTold(entry, at); });
+        [this, entry = &sent](const absl::StatusOr<RecordMetadata>& at) { OnResult(entry, at); });
     sent.accepted = status.ok();
     const ErrorReason reason = ReasonOf(status);
     const bool expected = status.ok() || reason == ErrorReason::kClosed ||
@@ -224,7 +226,7 @@ class Campaign {
           const std::lock_guard<std::mutex> lock(mutex_);
           shared_[slot] = next;
         }
-        CloseSession(shared.get(), timeout);  // others may be sending through it
+        CloseSession(shared.get(), timeout);  // other threads may be sending through it
       } else if (dice < 20) {
         static_cast<void>((dice % 2 == 0 ? own : shared)->producer.Flush(timeout));
       } else {
@@ -233,7 +235,7 @@ class Campaign {
     }
   }
 
-  // In each partition the records of one thread come in the order in which it sent them.
+  // Checks that each partition has the records of one thread in the order in which it sent them.
   void Consume() {
     auto consumer = log_->NewConsumer({.topics = {"disk", "process", "lazy"}});
     std::vector<std::array<int64_t, kPlaces>> last(threads_);
@@ -249,7 +251,7 @@ class Campaign {
         }
         if (record.offset() != next[place]++) ++violations.read_out_of_order;
         const auto [thread, number] = Parse(record.value());
-        if (thread == kNobody) continue;
+        if (thread == kNoThread) continue;
         int64_t& before = last[static_cast<std::size_t>(thread)][place];
         if (number <= before) ++violations.read_out_of_order;
         before = number;
@@ -287,7 +289,7 @@ class Campaign {
   std::vector<Topic> topics_;
   Producer echoes_;
   std::atomic<int64_t> echoes_accepted_{0};
-  std::atomic<int64_t> echoes_told_{0};
+  std::atomic<int64_t> echoes_reported_{0};
   std::atomic<bool> stop_{false};
   std::vector<std::deque<Sent>> sent_;  // by thread
   std::mutex mutex_;
@@ -295,13 +297,13 @@ class Campaign {
   std::vector<std::shared_ptr<Session>> sessions_;
 };
 
-// One log, which is checked to the last record before it goes.
+// Runs one round on a new log, and verifies every record before deleting the log.
 void RunRound(World world, absl::Duration time, std::size_t threads, uint64_t seed) {
   Place place(world);
   LogOptions options = place.options();
   options.max_write_bytes = 512 << 10;
   options.max_record_bytes = 256 << 10;
-  options.tuning.journal_bytes = 1 << 20;  // checkpoints all the time
+  options.tuning.journal_bytes = 1 << 20;  // forces frequent checkpoints
   options.tuning.batch_age = absl::Milliseconds(20);
   Log log = *Log::Open(options);
   Campaign campaign(&log, threads, seed);
@@ -312,9 +314,9 @@ void RunRound(World world, absl::Duration time, std::size_t threads, uint64_t se
   const Violations& violations = campaign.violations;
   CAPTURE(seed);
   CHECK(campaign.Count(/*acknowledged=*/true) > 0);
-  CHECK(campaign.WronglyTold() == 0);
-  CHECK(violations.told_after_close == 0);
-  CHECK(violations.told_out_of_order == 0);
+  CHECK(campaign.WrongCallbackCount() == 0);
+  CHECK(violations.reported_after_close == 0);
+  CHECK(violations.reported_out_of_order == 0);
   CHECK(violations.offset_out_of_order == 0);
   CHECK(violations.read_out_of_order == 0);
   CHECK(violations.unexpected_error == 0);
@@ -324,12 +326,12 @@ void RunRound(World world, absl::Duration time, std::size_t threads, uint64_t se
   CHECK(campaign.Missing(&again) == 0);
 }
 
-TEST_CASE("callbacks and records of many producers are as promised",
+TEST_CASE("concurrent producers run each callback once, in order, and lose no records",
           "[stress][promise:callback-once]") {
   const auto threads = static_cast<std::size_t>(FromEnvironment("EVENTLOG_STRESS_THREADS", 16));
   const absl::Duration time = absl::Seconds(FromEnvironment("EVENTLOG_STRESS_SECONDS", 2));
   uint64_t seed = FromEnvironment("EVENTLOG_STRESS_SEED", std::random_device()());
-  // In rounds: every record is remembered until its log is checked.
+  // Run in rounds to bound memory: every record is remembered until its log is verified.
   constexpr absl::Duration kMostOfARound = absl::Seconds(15);
   World world = World::kMemoryFileSystem;
   for (absl::Duration left = time; left > absl::ZeroDuration(); ++seed) {

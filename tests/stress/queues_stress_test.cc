@@ -1,6 +1,7 @@
-// Many threads work on one queue, through two consumers, beside appends and checkpoints.
+// Many threads process one work queue through two consumers, concurrently with appends and
+// checkpoints.
 //
-// EVENTLOG_STRESS_THREADS, EVENTLOG_STRESS_JOBS and EVENTLOG_STRESS_SEED change how much of it.
+// EVENTLOG_STRESS_THREADS, EVENTLOG_STRESS_JOBS and EVENTLOG_STRESS_SEED configure the run.
 #include <atomic>
 #include <charconv>
 #include <deque>
@@ -22,9 +23,9 @@ struct Job {
   std::atomic<int> results{0};
 };
 
-class Crowd {
+class WorkerPool {
  public:
-  Crowd(Log* log, std::size_t jobs, uint64_t seed)
+  WorkerPool(Log* log, std::size_t jobs, uint64_t seed)
       : log_(log),
         topic_(*log->OpenTopic("jobs", {.partitions = 3, .durability = Durability::kProcess})),
         results_(*log->OpenTopic("results", {.durability = Durability::kProcess})),
@@ -47,7 +48,7 @@ class Crowd {
       for (const auto& record : taken) Do(queue, record, dice() % 16);
     }
   }
-  // Each job is done once, and its result is there as often.
+  // Checks that each job was finished exactly once and wrote at most one result.
   void Check() {
     CHECK(wrong_ == 0);
     for (const std::string& value : ReadTopic(log_, "results")) ++Of(value).results;
@@ -66,11 +67,11 @@ class Crowd {
   }
   Job& Of(const RecordView& record) { return Of(record.value()); }
 
-  // From before the acknowledgement on, somebody else may have the job.
+  // Clears is_held before acknowledging, because another worker may then receive the job.
   void Do(ShareConsumer* queue, const RecordView& record, uint64_t how) {
     Job& job = Of(record);
     job.is_held = false;
-    if (how == 0) return;  // lets it go
+    if (how == 0) return;  // drop it without an acknowledgement
     absl::Status status;
     if (how == 1) {
       status = queue->Release(record);
@@ -98,14 +99,15 @@ class Crowd {
   std::atomic<int> wrong_{0};
 };
 
-TEST_CASE("many workers share a queue and each job is done once", "[stress][promise:one-worker]") {
+TEST_CASE("many workers share a queue and finish each job exactly once",
+          "[stress][promise:one-worker]") {
   const auto threads = FromEnvironment("EVENTLOG_STRESS_THREADS", 8);
   const auto jobs = FromEnvironment("EVENTLOG_STRESS_JOBS", 5000);
   Place place(GENERATE(World::kMemoryLog, World::kDirectory));
   LogOptions options = place.options();
   options.tuning.checkpoint_interval = absl::Milliseconds(20);
   Log log = OpenLog(options);
-  Crowd crowd(&log, jobs, FromEnvironment("EVENTLOG_STRESS_SEED", 1));
+  WorkerPool crowd(&log, jobs, FromEnvironment("EVENTLOG_STRESS_SEED", 1));
   const ShareConsumerOptions one = {.group = "workers",
                                     .topics = {"jobs"},
                                     .retry_backoff = absl::Milliseconds(1),

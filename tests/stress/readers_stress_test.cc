@@ -1,9 +1,9 @@
-// Readers of every kind beside all that may happen to a log at once: appends, bulk and atomic
-// writes, producers, rolls, retention, deletion of records, checkpoints, topics that are altered,
-// deleted and made again, failures and reopenings. What a reader is handed is what was written
-// there, in order and without a gap above the log start; or it is told an error of the headers.
+// Runs every kind of reader concurrently with appends, bulk and atomic writes, producers, segment
+// rolls, retention, record deletion, checkpoints, topic changes, I/O failures and Reopen. A reader
+// must receive exactly the written records, in order and without gaps above the log start, or an
+// error that the public headers document.
 //
-// EVENTLOG_STRESS_SECONDS and EVENTLOG_STRESS_SEED change how much of it.
+// EVENTLOG_STRESS_SECONDS and EVENTLOG_STRESS_SEED set the duration and the seed.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -33,10 +33,10 @@ using Random = std::mt19937_64;
 
 constexpr std::array<const char*, 5> kTopics = {"disk", "process", "aged", "sized", "again"};
 constexpr std::size_t kAged = 2;
-constexpr std::size_t kAgain = 4;  // is deleted and made again
-// What a call on a topic may be told here at any time.
-constexpr std::initializer_list<ErrorReason> kTold = {ErrorReason::kPoisoned,
-                                                      ErrorReason::kUnknownTopic};
+constexpr std::size_t kAgain = 4;  // the topic that is deleted and recreated
+// The errors that any call on a topic may return in this test.
+constexpr std::initializer_list<ErrorReason> kAllowedErrors = {ErrorReason::kPoisoned,
+                                                               ErrorReason::kUnknownTopic};
 
 TopicOptions OptionsOf(std::size_t topic) {
   TopicOptions options = {.partitions = 2, .segment_bytes = 64 << 10, .batch_bytes = 4 << 10};
@@ -58,7 +58,7 @@ class Campaign {
   }
 
   void Run(absl::Duration time);
-  // Reads all of the log, which nobody uses any more: of what anybody was told, nothing is missing.
+  // Reads the whole idle log and checks that no acknowledged or delivered record is missing.
   void Verify(Log* log);
 
   Witness witness;
@@ -67,14 +67,14 @@ class Campaign {
   std::atomic<int64_t> incarnations{0};
 
  private:
-  // --- who writes
+  // --- writers
   void Append(int32_t writer);
   void AppendOne(Random* random, Origin* origin);
   void AppendSeveral(Random* random, Origin* origin);
   void WriteAtomically(Random* random, Origin* origin);
   void Send(int32_t writer);
 
-  // --- who changes the log
+  // --- administration and faults
   void Administer();
   void DeleteRecords(Random* random);
   void Alter(Random* random);
@@ -82,13 +82,13 @@ class Campaign {
   void Fail();
   bool Make(std::size_t topic);
 
-  // --- who reads
+  // --- readers
   void ReadFromStart();
   void ReadFromEnd();
   void ReadAsTwins();
   void ReadAnywhere();
   void ReadAsGroup();
-  // Polls until there is nothing or the consumer cannot go on.
+  // Polls up to `polls` times. Stops early if a topic was deleted.
   void PollSome(Consumer* consumer, ReadCheck* check, int polls);
   bool SeekAnywhere(Random* random, Consumer* consumer, const TopicPartition& place,
                     ReadCheck* check);
@@ -121,7 +121,7 @@ class Campaign {
   std::mutex mutex_;
   uint64_t seed_;
   std::array<std::shared_ptr<Incarnation>, kTopics.size()> present_;
-  std::map<TopicPartition, GroupOffset> group_;  // of the one thread that reads as a group
+  std::map<TopicPartition, GroupOffset> group_;  // used only by the ReadAsGroup thread
 };
 
 void Campaign::Run(absl::Duration time) {
@@ -166,12 +166,12 @@ void Campaign::AppendOne(Random* random, Origin* origin) {
   ++origin->number;
   const std::string value = incarnation->ValueOf(partition, *origin, (*random)() % 3000);
   const auto appended = incarnation->handle.Append({.value = value, .partition = partition});
-  if (!appended.ok()) return witness.Expect("Append", appended.status(), kTold);
+  if (!appended.ok()) return witness.Expect("Append", appended.status(), kAllowedErrors);
   witness.Acknowledged(incarnation.get(), partition, appended->offset, *origin);
   ++records_written;
 }
 
-// Some of them past the journal.
+// Some of these appends are bulk writes, which bypass the journal.
 void Campaign::AppendSeveral(Random* random, Origin* origin) {
   const auto [incarnation, partition] = AnyPlace(random);
   const bool bulk = (*random)() % 20 == 0;
@@ -188,7 +188,7 @@ void Campaign::AppendSeveral(Random* random, Origin* origin) {
   }
   std::vector<RecordMetadata> metadata;
   const absl::Status status = incarnation->handle.AppendAll(records, &metadata);
-  if (!status.ok()) return witness.Expect("AppendAll", status, kTold);
+  if (!status.ok()) return witness.Expect("AppendAll", status, kAllowedErrors);
   for (std::size_t i = 0; i < count; ++i) {
     witness.Acknowledged(incarnation.get(), partition, metadata[i].offset,
                          {origin->writer, first + static_cast<int64_t>(i)});
@@ -210,7 +210,7 @@ void Campaign::WriteAtomically(Random* random, Origin* origin) {
   }
   std::vector<RecordMetadata> metadata;
   const absl::Status status = log_->Write(batch, &metadata);
-  if (!status.ok()) return witness.Expect("Write", status, kTold);
+  if (!status.ok()) return witness.Expect("Write", status, kAllowedErrors);
   for (std::size_t i = 0; i < places.size(); ++i) {
     witness.Acknowledged(places[i].first.get(), places[i].second, metadata[i].offset, origins[i]);
   }
@@ -227,17 +227,17 @@ void Campaign::Send(int32_t writer) {
     const std::string value = incarnation->ValueOf(partition, origin, random() % 1000);
     const auto completed = [this, incarnation = incarnation, partition = partition,
                             origin](const absl::StatusOr<RecordMetadata>& at) {
-      if (!at.ok()) return witness.Expect("a callback", at.status(), kTold);
+      if (!at.ok()) return witness.Expect("a callback", at.status(), kAllowedErrors);
       witness.Acknowledged(incarnation.get(), partition, at->offset, origin);
       ++records_written;
     };
     witness.Expect(
         "Send",
         producer->Send(incarnation->handle, {.value = value, .partition = partition}, completed),
-        kTold);
-    if (random() % 64 == 0) witness.Expect("Flush", producer->Flush(), kTold);
+        kAllowedErrors);
+    if (random() % 64 == 0) witness.Expect("Flush", producer->Flush(), kAllowedErrors);
   }
-  witness.Expect("Close", producer->Close(), kTold);
+  witness.Expect("Close", producer->Close(), kAllowedErrors);
 }
 
 void Campaign::Administer() {
@@ -267,11 +267,12 @@ void Campaign::Administer() {
 void Campaign::DeleteRecords(Random* random) {
   const auto [incarnation, partition] = AnyPlace(random);
   const auto marks = incarnation->handle.GetWatermarks(partition);
-  if (!marks.ok()) return witness.Expect("GetWatermarks", marks.status(), kTold);
+  if (!marks.ok()) return witness.Expect("GetWatermarks", marks.status(), kAllowedErrors);
   const int64_t records = marks->high_watermark - marks->log_start_offset;
   const int64_t offset = marks->log_start_offset +
                          static_cast<int64_t>((*random)() % static_cast<uint64_t>(records + 1));
-  witness.Expect("DeleteRecords", incarnation->handle.DeleteRecords(partition, offset), kTold);
+  witness.Expect("DeleteRecords", incarnation->handle.DeleteRecords(partition, offset),
+                 kAllowedErrors);
 }
 
 void Campaign::Alter(Random* random) {
@@ -284,14 +285,14 @@ void Campaign::Alter(Random* random) {
   if ((*random)() % 8 == 0 && partitions < Incarnation::kMostPartitions) {
     options.partitions = static_cast<int32_t>(partitions) + 1;
   }
-  witness.Expect("AlterTopic", log_->AlterTopic(incarnation->topic, options), kTold);
+  witness.Expect("AlterTopic", log_->AlterTopic(incarnation->topic, options), kAllowedErrors);
 }
 
-// Until it has come to that, failures or not.
+// Deletes and recreates the topic, retrying until both steps succeed.
 void Campaign::MakeAgain() {
   for (;;) {
     const absl::Status deleted = log_->DeleteTopic(kTopics[kAgain]);
-    witness.Expect("DeleteTopic", deleted, kTold);
+    witness.Expect("DeleteTopic", deleted, kAllowedErrors);
     if (deleted.ok() || ReasonOf(deleted) == ErrorReason::kUnknownTopic) break;
     SleepFor(1000);
   }
@@ -312,7 +313,7 @@ bool Campaign::Make(std::size_t topic) {
   return true;
 }
 
-// One call of the disk at a time, with a while between them. It may hit what fails without harm.
+// Injects one I/O error at a time, with pauses in between. Some of the errors are harmless.
 void Campaign::Fail() {
   constexpr std::array<const char*, 3> kCalls = {"SyncData", "WriteAt", "Rename"};
   Random random = NewRandom();
@@ -332,9 +333,9 @@ void Campaign::PollSome(Consumer* consumer, ReadCheck* check, int polls) {
     check->CheckAgain(filled);
     const absl::Status polled = consumer->Poll(absl::Milliseconds(2), &filled);
     switch (ReasonOf(polled)) {
-      case ErrorReason::kBelowLogStart:  // without a reset
+      case ErrorReason::kBelowLogStart:  // auto_offset_reset is kNone
         check->Forget();
-        witness.Expect("Seek", consumer->Seek(OffsetSpec::Earliest()), kTold);
+        witness.Expect("Seek", consumer->Seek(OffsetSpec::Earliest()), kAllowedErrors);
         break;
       case ErrorReason::kUnknownTopic:
         return;
@@ -354,7 +355,7 @@ void Campaign::ReadFromStart() {
                                        .from = OffsetSpec::Earliest(),
                                        .auto_offset_reset = AutoOffsetReset::kNone});
     if (!consumer.ok()) {
-      witness.Expect("NewConsumer", consumer.status(), kTold);
+      witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
       continue;
     }
     PollSome(&*consumer, &check, 200);
@@ -368,7 +369,7 @@ void Campaign::ReadFromEnd() {
     auto consumer = log_->NewConsumer(
         {.topics = {kTopics.begin(), kTopics.end()}, .from = OffsetSpec::Latest()});
     if (!consumer.ok()) {
-      witness.Expect("NewConsumer", consumer.status(), kTold);
+      witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
       continue;
     }
     PollSome(&*consumer, &check, 200);
@@ -386,7 +387,7 @@ void Campaign::ReadAsTwins() {
       auto consumer = log_->NewConsumer({.assignment = {{"disk", 0}, {"process", 1}, {"aged", 0}},
                                          .max_poll_records = 20 + static_cast<int>(i) * 200});
       if (consumer.ok()) twins.push_back(*std::move(consumer));
-      witness.Expect("NewConsumer", consumer.status(), kTold);
+      witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
     }
     for (int i = 0; i < 20 && twins.size() == checks.size(); ++i) {
       const std::size_t twin = random() % twins.size();
@@ -406,7 +407,7 @@ void Campaign::ReadAnywhere() {
     if (!consumer.ok()) {
       witness.Expect("NewConsumer", consumer.status(),
                      {ErrorReason::kPoisoned, ErrorReason::kUnknownTopic,
-                      ErrorReason::kUnknownPartition});  // a new incarnation has fewer
+                      ErrorReason::kUnknownPartition});  // a recreated topic has fewer partitions
       continue;
     }
     for (int i = 0; i < 20 && SeekAnywhere(&random, &*consumer, place, &check); ++i) {
@@ -416,14 +417,14 @@ void Campaign::ReadAnywhere() {
   }
 }
 
-// False when the consumer cannot go on.
+// Returns false if the consumer cannot continue.
 bool Campaign::SeekAnywhere(Random* random, Consumer* consumer, const TopicPartition& place,
                             ReadCheck* check) {
   const auto ends = consumer->ListOffsets(OffsetSpec::Latest());
   const auto starts = consumer->ListOffsets(OffsetSpec::Earliest());
   if (!ends.ok() || !starts.ok()) {
-    witness.Expect("ListOffsets", ends.status(), kTold);
-    witness.Expect("ListOffsets", starts.status(), kTold);
+    witness.Expect("ListOffsets", ends.status(), kAllowedErrors);
+    witness.Expect("ListOffsets", starts.status(), kAllowedErrors);
     return ReasonOf(ends.ok() ? starts.status() : ends.status()) == ErrorReason::kPoisoned;
   }
   const int64_t end = ends->front().offset;
@@ -436,15 +437,15 @@ bool Campaign::SeekAnywhere(Random* random, Consumer* consumer, const TopicParti
                                            OffsetSpec::ForTimestamp(time)};
   check->Forget();
   const absl::Status sought = consumer->Seek(place, specs[kind]);
-  if (ReasonOf(sought) == ErrorReason::kBelowLogStart) return true;  // which has moved
-  witness.Expect("Seek", sought, kTold);
+  if (ReasonOf(sought) == ErrorReason::kBelowLogStart) return true;  // the log start has advanced
+  witness.Expect("Seek", sought, kAllowedErrors);
   if (!sought.ok()) return ReasonOf(sought) == ErrorReason::kPoisoned;
   if (kind == 2) check->MoveTo(place, start + within);
   if (kind == 4) CheckFirstAt(time, end, consumer, place, check);
   return true;
 }
 
-// `end`: of what was there before the seek to `time`.
+// `end` is the partition's end offset before the seek to `time`.
 void Campaign::CheckFirstAt(absl::Time time, int64_t end, Consumer* consumer,
                             const TopicPartition& place, ReadCheck* check) {
   const auto position = consumer->Position(place);
@@ -453,8 +454,8 @@ void Campaign::CheckFirstAt(absl::Time time, int64_t end, Consumer* consumer,
   check->Check(records);
   if (records.empty() || records[0].offset() != *position || *position >= end) return;
   if (records[0].timestamp() < absl::FromUnixMillis(absl::ToUnixMillis(time))) {
-    witness.Report(fmt::format("{}-{}: offset {} is older than the time that was sought",
-                               place.topic, place.partition, *position));
+    witness.Report(fmt::format("{}-{}: offset {} is older than the seek timestamp", place.topic,
+                               place.partition, *position));
   }
 }
 
@@ -463,18 +464,18 @@ void Campaign::ReadAsGroup() {
     auto consumer =
         log_->NewConsumer({.group = "readers", .topics = {"disk", "process", "aged", "sized"}});
     if (!consumer.ok()) {
-      witness.Expect("NewConsumer", consumer.status(), kTold);
+      witness.Expect("NewConsumer", consumer.status(), kAllowedErrors);
       continue;
     }
     ReadCheck check(&witness);
     for (const TopicPartition& place : consumer->Assignment()) {
       const auto position = consumer->Position(place);
-      witness.Expect("Position", position.status(), kTold);
+      witness.Expect("Position", position.status(), kAllowedErrors);
       if (!position.ok()) continue;
       const GroupOffset& offset = group_[place];
       check.MoveTo(place, *position <= offset.tried ? *position : offset.tried);
       if (*position < offset.committed) {
-        witness.Report(fmt::format("{}-{}: the group goes on at {}, although it committed {}",
+        witness.Report(fmt::format("{}-{}: the group resumed at {}, although it committed {}",
                                    place.topic, place.partition, *position, offset.committed));
       }
     }
@@ -482,7 +483,7 @@ void Campaign::ReadAsGroup() {
       PollSome(&*consumer, &check, 5);
       Commit(&*consumer);
     }
-    witness.Expect("Close", consumer->Close(), kTold);
+    witness.Expect("Close", consumer->Close(), kAllowedErrors);
     records_read += check.records_checked();
   }
 }
@@ -491,13 +492,13 @@ void Campaign::Commit(Consumer* consumer) {
   std::map<TopicPartition, int64_t> positions;
   for (const TopicPartition& place : consumer->Assignment()) {
     const auto position = consumer->Position(place);
-    witness.Expect("Position", position.status(), kTold);
+    witness.Expect("Position", position.status(), kAllowedErrors);
     if (!position.ok()) return;
     positions[place] = *position;
     group_[place].tried = std::max(group_[place].tried, *position);
   }
   const absl::Status committed = consumer->Commit();
-  witness.Expect("Commit", committed, kTold);
+  witness.Expect("Commit", committed, kAllowedErrors);
   if (!committed.ok()) return;
   for (const auto& [place, position] : positions) group_[place].committed = position;
 }
@@ -521,16 +522,16 @@ void Campaign::Verify(Log* log) {
         check.Check(records);
       } while (polled.ok() && !records.caught_up());
       witness.Expect("Poll", polled, {});
-      const int64_t told = incarnation->ledger(partition)->end();
-      // Retention goes on while this reads.
+      const int64_t reported = incarnation->ledger(partition)->end();
+      // Retention keeps running during the read.
       const int64_t log_start = topic->GetWatermarks(partition)->log_start_offset;
-      if (marks.high_watermark < told ||
+      if (marks.high_watermark < reported ||
           check.records_checked() < marks.high_watermark - log_start ||
           check.records_checked() > marks.high_watermark - marks.log_start_offset) {
         witness.Report(
-            fmt::format("{}-{} has {} records from {} to {}, and somebody was told of {}",
+            fmt::format("{}-{} has {} records from {} to {}, but offsets up to {} were observed",
                         place.topic, partition, check.records_checked(), marks.log_start_offset,
-                        marks.high_watermark, told));
+                        marks.high_watermark, reported));
       }
     }
   }
@@ -538,12 +539,12 @@ void Campaign::Verify(Log* log) {
   for (const TopicPartitionOffset& offset : offsets) {
     const GroupOffset& known = group_[{offset.topic, offset.partition}];
     if (offset.offset >= known.committed && offset.offset <= known.tried) continue;
-    witness.Report(fmt::format("{}-{}: offset {} is committed, where {} was acknowledged",
+    witness.Report(fmt::format("{}-{}: offset {} is committed, but {} was acknowledged",
                                offset.topic, offset.partition, offset.offset, known.committed));
   }
 }
 
-// Returns how often the log failed.
+// Returns how often the log was poisoned.
 int64_t RunRound(World world, absl::Duration time, uint64_t seed) {
   Place place(world);
   LogOptions options = place.options();
@@ -576,11 +577,11 @@ int64_t RunRound(World world, absl::Duration time, uint64_t seed) {
   return failures;
 }
 
-TEST_CASE("readers beside everything else are handed what was written or told why not",
+TEST_CASE("readers receive the written records or a documented error under any concurrent load",
           "[stress]") {
   const absl::Duration time = absl::Seconds(FromEnvironment("EVENTLOG_STRESS_SECONDS", 2));
   uint64_t seed = FromEnvironment("EVENTLOG_STRESS_SEED", std::random_device()());
-  // In rounds: every offset is remembered until its log is checked.
+  // Run in rounds to bound memory: every offset is remembered until its log is verified.
   constexpr absl::Duration kMostOfARound = absl::Seconds(15);
   World world = World::kMemoryFileSystem;
   int64_t failures = 0;

@@ -40,7 +40,7 @@ std::optional<ParsedHead> ParseHead(std::string_view value) {
   };
   const bool parsed = parse('#', &head.incarnation) && parse('/', &head.partition) &&
                       parse(':', &head.origin.writer) && parse(':', &head.origin.number);
-  ++head.bytes;  // the last separator, which whoever compares the value looks at
+  ++head.bytes;  // the last separator, which the caller's value comparison checks
   return parsed ? std::optional(head) : std::nullopt;
 }
 
@@ -59,7 +59,7 @@ int64_t Ledger::end() const {
   return static_cast<int64_t>(origins_.size());
 }
 
-// The head again and again, so that every byte follows from it.
+// Repeats the head, so that the head determines every byte.
 std::string Incarnation::ValueOf(int32_t partition, const Origin& origin, std::size_t bytes) const {
   const std::string head = HeadOf(topic, number, partition, origin);
   std::string value = head;
@@ -95,9 +95,9 @@ void Witness::Expect(const char* call, const absl::Status& status,
 void Witness::Acknowledged(Incarnation* incarnation, int32_t partition, int64_t offset,
                            const Origin& origin) {
   if (incarnation->ledger(partition)->Agrees(offset, origin)) return;
-  Report(
-      fmt::format("{}-{}: offset {} was acknowledged as number {} of writer {}, and is another's",
-                  incarnation->topic, partition, offset, origin.number, origin.writer));
+  Report(fmt::format(
+      "{}-{}: offset {} was acknowledged as number {} of writer {}, but holds another record",
+      incarnation->topic, partition, offset, origin.number, origin.writer));
 }
 
 std::vector<std::string> Witness::problems() const {
@@ -119,16 +119,17 @@ void ReadCheck::Check(const ConsumerRecords& records) {
     Partition& partition = partitions_[{std::string(record.topic()), record.partition()}];
     if (partition.incarnation == nullptr) partition.incarnation = incarnation;
     if (partition.incarnation != incarnation) {
-      Report(record, fmt::format("read as of incarnation {}", partition.incarnation->number));
+      Report(record,
+             fmt::format("expected a record of incarnation {}", partition.incarnation->number));
     }
     CheckOffset(record, partition);
     partition.next = record.offset() + 1;
     if (!incarnation->ledger(record.partition())->Agrees(record.offset(), origin)) {
-      Report(record, "another record was there before");
+      Report(record, "a different record was observed at this offset");
     }
     const auto [last, first] = partition.last_numbers.emplace(origin.writer, origin.number);
     if (!first && std::exchange(last->second, origin.number) >= origin.number) {
-      Report(record, "behind a later one of the same writer");
+      Report(record, "delivered after a later record of the same writer");
     }
     ++records_checked_;
   }
@@ -147,23 +148,25 @@ std::shared_ptr<Incarnation> ReadCheck::CheckValue(const RecordView& record, Ori
       record.partition() != head->partition ||
       incarnation->ValueOf(head->partition, head->origin, record.value().size()) !=
           record.value()) {
-    Report(record, "not what was written there");
+    Report(record, "the value differs from what was written");
     return nullptr;
   }
   *origin = head->origin;
   return incarnation;
 }
 
-// What is left out lies below the log start.
+// Skipped offsets must be below the log start.
 void ReadCheck::CheckOffset(const RecordView& record, const Partition& partition) {
   if (!partition.next.has_value() || record.offset() == *partition.next) return;
   if (record.offset() < *partition.next) {
-    return Report(record, fmt::format("handed out where {} comes next", *partition.next));
+    return Report(record,
+                  fmt::format("delivered, but offset {} was expected next", *partition.next));
   }
   const auto marks = partition.incarnation->handle.GetWatermarks(record.partition());
   if (marks.ok() && marks->log_start_offset < record.offset()) {
-    Report(record, fmt::format("handed out where {} comes next and the log starts at {}",
-                               *partition.next, marks->log_start_offset));
+    Report(record,
+           fmt::format("delivered, but offset {} was expected next and the log starts at {}",
+                       *partition.next, marks->log_start_offset));
   }
 }
 

@@ -1,6 +1,6 @@
-// What was written where, as everybody was told: values that prove their own place, what each
-// offset holds, and what a reader may be handed next. A topic that is made again is another
-// incarnation.
+// A test oracle for the stress tests. Each value encodes where it was written. The oracle tracks
+// the record at each offset and what a reader may receive next. Each creation of a topic with the
+// same name is a new incarnation.
 #pragma once
 
 #include <array>
@@ -20,19 +20,19 @@
 
 namespace eventlog::test {
 
-// Who wrote a value, and as which of its own. Numbers of one writer rise in each partition.
+// A value's writer and sequence number. A writer's numbers increase within each partition.
 struct Origin {
   int32_t writer = 0;
   int64_t number = 0;
   bool operator==(const Origin&) const = default;
 };
 
-// One partition's offsets. Thread-safe.
+// The observed origin of each offset of one partition. Thread-safe.
 class Ledger {
  public:
-  // False when somebody was told otherwise of that offset.
+  // Records the offset's origin. Returns false if a different origin was observed before.
   bool Agrees(int64_t offset, const Origin& origin);
-  // Behind the last offset that anybody was told of.
+  // Returns the offset after the last observed one.
   int64_t end() const;
 
  private:
@@ -43,7 +43,7 @@ class Ledger {
 struct Incarnation {
   static constexpr std::size_t kMostPartitions = 6;
 
-  // The value that this writer puts there, of `bytes` or a little more.
+  // Returns the value that this writer writes to the partition, at least `bytes` long.
   std::string ValueOf(int32_t partition, const Origin& origin, std::size_t bytes) const;
   Ledger* ledger(int32_t partition) { return &ledgers[static_cast<std::size_t>(partition)]; }
 
@@ -57,17 +57,17 @@ struct Incarnation {
 class Witness {
  public:
   void Add(std::shared_ptr<Incarnation> incarnation);
-  // Null for one that there never was.
+  // Returns null for an unknown incarnation.
   std::shared_ptr<Incarnation> Find(std::string_view topic, int number) const;
 
   void Report(const std::string& problem);
-  // Reports an error that is none of these.
+  // Reports `status` as a problem if it is an error that is not in `allowed`.
   void Expect(const char* call, const absl::Status& status,
               std::initializer_list<ErrorReason> allowed);
-  // What an acknowledgement says.
+  // Records an acknowledged append and checks it against earlier observations.
   void Acknowledged(Incarnation* incarnation, int32_t partition, int64_t offset,
                     const Origin& origin);
-  // The first that were reported.
+  // Returns the first reported problems.
   std::vector<std::string> problems() const;
 
  private:
@@ -76,18 +76,18 @@ class Witness {
   std::vector<std::string> problems_;
 };
 
-// One consumer's. Not thread-safe.
+// Verifies the records that one consumer receives. Not thread-safe.
 class ReadCheck {
  public:
   explicit ReadCheck(Witness* witness) : witness_(witness) {}
 
-  // The next record of that partition is this one, or the first that is there beyond.
+  // Expects the partition's next record at `offset`, or at the log start if that is later.
   void MoveTo(const TopicPartition& place, int64_t offset);
-  // The next record of each partition may be any.
+  // Allows any next record in every partition.
   void Forget() { partitions_.clear(); }
-  // What a poll handed out.
+  // Verifies the records that a poll returned.
   void Check(const ConsumerRecords& records);
-  // That it still is what it was.
+  // Verifies that previously returned records are still intact.
   void CheckAgain(const ConsumerRecords& records);
   int64_t records_checked() const { return records_checked_; }
 
@@ -97,7 +97,7 @@ class ReadCheck {
     std::shared_ptr<Incarnation> incarnation;  // null: nothing was read yet
     std::map<int32_t, int64_t> last_numbers;   // by writer
   };
-  // The incarnation that wrote it there, or null, and `*origin`.
+  // Verifies the value and sets `*origin`. Returns its incarnation, or null if the value is wrong.
   std::shared_ptr<Incarnation> CheckValue(const RecordView& record, Origin* origin);
   void CheckOffset(const RecordView& record, const Partition& partition);
   void Report(const RecordView& record, const std::string& problem);

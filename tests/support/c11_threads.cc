@@ -1,5 +1,5 @@
-// The threads of C11, which librdkafka uses, by those of POSIX. ThreadSanitizer knows only the
-// latter: without this a program with that library dies when the first thread starts.
+// Implements C11 threads, which librdkafka uses, with POSIX threads. ThreadSanitizer intercepts
+// only the latter, so without this a process crashes when librdkafka starts its first thread.
 #include <errno.h>
 #include <pthread.h>
 #include <time.h>
@@ -9,7 +9,7 @@
 
 namespace {
 
-enum Result { kSuccess = 0, kError = 2, kTimedOut = 4 };  // those of threads.h in glibc
+enum Result { kSuccess = 0, kError = 2, kTimedOut = 4 };  // the values of glibc's threads.h
 
 int ResultOf(int error) { return error == 0 ? kSuccess : error == ETIMEDOUT ? kTimedOut : kError; }
 
@@ -25,7 +25,7 @@ void* Run(void* start) {
 
 }  // namespace
 
-// The types of C11 have the size and the contents of these, as in glibc.
+// In glibc, the C11 types have the same layout as these POSIX types.
 extern "C" {
 
 int thrd_create(pthread_t* thread, int (*run)(void*), void* argument) {
@@ -61,8 +61,8 @@ void cnd_destroy(pthread_cond_t* condition) { pthread_cond_destroy(condition); }
 
 void call_once(pthread_once_t* once, void (*run)()) { pthread_once(once, run); }
 
-// librdkafka counts references by atomic operations, which the sanitizer cannot see in a library
-// that was not compiled for it. So it takes the last one's `free` for a race.
+// librdkafka counts references with atomic operations, which the sanitizer cannot see in an
+// uninstrumented library. It would therefore report the final `free` as a race.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 const char* __tsan_default_suppressions() { return "race:librdkafka.so\n"; }
 

@@ -1,4 +1,4 @@
-// Catch2, in the version that the system has: 2 as on Debian 12, or 3. Tests use the names of 2.
+// Includes the system's Catch2, version 2 (Debian 12) or 3. Tests use the names of version 2.
 #pragma once
 
 #if __has_include(<catch2/catch_all.hpp>)

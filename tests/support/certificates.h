@@ -1,4 +1,4 @@
-// Certificates for tests of TLS, made by the program openssl.
+// Certificates for TLS tests, generated with the openssl command.
 #pragma once
 
 #include <cstdlib>
@@ -9,9 +9,9 @@
 
 namespace eventlog::test {
 
-// A certificate for 127.0.0.1 that is its own authority, for these purposes:
-// "serverAuth,clientAuth". `lock` says how its key is stored. Begins the names of the files with
-// `path`.
+// Generates a self-signed certificate for 127.0.0.1. `purposes` is its extended key usage, such as
+// "serverAuth,clientAuth". `lock` has the openssl options for encrypting its key. `path` is the
+// prefix of the file names.
 inline TlsOptions Certify(const std::string& path, const std::string& purposes,
                           const std::string& lock = "-nodes") {
   const std::string command =

@@ -11,8 +11,8 @@
 
 namespace eventlog::test {
 
-// Returns the text that `body` returns in the child. If the child ends otherwise, by a signal or an
-// exit (for example of a sanitizer), the text says how. The parent must have only one thread,
+// Returns the text that `body` returns in the child. If the child dies from a signal or exits early
+// (for example in a sanitizer), the text reports that. The parent must have only one thread,
 // because the child may start threads. The child runs no destructors of the parent and must not use
 // Catch2 assertions.
 template <typename Body>

@@ -17,7 +17,7 @@
 
 namespace eventlog::test {
 
-// The segments, rewritten without the records whose offsets `drops` is true for.
+// Rewrites the segments without the records for whose offsets `drops` returns true.
 template <typename Drops>
 absl::StatusOr<std::shared_ptr<internal::Segment>> RewriteWithout(
     internal::FileCache* files, absl::Span<const std::shared_ptr<internal::Segment>> segments,
@@ -35,8 +35,8 @@ absl::StatusOr<std::shared_ptr<internal::Segment>> RewriteWithout(
   return rewriter.Finish();
 }
 
-// Replaces all segments but the last of a partition whose log is closed by one, without these
-// records.
+// Replaces all but the last segment of a partition with one segment that omits the dropped records.
+// The log must be closed.
 template <typename Drops>
 absl::Status CompactClosed(FileSystem* file_system, const std::string& partition_directory,
                            Drops drops) {

@@ -1,4 +1,4 @@
-// Reads numbers from the environment that make a campaign's test longer or change its seed.
+// Reads numbers from environment variables, which set the length or the seed of a randomized test.
 #pragma once
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 
 namespace eventlog::test {
 
-// A port that nobody has. The system gives it to nobody else for a while.
+// Returns an unused TCP port. The kernel is unlikely to assign it again soon.
 inline int FreePort() {
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address = {};

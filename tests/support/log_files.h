@@ -1,4 +1,4 @@
-// Reads, writes and damages files, a log's for instance.
+// Reads, writes and corrupts files, such as those of a log.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A process that may start no further thread, as TasksMax= and pids.max make one.
+// Prevents a process from starting more threads, as TasksMax= and pids.max do.
 #pragma once
 
 #include <sys/resource.h>
@@ -8,10 +8,10 @@
 
 namespace eventlog::test {
 
-// Both are for a child process, and for good.
+// Both functions are irreversible, so call them in a child process.
 
-// Root becomes another user, because no limit of threads counts for root. Directories that it is to
-// write to must allow that.
+// Switches from root to another user, because thread limits do not apply to root. Directories must
+// be writable for that user.
 inline void StopBeingRoot() {
   constexpr uid_t kOther = 54321;
   EVENTLOG_ASSERT(geteuid() != 0 || setresuid(kOther, kOther, kOther) == 0);

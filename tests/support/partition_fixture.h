@@ -33,7 +33,7 @@ namespace eventlog::test {
 
 inline constexpr int32_t kTopicId = 1;
 
-// `count` values of `bytes` bytes. Neighbours consist of different letters.
+// Returns `count` values of `bytes` bytes. Adjacent values consist of different letters.
 inline std::vector<std::string> Values(int count, std::size_t bytes = 10, int first = 0) {
   std::vector<std::string> values;
   for (int i = first; i < first + count; ++i) {
@@ -79,7 +79,7 @@ class PartitionFixture {
   internal::EventQueue events{nullptr};
   ManualClock clock;
   internal::LogTime time{&clock};
-  internal::PartitionNews news;
+  internal::PartitionEvents news;
   internal::Uuid log_id;
   internal::Journal journal;
   internal::Arena no_arena{&disk, "/log"};  // stays off, because this disk cannot map files
@@ -115,7 +115,7 @@ class PartitionFixture {
   }
 
   int64_t NowMs() const { return time.NowMs(); }
-  // Does not wait until the records are safe.
+  // Appends without waiting until the records are acknowledged.
   absl::StatusOr<internal::PendingAppend> StartAppend(
       const std::shared_ptr<internal::Partition>& partition,
       const std::vector<std::string>& values) {
@@ -220,7 +220,7 @@ class PartitionFixture {
       snapshot[name] = Bytes(Name(number).directory + "/" + name);
     return snapshot;
   }
-  // Creates a file, or overwrites the first bytes of an existing one, durably.
+  // Creates a file, or overwrites bytes of an existing one at `position`, durably.
   void WriteFile(const std::string& path, int64_t position, std::string_view bytes) {
     auto file = memory.OpenFile(path, FileSystem::Open::kExisting);
     if (!file.ok()) {

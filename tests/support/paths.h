@@ -1,15 +1,15 @@
-// Where this clone is and what it has built. Only paths.cc is compiled with these places, so the
-// compiler's cache has all other objects for a second clone.
+// Paths of the source and build directories. Only paths.cc is compiled with them, so ccache can
+// reuse all other objects in a second clone.
 #pragma once
 
 #include <string>
 
 namespace eventlog::test {
 
-// A file of the clone: SourcePath("docs/format.md").
+// Returns the path of a source file: SourcePath("docs/format.md").
 std::string SourcePath(const std::string& name);
 
-// A file of the build: BuiltPath("bin/eventlog").
+// Returns the path of a build output: BuiltPath("bin/eventlog").
 std::string BuiltPath(const std::string& name);
 
 }  // namespace eventlog::test

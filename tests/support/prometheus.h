@@ -1,5 +1,5 @@
-// Reads Prometheus' text format as strictly as it is written down: whatever a scraper might refuse
-// fails the test.
+// A strict parser of the Prometheus text format. Anything that a scraper might reject fails the
+// test.
 #pragma once
 
 #include <algorithm>
@@ -82,7 +82,7 @@ class PrometheusReader {
     CHECK(samples_.emplace(id, value).second);
   }
 
-  // Up to the quotation mark, behind which `*at` is then.
+  // Reads a label value, and advances `*at` past its closing quote.
   static std::string ReadValue(const std::string& line, std::size_t* at) {
     std::string value;
     for (; line.at(*at) != '"'; ++*at) {
@@ -99,7 +99,7 @@ class PrometheusReader {
   }
 
   std::set<std::string> metrics_;
-  std::string metric_;  // the one whose samples follow
+  std::string metric_;  // the metric whose samples follow
   std::string type_;
   Samples samples_;
 };

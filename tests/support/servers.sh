@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Part of ./dev, which sources it: servers for the tests that Debian does not have as packages.
+# Sourced by ./dev. Installs test servers that are not usable as Debian packages.
 
-# Into the user's cache: Debian has no package of it, and Maven's registry a small one for tests.
+# Installs into the user's cache. Debian has no package, but Maven Central has a small test build.
 setup_elasticsearch() {
   local cache=$HOME/.cache/eventlog name=elasticsearch-8.15.0 scratch
   [ ! -d "$cache/$name" ] && command -v mvn >/dev/null || return 0
@@ -15,7 +15,7 @@ setup_elasticsearch() {
   rm -r "$scratch"
 }
 
-# Into the user's cache: Debian has no package of it.
+# Installs into the user's cache, because Debian has no package.
 setup_kafka() {
   local cache=$HOME/.cache/eventlog name=kafka-4.4.0 scratch
   [ ! -d "$cache/$name" ] && command -v mvn >/dev/null || return 0
@@ -28,7 +28,7 @@ setup_kafka() {
   rm -r "$scratch"
 }
 
-# Into the user's cache: the package would start a broker, now and at each boot.
+# Unpacks into the user's cache, because installing the package would start a broker at each boot.
 setup_mosquitto() {
   local cache=$HOME/.cache/eventlog name=mosquitto scratch
   [ ! -d "$cache/$name" ] && command -v apt-get >/dev/null || return 0
@@ -41,7 +41,7 @@ setup_mosquitto() {
   rm -r "$scratch"
 }
 
-# An S3 store, from conda-forge into the user's cache. Debian has no package of it.
+# Installs an S3 store from conda-forge into the user's cache, because Debian has no package.
 setup_seaweedfs() {
   local folder=$HOME/.cache/eventlog/seaweedfs-4.18
   [ ! -x "$folder/bin/weed" ] && command -v micromamba >/dev/null || return 0

@@ -1,4 +1,4 @@
-// A client's end of a connection over TCP.
+// The client side of a TCP connection.
 #pragma once
 
 #include <arpa/inet.h>
@@ -21,20 +21,20 @@ class Socket {
     to.sin_port = htons(static_cast<uint16_t>(std::stoi(address.substr(address.find(':') + 1))));
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     REQUIRE(connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
-    timeval patience = {10, 0};
-    setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    timeval timeout = {10, 0};
+    setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   }
   ~Socket() { close(fd_); }
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
   void Write(std::string_view bytes) { REQUIRE(TryWrite(bytes)); }
-  // False: the server is gone.
+  // Returns false if the server has closed the connection.
   bool TryWrite(std::string_view bytes) {
     return send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
            static_cast<ssize_t>(bytes.size());
   }
-  // As many bytes, or fewer if the server closes the connection.
+  // Reads `size` bytes, or fewer if the server closes the connection.
   std::string Read(std::size_t size) {
     std::string bytes(size, '\0');
     std::size_t done = 0;
@@ -46,9 +46,9 @@ class Socket {
     bytes.resize(done);
     return bytes;
   }
-  // All that the server sends until it closes the connection.
+  // Reads until the server closes the connection.
   std::string ReadAll() { return Read(std::size_t{1} << 20); }
-  // What the server sends up to these bytes, with them.
+  // Reads up to and including `end`.
   std::string ReadUntil(std::string_view end) {
     std::string bytes;
     while (!bytes.ends_with(end)) {
@@ -58,7 +58,7 @@ class Socket {
     }
     return bytes;
   }
-  // Whether the server closes the connection without a word.
+  // Returns whether the server closes the connection without sending anything.
   bool IsClosed() { return Read(1).empty(); }
 
  private:

@@ -16,7 +16,7 @@ namespace eventlog::test {
 
 enum class World { kMemoryLog, kMemoryFileSystem, kDirectory };
 
-// Runs the test with each of them.
+// Runs the test once for each kind of log.
 inline World AnyWorld() {
   return GENERATE(World::kMemoryLog, World::kMemoryFileSystem, World::kDirectory);
 }
@@ -33,7 +33,7 @@ inline const char* NameOf(World world) {
   return "directory";
 }
 
-// The place of one log, which can be opened several times. It must outlive the logs.
+// The storage of one log, which can be opened several times. It must outlive the logs.
 class Place {
  public:
   explicit Place(World world) : world_(world) {

@@ -1,4 +1,4 @@
-# The campaign is a library, for the torture program; whoever links it has the functions wrapped.
+# A library, so that the torture executable can use it too. Linking it wraps these functions.
 set(functions open openat pread pwrite pwritev fdatasync fsync fallocate ftruncate fstat fstatfs
   fcntl faccessat posix_fadvise mkdirat fdopendir readdir renameat renameat2 linkat unlinkat
   syncfs)

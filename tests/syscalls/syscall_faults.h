@@ -1,7 +1,7 @@
-// Scenarios on a real directory in which one system call fails, each in turn in each way that it
-// can: EINTR and short counts change nothing; any other error is a documented one, after which
-// nothing is acknowledged that is not safe, and a reopened log has all that was. A write or sync
-// that the device has failed is told, but of what can be made anew.
+// Runs scenarios in a real directory, and fails each system call in turn with each possible error.
+// EINTR and short counts must have no effect. Any other fault must cause a documented error,
+// nothing unsafe may be acknowledged after it, and the reopened log must have all acknowledged
+// records. A failed write or fsync must be reported, unless the file can be rebuilt.
 #pragma once
 
 #include <cstdint>
@@ -12,22 +12,22 @@
 namespace eventlog::test {
 
 struct SyscallFigures {
-  int64_t calls = 0;     // that the scenarios make without a fault
-  int64_t points = 0;    // a call and an error of it
+  int64_t calls = 0;     // system calls in a fault-free run
+  int64_t points = 0;    // pairs of a call and an injected error
   int64_t absorbed = 0;  // the application saw no error
-  int64_t stopped = 0;   // the log stopped until it was reopened
-  int64_t closed = 0;    // it was not opened, or not closed well, and opened by the next Open
+  int64_t stopped = 0;   // the log was poisoned until Reopen
+  int64_t closed = 0;    // Open or Close failed, and the next Open succeeded
 };
 
 struct SyscallFaultOptions {
   uint64_t seed = 1;
-  int64_t every = 1;  // of so many points one is run, which follows from the seed
+  int64_t every = 1;  // run one in this many fault points, selected by the seed
 };
 
-// What went wrong first, with everything that is needed to see it again, or an empty string. Runs
-// in a forked child, so that a death by signal is found too: call it from a single thread. Logs lie
-// in $TMPDIR, which may be memory: no power is cut.
+// Returns the first failure, with the details to reproduce it, or an empty string. Runs in a forked
+// child, so that fatal signals are detected too; call it from a single-threaded process. Logs are
+// created in $TMPDIR, which may be a tmpfs, because no power loss is simulated.
 std::string FailEverySystemCall(const Scenario& scenario, const SyscallFaultOptions& options,
-                                SyscallFigures* figures);
+                                SyscallFigures* stats);
 
 }  // namespace eventlog::test

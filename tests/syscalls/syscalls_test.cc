@@ -1,5 +1,5 @@
-// Every system call of every scenario fails once, in each way that it can. A share is run here;
-// EVENTLOG_FAULT_EVERY=1 runs all, EVENTLOG_FAULT_SEED=N another share.
+// Fails every system call of every scenario once with each possible error. By default only a sample
+// is run. EVENTLOG_FAULT_EVERY=1 runs all, and EVENTLOG_FAULT_SEED=N selects another sample.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ uint64_t FromEnvironment(const char* name, uint64_t otherwise) {
   return value == nullptr ? otherwise : strtoull(value, nullptr, 10);
 }
 
-// What the library takes from others, by the names of the linker.
+// Returns the undefined symbols of the library.
 std::set<std::string> UndefinedNames() {
   FILE* const listed = popen(("nm -u " + BuiltPath("src/libeventlog.a")).c_str(), "r");
   REQUIRE(listed != nullptr);
@@ -42,28 +42,27 @@ std::set<std::string> UndefinedNames() {
 
 }  // namespace
 
-TEST_CASE("a system call that fails is absorbed or a documented error and nothing is lost",
+TEST_CASE("a failing system call is tolerated or causes a documented error, and loses no data",
           "[syscalls][promise:system-calls]") {
   SyscallFaultOptions options;
   options.seed = FromEnvironment("EVENTLOG_FAULT_SEED", 1);
   options.every = static_cast<int64_t>(FromEnvironment("EVENTLOG_FAULT_EVERY", 60));
   if (access("/dev/shm", W_OK) == 0) setenv("TMPDIR", "/dev/shm", /*overwrite=*/0);
-  SyscallFigures figures;
+  SyscallFigures stats;
   for (const Scenario& scenario : Scenarios()) {
-    const std::string wrong = FailEverySystemCall(scenario, options, &figures);
+    const std::string wrong = FailEverySystemCall(scenario, options, &stats);
     if (!wrong.empty()) FAIL_CHECK(wrong);
   }
   WARN(fmt::format(
-      "{} calls, {} fault points: {} absorbed, {} stopped the log, {} kept it from "
-      "being opened",
-      figures.calls, figures.points, figures.absorbed, figures.stopped, figures.closed));
-  CHECK(figures.points >= figures.calls / options.every);
-  CHECK(figures.absorbed > 0);
-  CHECK(figures.stopped > 0);
-  CHECK(figures.closed > 0);
+      "{} calls, {} fault points: {} absorbed, {} poisoned the log, {} prevented it from opening",
+      stats.calls, stats.points, stats.absorbed, stats.stopped, stats.closed));
+  CHECK(stats.points >= stats.calls / options.every);
+  CHECK(stats.absorbed > 0);
+  CHECK(stats.stopped > 0);
+  CHECK(stats.closed > 0);
 }
 
-TEST_CASE("a sync that fails and that nobody hears of is found", "[syscalls]") {
+TEST_CASE("the fault injector detects an fsync error that is ignored", "[syscalls]") {
   const Scenario deaf = {"deaf", [](Application*) {
                            const TempDir directory;
                            const auto file = FileSystem::Posix()->OpenFile(
@@ -71,19 +70,19 @@ TEST_CASE("a sync that fails and that nobody hears of is found", "[syscalls]") {
                            if (file.ok()) (*file)->SyncData().IgnoreError();
                            return file.status();
                          }};
-  SyscallFigures figures;
-  CHECK_THAT(FailEverySystemCall(deaf, {}, &figures), Catch::Contains("the failure was swallowed"));
+  SyscallFigures stats;
+  CHECK_THAT(FailEverySystemCall(deaf, {}, &stats), Catch::Contains("the failure was swallowed"));
 }
 
-// Whoever calls the kernel by another function adds it to the counted ones.
-TEST_CASE("every function by which the library changes or reads files can be made to fail",
+// If the library starts to use another such function, add it to the counted ones.
+TEST_CASE("every libc file function that the library uses is wrapped for fault injection",
           "[syscalls]") {
   const std::set<std::string> taken = UndefinedNames();
   for (const std::string_view name : CountedFunctions()) {
     INFO(name);
     CHECK(taken.count(std::string(name)) == 1);
   }
-  // Functions of libc that come to the kernel with a path or a descriptor.
+  // Other libc functions that pass a path or a descriptor to the kernel.
   for (const char* other :
        {"openat64", "open64",   "creat",           "fopen",     "readv",
         "preadv",   "preadv2",  "writev",          "pwritev2",  "sync_file_range",

@@ -1,4 +1,4 @@
-// Invariant: while nothing is counted a wrapped function is the function itself.
+// Invariant: while counting is off, a wrapper behaves exactly like the real function.
 #include "syscalls/system_calls.h"
 
 #include <dirent.h>
@@ -39,8 +39,8 @@ struct State {
 };
 State state;
 
-// What this call is to answer.
-struct Answer {
+// The fault to inject into one call.
+struct InjectedFault {
   int error = 0;
   bool cut_short = false;
   bool late = false;
@@ -52,12 +52,12 @@ std::string PathOf(int fd) {
   return bytes < 0 ? "" : std::string(path, static_cast<std::size_t>(bytes));
 }
 
-Answer Count(std::string_view function, int fd = -1) {
+InjectedFault Count(std::string_view function, int fd = -1) {
   if (!state.counting.load(std::memory_order_relaxed)) return {};
   internal::MutexLock lock(&state.mutex);
   state.calls.push_back(function);
   if (static_cast<int64_t>(state.calls.size()) != state.failing) return {};
-  EVENTLOG_ASSERT(CanAnswer(function, state.error));
+  EVENTLOG_ASSERT(CanFailWith(function, state.error));
   state.failed_path = PathOf(fd);
   switch (state.error) {
     case CallError::kIoError:
@@ -76,10 +76,10 @@ Answer Count(std::string_view function, int fd = -1) {
   return {};
 }
 
-// The call, or -1 with errno.
+// Returns the result of the real call, or -1 with the injected errno.
 template <typename Call>
-auto Made(std::string_view function, Call call, int fd = -1) -> decltype(call()) {
-  const Answer answer = Count(function, fd);
+auto CallWithFault(std::string_view function, Call call, int fd = -1) -> decltype(call()) {
+  const InjectedFault answer = Count(function, fd);
   if (answer.error == 0) {
     const auto result = call();
     if (!answer.late) return result;
@@ -112,7 +112,7 @@ std::string_view NameOf(CallError error) {
   return "EIO after the sync";
 }
 
-bool CanAnswer(std::string_view function, CallError error) {
+bool CanFailWith(std::string_view function, CallError error) {
   const auto is = [function](auto... names) { return ((function == names) || ...); };
   switch (error) {
     case CallError::kInterrupted:
@@ -151,9 +151,9 @@ std::string FailedPath() {
 
 }  // namespace eventlog::test
 
+using eventlog::test::CallWithFault;
 using eventlog::test::Count;
 using eventlog::test::Half;
-using eventlog::test::Made;
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
 extern "C" {
@@ -188,7 +188,7 @@ int __wrap_open(const char* path, int flags, ...) {
   va_start(rest, flags);
   const auto mode = static_cast<mode_t>((flags & O_CREAT) != 0 ? va_arg(rest, int) : 0);
   va_end(rest);
-  return Made("open", [&] { return __real_open(path, flags, mode); });
+  return CallWithFault("open", [&] { return __real_open(path, flags, mode); });
 }
 
 int __wrap_openat(int directory, const char* path, int flags, ...) {
@@ -196,7 +196,7 @@ int __wrap_openat(int directory, const char* path, int flags, ...) {
   va_start(rest, flags);
   const auto mode = static_cast<mode_t>((flags & O_CREAT) != 0 ? va_arg(rest, int) : 0);
   va_end(rest);
-  return Made("openat", [&] { return __real_openat(directory, path, flags, mode); });
+  return CallWithFault("openat", [&] { return __real_openat(directory, path, flags, mode); });
 }
 
 int __wrap_fcntl(int fd, int command, ...) {
@@ -204,7 +204,7 @@ int __wrap_fcntl(int fd, int command, ...) {
   va_start(rest, command);
   void* const argument = va_arg(rest, void*);
   va_end(rest);
-  return Made("fcntl", [&] { return __real_fcntl(fd, command, argument); });
+  return CallWithFault("fcntl", [&] { return __real_fcntl(fd, command, argument); });
 }
 
 ssize_t __wrap_pread(int fd, void* to, size_t size, off_t offset) {
@@ -232,35 +232,35 @@ ssize_t __wrap_pwritev(int fd, const iovec* pieces, int count, off_t offset) {
 }
 
 int __wrap_fdatasync(int fd) {
-  return Made(
+  return CallWithFault(
       "fdatasync", [&] { return __real_fdatasync(fd); }, fd);
 }
 int __wrap_fsync(int fd) {
-  return Made(
+  return CallWithFault(
       "fsync", [&] { return __real_fsync(fd); }, fd);
 }
 int __wrap_fallocate(int fd, int mode, off_t offset, off_t bytes) {
-  return Made("fallocate", [&] { return __real_fallocate(fd, mode, offset, bytes); });
+  return CallWithFault("fallocate", [&] { return __real_fallocate(fd, mode, offset, bytes); });
 }
 int __wrap_ftruncate(int fd, off_t bytes) {
-  return Made(
+  return CallWithFault(
       "ftruncate", [&] { return __real_ftruncate(fd, bytes); }, fd);
 }
 int __wrap_fstat(int fd, struct stat* status) {
-  return Made("fstat", [&] { return __real_fstat(fd, status); });
+  return CallWithFault("fstat", [&] { return __real_fstat(fd, status); });
 }
 int __wrap_fstatfs(int fd, struct statfs* status) {
-  return Made("fstatfs", [&] { return __real_fstatfs(fd, status); });
+  return CallWithFault("fstatfs", [&] { return __real_fstatfs(fd, status); });
 }
 int __wrap_faccessat(int directory, const char* path, int mode, int flags) {
-  return Made("faccessat", [&] { return __real_faccessat(directory, path, mode, flags); });
+  return CallWithFault("faccessat", [&] { return __real_faccessat(directory, path, mode, flags); });
 }
 int __wrap_posix_fadvise(int fd, off_t offset, off_t bytes, int advice) {
   const auto answer = Count("posix_fadvise");
   return answer.error != 0 ? answer.error : __real_posix_fadvise(fd, offset, bytes, advice);
 }
 int __wrap_mkdirat(int directory, const char* path, mode_t mode) {
-  return Made("mkdirat", [&] { return __real_mkdirat(directory, path, mode); });
+  return CallWithFault("mkdirat", [&] { return __real_mkdirat(directory, path, mode); });
 }
 DIR* __wrap_fdopendir(int fd) {
   const auto answer = Count("fdopendir");
@@ -275,23 +275,24 @@ dirent* __wrap_readdir(DIR* directory) {
   return nullptr;
 }
 int __wrap_renameat(int from_directory, const char* from, int to_directory, const char* to) {
-  return Made("renameat", [&] { return __real_renameat(from_directory, from, to_directory, to); });
+  return CallWithFault("renameat",
+                       [&] { return __real_renameat(from_directory, from, to_directory, to); });
 }
 int __wrap_renameat2(int from_directory, const char* from, int to_directory, const char* to,
                      unsigned int flags) {
-  return Made("renameat2",
-              [&] { return __real_renameat2(from_directory, from, to_directory, to, flags); });
+  return CallWithFault(
+      "renameat2", [&] { return __real_renameat2(from_directory, from, to_directory, to, flags); });
 }
 int __wrap_linkat(int from_directory, const char* from, int to_directory, const char* to,
                   int flags) {
-  return Made("linkat",
-              [&] { return __real_linkat(from_directory, from, to_directory, to, flags); });
+  return CallWithFault(
+      "linkat", [&] { return __real_linkat(from_directory, from, to_directory, to, flags); });
 }
 int __wrap_unlinkat(int directory, const char* path, int flags) {
-  return Made("unlinkat", [&] { return __real_unlinkat(directory, path, flags); });
+  return CallWithFault("unlinkat", [&] { return __real_unlinkat(directory, path, flags); });
 }
 int __wrap_syncfs(int fd) {
-  return Made("syncfs", [&] { return __real_syncfs(fd); });
+  return CallWithFault("syncfs", [&] { return __real_syncfs(fd); });
 }
 
 }  // extern "C"

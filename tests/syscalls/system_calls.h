@@ -1,6 +1,5 @@
-// Stands between the library and the functions of the C library by which it calls the kernel for
-// files, in programs that link eventlog_system_calls (which wraps them with ld's --wrap), to count
-// them and to let one fail.
+// Intercepts the libc file functions that the library calls, to count them and to make one fail.
+// Active in executables that link eventlog_system_calls, which wraps them with ld's --wrap.
 #pragma once
 
 #include <cstdint>
@@ -16,25 +15,25 @@ enum class CallError {
   kIoError,       // EIO
   kNoSpace,       // ENOSPC
   kTooManyFiles,  // EMFILE
-  kInterrupted,   // EINTR, of a call that Linux may interrupt
-  kShort,         // a read or write of a part
-  kLateSync,      // a sync that is made and answers EIO
+  kInterrupted,   // EINTR, for calls that Linux may interrupt
+  kShort,         // a short read or write
+  kLateSync,      // an fsync that is performed but returns EIO
 };
 inline constexpr CallError kCallErrors[] = {CallError::kIoError,      CallError::kNoSpace,
                                             CallError::kTooManyFiles, CallError::kInterrupted,
                                             CallError::kShort,        CallError::kLateSync};
 
 std::string_view NameOf(CallError error);
-// Whether a function, "pwritev" say, can answer so.
-bool CanAnswer(std::string_view function, CallError error);
+// Returns whether a function, such as "pwritev", can fail with this error.
+bool CanFailWith(std::string_view function, CallError error);
 // Every function that is counted.
 absl::Span<const std::string_view> CountedFunctions();
 
-// From now on calls are counted, of whatever thread; the `number`-th answers `error` (0: none).
+// Starts counting the calls of all threads. Call `number` fails with `error` (0: none fails).
 void FailCall(int64_t number, CallError error);
-// Ends that, and says what was called, in order.
+// Stops counting, and returns the functions that were called, in order.
 std::vector<std::string_view> StopFailing();
-// Of what file the call that failed was, when it had a descriptor; else empty.
+// Returns the file of the failed call, or an empty string if the call had no descriptor.
 std::string FailedPath();
 
 }  // namespace eventlog::test

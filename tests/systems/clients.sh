@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the tests of the packages with the oldest and the newest Node, Python and Java that they promise, all from
-# conda-forge. Needs micromamba, build/bin/eventlog and `./dev wasm`. build-clients/ keeps what is fetched.
+# Runs the package tests with the oldest and the newest supported Node, Python and Java, all from conda-forge.
+# Needs micromamba, build/bin/eventlog and `./dev wasm`. Downloads are cached in build-clients/.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 version=$(build/bin/eventlog --version)
@@ -14,6 +14,6 @@ for each in javascript:nodejs=20 javascript:nodejs=26 python:python=3.10 python:
   [ -d "$environment/conda-meta" ] || micromamba create -y -q -p "$environment" -c conda-forge "$program"
   PATH=$environment/bin:$PATH JAVA_HOME=$environment/lib/jvm "tests/clients/$language.sh" "$PWD" \
     "$PWD/build/bin/eventlog" "${version#eventlog }" "$PWD/build/tests/clients/java" >"$environment.log" 2>&1 ||
-    { tail -n 40 "$environment.log" && echo "$program: FAILED, all is in $environment.log" && exit 1; }
+    { tail -n 40 "$environment.log" && echo "$program: FAILED, see $environment.log" && exit 1; }
   echo "$program: passed"
 done

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# debian.sh <suite>: makes a fresh Debian of this suite, such as trixie, and follows the README
-# there: both commands, in a clone of the last commit. Needs root, debootstrap and a mirror of
-# Debian.
+# debian.sh <suite>: bootstraps a fresh Debian of this suite, such as trixie, and runs both commands
+# of the README in a clone of the last commit. Needs root, debootstrap and a Debian mirror.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 
@@ -14,7 +13,7 @@ debootstrap --variant=minbase "$suite" "$root" >"$root.log" || { tail "$root.log
 rm "$root.log"
 git clone -q . "$root/root/eventlog"
 
-# In namespaces of its own: whatever is mounted or left running there ends with it.
+# Runs a command in its own namespaces, so that its mounts and processes end with it.
 in_system() {
   unshare --mount --pid --fork --kill-child bash -c '
     cd "$0"
@@ -34,5 +33,5 @@ for command in demo test; do
   in_system /root/eventlog/dev $command >"$log" 2>&1 </dev/null || status=$?
   echo "$suite: ./dev $command took $((SECONDS - started)) s and ended with:"
   tail -n 4 "$log" | sed 's/^/    /'
-  [ $status = 0 ] || { echo "$suite: all of it is in $log" >&2 && exit 1; }
+  [ $status = 0 ] || { echo "$suite: the full output is in $log" >&2 && exit 1; }
 done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs tests of the packages in Node and in Python for Windows, under Debian's wine64. Java's sockets do not work in
-# that Wine. Needs micromamba and `./dev wasm`. build-clients/windows keeps what is fetched.
+# Runs the package tests with Node and Python for Windows, under Debian's wine64. Java's sockets do not work in that
+# Wine. Needs micromamba and `./dev wasm`. Downloads are cached in build-clients/windows.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 source=$PWD folder=$PWD/build-clients/windows wine=/usr/lib/wine/wine64
@@ -8,7 +8,7 @@ export LC_ALL=C.UTF-8 WINEPREFIX=$folder/prefix WINEARCH=win64 WINEDEBUG=-all WI
 unset DISPLAY
 mkdir -p "$folder" && cd "$folder"
 
-# Wine 8 lacks a library with one function, which wasmtime uses.
+# Builds a stub for a DLL that Wine 8 lacks, with the one function that wasmtime uses.
 make_random_library() {
   echo '__declspec(dllimport) unsigned char SystemFunction036(void*, unsigned long);
     __declspec(dllexport) int ProcessPrng(void* to, unsigned long long size) { return SystemFunction036(to, size); }' |
@@ -19,7 +19,7 @@ make_random_library() {
 }
 
 if [ ! -f ready ]; then
-  # The newest that run in this Wine.
+  # The newest versions that run in this Wine.
   for program in nodejs=22 python=3.11; do
     micromamba create -y -q -p "$folder/${program%=*}" --platform win-64 -c conda-forge "$program"
   done
@@ -31,7 +31,7 @@ fi
 
 work="$folder/Jörg Müller"
 rm -rf "$work" && mkdir "$work" && cd "$work"
-for kind in javascript python; do "$source/packages/$kind/build" "$source/build-wasm" 0.0.0 .; done
+for kind in javascript pytest; do "$source/packages/$kind/build" "$source/build-wasm" 0.0.0 .; done
 cp "$source"/examples/clients/{orders.js,shop.py,test_orders.py,conftest.py} .
 cp "$source"/tests/clients/{windows.mjs,test_package.py,test_settings.py,test_wasm_cache.py} .
 echo '{"type": "module"}' >package.json
@@ -40,7 +40,7 @@ npm install --silent --ignore-scripts ./*.tgz kafkajs
 python3 -m pip install -q --upgrade --target "$folder/python/Lib/site-packages" --platform win_amd64 \
   --python-version 3.11 --only-binary=:all: ./*any.whl wasmtime colorama confluent-kafka
 
-# Wine's programs want an input that is open. Node's output has to be a file there, and Python's a pipe.
+# Programs under Wine need an open stdin. Node's stdout must be a file, and Python's a pipe.
 : | $wine "$folder/nodejs/node.exe" windows.mjs >node.txt 2>&1 || { cat node.txt && exit 1; }
 cat node.txt
 : | $wine "$folder/python/python.exe" -m pytest -q 2>&1 | cat

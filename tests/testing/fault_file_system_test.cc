@@ -18,7 +18,7 @@ using Call = FaultFileSystem::Call;
 using Fault = FaultFileSystem::Fault;
 using Open = FileSystem::Open;
 
-// Every call of both interfaces once, as it answered.
+// Calls every FileSystem and File method once, and returns the results by name.
 std::map<std::string, absl::Status> CallEverything(FileSystem* fs, File* file) {
   char byte = 'x';
   const std::string_view piece(&byte, 1);
@@ -44,7 +44,7 @@ std::map<std::string, absl::Status> CallEverything(FileSystem* fs, File* file) {
 
 }  // namespace
 
-TEST_CASE("without a fault every call is made and counted", "[testing]") {
+TEST_CASE("FaultFileSystem forwards and counts every call if no fault is set", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   auto file = MakeFile(&faulty, "/a", "");
@@ -52,14 +52,14 @@ TEST_CASE("without a fault every call is made and counted", "[testing]") {
   const auto answers = CallEverything(&faulty, file.get());
   for (const auto& [call, status] : answers) {
     CAPTURE(call, status.ToString());
-    CHECK(status.ok() == (call != "MapShared"));  // which a memory file system cannot
+    CHECK(status.ok() == (call != "MapShared"));  // unsupported by MemoryFileSystem
     CHECK(faulty.Count(call) == 1);
   }
   CHECK(faulty.Count() == static_cast<int64_t>(answers.size()));
   CHECK(Contents(&disk, "/a") == "x");
 }
 
-TEST_CASE("every call can fail and is not made then", "[testing]") {
+TEST_CASE("FailAll makes any call fail without reaching the inner file system", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   auto file = MakeFile(&faulty, "/a", "");
@@ -73,12 +73,12 @@ TEST_CASE("every call can fail and is not made then", "[testing]") {
     CHECK(status.ToString().find(call) != std::string::npos);
     CHECK(faulty.Count(call) == 1);
   }
-  CHECK(disk.List("/")->size() == 2);  // of the first round
+  CHECK(disk.List("/")->size() == 2);  // created by the first CallEverything
   faulty.Heal();
   CHECK(file->SyncData().ok());
 }
 
-TEST_CASE("a fault is the error that a file system has for it", "[testing]") {
+TEST_CASE("each injected fault produces the same error as a real file system", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   auto file = MakeFile(&faulty, "/a", "");
@@ -96,7 +96,7 @@ TEST_CASE("a fault is the error that a file system has for it", "[testing]") {
   CHECK(Write(file.get(), 0, "x").ok());
 }
 
-TEST_CASE("the next calls fail as often as they were told to", "[testing]") {
+TEST_CASE("each FailNext fails one call, in order and before FailAll", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   auto file = MakeFile(&faulty, "/a", "");
@@ -109,7 +109,7 @@ TEST_CASE("the next calls fail as often as they were told to", "[testing]") {
 
   faulty.FailAll("SyncData", Fault::kDiskFull);
   faulty.FailNext("SyncData", Fault::kIoError);
-  CHECK(absl::IsInternal(file->SyncData()));  // first what was to come next
+  CHECK(absl::IsInternal(file->SyncData()));  // FailNext takes precedence
   for (int i = 0; i < 3; ++i) CHECK(absl::IsResourceExhausted(file->SyncData()));
   faulty.FailNext("SyncData", Fault::kIoError);
   faulty.Heal();
@@ -117,10 +117,10 @@ TEST_CASE("the next calls fail as often as they were told to", "[testing]") {
   CHECK(faulty.Count("SyncData") == 8);
 }
 
-TEST_CASE("a call that no file system has aborts the program", "[testing]") {
+TEST_CASE("FaultFileSystem aborts on an unknown call name", "[testing]") {
   const auto count = [](const char* call) {
     return RunInChild([call] {
-      signal(SIGABRT, SIG_DFL);  // Catch2 would report it as a failure of its own
+      signal(SIGABRT, SIG_DFL);  // or Catch2 would report the abort as a test failure
       close(STDERR_FILENO);
       MemoryFileSystem disk;
       return static_cast<int>(FaultFileSystem(&disk).Count(call));
@@ -130,7 +130,7 @@ TEST_CASE("a call that no file system has aborts the program", "[testing]") {
   CHECK(count("Write") == kDiedOfSignal);
 }
 
-TEST_CASE("an interceptor sees every call and can answer it", "[testing]") {
+TEST_CASE("an interceptor sees every call and can make it fail", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   auto file = MakeFile(&faulty, "/a", "");
@@ -150,18 +150,18 @@ TEST_CASE("an interceptor sees every call and can answer it", "[testing]") {
   CHECK(last == 16);
   CHECK(seen.count("WriteAt /a") == 1);
   CHECK(seen.count("Link /b") == 1);
-  CHECK(disk.List("/")->size() == 1);  // nothing has come through
+  CHECK(disk.List("/")->size() == 1);  // no call reached the disk
   faulty.ResetCounts();
   faulty.FailNext("Size", Fault::kIoError);
   CHECK(absl::IsInternal(file->Size().status()));
-  CHECK(last == 16);  // not asked: it would have failed anyway
+  CHECK(last == 16);  // the interceptor is skipped for a call that fails anyway
   CHECK(absl::IsUnavailable(file->Size().status()));
   CHECK(last == 2);
   faulty.Intercept(nullptr);
   CHECK(file->Size().ok());
 }
 
-TEST_CASE("an interceptor may heal what it intercepts", "[testing]") {
+TEST_CASE("an interceptor can call Heal from inside its callback", "[testing]") {
   MemoryFileSystem disk;
   FaultFileSystem faulty(&disk);
   faulty.Intercept([&](const Call& call) {

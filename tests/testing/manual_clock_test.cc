@@ -6,14 +6,15 @@
 
 namespace eventlog {
 
-TEST_CASE("a manual clock starts in the year 2000 and stands still", "[testing]") {
+TEST_CASE("ManualClock starts at 2000-01-01 with a monotonic time of zero", "[testing]") {
   ManualClock clock;
   CHECK(clock.IsManual());
   CHECK(clock.Now() == absl::FromUnixSeconds(946684800));
   CHECK(clock.Monotonic() == absl::ZeroDuration());
 }
 
-TEST_CASE("a manual clock moves forward on both sides and never back", "[testing]") {
+TEST_CASE("ManualClock advances wall and monotonic time together and never backwards",
+          "[testing]") {
   ManualClock clock;
   const absl::Time start = clock.Now();
   clock.Advance(absl::Seconds(5));
@@ -28,7 +29,7 @@ TEST_CASE("a manual clock moves forward on both sides and never back", "[testing
   CHECK(clock.Monotonic() == absl::Seconds(7));
 }
 
-TEST_CASE("a wall clock that jumps leaves monotonic time alone", "[testing]") {
+TEST_CASE("ManualClock::SetWall does not change the monotonic time", "[testing]") {
   ManualClock clock;
   clock.Advance(absl::Seconds(1));
   clock.SetWall(absl::UnixEpoch());
@@ -38,7 +39,7 @@ TEST_CASE("a wall clock that jumps leaves monotonic time alone", "[testing]") {
   CHECK(clock.Now() == absl::FromUnixSeconds(1));
 }
 
-TEST_CASE("threads that advance a manual clock add up", "[testing]") {
+TEST_CASE("concurrent calls to ManualClock::Advance add up", "[testing]") {
   ManualClock clock;
   const auto advance = [&] {
     for (int i = 0; i < 1000; ++i) clock.Advance(absl::Milliseconds(1));

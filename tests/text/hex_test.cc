@@ -4,7 +4,7 @@
 
 namespace eventlog::test {
 
-TEST_CASE("hexadecimal digits are read back as bytes, and nothing else is", "[text]") {
+TEST_CASE("BytesFromHex decodes lowercase hex digits and rejects other input", "[text]") {
   using text::BytesFromHex;
   CHECK(BytesFromHex("") == "");
   CHECK(BytesFromHex("00ff7a") == std::string("\0\xffz", 3));

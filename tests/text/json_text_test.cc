@@ -4,7 +4,7 @@
 
 namespace eventlog::text {
 
-TEST_CASE("a pointer finds a part of JSON as it is written", "[text]") {
+TEST_CASE("JsonAt returns the raw text of the value that a JSON pointer selects", "[text]") {
   const std::string_view json = R"( {"a": {"b/c": [1.50, "x"], "~": 1e400}, "": {}, "a": 2} )";
   CHECK(JsonAt(json, "") == json.substr(1, json.size() - 2));
   CHECK(JsonAt(json, "/a/b~1c/0") == "1.50");

@@ -18,7 +18,7 @@ std::string ToJson(const RecordFields& record) {
   return json;
 }
 
-// What comes back from the JSON of these fields, printed again.
+// Converts the fields to JSON, parses the result, and converts it to JSON again.
 std::string RoundTripped(const RecordFields& fields) {
   const auto parsed = FromJson(ToJson(fields));
   REQUIRE(parsed.ok());
@@ -32,7 +32,7 @@ std::string RoundTripped(const RecordFields& fields) {
                  .headers = record.headers});
 }
 
-TEST_CASE("a record is one JSON object on one line", "[text]") {
+TEST_CASE("AppendJson writes a record as one JSON object on one line", "[text]") {
   const std::vector<Header> headers = {{"trace", "a1"}, {"trace", nullptr}};
   CHECK(ToJson({.topic = "orders",
                 .partition = 3,
@@ -46,7 +46,7 @@ TEST_CASE("a record is one JSON object on one line", "[text]") {
         R"("headers":[["trace","a1"],["trace",null]]})");
 }
 
-TEST_CASE("a value that is JSON can stand in its record as such", "[text]") {
+TEST_CASE("kAsJson embeds a JSON value in the record instead of quoting it", "[text]") {
   const auto value_in = [](std::string_view value) {
     std::string json;
     AppendJson({.value = value}, &json, JsonValue::kAsJson);
@@ -60,7 +60,7 @@ TEST_CASE("a value that is JSON can stand in its record as such", "[text]") {
   CHECK(value_in("[1, \"b\"]") == R"([1, "b"])");
   CHECK(value_in("7") == R"("7")");
   CHECK(value_in("{\"a\"") == R"("{\"a\"")");
-  CHECK(value_in(R"({"base64":"YQ=="})") == R"("{\"base64\":\"YQ==\"}")");  // would mean bytes
+  CHECK(value_in(R"({"base64":"YQ=="})") == R"("{\"base64\":\"YQ==\"}")");  // ambiguous
 }
 
 std::string AllAscii() {
@@ -69,7 +69,7 @@ std::string AllAscii() {
   return text + '\x7f';
 }
 
-TEST_CASE("letters are escaped as little as JSON allows", "[text]") {
+TEST_CASE("AppendJson escapes only the characters that JSON requires", "[text]") {
   const std::string json = ToJson({.key = AllAscii()});
   CHECK(
       json.find(R"("key":"\u0000\u0001\u0002\u0003\u0004\u0005\u0006\u0007\b\t\n\u000b\f\r\u000e)"
@@ -79,14 +79,15 @@ TEST_CASE("letters are escaped as little as JSON allows", "[text]") {
                 "\x7f\"") != std::string::npos);
 }
 
-TEST_CASE("bytes that are no text go through base64 and come back", "[text]") {
+TEST_CASE("invalid UTF-8 round-trips through base64", "[text]") {
   const std::vector<std::string> texts = {"", "plain", "\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80",
                                           std::string("a\0b", 3), AllAscii()};
   for (const std::string& text : texts) {
     CHECK(ToJson({.value = text}).find("base64") == std::string::npos);
     CHECK(RoundTripped({.value = text}) == ToJson({.value = text}));
   }
-  // Cut off, overlong, a surrogate, too large, a lone follower, a wrong follower.
+  // Truncated, overlong, a surrogate, out of range, a lone continuation byte, an invalid
+  // continuation byte.
   for (const std::string text : {"\xc3", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
                                  "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\x80", "\xe2\x28\xa1"}) {
     CHECK(ToJson({.value = text}).find("base64") != std::string::npos);
@@ -97,7 +98,8 @@ TEST_CASE("bytes that are no text go through base64 and come back", "[text]") {
   }
 }
 
-TEST_CASE("null keys and values and headers and far timestamps come back", "[text]") {
+TEST_CASE("null keys, values and headers and extreme timestamps round-trip through JSON",
+          "[text]") {
   const std::string bytes = "\xff\x01";
   const std::vector<Header> headers = {{"a", ""}, {"a", nullptr}, {bytes, bytes}};
   const RecordFields fields = {.topic = "t", .partition = 2, .offset = 9, .headers = headers};
@@ -108,7 +110,7 @@ TEST_CASE("null keys and values and headers and far timestamps come back", "[tex
   }
 }
 
-TEST_CASE("what people write by hand is understood", "[text]") {
+TEST_CASE("FromJson accepts header objects, numeric timestamps and omitted fields", "[text]") {
   const auto full =
       FromJson(R"({"key": "k", "value": null, "headers": {"a": "1", "b": null}, "partition": 4,)"
                R"( "timestamp": 1700000000123})");
@@ -127,7 +129,7 @@ TEST_CASE("what people write by hand is understood", "[text]") {
   CHECK_FALSE(least->ToProducerRecord().timestamp.has_value());
 }
 
-TEST_CASE("headers may repeat in both forms", "[text]") {
+TEST_CASE("FromJson keeps duplicate headers in both the object and the array form", "[text]") {
   for (const char* headers : {R"({"via":"a","via":"b"})", R"([["via","a"],["via","b"]])"}) {
     const auto parsed = FromJson(R"({"value":"","headers":)" + std::string(headers) + "}");
     REQUIRE(parsed.ok());
@@ -137,7 +139,7 @@ TEST_CASE("headers may repeat in both forms", "[text]") {
   }
 }
 
-TEST_CASE("a value that is JSON is kept as it was written", "[text]") {
+TEST_CASE("FromJson preserves the numbers and duplicate names of a JSON value", "[text]") {
   const auto value = [](const std::string& json) {
     return FromJson("{\"value\": " + json + " }")->record.value;
   };
@@ -154,7 +156,7 @@ TEST_CASE("a value that is JSON is kept as it was written", "[text]") {
   }
 }
 
-TEST_CASE("an object means bytes only when base64 is all that it has", "[text]") {
+TEST_CASE("FromJson decodes an object as bytes only if base64 is its only member", "[text]") {
   const auto value = [](const std::string& json) {
     return FromJson("{\"value\":" + json + "}")->record.value;
   };
@@ -168,7 +170,7 @@ TEST_CASE("an object means bytes only when base64 is all that it has", "[text]")
   }
 }
 
-TEST_CASE("what is no record is refused and the wrong member named", "[text]") {
+TEST_CASE("FromJson rejects an invalid record and names the offending field", "[text]") {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"", "not a JSON object"},
       {"plain text", "not a JSON object"},
@@ -176,7 +178,7 @@ TEST_CASE("what is no record is refused and the wrong member named", "[text]") {
       {R"({"value":"a"} extra)", "not a JSON object"},
       {R"({"key":"a"})", "\"value\""},
       {R"({"vlaue":"a"})", "\"vlaue\""},
-      {R"({"value":{"base64":"*"}})", "no base64"},
+      {R"({"value":{"base64":"*"}})", "invalid base64"},
       {R"({"value":1e400,})", "at byte 16"},
       {R"({"value":[01]})", "at byte 12"},
       {R"({"value":[1.]})", "not a JSON object"},
@@ -200,7 +202,7 @@ TEST_CASE("what is no record is refused and the wrong member named", "[text]") {
   }
 }
 
-TEST_CASE("records come alone or in an array", "[text]") {
+TEST_CASE("SplitRecords accepts a single record or an array of records", "[text]") {
   using Texts = std::vector<std::string_view>;
   CHECK(SplitRecords(" {\"value\": [1, 2]}\n", 1).value().size() == 1);
   CHECK(SplitRecords(R"( [{"value": "]"} , 7] )", 2).value() == Texts{R"({"value": "]"})", "7"});
@@ -208,7 +210,7 @@ TEST_CASE("records come alone or in an array", "[text]") {
   CHECK(SplitRecords("[1e400]", 1).value() == Texts{"1e400"});
   for (const char* const wrong : {"", "[{}", "[{},]", "[{} {}]", "{} {}"}) {
     INFO(wrong);
-    CHECK(SplitRecords(wrong, 9).status().message().find("no JSON") != std::string::npos);
+    CHECK(SplitRecords(wrong, 9).status().message().find("not valid JSON") != std::string::npos);
   }
   CHECK(ReasonOf(SplitRecords("[1, 2, 3]", 2).status()) == ErrorReason::kRecordTooLarge);
 }

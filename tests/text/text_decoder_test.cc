@@ -8,7 +8,8 @@
 namespace eventlog::text {
 namespace {
 
-// The text of `input`, which comes in pieces of this size behind text that is decoded already.
+// Decodes `input` in chunks of `piece_bytes`, appending to a buffer that already contains decoded
+// text.
 absl::StatusOr<std::string> Decoded(std::string_view input, std::size_t piece_bytes) {
   TextDecoder decoder;
   std::string text = "old";
@@ -22,7 +23,8 @@ absl::StatusOr<std::string> Decoded(std::string_view input, std::size_t piece_by
   return text.substr(3);
 }
 
-TEST_CASE("text is decoded by its mark in whatever pieces it comes", "[cli]") {
+TEST_CASE("TextDecoder follows the byte-order mark regardless of how the input is chunked",
+          "[cli]") {
   using std::string_literals::operator""s;
   const std::vector<std::pair<std::string, std::string>> texts = {
       {"", ""},
@@ -35,20 +37,21 @@ TEST_CASE("text is decoded by its mark in whatever pieces it comes", "[cli]") {
        "a\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80"}};
   for (const auto& [bytes, text] : texts) {
     for (std::size_t piece_bytes = 1; piece_bytes <= bytes.size() + 1; ++piece_bytes) {
-      INFO(bytes.size() << " bytes in pieces of " << piece_bytes);
+      INFO(bytes.size() << " bytes in chunks of " << piece_bytes);
       CHECK(Decoded(bytes, piece_bytes).value() == text);
     }
   }
 }
 
-TEST_CASE("the first letters are there before a mark could be complete", "[cli]") {
+TEST_CASE("TextDecoder immediately returns short input that cannot start a byte-order mark",
+          "[cli]") {
   TextDecoder decoder;
   std::string text = "a\n";
   REQUIRE(decoder.Decode(false, 0, &text).ok());
   CHECK(text == "a\n");
 }
 
-TEST_CASE("UTF-32 is refused by name", "[cli]") {
+TEST_CASE("TextDecoder rejects UTF-32 and names it in the error", "[cli]") {
   using std::string_literals::operator""s;
   for (const std::string& bytes : {"\xff\xfe\0\0a\0\0\0"s, "\0\0\xfe\xff\0\0\0a"s}) {
     for (std::size_t piece_bytes = 1; piece_bytes <= 8; ++piece_bytes) {
@@ -59,7 +62,7 @@ TEST_CASE("UTF-32 is refused by name", "[cli]") {
   }
 }
 
-TEST_CASE("an encoding without a mark is guessed from the first letters", "[cli]") {
+TEST_CASE("TextDecoder guesses the encoding of input without a byte-order mark", "[cli]") {
   using std::string_literals::operator""s;
   const std::vector<std::pair<std::string, std::string>> texts = {
       {"a\0\n\0"s, "UTF-16LE"},
@@ -83,7 +86,7 @@ TEST_CASE("an encoding without a mark is guessed from the first letters", "[cli]
   }
 }
 
-TEST_CASE("UTF-16 that is cut or has half a letter is refused", "[cli]") {
+TEST_CASE("TextDecoder rejects truncated UTF-16 and unpaired surrogates", "[cli]") {
   using std::string_literals::operator""s;
   const std::vector<std::string> wrong = {"a"s, "\x3d\xd8"s, "\x00\xde"s, "\x3d\xd8"s + "a\0"s,
                                           "\x00\xde"s + "a\0b\0"s};

@@ -5,7 +5,7 @@
 namespace eventlog::text {
 namespace {
 
-TEST_CASE("a time is milliseconds or a date and prints as one", "[text]") {
+TEST_CASE("timestamps are parsed from milliseconds or RFC 3339 and printed as RFC 3339", "[text]") {
   CHECK(ParseTimeMs("--timestamp", "1700000000123").value() == 1700000000123);
   CHECK(ParseTimeMs("--timestamp", "@5").value() == 5);
   CHECK(ParseTimeMs("--timestamp", "2023-11-14T22:13:20.123Z").value() == 1700000000123);

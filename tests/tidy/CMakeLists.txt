@@ -1,4 +1,4 @@
-# Needs nothing of the library, so that it runs while the library does not build.
+# Does not depend on the library, so that it runs even if the library does not build.
 add_executable(tidy_tests
   checks_test.cc documents.cc layers.cc layout.cc mutants.cc outline.cc outline_test.cc
   public_comments.cc rules.cc sizes.cc source.cc source_test.cc tidy_test.cc unreached.cc

@@ -1,5 +1,5 @@
-// What the tree is held to, one function per rule. Each looks at a whole tree, so that a small one
-// in memory can show that it finds what it is for.
+// Lint rules for the source tree, one function per rule. Each takes a whole tree, so that it can be
+// tested on a small in-memory one.
 #pragma once
 
 #include "tidy/source.h"

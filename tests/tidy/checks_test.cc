@@ -1,4 +1,4 @@
-// Each rule finds what it is for, and only that, in a small tree in memory.
+// Tests on small in-memory trees that each lint rule reports its violations and nothing else.
 #include "tidy/checks.h"
 
 #include "support/catch.h"
@@ -8,7 +8,7 @@ namespace {
 
 using Check = Problems (*)(const Tree&);
 
-// The one problem that `check` finds in `path`; "" when it finds none.
+// Returns the single problem that `check` finds in `path`, or "" if it finds none.
 std::string Found(Check check, const std::string& path, const std::string& text,
                   const Tree& others = {}) {
   Tree tree = others;
@@ -25,7 +25,7 @@ std::string Repeated(int times, const std::string& text) {
   return result;
 }
 
-TEST_CASE("an include of a higher layer is found", "[tidy]") {
+TEST_CASE("lint reports an include from a higher layer", "[tidy]") {
   const auto found = [](const char* path, const char* include) {
     return Found(CheckLayers, path, "\n#include \"" + std::string(include) + "\"\n");
   };
@@ -37,27 +37,27 @@ TEST_CASE("an include of a higher layer is found", "[tidy]") {
   CHECK(found("src/segment/a.cc", "eventlog/b.h").empty());
 }
 
-TEST_CASE("an include of an equal layer is found", "[tidy]") {
+TEST_CASE("lint reports an include from another folder of the same layer", "[tidy]") {
   CHECK_FALSE(Found(CheckLayers, "src/io/a.h", "#include \"format/b.h\"").empty());
   CHECK_FALSE(Found(CheckLayers, "src/journal/a.h", "#include \"segment/b.h\"").empty());
 }
 
-TEST_CASE("a component's include beyond its list is found", "[tidy]") {
+TEST_CASE("lint reports a component's include that is not on its allowlist", "[tidy]") {
   CHECK_FALSE(Found(CheckLayers, "src/components/cli/a.cc", "#include \"client/b.h\"").empty());
   CHECK(Found(CheckLayers, "src/components/cli/a.cc", "#include \"format/b.h\"").empty());
   CHECK_FALSE(Found(CheckLayers, "src/components/testing/a.cc", "#include \"format/b.h\"").empty());
   CHECK_FALSE(Found(CheckLayers, "src/components/streams/a.cc", "#include \"engine/b.h\"").empty());
 }
 
-TEST_CASE("a folder outside the table of layers is found", "[tidy]") {
+TEST_CASE("lint reports a folder that is missing from the table of layers", "[tidy]") {
   CHECK_FALSE(Found(CheckLayers, "src/misc/a.cc", "").empty());
 }
 
-TEST_CASE("an include in a comment counts for nothing", "[tidy]") {
+TEST_CASE("lint ignores an include in a comment", "[tidy]") {
   CHECK(Found(CheckLayers, "src/base/a.cc", "// #include \"log/b.h\"\n").empty());
 }
 
-TEST_CASE("a private include in a public header is found", "[tidy]") {
+TEST_CASE("lint reports a private include in a public header", "[tidy]") {
   const std::string path = "include/eventlog/a.h";
   CHECK_FALSE(Found(CheckPublicIncludes, path, "#include \"fmt/format.h\"").empty());
   CHECK_FALSE(Found(CheckPublicIncludes, path, "#include <xxhash.h>").empty());
@@ -66,13 +66,13 @@ TEST_CASE("a private include in a public header is found", "[tidy]") {
   CHECK(Found(CheckPublicIncludes, path, "#include <string>").empty());
 }
 
-TEST_CASE("an example that reaches into src is found", "[tidy]") {
+TEST_CASE("lint reports an example that includes headers from src", "[tidy]") {
   CHECK_FALSE(Found(CheckUsersIncludes, "examples/a.cc", "#include \"base/b.h\"").empty());
   CHECK_FALSE(Found(CheckUsersIncludes, "tests/scenario/a.cc", "#include \"engine/b.h\"").empty());
   CHECK(Found(CheckUsersIncludes, "tests/log/a.cc", "#include \"engine/b.h\"").empty());
 }
 
-TEST_CASE("a new dependency of the core is found", "[tidy]") {
+TEST_CASE("lint reports a new dependency of the core", "[tidy]") {
   CHECK_FALSE(Found(CheckDependencies, "src/base/a.cc", "#include <boost/any.hpp>").empty());
   CHECK_FALSE(
       Found(CheckDependencies, "src/engine/a.cc", "#include \"nlohmann/json.hpp\"").empty());
@@ -81,18 +81,18 @@ TEST_CASE("a new dependency of the core is found", "[tidy]") {
   CHECK(Found(CheckDependencies, "src/base/a.cc", "#include <sys/mman.h>").empty());
 }
 
-TEST_CASE("a file of 801 lines is found", "[tidy]") {
+TEST_CASE("lint reports a file of 801 lines", "[tidy]") {
   CHECK_FALSE(Found(CheckFileLines, "src/base/a.cc", Repeated(801, "\n")).empty());
   CHECK(Found(CheckFileLines, "src/base/a.cc", Repeated(800, "\n")).empty());
 }
 
-TEST_CASE("a line of 101 columns is found", "[tidy]") {
+TEST_CASE("lint reports a line of 101 columns", "[tidy]") {
   CHECK_FALSE(Found(CheckColumns, "src/base/a.cc", std::string(101, 'x')).empty());
   CHECK(Found(CheckColumns, "src/base/a.cc", std::string(100, 'x')).empty());
   CHECK(Found(CheckColumns, "src/base/a.cc", Repeated(100, "\u00b5")).empty());
 }
 
-TEST_CASE("a function of 71 lines is found", "[tidy]") {
+TEST_CASE("lint reports a function of 71 lines", "[tidy]") {
   const auto found = [](int lines) {
     return Found(CheckFunctionLines, "src/base/a.cc",
                  "namespace a {\nclass B {\n  void C() {\n" + Repeated(lines - 2, "    d();\n") +
@@ -102,7 +102,7 @@ TEST_CASE("a function of 71 lines is found", "[tidy]") {
   CHECK(found(70).empty());
 }
 
-TEST_CASE("an option struct of 13 fields is found", "[tidy]") {
+TEST_CASE("lint reports an option struct with 15 fields", "[tidy]") {
   const auto found = [](int fields) {
     return Found(CheckOptionCounts, "include/eventlog/a.h",
                  "struct AOptions {\n  int Method() const;\n" +
@@ -112,7 +112,7 @@ TEST_CASE("an option struct of 13 fields is found", "[tidy]") {
   CHECK(found(14).empty());
 }
 
-TEST_CASE("a system call outside io is found", "[tidy]") {
+TEST_CASE("lint reports a file system call outside src/io", "[tidy]") {
   const auto found = [](const char* path, const char* text) {
     return Found(CheckSystemCalls, path, text);
   };
@@ -129,12 +129,12 @@ TEST_CASE("a system call outside io is found", "[tidy]") {
   CHECK_FALSE(found("src/components/cli/a.cc", "unlink(path);").empty());
 }
 
-TEST_CASE("a descriptor that may be a standard stream is found", "[tidy]") {
+TEST_CASE("lint reports a descriptor that is not created through descriptor.h", "[tidy]") {
   const auto found = [](const char* path, const char* text) {
     return Found(CheckDescriptors, path, text);
   };
   CHECK(found("src/io/a.cc", "\nint fd = open(path, 0);") ==
-        "src/io/a.cc:2: open() goes around src/io/descriptor.h");
+        "src/io/a.cc:2: open() bypasses src/io/descriptor.h");
   CHECK_FALSE(found("src/io/a.cc", "eventfd(0, 0);").empty());
   CHECK_FALSE(found("src/io/a.cc", "fcntl(fd, F_DUPFD_CLOEXEC, 0);").empty());
   CHECK_FALSE(found("src/io/a.cc", "std::ifstream file(path);").empty());
@@ -142,7 +142,7 @@ TEST_CASE("a descriptor that may be a standard stream is found", "[tidy]") {
   CHECK(found("src/io/descriptor.cc", "open(path, 0);").empty());
 }
 
-TEST_CASE("a clock or a dice of its own is found", "[tidy]") {
+TEST_CASE("lint reports direct use of system time or randomness", "[tidy]") {
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "x = absl::Now();").empty());
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "std::random_device d;").empty());
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "srand(time(nullptr));").empty());
@@ -150,23 +150,23 @@ TEST_CASE("a clock or a dice of its own is found", "[tidy]") {
   CHECK(Found(CheckTimeAndRandomness, "src/log/a.cc", "record.time(); int time = 0;").empty());
 }
 
-TEST_CASE("a lock without annotations is found", "[tidy]") {
+TEST_CASE("lint reports a lock without thread-safety annotations", "[tidy]") {
   CHECK_FALSE(Found(CheckLocks, "src/log/a.h", "std::mutex mutex_;").empty());
   CHECK(Found(CheckLocks, "src/base/mutex.h", "std::mutex mutex_;").empty());
 }
 
-TEST_CASE("a mark of something unfinished is found", "[tidy]") {
+TEST_CASE("lint reports markers of unfinished work", "[tidy]") {
   CHECK_FALSE(Found(CheckUnfinishedWords, "src/log/a.h", "// TODO: later").empty());
   CHECK_FALSE(Found(CheckUnfinishedWords, "docs/a.md", "FIXME").empty());
   CHECK(Found(CheckUnfinishedWords, "src/log/a.h", "\"XXX\"; // XXXX").empty());
 }
 
-TEST_CASE("a header without pragma once is found", "[tidy]") {
+TEST_CASE("lint reports a header without pragma once", "[tidy]") {
   CHECK_FALSE(Found(CheckPragmaOnce, "src/log/a.h", "// Why.\n#include <string>\n").empty());
   CHECK(Found(CheckPragmaOnce, "src/log/a.h", "// Why.\n#pragma once\n").empty());
 }
 
-TEST_CASE("a source that nothing builds is found", "[tidy]") {
+TEST_CASE("lint reports a source file that no CMakeLists.txt builds", "[tidy]") {
   const Tree lists = {{"src/log/CMakeLists.txt", "target_sources(x PRIVATE a.cc)"},
                       {"examples/CMakeLists.txt", "foreach(p history)"},
                       {"tests/base/CMakeLists.txt", "x(../crash/kill_test.cc)"}};
@@ -176,7 +176,7 @@ TEST_CASE("a source that nothing builds is found", "[tidy]") {
   CHECK(Found(CheckSourcesAreBuilt, "tests/crash/kill_test.cc", "", lists).empty());
 }
 
-TEST_CASE("a test that is not named by a fact is found", "[tidy]") {
+TEST_CASE("lint reports a test name that is not a sentence", "[tidy]") {
   const auto found = [](const std::string& name) {
     return Found(CheckTestNames, "tests/log/a_test.cc",
                  "TEST_CASE(\"" + name + "\", \"[log]\") {}");
@@ -186,7 +186,7 @@ TEST_CASE("a test that is not named by a fact is found", "[tidy]") {
   CHECK(found("a log reopens").empty());
 }
 
-TEST_CASE("a dead link is found", "[tidy]") {
+TEST_CASE("lint reports a dead link", "[tidy]") {
   const Tree tree = {{"docs/a.md", "# The `Log`: a\n## b\n## b\n"}, {"dev", ""}};
   const auto found = [&](const std::string& text) {
     return Found(CheckLinks, "docs/x/b.md", text, tree);
@@ -202,7 +202,7 @@ TEST_CASE("a dead link is found", "[tidy]") {
   CHECK(found("# Here\n[a](#here) [b](https://x.org/y) `[c](d)`\n```\n[e](f)\n```\n").empty());
 }
 
-TEST_CASE("a named path that is not there is found", "[tidy]") {
+TEST_CASE("lint reports a mentioned path that does not exist", "[tidy]") {
   const Tree tree = {{"src/log/log.h", ""}};
   const auto found = [&](const char* path, const char* text) {
     return Found(CheckNamedPaths, path, text, tree);
@@ -213,7 +213,7 @@ TEST_CASE("a named path that is not there is found", "[tidy]") {
   CHECK(found("src/log/a.h", "f(\"docs/format.md\");").empty());
 }
 
-TEST_CASE("an explained branch whose line is not there is found", "[tidy]") {
+TEST_CASE("lint reports an unreached.txt entry whose source line no longer exists", "[tidy]") {
   const Tree tree = {{"src/log/a.cc", "void F() {\n  if (one) return;\n}\n"}};
   const auto found = [&](const std::string& rows) {
     return Found(CheckUnreached, "tests/coverage/unreached.txt", rows, tree);
@@ -225,7 +225,7 @@ TEST_CASE("an explained branch whose line is not there is found", "[tidy]") {
   CHECK_FALSE(found("src/log/a.cc\n").empty());
 }
 
-TEST_CASE("a mutant whose text or test is not there is found", "[tidy]") {
+TEST_CASE("lint reports a mutant whose source text or test does not exist", "[tidy]") {
   const Tree tree = {{"src/log/a.cc", "one\n  two\nthree\nfour\nfive\nfour\n"},
                      {"tests/log/a_test.cc", "TEST_CASE(\"a log logs\", \"[log]\") {}"}};
   const auto found = [&](const std::string& rows) {
@@ -239,7 +239,7 @@ TEST_CASE("a mutant whose text or test is not there is found", "[tidy]") {
   CHECK(found(good + "\n" + place + "- six\n" + test) ==
         "tests/mutants/log.txt:7: the text is no longer in src/log/a.cc");
   CHECK(found(place + "- four\n" + test) ==
-        "tests/mutants/log.txt:1: the text is in several places of src/log/a.cc");
+        "tests/mutants/log.txt:1: the text occurs more than once in src/log/a.cc");
   CHECK(found(place + "- two\nlog: nobody logs\n") ==
         "tests/mutants/log.txt:1: there is no test \"log: nobody logs\"");
   CHECK_FALSE(found(place + "- two\nio: a log logs\n").empty());
@@ -249,7 +249,7 @@ TEST_CASE("a mutant whose text or test is not there is found", "[tidy]") {
   CHECK_FALSE(found(place + "two\n" + test).empty());
 }
 
-TEST_CASE("an error that no page explains is found", "[tidy]") {
+TEST_CASE("lint reports an error reason that is not documented", "[tidy]") {
   const std::string errors =
       "enum class A {\n  kNone = 0,\n  kLocked = 1,  // why\n"
       "  kOld = 2,  // reserved\n};\n";
@@ -262,7 +262,8 @@ TEST_CASE("an error that no page explains is found", "[tidy]") {
         "include/eventlog/errors.h:3: kLocked is not in docs/operations.md");
 }
 
-TEST_CASE("a promise without a test and a tag without a promise are found", "[tidy]") {
+TEST_CASE("lint reports a documented guarantee without a test, and a test tag without a guarantee",
+          "[tidy]") {
   const std::string promises =
       "- None.\n## Promises\n- <a id=\"logs\"></a>**A log logs.**\n- <a id=\"ends\"></a>**It "
       "ends.**\n";
@@ -275,27 +276,27 @@ TEST_CASE("a promise without a test and a tag without a promise are found", "[ti
   CHECK(found("le").empty());
   CHECK(found("l") == "docs/guarantees.md:4: no test has the tag [promise" + std::string(":ends]"));
   CHECK(found("le", "- **Without an id.**\n") ==
-        "docs/guarantees.md:5: has no id, which tests could name");
+        "docs/guarantees.md:5: has no id for tests to refer to");
   CHECK(found("le", "## Limits\n- **None.**\n").empty());
   CHECK(Found(CheckPromisesAreTested, "docs/guarantees.md", "",
               {{"tests/a_test.sh", "\n# [promise" + std::string(":logs]")}}) ==
         "tests/a_test.sh:2: docs/guarantees.md has no id logs");
 }
 
-// What the rule says of these members of a public class.
+// Returns the lint result for these members of a public class.
 std::string FoundInClass(const std::string& body) {
   return Found(
       CheckPublicComments, "include/eventlog/a.h",
       "namespace eventlog {\nclass Early;\n// A class.\nclass A {\n public:\n" + body + "};\n}\n");
 }
 
-// And of this in the namespace.
+// Returns the lint result for these declarations at namespace scope.
 std::string FoundInHeader(const std::string& body) {
   return Found(CheckPublicComments, "include/eventlog/a.h",
                "namespace eventlog {\n" + body + "}\n");
 }
 
-TEST_CASE("a public declaration without a comment is found", "[tidy]") {
+TEST_CASE("lint reports a public declaration without a comment", "[tidy]") {
   CHECK(FoundInClass("  void Do();\n") == "include/eventlog/a.h:6: has no comment: void Do()");
   CHECK_FALSE(FoundInClass("  void Be();  // Is.\n  void Do();\n").empty());
   CHECK(FoundInClass("  // Does.\n  void Do();\n  void Do(int times);\n").empty());
@@ -311,7 +312,7 @@ TEST_CASE("a public declaration without a comment is found", "[tidy]") {
   CHECK(FoundInHeader("// Does.\n#define EVENTLOG_DO(x) x\n#define EVENTLOG_DO_(x) x\n").empty());
 }
 
-TEST_CASE("what explains itself needs no comment", "[tidy]") {
+TEST_CASE("lint requires no comment on special members, accessors and overrides", "[tidy]") {
   CHECK(
       FoundInClass("  A();\n  ~A();\n  A(A&&) noexcept;\n  A& operator=(A&&) noexcept;\n").empty());
   CHECK(FoundInClass("  int size() const { return 1; }\n").empty());
@@ -320,7 +321,7 @@ TEST_CASE("what explains itself needs no comment", "[tidy]") {
             .empty());
 }
 
-TEST_CASE("what only looks like it explains itself is found", "[tidy]") {
+TEST_CASE("lint requires a comment on declarations that only resemble exempt ones", "[tidy]") {
   CHECK_FALSE(FoundInClass("  int size(int of) const;\n").empty());
   CHECK_FALSE(FoundInClass("  int advance();\n").empty());
   CHECK_FALSE(FoundInClass("  explicit A(std::function<void()> done);\n").empty());
@@ -330,14 +331,14 @@ TEST_CASE("what only looks like it explains itself is found", "[tidy]") {
   CHECK_FALSE(FoundInClass("  void Do(bool override);\n").empty());
 }
 
-TEST_CASE("a comment that is about something else does not count", "[tidy]") {
+TEST_CASE("lint does not count a NOLINT or an unrelated comment as documentation", "[tidy]") {
   CHECK_FALSE(FoundInClass("  void Do();  // NOLINT(runtime/explicit)\n").empty());
   CHECK_FALSE(FoundInClass("  void Do(int /*unused*/) {}\n").empty());
   CHECK_FALSE(FoundInClass("  void Be();  // Is,\n              // more.\n  void Do();\n").empty());
   CHECK_FALSE(FoundInClass("  // Does.\n\n  void Do();\n").empty());
 }
 
-TEST_CASE("a value of an enum without a comment is found", "[tidy]") {
+TEST_CASE("lint reports an enum value without a comment", "[tidy]") {
   CHECK_FALSE(FoundInHeader("// One.\nenum class E {\n  kA,  // first\n  kB,\n};\n").empty());
   CHECK_FALSE(FoundInHeader("// One.\nenum class E {\n  // A.\n  kA,\n\n  kB,\n};\n").empty());
   CHECK(
@@ -345,7 +346,7 @@ TEST_CASE("a value of an enum without a comment is found", "[tidy]") {
   CHECK(FoundInHeader("// One.\nenum class E { kA, kB };\n").empty());
 }
 
-TEST_CASE("an option without a comment is found", "[tidy]") {
+TEST_CASE("lint reports an option field without a comment", "[tidy]") {
   const auto found = [](const std::string& type, const std::string& fields) {
     return FoundInHeader("// Some.\nstruct " + type + " {\n" + fields + "};\n");
   };

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# clang_tidy.sh <build directory> [<argument>...] <source>: runs clang-tidy, unless the same has
-# passed before. What passed is remembered by a hash of all that clang-tidy reads: the source and its
-# headers, also the system's, the compiler's arguments and the checks. The clone's place is left out,
-# so that a second clone has the same hashes.
+# clang_tidy.sh <build directory> [<argument>...] <source>: runs clang-tidy, unless the same input has
+# passed before. Passes are cached by a hash of all inputs: the source, its headers including system
+# headers, the compiler arguments and the checks. The clone's path is excluded, so that a second clone
+# has the same hashes.
 set -euo pipefail
 readonly build=$1 source=${!#}
 shift
-readonly like=$PWD/${source#"$build"/tidy/}  # of a source that is made, the one that it is named like
+readonly like=$PWD/${source#"$build"/tidy/}  # for a generated source, the file it is named after
 readonly passed=${XDG_CACHE_HOME:-$HOME/.cache}/eventlog-tidy
 
-# The compiler's arguments, one a line.
+# Prints the compiler arguments, one per line.
 compile_command() {
   local command
   command=$(grep -F -B1 "\"file\": \"$like\"" "$build/compile_commands.json" |
@@ -17,7 +17,7 @@ compile_command() {
   eval "printf '%s\n' $command"
 }
 
-# Fails when something cannot be found or read; then nothing is remembered.
+# Fails if an input cannot be found or read, in which case nothing is cached.
 hash_of_all() {
   local command files
   mapfile -t command < <(compile_command)
@@ -41,5 +41,5 @@ clang-tidy-14 --quiet -p "$build" "$@"
 if [ -n "$hash" ] && [ "$(hash_of_all "$@" 2>/dev/null)" = "$hash" ]; then
   mkdir -p "$passed"
   touch "$passed/$hash"
-  find "$passed" -type f -mtime +30 -delete  # what nobody has needed for a month
+  find "$passed" -type f -mtime +30 -delete  # entries unused for a month
 fi

@@ -34,7 +34,7 @@ std::string Prose(std::string_view text) {
   return prose;
 }
 
-// `prose` with what stands between backticks blanked.
+// Returns `prose` with inline code spans blanked.
 std::string WithoutInlineCode(std::string prose) {
   bool code = false;
   for (char& c : prose) {
@@ -95,8 +95,8 @@ std::vector<Link> LinksOf(std::string_view prose) {
   return links;
 }
 
-// A path of this tree, as documents and comments name them: it starts in one of its folders and
-// has no placeholder in it.
+// Returns whether a word looks like a repository path: it starts with a top-level folder and
+// contains no placeholder.
 bool LooksLikePath(std::string_view word) {
   constexpr std::string_view kFolders[] = {"src/",      "tests/", "include/",   "docs/",
                                            "examples/", "cmake/", "benchmarks/"};
@@ -164,17 +164,18 @@ Problems CheckNamedPaths(const Tree& tree) {
     if (!page && !IsCode(file.path)) continue;
     const std::string text = page ? Prose(file.text) : SplitSource(file.text).comments;
     for (const auto& [at, path] : NamedPaths(text)) {
-      // Comments leave the ending out at times: "tests/crash" and "src/io/posix" are no promises.
+      // Comments may omit the extension, as in "src/io/posix", so only paths with one are checked.
       const bool exact = path.find('.') != kNone || page;
       if (!exact || paths.contains(path)) continue;
-      problems.push_back(Problem(file.path, LineOf(text, at), "there is no " + std::string(path)));
+      problems.push_back(
+          Problem(file.path, LineOf(text, at), "no such path: " + std::string(path)));
     }
   }
   return problems;
 }
 
-// The reasons are the lines "  kLocked = 88," of errors.h. kNone is no error, and no call returns
-// what is reserved.
+// The reasons are the lines "  kLocked = 88," of errors.h. kNone is not an error, and reserved
+// reasons are never returned.
 Problems CheckErrorsAreExplained(const Tree& tree) {
   const auto text_of = [&](std::string_view path) {
     const auto file = std::find_if(tree.begin(), tree.end(),

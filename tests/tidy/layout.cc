@@ -34,10 +34,10 @@ Problems CheckSourcesAreBuilt(const Tree& tree) {
   Problems problems;
   for (const SourceFile& file : tree) {
     if (!file.path.ends_with(".cc") || listed.contains(file.path)) continue;
-    // Where each source is a program of its own, naming the program is enough.
+    // Where each source is its own executable, listing the executable's name is enough.
     const bool program = file.path.starts_with("examples/") || file.path.starts_with("benchmarks/");
     if (program && listed.contains(file.path.substr(0, file.path.size() - 3))) continue;
-    problems.push_back(Problem(file.path, 1, "no CMakeLists.txt names it"));
+    problems.push_back(Problem(file.path, 1, "not listed in any CMakeLists.txt"));
   }
   return problems;
 }
@@ -55,7 +55,8 @@ Problems CheckTestNames(const Tree& tree) {
       const std::string_view name = rest.substr(open, rest.find('"', open) - open);
       if (name.find(' ') != std::string_view::npos && !name.starts_with('[')) continue;
       problems.push_back(Problem(file.path, LineOf(file.text, at),
-                                 "a test is named by a fact, not \"" + std::string(name) + "\""));
+                                 "a test name must be a sentence that states a behavior, not \"" +
+                                     std::string(name) + "\""));
     }
   }
   return problems;

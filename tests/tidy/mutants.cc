@@ -1,5 +1,5 @@
-// The negative controls: rows of text that tests/mutants/run.py replaces one at a time. Building
-// and running them takes long, so that they still can be is looked at here.
+// Checks that the mutants, which tests/mutants/run.py applies one at a time, still match the source
+// and name existing tests. This is much faster than building and running them.
 #include <map>
 #include <set>
 
@@ -26,7 +26,7 @@ std::set<std::string> TestCases(const Tree& tree) {
   return cases;
 }
 
-// With one space between its words, however it is broken into lines.
+// Collapses each run of spaces and newlines into one space.
 std::string OneLine(std::string_view text) {
   std::string line;
   for (const char c : text) {
@@ -37,11 +37,11 @@ std::string OneLine(std::string_view text) {
   return std::string(Trim(line));
 }
 
-// What is wrong with a row; empty when nothing is. `sources` are in one line each.
+// Returns the problem with a row, or "" if it is valid. `sources` are normalized by OneLine.
 std::string WrongWith(const std::vector<std::string_view>& row,
                       const std::map<std::string_view, std::string>& sources,
                       const std::set<std::string>& cases) {
-  if (row.size() < 4) return "a row says what is protected, the file, the text, the test";
+  if (row.size() < 4) return "a row needs a description, a file, the text to replace and a test";
   const std::string path(row[1]);
   const std::string test(row.back());
   std::string text;
@@ -49,16 +49,16 @@ std::string WrongWith(const std::vector<std::string_view>& row,
     if (row[i].starts_with('-')) {
       text.append(row[i].substr(1)).append("\n");
     } else if (!row[i].starts_with('+')) {
-      return "the text is marked by \"- \" and what takes its place by \"+ \"";
+      return "lines to remove must start with \"- \", and their replacement with \"+ \"";
     }
   }
   text = OneLine(text);
-  if (text.empty()) return "takes no text out";
+  if (text.empty()) return "the row removes no text";
   const auto source = sources.find(path);
-  if (source == sources.end()) return "there is no " + path;
+  if (source == sources.end()) return "no such file: " + path;
   const std::size_t place = source->second.find(text);
   if (place == std::string::npos) return "the text is no longer in " + path;
-  if (source->second.rfind(text) != place) return "the text is in several places of " + path;
+  if (source->second.rfind(text) != place) return "the text occurs more than once in " + path;
   return cases.contains(test) ? "" : "there is no test \"" + test + "\"";
 }
 

@@ -75,7 +75,7 @@ class Outliner {
       Enter(head, close);
       return;
     }
-    // A default argument, an initializer or a member's initialization: the head goes on.
+    // Braces of a default argument, an initializer or a member initializer do not end the head.
     const std::size_t next = code_.find_first_not_of(" \n\t", close + 1);
     const bool goes_on = next != kNone && std::string_view(",{;)").find(code_[next]) != kNone;
     if (parens_ == 0 && !goes_on) Emit(Item::Kind::kFunction, at_, close);
@@ -125,7 +125,7 @@ class Outliner {
   Item::Access access_ = Item::Access::kPublic;
 };
 
-// Leaves out what stands between `open` and `close`, and them.
+// Removes `open`, `close` and everything between them.
 std::string WithoutBracketed(std::string_view text, char open, char close) {
   std::string result;
   int depth = 0;
@@ -160,7 +160,7 @@ std::string NameOfScope(const Item& item) {
     const std::string last = WordBefore(head, head.size());
     return last == "namespace" ? "" : last;
   }
-  // What follows a single colon are the bases.
+  // A single colon starts the list of base classes.
   for (std::size_t at = head.find(':'); at != kNone; at = head.find(':', at + 2)) {
     if (at + 1 < head.size() && head[at + 1] == ':') continue;
     head.resize(at);

@@ -1,4 +1,5 @@
-// The declarations of a file, found by matching braces: enough for code in Google style, formatted
+// Finds the declarations of a file by matching braces. This is not a C++ parser, but is sufficient
+// for Google-style code formatted by clang-format.
 // by clang-format, and no parser of C++.
 #pragma once
 
@@ -14,7 +15,7 @@ struct Item {
     kNamespace,    // and extern "C"
     kType,         // class, struct, union or enum, with a body
     kFunction,     // with a body
-    kDeclaration,  // whatever else ends in a semicolon
+    kDeclaration,  // anything else that ends in a semicolon
   };
   enum class Access { kPublic, kHidden };
 
@@ -27,15 +28,15 @@ struct Item {
   int last_line = 0;
 };
 
-// Items of namespaces and types, outermost first; what is inside functions is theirs. `code` is
-// SplitSource's, without directives.
+// Returns the items in namespaces and types, outermost first. Function bodies are not examined.
+// `code` must come from SplitSource, without directives.
 std::vector<Item> Outline(std::string_view code);
 
-// `head` without template parameters, attributes and what stands between angle brackets.
+// Returns `head` without template parameters, attributes and anything in angle brackets.
 std::string WithoutTemplates(std::string_view head);
 // The name of a namespace ("" when it has none) or a type, by its head.
 std::string NameOfScope(const Item& item);
-// The name before the parameters; empty when the item is no function.
+// Returns the name before the parameters, or "" if the item is not a function.
 std::string NameOfFunction(const Item& item);
 // Whether it is a field of a type.
 bool IsField(const Item& item);

@@ -12,7 +12,7 @@ std::vector<Item> Read(std::string_view text) {
   return Outline(WithoutDirectives(SplitSource(text).code));
 }
 
-TEST_CASE("namespaces and types hold what is in them", "[tidy]") {
+TEST_CASE("Outline records the parent and access of items in namespaces and types", "[tidy]") {
   const auto items = Read(
       "namespace a::inline v1 {\n"
       "class ABSL_LOCKABLE B : public C {\n"
@@ -38,7 +38,7 @@ TEST_CASE("namespaces and types hold what is in them", "[tidy]") {
   CHECK(items[4].access == Item::Access::kPublic);
 }
 
-TEST_CASE("a block of extern C holds functions as a namespace does", "[tidy]") {
+TEST_CASE("Outline treats an extern C block like a namespace", "[tidy]") {
   const auto items = Read(
       "extern \"C\" {\n"
       "int a() {\n  return 1;\n}\n"
@@ -51,7 +51,7 @@ TEST_CASE("a block of extern C holds functions as a namespace does", "[tidy]") {
   CHECK(items[2].parent == 0);
 }
 
-TEST_CASE("a constructor is one function with its initializers", "[tidy]") {
+TEST_CASE("Outline treats a constructor and its initializers as one function", "[tidy]") {
   const auto items = Read("A::A(B b = {})\n    : c_{b}, d_(1), e_{2} {\n  f();\n}\nint g;\n");
   REQUIRE(items.size() == 2);
   CHECK(items[0].kind == Kind::kFunction);
@@ -60,7 +60,7 @@ TEST_CASE("a constructor is one function with its initializers", "[tidy]") {
   CHECK(items[1].first_line == 5);
 }
 
-TEST_CASE("an initializer is no function", "[tidy]") {
+TEST_CASE("Outline does not treat a braced initializer as a function", "[tidy]") {
   const auto items =
       Read("constexpr T kTable[] = {\n    {f(1)},\n};\nauto g = [](int) { return 1; };");
   REQUIRE(items.size() == 2);
@@ -68,7 +68,7 @@ TEST_CASE("an initializer is no function", "[tidy]") {
   CHECK(items[1].kind == Kind::kDeclaration);
 }
 
-TEST_CASE("templates and test cases are functions", "[tidy]") {
+TEST_CASE("Outline recognizes function templates and test cases as functions", "[tidy]") {
   const auto items = Read(
       "template <class T>\nstd::vector<T> F(const std::function<void(T)>& f) {\n}\n"
       "TEST_CASE(\"a { b\", \"[c]\") {\n}\n"

@@ -1,4 +1,4 @@
-// Every public declaration says in a comment what its name does not.
+// Checks that every public declaration has a comment, unless its name is self-explanatory.
 #include <algorithm>
 #include <cctype>
 #include <regex>
@@ -19,18 +19,18 @@ const Item* TypeAround(const std::vector<Item>& items, const Item& item) {
   return parent.kind == Item::Kind::kType ? &parent : nullptr;
 }
 
-// What stands behind the last parameter: "const", "= default", "override".
-std::string_view BehindParameters(std::string_view head) {
+// Returns the text after the parameter list: "const", "= default", "override".
+std::string_view AfterParameters(std::string_view head) {
   const std::size_t close = head.rfind(')');
   return close == kNone ? "" : head.substr(close + 1);
 }
 
 bool Has(std::string_view text, std::string_view word) { return !FindWord(text, word).empty(); }
 
-// A function whose name and place say it all: operators and special members, what a base documents,
-// and accessors: in lower case, without parameters, const.
+// Returns whether a function needs no comment: operators, special members, overrides, and
+// accessors, which are lower-case, const and without parameters.
 bool ExplainsItself(const std::string& head, const std::string& name, const std::string& type) {
-  const std::string_view behind = BehindParameters(head);
+  const std::string_view behind = AfterParameters(head);
   if (Has(head, "operator") || Has(behind, "default") || Has(behind, "delete")) return true;
   if (Has(behind, "override")) return true;
   if (type.empty()) return false;
@@ -45,7 +45,7 @@ bool ExplainsItself(const std::string& head, const std::string& name, const std:
   return no_parameters && IsLower(name[0]) && Has(behind, "const");
 }
 
-// Names of other declarations, and aliases in the manner of the standard library (value_type).
+// Matches friend and forward declarations, assertions, and standard-style aliases (value_type).
 bool OnlyNames(const std::string& head, bool in_type) {
   for (const char* start : {"friend ", "static_assert", "class ", "struct ", "enum "}) {
     if (head.starts_with(start)) return true;
@@ -53,8 +53,8 @@ bool OnlyNames(const std::string& head, bool in_type) {
   return in_type && head.starts_with("using ") && IsLower(head[6]);
 }
 
-// A field that has the name of what every record has, but for options, of which each says its
-// default.
+// Matches fields with a standard record field name. Option structs are not exempt, because each
+// option must document its default.
 bool IsFieldOfRecords(const std::string& head, const std::string& type) {
   constexpr std::string_view kNames[] = {"group", "topic", "partition", "offset",
                                          "key",   "value", "headers",   "name"};
@@ -65,7 +65,7 @@ bool IsFieldOfRecords(const std::string& head, const std::string& type) {
   });
 }
 
-// Whether its type is documented where the general template is.
+// Matches template specializations, which are documented at the primary template.
 bool IsSpecialization(const Item& type) {
   static const std::regex specialized(R"((struct|class) \w+<)");
   return std::regex_search(type.head, specialized);
@@ -101,14 +101,14 @@ class Page {
 
   std::string_view Code(int line) const { return Trim(At(code_, line)); }
 
-  // Whether a comment stands on one of these lines, or right above them.
+  // Returns whether there is a comment on one of these lines, or directly above them.
   bool HasComment(int first_line, int last_line) const {
     for (int line = first_line; line <= last_line; ++line) {
       if (Explains(line)) return true;
     }
     return IsHeading(first_line - 1, first_line);
   }
-  // In an enum, a comment is said of all the values up to the next blank line.
+  // In an enum, a comment applies to all values up to the next blank line.
   bool IsInGroup(int value_line) const {
     int line = value_line - 1;
     while (!Code(line).empty() || (Explains(line) && !IsHeading(line, value_line))) --line;
@@ -116,15 +116,15 @@ class Page {
   }
 
  private:
-  // A comment for people: not what is said to tools, nor the name of an unused parameter.
+  // Matches a real comment, as opposed to a tool directive or the name of an unused parameter.
   bool Explains(int line) const {
     const std::string_view comment = Trim(At(comments_, line));
     if (!comment.starts_with("//")) return false;
     const std::string_view text = Trim(comment.substr(2));
     return !text.empty() && !text.starts_with("NOLINT") && !text.starts_with("IWYU");
   }
-  // A comment of its own, as far to the left as what is at `line`: one further to the right goes on
-  // about what is above it.
+  // Matches a standalone comment that is indented like `line`. A comment that is indented further
+  // continues a trailing comment above it.
   bool IsHeading(int comment_line, int line) const {
     return Explains(comment_line) && Code(comment_line).empty() &&
            At(comments_, comment_line).find_first_not_of(' ') ==

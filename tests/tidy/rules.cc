@@ -1,5 +1,5 @@
-// Promises and the rules of the format are points of lists with an id: "- <a id="logs"></a>**A log
-// logs.** ...". Their tests name that id in a tag, with the list before it.
+// Promises and format rules are list items with an id: "- <a id="logs"></a>**A log logs.** ...".
+// Their tests refer to that id in a tag, prefixed with the kind of list.
 #include <algorithm>
 #include <map>
 
@@ -27,7 +27,7 @@ std::map<std::string_view, int> IdsOf(const List& list, std::string_view text, P
     if (line.starts_with(kId)) {
       ids.emplace(line.substr(kId.size(), line.find('"', kId.size()) - kId.size()), number);
     } else {
-      problems->push_back(Problem(list.page, number, "has no id, which tests could name"));
+      problems->push_back(Problem(list.page, number, "has no id for tests to refer to"));
     }
   }
   return ids;

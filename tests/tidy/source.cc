@@ -55,7 +55,7 @@ class Splitter {
     }
   }
 
-  // Leaves out everything up to `end` but line ends.
+  // Omits everything up to `end`, except newlines.
   void SkipUntil(std::size_t end) {
     for (; at_ < end; ++at_) {
       if (text_[at_] == '\n') split_.code[at_] = split_.comments[at_] = '\n';

@@ -1,4 +1,4 @@
-// The tree as the tidy checks see it: paths, texts, and texts without what is not code.
+// The source tree as input for the lint checks: paths, file contents, and code without comments.
 #pragma once
 
 #include <cstddef>
@@ -12,21 +12,21 @@ inline constexpr std::size_t kNone = std::string_view::npos;  // a search found 
 
 struct SourceFile {
   std::string path;  // relative to the root, with '/'
-  std::string text;  // empty for what is not text
+  std::string text;  // empty for binary files
 };
 using Tree = std::vector<SourceFile>;
 
-// What a check found, one line each: "path:line: what is wrong".
+// The findings of a check, one line each: "path:line: problem".
 using Problems = std::vector<std::string>;
 
-// Every file below `root`, less those of builds and of hidden folders (.ci is seen). Binary files
-// come without text.
+// Reads every file below `root`, except in build directories and hidden folders other than .ci.
+// Binary files have no text.
 Tree ReadTree(const std::string& root);
 
 // Problems as one text, for a test's message.
 std::string Listed(const Problems& problems);
 
-// Two texts of the same length and lines as a source, with spaces in place of what is left out.
+// Two texts with the same length and lines as the source. Omitted characters become spaces.
 struct Split {
   std::string code;      // without comments and the contents of string and character literals
   std::string comments;  // the comments alone
@@ -52,7 +52,7 @@ std::string_view Trim(std::string_view text);
 std::string_view FolderOf(std::string_view path);
 std::string_view NameOf(std::string_view path);
 std::string_view StemOf(std::string_view path);
-// `target` as seen from `folder`, without "." and ".."; "/" when it leaves the tree.
+// Resolves `target` relative to `folder`, without "." and "..". Returns "/" if it leaves the tree.
 std::string Resolve(std::string_view folder, std::string_view target);
 bool IsCode(std::string_view path);  // *.h, *.cc
 

@@ -1,18 +1,18 @@
 # shellcheck shell=bash
-# Part of ./dev, which sources it: clang-tidy over whole folders, and the linters of other languages.
+# Sourced by ./dev. Runs clang-tidy on whole folders, and the linters of other languages.
 
 # tidy_folder <sources of one folder>: writes a file that includes them all, and prints clang-tidy's
-# arguments for it. The checks walk through all of Abseil and Catch2 for each file they are given,
-# which takes longer than a whole folder of ours. The file is named like one of the sources, because
-# clang-tidy takes the compile command of the nearest name.
+# arguments for it. The checks traverse all of Abseil and Catch2 for each input file, which takes
+# longer than a whole folder of our code. The file is named after one of the sources, because
+# clang-tidy uses the compile command of the closest name.
 tidy_folder() {
   local file like=$1 space number=0
-  # A program's command has its definitions too.
+  # Prefer an executable's source, whose compile command also has its definitions.
   for file; do [[ $file != */main.cc && $file != *_test.cc ]] || like=$file; done
   mkdir -p "build-clang/tidy/${1%/*}"
   {
-    # Tests use the same names for different things, so each gets a copy of its namespace. The
-    # headers, which are in none of the copies, come first.
+    # Tests reuse names, so each gets its own copy of the namespace. Headers must be outside those
+    # copies, so they come first.
     for file; do [[ $file != *_test.cc ]] || grep '^#include' "$file"; done | sort -u
     for file; do
       space=
@@ -41,25 +41,25 @@ tidy_folders() {
   done
 }
 
-# Python's usual linter and type checker. pyproject.toml says what they read.
+# Runs ruff and mypy. pyproject.toml lists the files that they check.
 tidy_python() {
   need_python
   local bin=build-python/bin
   if ! $bin/python -c 'import prometheus_client, wasmtime' 2>/dev/null; then
-    # The others for their types.
+    # The other packages provide type information.
     $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
       types-protobuf
   fi
   $bin/ruff check --quiet
   $bin/mypy --no-error-summary
-  # By themselves, because some have the names of others.
+  # Checked separately, because some module names collide with the others.
   $bin/mypy --no-error-summary packages/python-library{/build,/eventlog} {tests,examples}/python/*.py
 }
 
-# The same for JavaScript and TypeScript.
+# Runs tsc and eslint on JavaScript and TypeScript.
 tidy_javascript() {
   if ! command -v npm >/dev/null; then
-    echo "dev: there is no npm, so nobody has read the JavaScript"
+    echo "dev: npm is not installed; skipping the JavaScript checks"
     return
   fi
   [ -x node_modules/.bin/eslint ] ||
@@ -72,10 +72,10 @@ tidy_javascript() {
     examples/clients tests/clients src/components/kafka/console/page
 }
 
-# The compiler's warnings, which are errors there.
+# Compiles the Java code, with warnings as errors.
 tidy_java() {
   if ! command -v mvn >/dev/null; then
-    echo "dev: there is no Maven, so nobody has compiled the Java"
+    echo "dev: Maven is not installed; skipping the Java checks"
     return
   fi
   need zip
@@ -86,7 +86,7 @@ tidy_java() {
 
 tidy_go() {
   if ! command -v go >/dev/null; then
-    echo "dev: there is no Go, so nobody has read the Go"
+    echo "dev: Go is not installed; skipping the Go checks"
     return
   fi
   (cd tests/shared/linearizable && go vet . && ! gofmt -l . | grep .)
@@ -101,13 +101,13 @@ tidy() {
   fi
   need_base
   need git clang-14 clang-tidy-14 libmbedtls-dev
-  # With the tests, whose commands are read too. Nothing is built.
+  # Configure with tests, whose compile commands are needed too. Nothing is built.
   with_pythons clang
   quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
   if [ $# -gt 0 ]; then
     printf '%s\n' "$@"
   else
-    # What is in misuse/ is wrong on purpose, and each source in tests/package/ is a program.
+    # The code in misuse/ is wrong on purpose, and each source in tests/package/ is an executable.
     tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
       -not -path 'tests/package/*' | sort)
   fi | xargs -P "$jobs" -L 1 tests/tidy/clang_tidy.sh build-clang

@@ -1,5 +1,5 @@
-// What coverage leaves out. Measuring it takes long, so that each explanation still has its line is
-// looked at here.
+// Checks that each entry of tests/coverage/unreached.txt still matches a source line. This is much
+// faster than measuring coverage.
 #include <algorithm>
 
 #include "tidy/checks.h"

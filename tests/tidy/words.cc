@@ -19,13 +19,13 @@ constexpr std::string_view kFileCalls[] = {
     "stat",      "fstat",           "lstat",           "statfs",
     "fstatfs",   "flock",           "copy_file_range", "fcntl",
 };
-// The C and C++ libraries' ways to files. The tool may use them: its files are not the log's.
+// File functions of the C and C++ libraries. The CLI may use them for files outside the log.
 constexpr std::string_view kLibraryCalls[] = {"fopen",  "fdopen", "freopen",
                                               "fwrite", "fread",  "fclose"};
 constexpr std::string_view kLibraryWords[] = {"std::ofstream", "std::ifstream", "std::fstream",
                                               "std::filesystem"};
 
-// What makes a descriptor, which has the number of a standard stream while that one is closed.
+// Calls that create a descriptor, which would get the number of a closed standard stream.
 constexpr std::string_view kDescriptorCalls[] = {
     "open",          "openat",         "open64",       "openat2",
     "creat",         "opendir",        "dup",          "dup2",
@@ -43,7 +43,7 @@ struct Exception {
   std::string_view path;
   std::string_view call;
 };
-// The page that tells a forked child; the kernel's randomness.
+// ForkGuard maps an anonymous page to detect forks.
 constexpr Exception kExceptions[] = {
     {"src/base/fork_guard.cc", "mmap"},
     {"src/base/fork_guard.cc", "munmap"},
@@ -95,7 +95,7 @@ bool IsSource(const SourceFile& file) { return file.path.starts_with("src/") && 
 }  // namespace
 
 Problems CheckSystemCalls(const Tree& tree) {
-  constexpr std::string_view kWhy = "goes around src/io/";
+  constexpr std::string_view kWhy = "bypasses src/io/";
   Problems problems;
   for (const SourceFile& file : tree) {
     if (!IsSource(file) || file.path.starts_with("src/io/")) continue;
@@ -108,9 +108,9 @@ Problems CheckSystemCalls(const Tree& tree) {
   return problems;
 }
 
-// Not of the tool: its own files are not the log's.
+// The CLI is exempt, because its own files are not part of the log.
 Problems CheckDescriptors(const Tree& tree) {
-  constexpr std::string_view kWhy = "goes around src/io/descriptor.h";
+  constexpr std::string_view kWhy = "bypasses src/io/descriptor.h";
   Problems problems;
   for (const SourceFile& file : tree) {
     const bool excepted =
@@ -128,7 +128,7 @@ Problems CheckTimeAndRandomness(const Tree& tree) {
                                          "getrandom",     "rand",         "random"};
   constexpr std::string_view kWords[] = {"absl::Now", "std::random_device",
                                          "std::chrono::system_clock", "std::chrono::steady_clock"};
-  constexpr std::string_view kWhy = "goes around Clock or Random";
+  constexpr std::string_view kWhy = "bypasses Clock or Random";
   Problems problems;
   for (const SourceFile& file : tree) {
     const bool seam =
@@ -178,7 +178,7 @@ Problems CheckPragmaOnce(const Tree& tree) {
     if (!file.path.ends_with(".h")) continue;
     const std::string code = SplitSource(file.text).code;
     if (Trim(code).starts_with("#pragma once")) continue;
-    problems.push_back(Problem(file.path, 1, "a header whose first code is not #pragma once"));
+    problems.push_back(Problem(file.path, 1, "a header must start with #pragma once"));
   }
   return problems;
 }

@@ -24,13 +24,13 @@ import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * Runs a program of ../../questions/streams.cc over the topic "records", and prints how many
- * millions it took in a second, from the first record to the last.
+ * Runs a topology of ../../workloads/streams.cc over the topic "records", and prints how many
+ * million records it processed per second, from the first record to the last.
  */
 public final class Programs {
   private Programs() {}
 
-  /** Keeps each value, and counts the keys that begin as its own. */
+  /** Stores each value, and counts the keys that share its key's prefix. */
   private static final class Scan extends ContextualFixedKeyProcessor<String, String, Long> {
     private final StringSerializer text = new StringSerializer();
 
@@ -80,7 +80,7 @@ public final class Programs {
                 Stores.inMemoryKeyValueStore("store"), Serdes.String(), Serdes.String()));
         in.processValues(Scan::new, "store").to("results", Produced.valueSerde(Serdes.Long()));
       }
-      default -> throw new IllegalArgumentException("there is no program " + program);
+      default -> throw new IllegalArgumentException("unknown program " + program);
     }
   }
 
@@ -123,7 +123,7 @@ public final class Programs {
     }
   }
 
-  /** The records that the group has not committed. */
+  /** Returns the number of records that the group has not committed. */
   private static long lag(Admin admin, String group, long records) throws Exception {
     final var committed =
         admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
@@ -135,7 +135,7 @@ public final class Programs {
             .collect(Collectors.toMap(partition -> partition, partition -> OffsetSpec.latest()));
     final var ends = admin.listOffsets(latest).all().get();
     return committed.entrySet().stream()
-        // The end of a transaction has an offset, too.
+        // A transaction marker also occupies an offset.
         .mapToLong(entry -> ends.get(entry.getKey()).offset() - entry.getValue().offset() - 1)
         .filter(behind -> behind > 0)
         .sum();

@@ -1,8 +1,10 @@
-// Streams and tables by key, and their aggregations. kstream.h says what functions and names are.
+// Grouped streams and tables, and their aggregations. kstream.h explains the function and name
+// arguments.
 //
-// An aggregation keeps one result for each key for ever, or for each window until its retention
-// ends. A function that returns a std::optional can end that: nullopt deletes the result, and the
-// next record begins anew. In SlidingWindows, which are made from each other, nullopt is an error.
+// An aggregation keeps one result per key indefinitely, or one per window until its retention ends.
+// A function that returns a std::optional can delete the result by returning nullopt; the next
+// record then starts over. With SlidingWindows, whose results are derived from each other, nullopt
+// is an error.
 #pragma once
 
 #include <concepts>
@@ -31,25 +33,26 @@ class SessionWindowedKStream;
 template <typename K, typename A>
 class CogroupedKStream;
 
-// The records of a stream, by key.
+// A stream grouped by key.
 template <typename K, typename V>
 class KGroupedStream {
  public:
-  // The number of records of each key.
+  // Counts the records of each key.
   KTable<K, int64_t> Count(const std::string& name) const;
-  // f(value, result so far) of all values of each key. The first value is the first result.
+  // Folds the values of each key with f(value, result so far). The first value is the first result.
   template <typename F>
   KTable<K, V> Reduce(const std::string& name, F f) const;
-  // f(value, result so far), or with the key before both, beginning with `initial`.
+  // Folds the values of each key, starting with `initial`, with f(value, result so far) or f(key,
+  // value, result so far).
   template <typename A, typename F>
   KTable<K, A> Aggregate(const std::string& name, A initial, F f) const;
-  // For aggregations of each window by itself.
+  // Groups the records by window too, so that each window is aggregated separately.
   TimeWindowedKStream<K, V> WindowedBy(TimeWindows windows) const;
   SessionWindowedKStream<K, V> WindowedBy(SessionWindows windows) const;
-  // A template, so that braces without a type stay those of the two above.
+  // A template, so that an untyped braced argument still selects one of the two overloads above.
   template <std::same_as<SlidingWindows> Windows>
   TimeWindowedKStream<K, V, Windows> WindowedBy(Windows windows) const;
-  // For one aggregation of several streams, with a result of type A. `f` is as in Aggregate.
+  // Starts an aggregation of several streams into one result of type A. `f` is as in Aggregate.
   template <typename A, typename F>
   CogroupedKStream<K, A> Cogroup(F f) const;
 
@@ -66,16 +69,16 @@ class KGroupedStream {
   KStream<K, V> stream_;
 };
 
-// The records of a stream, by key and window. The methods are as in KGroupedStream.
+// A stream grouped by key and window. The methods are as in KGroupedStream.
 template <typename K, typename V, typename Windows>
 class TimeWindowedKStream {
  public:
-  // The number of records of each key in each window.
+  // Counts the records of each key in each window.
   KTable<Windowed<K>, int64_t> Count(const std::string& name) const;
-  // f(value, result so far) of all values in the window.
+  // Folds the values in each window with f(value, result so far).
   template <typename F>
   KTable<Windowed<K>, V> Reduce(const std::string& name, F f) const;
-  // The same, beginning with `initial`.
+  // Like Reduce, but starts with `initial`.
   template <typename A, typename F>
   KTable<Windowed<K>, A> Aggregate(const std::string& name, A initial, F f) const;
 
@@ -90,18 +93,19 @@ class TimeWindowedKStream {
   Windows windows_;
 };
 
-// The records of a stream, by key and session. The methods are as in KGroupedStream. A record
-// may join sessions: `merge(result, result of the next session)` makes one result of theirs. As in
-// Kafka Streams it gets `initial` as the first one, which therefore must not change the other.
+// A stream grouped by key and session. The methods are as in KGroupedStream. A record may merge
+// sessions: `merge(result, result of the next session)` combines their results. As in Kafka
+// Streams, its first call receives `initial` as the first argument, so `initial` must be a neutral
+// element.
 template <typename K, typename V>
 class SessionWindowedKStream {
  public:
-  // The number of records of each key in each session.
+  // Counts the records of each key in each session.
   KTable<Session<K>, int64_t> Count(const std::string& name) const;
-  // f(value, result so far) of all values in the session. `f` also merges two results.
+  // Folds the values in each session with f(value, result so far). `f` also merges two results.
   template <typename F>
   KTable<Session<K>, V> Reduce(const std::string& name, F f) const;
-  // The same, beginning with `initial`.
+  // Like Reduce, but starts with `initial`.
   template <typename A, typename F, typename M>
   KTable<Session<K>, A> Aggregate(const std::string& name, A initial, F f, M merge) const;
 
@@ -116,24 +120,24 @@ class SessionWindowedKStream {
   SessionWindows windows_;
 };
 
-// Streams with the same keys and values of any types, each with a function that adds them to one
-// result:
+// Streams with the same key type and any value types, each with a function that adds its values to
+// one shared result:
 //   carts.GroupByKey().Cogroup<Customer>(AddCart)
 //       .Cogroup(purchases.GroupByKey(), AddPurchase)
 //       .Aggregate("customers", Customer())
-// A stream whose key has changed moves through "<name>-<its number from 1>-repartition".
+// A stream whose key has changed is repartitioned through "<name>-<its number from 1>-repartition".
 template <typename K, typename A>
 class CogroupedKStream {
  public:
-  // With one more stream.
+  // Adds another stream and its function.
   template <typename V, typename F>
   CogroupedKStream Cogroup(const KGroupedStream<K, V>& other, F f) const;
-  // The result of each key, beginning with `initial`.
+  // Aggregates each key, starting with `initial`.
   KTable<K, A> Aggregate(const std::string& name, A initial) const;
-  // That of each key in each of these TimeWindows or SlidingWindows.
+  // Aggregates each key in each of these TimeWindows or SlidingWindows.
   template <typename Windows>
   KTable<Windowed<K>, A> Aggregate(const std::string& name, A initial, Windows windows) const;
-  // That of each key in each session. `merge` is as in SessionWindowedKStream.
+  // Aggregates each key in each session. `merge` is as in SessionWindowedKStream.
   template <typename M>
   KTable<Session<K>, A> Aggregate(const std::string& name, A initial, SessionWindows windows,
                                   M merge) const;
@@ -144,22 +148,22 @@ class CogroupedKStream {
   using Additions = KStream<K, streams_internal::Addition<A>>;
   CogroupedKStream() = default;
   KGroupedStream<K, streams_internal::Addition<A>> Merged(const std::string& name) const;
-  // Each takes the name for its repartition.
+  // Each function receives the name of its repartition topic.
   std::vector<std::function<Additions(const std::string& name)>> streams_;
 };
 
-// The values of a table, by another key. When a value changes, the old one is subtracted from the
-// result of its group, and then the new one is added to that of its group. Both functions are as in
-// KGroupedStream.
+// The values of a table, grouped by a new key. When a value changes, the old value is subtracted
+// from the result of its group, and then the new value is added to the result of its group. Both
+// functions are as in KGroupedStream.
 template <typename K, typename V>
 class KGroupedTable {
  public:
-  // The number of values in each group. That of a group which has become empty is 0.
+  // Counts the values in each group. A group that has become empty has the count 0.
   KTable<K, int64_t> Count(const std::string& name) const;
-  // The first value of a group is its first result.
+  // Folds the values of each group. The first value of a group is its first result.
   template <typename Add, typename Subtract>
   KTable<K, V> Reduce(const std::string& name, Add add, Subtract subtract) const;
-  // Begins with `initial`.
+  // Like Reduce, but starts with `initial`.
   template <typename A, typename Add, typename Subtract>
   KTable<K, A> Aggregate(const std::string& name, A initial, Add add, Subtract subtract) const;
 

@@ -1,19 +1,20 @@
-// Streams, and what can be done with them. Names and results are those of Kafka Streams.
+// Streams and their operators. Names and results match Kafka Streams.
 //
 // Functions take the value, or the key and the value, by const reference. They return a value or a
-// StatusOr of one; an error makes the record a dead letter (StreamsOptions). They must not throw,
-// and run on several threads at once, so they must be callable when const. They are not called for
-// tombstones, which pass the operators of a stream that keep the key, and are skipped by the others
-// and by aggregations and joins.
+// StatusOr of one; an error dead-letters the record (StreamsOptions). They must not throw, and they
+// run on several threads concurrently, so they must be callable when const. They are not called for
+// tombstones. Tombstones pass through the stream operators that keep the key, and are skipped by
+// the other operators, aggregations and joins.
 //
-// Only a function that takes the value as a std::optional is called for tombstones, too, by the
-// operators from Filter to Peek, by To and by both Process: it gets nullopt, and can return it. So
-// the deletions of a table can have a new key:
+// The exception is a function that takes the value as a std::optional. The operators from Filter to
+// Peek, To, Process and ProcessValues also call it for tombstones: it receives nullopt, and can
+// return nullopt. The deletions of a table can thus be given a new key:
 //   counts.ToStream().SelectKey([](const Text& key, const std::optional<int64_t>&) {...})
 //
-// Whatever remembers something has a name: "counts" is kept in "<application id>-counts-changelog",
-// and "<application id>-counts-repartition" has the records on their way to it if their key has
-// changed. So a program can change everywhere else and still finds its state.
+// Every stateful operator has a name. The state of "counts" is stored in "<application
+// id>-counts-changelog", and if the key has changed, its input passes through "<application
+// id>-counts-repartition". The rest of an application can therefore change without losing the
+// state.
 #pragma once
 
 #include <concepts>
@@ -38,15 +39,16 @@
 
 namespace eventlog::inline v1 {
 
-// Records, each of which is a fact of its own. Cheap to copy. Belongs to its StreamsBuilder.
+// A stream of records, each of which is an independent event. Cheap to copy. Belongs to its
+// StreamsBuilder.
 template <typename K, typename V>
 class KStream {
  public:
   // Keeps the records for which `f` returns true.
   template <typename F>
   KStream Filter(F f) const;
-  // One stream for each function, which has the records for which that function is the first to
-  // return true, and behind them one for the rest:
+  // Returns one stream per function, followed by one for the remaining records. Each record goes to
+  // the stream of the first function that returns true for it:
   //   const auto [large, small, others] = orders.Branch(IsLarge, IsSmall);
   template <typename... F>
   auto Branch(F... f) const;
@@ -69,92 +71,96 @@ class KStream {
   // crash.
   template <typename F>
   KStream Peek(F f) const;
-  // The records of both streams.
+  // Merges the records of both streams.
   KStream Merge(const KStream& other) const;
 
-  // Appends each record to the topic, which exists. Its partition is chosen by the key.
+  // Appends each record to the topic, which must exist. The key determines the partition.
   void To(const std::string& topic) const;
   // Appends each record to the topic whose name `f` returns. The record fails if there is no such
   // topic (kUnknownTopic), or if it is a tombstone that `f` does not take.
   template <typename F>
   requires(!std::convertible_to<F, std::string>) void To(F f) const;
-  // Moves each record to the partition of its key, through a topic; one without a key to any.
-  // Needed before a join with a table if the key has changed. Aggregations and joins of streams do
-  // it by themselves.
+  // Moves each record to the partition of its key, through a repartition topic; a record without a
+  // key goes to any partition. Required before a join with a table if the key has changed.
+  // Aggregations and stream-stream joins repartition automatically.
   KStream Repartition(const std::string& name) const;
-  // The newest value of each key, which is kept until the key is deleted.
+  // Returns a table with the newest value of each key, which is kept until the key is deleted.
   KTable<K, V> ToTable(std::string name) const;
-  // As that, or with older values too.
+  // Like the above, with options that can make the table versioned.
   KTable<K, V> ToTable(const std::string& name, const TableOptions& options) const;
 
-  // For aggregations: the records with the same key.
+  // Groups the records by key, for aggregations.
   KGroupedStream<K, V> GroupByKey() const;
-  // As SelectKey and GroupByKey. For several aggregations of the same groups, call SelectKey and
-  // Repartition before, so that the records move only once.
+  // Equivalent to SelectKey and GroupByKey. For several aggregations of the same groups, call
+  // SelectKey and Repartition first, so that the records are repartitioned only once.
   template <typename F>
   auto GroupBy(F f) const;
 
-  // For each record here whose key is in the table now: f(value, table value), or with the key
-  // before both. Records of the stream and of the table are taken in the order of their time; of
-  // those with the same time the table's are first.
+  // Inner join with a table. Emits f(value, table value), or f(key, value, table value), for each
+  // record whose key is currently in the table. Stream and table records are processed in timestamp
+  // order; on a tie, the table's come first.
   template <typename VTable, typename F>
   auto Join(const KTable<K, VTable>& table, F f) const;
-  // For each record here: f(value, std::optional of the table value).
+  // Left join with a table. Emits f(value, std::optional of the table value) for every record.
   template <typename VTable, typename F>
   auto LeftJoin(const KTable<K, VTable>& table, F f) const;
-  // As Join, but each record waits in the store "<name>-Buffer" until one comes that is
-  // `grace` later, so that changes of the table which come out of order still count. The table must
-  // be versioned, with a history_retention of `grace` or more.
+  // Like Join, but buffers each record in the store "<name>-Buffer" until a record arrives that is
+  // `grace` later, so that out-of-order table updates are taken into account. The table must be
+  // versioned, with a history_retention of `grace` or more.
   template <typename VTable, typename F>
   auto Join(const KTable<K, VTable>& table, absl::Duration grace, const std::string& name,
             F f) const;
-  // As LeftJoin, with that wait.
+  // Like LeftJoin, with the same buffering.
   template <typename VTable, typename F>
   auto LeftJoin(const KTable<K, VTable>& table, absl::Duration grace, const std::string& name,
                 F f) const;
 
-  // For each record here for which the table has the key that `key_of` returns, as such or in a
-  // std::optional: f(value, table value). The record keeps its own key and needs none. The table is
-  // as it is now, whatever the time of the record. Keeps nothing.
+  // Inner join with a global table. Emits f(value, table value) for each record for which the table
+  // has the key that `key_of` returns, directly or in a std::optional. The record keeps its own
+  // key, and need not have one. The lookup sees the table's current state, regardless of the
+  // record's time. Stateless.
   template <typename KTab, typename VTable, typename KeyOf, typename F>
   auto Join(const GlobalKTable<KTab, VTable>& table, KeyOf key_of, F f) const;
-  // For each record here: f(value, std::optional of the table value).
+  // Left join with a global table. Emits f(value, std::optional of the table value) for every
+  // record.
   template <typename KTab, typename VTable, typename KeyOf, typename F>
   auto LeftJoin(const GlobalKTable<KTab, VTable>& table, KeyOf key_of, F f) const;
 
-  // For each pair of records with the same key and times that `windows` allows: f(value, other).
-  // Keeps the records of both streams for the three durations of `windows` together.
+  // Inner join with a stream. Emits f(value, other) for each pair of records with the same key
+  // whose times are within `windows`. Stores the records of both streams for the sum of the three
+  // durations of `windows`.
   template <typename VOther, typename F>
   auto Join(const KStream<K, VOther>& other, const JoinWindows& windows, const std::string& name,
             F f) const;
-  // As Join; `f` takes the other value as a std::optional. A record here that finds none is kept
-  // once more, and gets nullopt when a record of either stream is more than `after` and `grace`
-  // later. One without a key, or more than `after` late, gets it at once. Those with the same key
-  // and time wait in one entry, which must fit into LogOptions::max_record_bytes.
+  // Like Join, but `f` takes the other value as a std::optional. An unmatched record of this stream
+  // is stored a second time, and is joined with nullopt once a record of either stream is later by
+  // more than `after` plus `grace`. A record without a key, or one that is more than `after` late,
+  // is joined with nullopt immediately. Unmatched records with the same key and time share one
+  // entry, which must fit into LogOptions::max_record_bytes.
   template <typename VOther, typename F>
   auto LeftJoin(const KStream<K, VOther>& other, const JoinWindows& windows,
                 const std::string& name, F f) const;
-  // As LeftJoin for both sides. `f` takes both values as std::optional.
+  // Like LeftJoin, for both sides. `f` takes both values as std::optional.
   template <typename VOther, typename F>
   auto OuterJoin(const KStream<K, VOther>& other, const JoinWindows& windows,
                  const std::string& name, F f) const;
 
-  // For all else. Calls f(ProcessorContext<KOut, VOut>&, key, value, store&...) for each record,
-  // with a KeyValueStore or WindowStore for each handle. `f` returns a Status, such as that of
-  // `context.Forward(key, value)`: see processor_context.h.
+  // The general-purpose operator. Calls f(ProcessorContext<KOut, VOut>&, key, value, store&...) for
+  // each record, with a KeyValueStore or WindowStore for each handle. `f` returns a Status, such as
+  // that of `context.Forward(key, value)`: see processor_context.h.
   template <typename KOut, typename VOut, typename F, typename... KS, typename... VS,
             typename... Stores>
   KStream<KOut, VOut> Process(F f, const StateStoreHandle<KS, VS, Stores>&... stores) const;
-  // Also calls g(ProcessorContext<KOut, VOut>&, store&...) as time goes on. An error of it stops
-  // the program. `rest` has more pairs of a Punctuation and its function, and then the handles.
-  // Those that are due together are called in this order.
+  // Also calls g(ProcessorContext<KOut, VOut>&, store&...) periodically. An error from `g` stops
+  // the application. `rest` contains more pairs of a Punctuation and its function, followed by the
+  // handles. Punctuations that are due at the same time are called in argument order.
   template <typename KOut, typename VOut, typename F, typename G, typename... Rest>
   KStream<KOut, VOut> Process(F f, const Punctuation& when, G g, const Rest&... rest) const;
-  // As Process, but the key stays, so no aggregation or join behind it has to move the records.
+  // Like Process, but keeps the key, so downstream aggregations and joins need no repartitioning.
   // Calls f(FixedKeyProcessorContext<VOut>&, value, store&...), or with the key before the value.
   template <typename VOut, typename F, typename... KS, typename... VS, typename... Stores>
   KStream<K, VOut> ProcessValues(F f, const StateStoreHandle<KS, VS, Stores>&... stores) const;
-  // With punctuations, which have no key and so no results: g(ProcessingContext&, store&...).
+  // Also calls punctuations, which have no key and cannot emit: g(ProcessingContext&, store&...).
   template <typename VOut, typename F, typename G, typename... Rest>
   KStream<K, VOut> ProcessValues(F f, const Punctuation& when, G g, const Rest&... rest) const;
 
@@ -175,7 +181,7 @@ class KStream {
 
   KStream(std::shared_ptr<streams_internal::Topology> topology, int node, bool key_changed)
       : topology_(std::move(topology)), node_(node), key_changed_(key_changed) {}
-  // The stream behind one more operator.
+  // Adds an operator, and returns its output stream.
   template <typename KOut, typename VOut>
   KStream<KOut, VOut> Then(std::string_view name, streams_internal::Step step, bool key_changed,
                            std::vector<int> stores = {}) const {
@@ -183,7 +189,7 @@ class KStream {
     return KStream<KOut, VOut>(topology_, node, key_changed);
   }
   streams_internal::Node& node() const { return topology_->nodes[static_cast<std::size_t>(node_)]; }
-  // Where the records of a key are in one partition.
+  // Returns this stream partitioned by key, repartitioning it if the key has changed.
   KStream ByKey(const std::string& name) const { return key_changed_ ? Repartition(name) : *this; }
 
   template <typename VTable, typename Joiner>
@@ -197,20 +203,20 @@ class KStream {
   auto JoinStream(const KStream<K, VOther>& other, const JoinWindows& windows,
                   const std::string& name, Joiner joiner) const;
 
-  // The numbers of these stores, which must be of this program.
+  // Returns the indexes of these stores, which must belong to this topology.
   template <typename... Handles>
   std::vector<int> NumbersOf(const Handles&... stores) const;
-  // f(arguments..., store&...).
+  // Calls f(arguments..., store&...).
   template <typename F, typename... Handles, typename... Arguments>
   static absl::Status CallWithStores(const F& f, streams_internal::StreamTask& task, int64_t time,
                                      const std::tuple<Handles...>& stores, Arguments&... arguments);
-  // Gives this operator a punctuation that is called before those that it has.
+  // Adds a punctuation to this operator, to be called before its existing ones.
   template <typename Context, typename G, typename... Handles>
   void Schedule(const Punctuation& when, G g, const std::tuple<Handles...>& stores) const;
 
   std::shared_ptr<streams_internal::Topology> topology_;
   int node_;
-  bool key_changed_;  // since the records were in a topic
+  bool key_changed_;  // since the records were read from a topic
 };
 
 }  // namespace eventlog::inline v1

@@ -1,4 +1,4 @@
-// Tables: the newest value of each key. kstream.h says what functions and names are.
+// Tables: the newest value of each key. kstream.h explains the function and name arguments.
 #pragma once
 
 #include <cstdint>
@@ -24,66 +24,70 @@ class KGroupedTable;
 
 // Options of StreamsBuilder::Table and KStream::ToTable.
 struct TableOptions {
-  // Makes it a versioned table: the newest value of a key is that with the latest time, and older
-  // ones are kept for so long after they were replaced, in a store of their own. A stream
-  // that joins the table finds the value of its record's time. Joins of tables and GroupBy pass
-  // over changes that come out of order; ToStream has them. Records that are older than this are
-  // late. Default: the table has no versions, and the last record of a key counts. Not negative.
+  // Makes the table versioned: the newest value of a key is the one with the latest time, and
+  // replaced values are kept for this long in a separate store. A stream that joins the table sees
+  // the value as of its record's time. Table joins and GroupBy ignore out-of-order changes;
+  // ToStream includes them. Records that are older than this are late. Default: the table is not
+  // versioned, and the last record of a key wins. Not negative.
   std::optional<absl::Duration> history_retention = {};
 };
 
-// How long KTable::Suppress holds changes back.
+// How long KTable::Suppress buffers changes.
 struct Suppressed {
-  // From the first change of a key that is held, by the time of the records. Not negative.
+  // Measured in stream time, from the first buffered change of a key. Not negative.
   absl::Duration time_limit = absl::InfiniteDuration();
-  // So many keys are held in a partition at the most; then the oldest is told early. 1 or more.
+  // The maximum number of buffered keys per partition. Beyond it, the oldest is emitted early. 1 or
+  // more.
   int64_t max_records = std::numeric_limits<int64_t>::max();
 };
 
-// The newest value of each key. Cheap to copy. Belongs to its StreamsBuilder. Ask for values while
-// the program runs with Streams::Store. An operator without a name keeps nothing: it computes its
-// values from the table before it.
+// The newest value of each key. Cheap to copy. Belongs to its StreamsBuilder. Query it with
+// Streams::Store while the application runs. An operator without a name is stateless: it computes
+// its values from the upstream table.
 template <typename K, typename V>
 class KTable {
  public:
-  // Keeps the keys whose value `f` returns true for.
+  // Keeps the keys for whose value `f` returns true.
   template <typename F>
   KTable Filter(F f) const;
   // Replaces each value by the result of `f`.
   template <typename F>
   auto MapValues(F f) const;
-  // The changes, in order. A deletion is a tombstone.
+  // Returns the stream of changes, in order. A deletion is a tombstone.
   KStream<K, V> ToStream() const { return KStream<K, V>(topology_, node_, /*key_changed=*/false); }
-  // Tells fewer changes: of those of a key within a time only the last. Keeps that one, and the
-  // value that was told before, until it is told. At least one limit must be set. Not for a
-  // versioned table. For one result of each window see EmitStrategy.
+  // Rate-limits changes: emits only the last change of a key within a period. Until then it stores
+  // that change and the previously emitted value. At least one limit must be set. Not for a
+  // versioned table. For one result per window, see EmitStrategy.
   KTable Suppress(const std::string& name, const Suppressed& limits) const;
 
-  // For aggregations by another key. `f` returns the std::pair of that key and a value.
+  // Groups the values by a new key, for aggregations. `f` returns a std::pair of that key and a
+  // value.
   template <typename F>
   auto GroupBy(F f) const;
 
-  // For each key that both tables have: f(value, other value), or with the key before both. As in
-  // Kafka Streams, a GroupBy behind it goes wrong if both tables are computed from the same one.
+  // Inner join. Computes f(value, other value), or f(key, value, other value), for each key that
+  // both tables have. As in Kafka Streams, a downstream GroupBy gives wrong results if both tables
+  // are derived from the same table.
   template <typename VOther, typename F>
   auto Join(const KTable<K, VOther>& other, F f) const;
-  // For each key here: f(value, std::optional of the other value).
+  // Left join. Computes f(value, std::optional of the other value) for each key of this table.
   template <typename VOther, typename F>
   auto LeftJoin(const KTable<K, VOther>& other, F f) const;
-  // For each key of either table. `f` takes both values as std::optional.
+  // Outer join, for each key of either table. `f` takes both values as std::optional.
   template <typename VOther, typename F>
   auto OuterJoin(const KTable<K, VOther>& other, F f) const;
 
-  // For each key here whose value refers to a key that `other` has: f(value, other value).
-  // `foreign_key` returns that key, or a std::optional of it. The result has the keys of this table
-  // and follows changes of both, which need not have equally many partitions. Keeps each value of
-  // this table once more, and each result. A change of `other` has a result for each value that
-  // refers to it, and all must fit into half of LogOptions::max_write_bytes. An error of `f` for
-  // a change of this table stops the program, because the table has that change by then.
+  // Foreign-key join. Computes f(value, other value) for each key of this table whose value refers
+  // to a key in `other`. `foreign_key` returns that key, or a std::optional of it. The result has
+  // the keys of this table and reflects changes of both tables, which may have different partition
+  // counts. Stores a second copy of each value of this table, and each result. A change of `other`
+  // produces a result for each value that refers to it, and all of them must fit into half of
+  // LogOptions::max_write_bytes. An error from `f` for a change of this table stops the
+  // application, because the table has already applied that change.
   template <typename KOther, typename VOther, typename ForeignKey, typename F>
   auto Join(const KTable<KOther, VOther>& other, const std::string& name, ForeignKey foreign_key,
             F f) const;
-  // As that, for each key here: f(value, std::optional of the other value).
+  // Foreign-key left join: f(value, std::optional of the other value) for each key of this table.
   template <typename KOther, typename VOther, typename ForeignKey, typename F>
   auto LeftJoin(const KTable<KOther, VOther>& other, const std::string& name,
                 ForeignKey foreign_key, F f) const;
@@ -101,11 +105,11 @@ class KTable {
   friend class SessionWindowedKStream;
   friend class Streams;
 
-  // The value of a key. Only a versioned table looks at the time.
+  // Looks up the value of a key. Only a versioned table uses the time.
   using Lookup = std::function<absl::StatusOr<streams_internal::Loaded<V>>(
       streams_internal::StreamTask& task, const K& key, int64_t time)>;
 
-  // A table whose values a store has.
+  // A table that is materialized in a store.
   KTable(std::shared_ptr<streams_internal::Topology> topology, int node, int store)
       : topology_(std::move(topology)),
         node_(node),
@@ -132,13 +136,13 @@ class KTable {
 
   std::shared_ptr<streams_internal::Topology> topology_;
   int node_;
-  int store_;               // that has the values, or those that `lookup_` computes them from
-  bool is_stored_ = false;  // it has the values
+  int store_;               // holds the values, or the inputs from which `lookup_` computes them
+  bool is_stored_ = false;  // whether `store_` holds the values themselves
   std::optional<absl::Duration> history_;  // of a versioned table
   Lookup lookup_;
 };
 
-// A table that every partition of a program can look into, see StreamsBuilder::GlobalTable. Cheap
+// A table that every partition of an application can query, see StreamsBuilder::GlobalTable. Cheap
 // to copy. Belongs to its StreamsBuilder.
 template <typename K, typename V>
 class GlobalKTable {

@@ -1,4 +1,4 @@
-// What the functions of KStream::Process and KStream::ProcessValues are given, besides stores.
+// The context that is passed to the functions of KStream::Process and KStream::ProcessValues.
 #pragma once
 
 #include <concepts>
@@ -12,34 +12,34 @@
 
 namespace eventlog::inline v1 {
 
-// Which time calls a function.
+// The notion of time that triggers a punctuation.
 enum class PunctuationType {
-  kStreamTime,     // that of the records: stands still when none come, and is the same in a replay
+  kStreamTime,     // record time: advances only with records, and is the same in a replay
   kWallClockTime,  // the log's clock
 };
 
-// How often, and by which time.
+// The schedule of a periodic function.
 struct Punctuation {
   absl::Duration interval = {};                         // 1 ms or more
-  PunctuationType type = PunctuationType::kStreamTime;  // default: by the records
+  PunctuationType type = PunctuationType::kStreamTime;  // default: stream time
 };
 
-// What a result has of its own. What is not set is as in the record that is being processed.
+// Overrides for a forwarded record. Unset fields are inherited from the record being processed.
 struct ForwardOptions {
-  // Rounded down to the millisecond. The result fails as a record with that time would.
+  // Rounded down to the millisecond. An invalid time fails as it would for an input record.
   std::optional<absl::Time> timestamp = {};
-  // In place of all others.
+  // Replaces all headers.
   std::optional<HeadersView> headers = {};
 };
 
-// What a function knows of its call. Valid until it returns, and only on its thread.
+// Information about the current call. Valid until the function returns, and only on its thread.
 class ProcessingContext {
  public:
   // The time of the record, or of the punctuation.
   absl::Time timestamp() const { return absl::FromUnixMillis(timestamp_); }
-  // The headers of the record, as the operators before have left them. None in a punctuation.
+  // The record's headers, as modified by upstream operators. Empty in a punctuation.
   HeadersView headers() const { return task_->headers(); }
-  // The record from the topic, with its offset. Null in a punctuation.
+  // The original record from the input topic, with its offset. Null in a punctuation.
   const RecordView* source() const { return task_->source(); }
 
  protected:
@@ -56,11 +56,11 @@ class ProcessingContext {
   int64_t timestamp_;
 };
 
-// Takes the output of a function of KStream::Process.
+// Receives the output of a KStream::Process function.
 template <typename KOut, typename VOut>
 class ProcessorContext : public ProcessingContext {
  public:
-  // Hands a record to the next operators. Return its error.
+  // Forwards a record to the downstream operators. Propagate any error that it returns.
   [[nodiscard]] absl::Status Forward(const KOut& key, const VOut& value,
                                      const ForwardOptions& options = {}) {
     return Tell(&key, &value, options);
@@ -80,11 +80,11 @@ class ProcessorContext : public ProcessingContext {
       : ProcessingContext(task, next, item) {}
 };
 
-// Takes the output of a function of KStream::ProcessValues.
+// Receives the output of a KStream::ProcessValues function.
 template <typename VOut>
 class FixedKeyProcessorContext : public ProcessingContext {
  public:
-  // Hands a value to the next operators, with the key of the record. Return its error.
+  // Forwards a value downstream, with the record's key. Propagate any error that it returns.
   [[nodiscard]] absl::Status Forward(const VOut& value, const ForwardOptions& options = {}) {
     return Tell(key_, &value, options);
   }

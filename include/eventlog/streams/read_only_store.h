@@ -1,4 +1,4 @@
-// Questions to a store while its program runs: what Streams::Store returns.
+// Interactive queries: the read-only view of a store that Streams::Store returns.
 #pragma once
 
 #include <cstddef>
@@ -21,29 +21,30 @@
 
 namespace eventlog::inline v1 {
 
-// Reads the values of a table or a store, in all partitions. It shows what was written to the log,
-// and nothing that a crash could take back. Thread-safe. It may outlive its Streams, and keeps the
-// last values then. Every method fails with InvalidArgument if bytes are none of K or V.
+// Reads the values of a table or a store, across all partitions. It shows only what was written to
+// the log, and nothing that a crash could roll back. Thread-safe. It may outlive its Streams, and
+// then keeps the last values. Every method fails with InvalidArgument if stored bytes cannot be
+// deserialized as K or V.
 //
-// GetAll and the scans show one moment: the state after one write of the program, which waits for
-// them. On a log that follows another one they may also see a part of a write.
+// GetAll and the scans read a consistent snapshot: the state after one write of the application,
+// which waits for them. On a follower they may see part of a write.
 //
-// A scan touches the entries that it returns, at most `limit` of each partition. Only the first one
-// of its kind sorts the store, which from then on keeps that order with 10 bytes for each entry.
+// A scan touches only the entries that it returns, at most `limit` per partition. The first scan of
+// each kind sorts the store, which then maintains that order at a cost of 10 bytes per entry.
 template <typename K, typename V>
 class ReadOnlyKeyValueStore {
   static constexpr std::size_t kWindowBytes = streams_internal::kWindowBytes<K>;
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 
  public:
-  // What a scan has found.
+  // The result of a scan.
   using Entries = std::vector<std::pair<K, V>>;
 
-  // nullopt: the key has no value.
+  // Returns the value of the key, or nullopt if it has none.
   [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key) const {
     return streams_internal::Parse<V>(view_->Get(ToBytes(key)));
   }
-  // What Get returns, for each of the keys.
+  // Returns the result of Get for each of the keys.
   [[nodiscard]] absl::StatusOr<std::vector<std::optional<V>>> GetAll(
       const std::vector<K>& keys) const {
     std::vector<std::string> key_bytes;
@@ -57,8 +58,9 @@ class ReadOnlyKeyValueStore {
     }
     return values;
   }
-  // Every key with its value, in no order, until `visit` returns false. Copies the entries of one
-  // partition at a time, so that they belong together and the program goes on.
+  // Visits every key with its value, in no particular order, until `visit` returns false. Copies
+  // the entries of one partition at a time, so that they are consistent and the application can
+  // continue.
   [[nodiscard]] absl::Status All(
       absl::FunctionRef<bool(const K& key, const V& value)> visit) const {
     absl::Status status;
@@ -71,8 +73,8 @@ class ReadOnlyKeyValueStore {
     return status;
   }
 
-  // The first `limit` keys from `from` to `to`, both included, in the order of their bytes, in
-  // which negative numbers are last. nullopt: no limit on that side.
+  // Returns the first `limit` keys from `from` to `to` inclusive, in bytewise order, where negative
+  // numbers sort last. nullopt: unbounded on that side.
   [[nodiscard]] absl::StatusOr<Entries> Range(const std::optional<K>& from,
                                               const std::optional<K>& to,
                                               std::size_t limit = kAll) const
@@ -80,22 +82,23 @@ class ReadOnlyKeyValueStore {
     using namespace streams_internal;  // NOLINT(build/namespaces)
     return Scan(KeysBetween(BytesOf<K>(PointerTo(from)), BytesOf<K>(PointerTo(to))), limit);
   }
-  // The first `limit` keys that begin with these bytes: a text, or what ToBytes returns.
+  // Returns the first `limit` keys that begin with `prefix`: text, or a result of ToBytes.
   [[nodiscard]] absl::StatusOr<Entries> PrefixScan(std::string_view prefix,
                                                    std::size_t limit = kAll) const
       requires(kWindowBytes == 0) {
     return Scan(streams_internal::KeysWithPrefix(prefix), limit);
   }
 
-  // The first `limit` windows of a key that start from `from` to `to`, both included, or sessions
-  // that end then, in the order of these times. A table has closed ones only with a `retention`.
+  // Returns the first `limit` windows of a key that start between `from` and `to` inclusive, or
+  // sessions that end in that range, in time order. A table keeps closed windows only if it has a
+  // `retention`.
   template <typename Window = K>
   [[nodiscard]] absl::StatusOr<Entries> Fetch(const decltype(Window::key)& key, absl::Time from,
                                               absl::Time to, std::size_t limit = kAll) const
       requires(kWindowBytes > 0) {
     return Scan(streams_internal::WindowsBetween(ToBytes(key), from, to, kWindowBytes), limit);
   }
-  // As Fetch, for all keys.
+  // Like Fetch, for all keys.
   [[nodiscard]] absl::StatusOr<Entries> FetchAll(absl::Time from, absl::Time to,
                                                  std::size_t limit = kAll) const
       requires(kWindowBytes > 0) {

@@ -1,5 +1,5 @@
-// How keys and values become bytes and back. Numbers and strings are as Kafka's own Serdes write
-// them, so programs in Java read the same topics.
+// Serialization of keys and values. Numbers and strings are encoded as by Kafka's own Serdes, so
+// Java applications can read the same topics.
 #pragma once
 
 #include <bit>
@@ -17,10 +17,11 @@
 
 namespace eventlog::inline v1 {
 
-// Specialise this for types of your own, if MembersSerde does not fit:
+// Specialize this for your own types if MembersSerde does not fit:
 //   static void Serialize(const T& value, std::string* out);  // appends to `out`
 //   static absl::StatusOr<T> Deserialize(std::string_view bytes);
-// There is one for std::string, bool, int32_t, int64_t, float, double, and messages of protobuf.
+// Serdes are provided for std::string, bool, int32_t, int64_t, float, double, and protobuf
+// messages.
 template <typename T>
 struct Serde;
 
@@ -31,7 +32,7 @@ concept Serializable = requires(const T& value, std::string* out, std::string_vi
   { Serde<T>::Deserialize(bytes) } -> std::same_as<absl::StatusOr<T>>;
 };
 
-// The bytes of a value, for example to append it to a topic that a program reads.
+// Serializes a value, for example to append it to an application's input topic.
 template <Serializable T>
 [[nodiscard]] std::string ToBytes(const T& value) {
   std::string bytes;
@@ -68,7 +69,7 @@ struct UnsignedType<8> {
 
 }  // namespace streams_internal
 
-// Numbers are big-endian and have their full size.
+// Numbers are big-endian and fixed-width.
 template <typename T>
 requires std::same_as<T, bool> || std::same_as<T, int32_t> || std::same_as<T, int64_t> ||
     std::same_as<T, float> || std::same_as<T, double>
@@ -97,7 +98,7 @@ struct Serde<T> {
   }
 };
 
-// Messages of protobuf.
+// Protobuf messages.
 template <typename T>
 requires requires(const T& message, T* parsed, std::string* out) {
   message.AppendToString(out);
@@ -108,7 +109,8 @@ struct Serde<T> {
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {
     T message;
     if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-      return absl::InvalidArgumentError("these bytes are no such message of protobuf");
+      return absl::InvalidArgumentError(
+          "cannot parse the bytes as a protobuf message of the expected type");
     }
     return message;
   }
@@ -125,16 +127,16 @@ struct MemberPointer<M C::*> {
 };
 
 void AppendMember(std::string_view bytes, std::string* out);
-// Takes the next member from `bytes`. nullopt: there are no more.
+// Consumes the next member from `bytes`. Returns nullopt if there are no more.
 absl::StatusOr<std::optional<std::string_view>> TakeMember(std::string_view* bytes);
 
 }  // namespace streams_internal
 
-// The Serde of a struct by its members, in one line:
+// Defines the Serde of a struct from its members, in one line:
 //   template <>
 //   struct eventlog::Serde<Order> : eventlog::MembersSerde<&Order::customer, &Order::cents> {};
-// New members go to the end: records without them leave them as the constructor does, and programs
-// that do not know them skip them. So both versions can run over the same topic.
+// Add new members at the end. In records that lack them they keep their default values, and
+// applications that do not know them skip them, so both versions can use the same topic.
 template <auto kFirst, auto... kRest>
 struct MembersSerde {
   using T = typename streams_internal::MemberPointer<decltype(kFirst)>::Class;  // the struct

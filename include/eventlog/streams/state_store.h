@@ -1,4 +1,4 @@
-// Stores: what a function remembers from one record to the next. They outlast the process.
+// State stores: the state that a function keeps between records. They survive process restarts.
 #pragma once
 
 #include <algorithm>
@@ -23,40 +23,41 @@ namespace eventlog::inline v1 {
 
 // Options of StreamsBuilder::AddStateStore and AddWindowStore.
 struct StateStoreOptions {
-  // Entries that no record has changed for this long, by the time of the records, are gone; windows
-  // so long after their start. Default infinite; 1 ms or more.
+  // Entries expire when no record has changed them for this long in stream time. Windows expire
+  // this long after their start. Default infinite; 1 ms or more.
   absl::Duration retention = absl::InfiniteDuration();
 };
 
-// The entries of a store in one partition. A change is visible to this function at once, and to
-// everybody else when the output of the same record is. If the record fails, it is undone.
+// The entries of a store in one partition. A change is visible to the calling function immediately,
+// and to other readers together with the output of the same record. If the record fails, the change
+// is rolled back.
 //
-// Scans visit the entries in the order of the keys' bytes, in which negative numbers are last,
-// until `visit` returns false. They touch no others. `visit` may change the store. Errors as Get.
+// Scans visit the entries in bytewise key order, where negative numbers sort last, until `visit`
+// returns false. They touch no other entries. `visit` may change the store. Same errors as Get.
 template <typename K, typename V>
 class KeyValueStore {
  public:
-  // `changed` is the time of the record that has changed the entry last.
+  // `changed` is the time of the record that last changed the entry.
   using Visitor = absl::FunctionRef<bool(const K& key, const V& value, absl::Time changed)>;
 
-  // nullopt: there is none. InvalidArgument: the bytes of the value are none of V.
+  // Returns the key's value, or nullopt. InvalidArgument: the value cannot be deserialized as V.
   [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key) const {
     return streams_internal::LoadValue<V>(store_->Get(ToBytes(key)));
   }
   // Replaces the value of the key.
   void Put(const K& key, const V& value) { store_->Put(ToBytes(key), ToBytes(value), timestamp_); }
-  // Does nothing if there is no such key.
+  // Deletes the key. Does nothing if there is no such key.
   void Delete(const K& key) { store_->Put(ToBytes(key), std::nullopt, timestamp_); }
 
   // Scans every entry.
   [[nodiscard]] absl::Status All(Visitor visit) const { return Scan({}, visit); }
-  // Scans the keys from `from` to `to`, both included. nullopt: no limit on that side.
+  // Scans the keys from `from` to `to` inclusive. nullopt: unbounded on that side.
   [[nodiscard]] absl::Status Range(const std::optional<K>& from, const std::optional<K>& to,
                                    Visitor visit) const {
     using namespace streams_internal;  // NOLINT(build/namespaces)
     return Scan(KeysBetween(BytesOf<K>(PointerTo(from)), BytesOf<K>(PointerTo(to))), visit);
   }
-  // Scans the keys that begin with these bytes: a text, or what ToBytes returns.
+  // Scans the keys that begin with `prefix`: text, or a result of ToBytes.
   [[nodiscard]] absl::Status PrefixScan(std::string_view prefix, Visitor visit) const {
     return Scan(streams_internal::KeysWithPrefix(prefix), visit);
   }
@@ -80,29 +81,30 @@ class KeyValueStore {
   int64_t timestamp_;
 };
 
-// A store with a value for each key and time, the start of a window. Times are rounded down to the
-// millisecond. Changes, scans and errors are as in KeyValueStore.
+// A store with a value for each key and window start. Times are rounded down to the millisecond.
+// Changes, scans and errors are as in KeyValueStore.
 template <typename K, typename V>
 class WindowStore {
  public:
-  // Gets one window of a scan.
+  // Receives one window of a scan.
   using Visitor = absl::FunctionRef<bool(const K& key, absl::Time start, const V& value)>;
 
-  // nullopt: there is none.
+  // Returns the value of the window, or nullopt if it has none.
   [[nodiscard]] absl::StatusOr<std::optional<V>> Get(const K& key, absl::Time start) const {
     return streams_internal::LoadValue<V>(store_->Get(KeyOf(key, start)));
   }
-  // Replaces the value of the window. One from before the retention, or before 1970, is not kept.
+  // Replaces the value of the window. A window that has expired, or starts before 1970, is not
+  // stored.
   void Put(const K& key, absl::Time start, const V& value) { Write(key, start, &value); }
-  // Does nothing if there is no such window.
+  // Deletes the window. Does nothing if there is no such window.
   void Delete(const K& key, absl::Time start) { Write(key, start, nullptr); }
 
-  // Scans the windows of a key that start from `from` to `to`, both included, by their start.
+  // Scans the windows of a key that start between `from` and `to` inclusive, ordered by start.
   [[nodiscard]] absl::Status Fetch(const K& key, absl::Time from, absl::Time to,
                                    Visitor visit) const {
     return Scan(ToBytes(key), from, to, visit);
   }
-  // Scans those of all keys, by their start and then their key.
+  // Like Fetch, for all keys, ordered by start and then by key.
   [[nodiscard]] absl::Status FetchAll(absl::Time from, absl::Time to, Visitor visit) const {
     return Scan(std::nullopt, from, to, visit);
   }
@@ -119,7 +121,7 @@ class WindowStore {
   }
   void Write(const K& key, absl::Time start, const V* value) {
     if (start < absl::UnixEpoch()) return;
-    // The changelog loses a record when its timestamp is older than every window.
+    // The changelog drops a record once its timestamp is older than every window.
     const int64_t start_ms = std::min(absl::ToUnixMillis(start), streams_internal::kLatestTime);
     store_->Put(KeyOf(key, start), streams_internal::BytesOf<V>(value),
                 std::max(timestamp_, start_ms));
@@ -142,8 +144,8 @@ class WindowStore {
   int64_t timestamp_;
 };
 
-// Names a store while the program is built. Pass it to the operators that use it, whose functions
-// then get a `Store`, and to Streams::Store.
+// Identifies a store while the topology is built. Pass it to the operators that use it, whose
+// functions then receive a `Store`, and to Streams::Store.
 template <typename K, typename V, typename Store = KeyValueStore<K, V>>
 class StateStoreHandle {
  private:
@@ -154,7 +156,7 @@ class StateStoreHandle {
   using Opened = Store;
   StateStoreHandle(const streams_internal::Topology* topology, int store)
       : topology_(topology), store_(store) {}
-  const streams_internal::Topology* topology_;  // only to tell programs apart
+  const streams_internal::Topology* topology_;  // only to distinguish topologies
   int store_;
 };
 

@@ -1,4 +1,4 @@
-// Builds a program: where its streams and tables come from.
+// Builds the topology of a streams application, starting from its input streams and tables.
 #pragma once
 
 #include <cstddef>
@@ -17,33 +17,33 @@
 
 namespace eventlog::inline v1 {
 
-// Describes what a program does with its records. Nothing runs before Streams::Start, which also
-// returns all mistakes. Not thread-safe. Does not block.
+// Describes how an application processes its records. Nothing runs before Streams::Start, which
+// also returns all validation errors. Not thread-safe. Does not block.
 class StreamsBuilder {
  public:
   StreamsBuilder();
 
-  // The records of a topic, which exists, or of all that match a pattern such as "shop.*", which
-  // may be none yet: see ConsumerOptions::topics. No pattern includes the program's own topics or
-  // its dead letters. The program notices a new topic within a second. It then restores its stores
-  // as at its start, while Streams::Store goes on answering, and reads that topic from its
-  // beginning. Topics whose records reach one store need equally many partitions; if they may not
-  // have, call Repartition.
+  // Returns the stream of a topic, which must exist, or of all topics that match a pattern such as
+  // "shop.*", which may match none yet: see ConsumerOptions::topics. Patterns never match the
+  // application's internal topics or its dead-letter topic. The application notices a new topic
+  // within a second. It then restores its stores as on startup, while Streams::Store keeps serving
+  // queries, and reads that topic from the beginning. Topics whose records reach the same store
+  // need the same number of partitions; if that is not guaranteed, call Repartition.
   //
-  // `time` is a function that returns the absl::Time of a record, in place of its timestamp, for
-  // everything behind it. A tombstone that it does not take keeps its timestamp. It is called
-  // before other functions, and perhaps more than once. No second Stream or Table of the program
-  // may name such a topic: use the returned stream twice.
+  // `time` is a timestamp extractor: it returns the absl::Time that replaces the record's timestamp
+  // for all downstream operators. A tombstone that it does not take keeps its timestamp. It is
+  // called before other functions, and possibly more than once. No second Stream or Table of the
+  // application may name such a topic: use the returned stream twice instead.
   template <typename K, typename V, typename F = std::nullptr_t>
   KStream<K, V> Stream(const std::string& topic, F time = nullptr) {
     return Stream<K, V>(std::vector{topic}, std::move(time));
   }
-  // The records of several topics or patterns, in the order of their time.
+  // Returns the stream of several topics or patterns, merged in timestamp order.
   template <typename K, typename V, typename F = std::nullptr_t>
   KStream<K, V> Stream(std::initializer_list<std::string> topics, F time = nullptr) {
     return Stream<K, V>(std::vector(topics), std::move(time));
   }
-  // As that, for names that are known when the program runs.
+  // Like the above, for names that are known only at run time.
   template <typename K, typename V, typename F = std::nullptr_t>
   KStream<K, V> Stream(const std::vector<std::string>& topics, F time = nullptr) {
     using namespace streams_internal;  // NOLINT(build/namespaces)
@@ -53,44 +53,45 @@ class StreamsBuilder {
     return KStream<K, V>(topology_, node, /*key_changed=*/false);
   }
 
-  // The newest value of each key of a topic, which exists and should be compacted. A record without
-  // a key is skipped. `name` is that of its store. It is short for Stream and KStream::ToTable.
+  // Returns a table with the newest value of each key of a topic, which must exist and should be
+  // compacted. Records without a key are skipped. `name` is the name of its store. Shorthand for
+  // Stream and KStream::ToTable.
   template <typename K, typename V>
   KTable<K, V> Table(const std::string& topic, std::string name) {
     return Stream<K, V>(topic).ToTable(std::move(name));
   }
-  // As that, or with older values too.
+  // Like the above, with options that can make the table versioned.
   template <typename K, typename V>
   KTable<K, V> Table(const std::string& topic, const std::string& name,
                      const TableOptions& options) {
     return Stream<K, V>(topic).ToTable(name, options);
   }
-  // The newest value of each key in all partitions of a topic, which exists and should be
-  // compacted. The program has it in memory once, and needs no changelog: it reads the topic to its
-  // end when it starts, and again before it processes records. So a record finds what was written
-  // before it, and perhaps what was written later. A value that is no V fails the records that look
-  // it up.
+  // Returns a table with the newest value of each key in all partitions of a topic, which must
+  // exist and should be compacted. The application keeps one copy in memory and needs no changelog:
+  // it reads the topic to its end on startup, and again before it processes records. A record
+  // therefore sees everything that was written before it, and possibly later writes. A value that
+  // cannot be deserialized as V fails the records that look it up.
   template <typename K, typename V>
   GlobalKTable<K, V> GlobalTable(const std::string& topic) {
     static_assert(Serializable<K> && Serializable<V>, "the key or the value has no Serde");
     return GlobalKTable<K, V>(topology_, topology_->AddGlobalTable(topic));
   }
 
-  // A KeyValueStore for functions of KStream::Process and ProcessValues.
+  // Adds a KeyValueStore for the functions of KStream::Process and ProcessValues.
   template <typename K, typename V>
   StateStoreHandle<K, V> AddStateStore(std::string name, const StateStoreOptions& options = {}) {
     return {topology_.get(),
             AddStore<K, V>(std::move(name), streams_internal::StoreKind::kKeyValue, options)};
   }
-  // A WindowStore for them.
+  // Adds a WindowStore for the same functions.
   template <typename K, typename V>
   WindowStoreHandle<K, V> AddWindowStore(std::string name, const StateStoreOptions& options = {}) {
     return {topology_.get(),
             AddStore<K, V>(std::move(name), streams_internal::StoreKind::kWindow, options)};
   }
 
-  // The operators, stores and topics, in the form in which Kafka's Topology::describe has them, so
-  // that tools which draw it can read it.
+  // Returns the operators, stores and topics in the format of Kafka's Topology::describe, so that
+  // topology visualizers can read it.
   std::string Describe() const;
 
  private:

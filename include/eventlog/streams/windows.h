@@ -1,4 +1,5 @@
-// Windows over the time of records, not of the clock. All keys of a partition share that time.
+// Windows in stream time (record timestamps), not wall-clock time. All keys of a partition share
+// one stream time.
 #pragma once
 
 #include <cstddef>
@@ -15,62 +16,63 @@
 
 namespace eventlog::inline v1 {
 
-// When a windowed aggregation tells its result.
+// When a windowed aggregation emits its result.
 enum class EmitStrategy {
   kOnWindowUpdate,  // after each record that changes it
-  // Once, when the window is closed and the result final. All that close together in a partition
-  // must fit into half of LogOptions::max_write_bytes.
+  // Once, when the window closes and the result is final. All windows that close together in a
+  // partition must fit into half of LogOptions::max_write_bytes.
   kOnWindowClose,
 };
 
-// Windows of one size at fixed places: tumbling, or hopping if `advance` is set. A window is closed
-// when a record arrives whose time is `grace` after its end. Records for a closed window are late.
+// Fixed-size, aligned windows: tumbling, or hopping if `advance` is set. A window closes when a
+// record arrives whose time is `grace` after its end. Records for a closed window are late.
 struct TimeWindows {
   absl::Duration size = {};     // 1 ms or more
-  absl::Duration advance = {};  // from one window to the next. Zero: `size`, which is the most
-  absl::Duration grace = {};    // how long a window waits for records that come out of order
-  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are told
+  absl::Duration advance = {};  // distance between window starts; at most `size`. Zero: `size`
+  absl::Duration grace = {};    // how long a window waits for out-of-order records
+  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are emitted
   // Late records are copied to this topic. Empty: they are only counted (StreamsDescription).
   std::string late_topic = {};
-  // How long after its start the table has a window, for joins and Streams::Store. At least until
-  // it is closed, which is the default.
+  // How long after its start the table keeps a window, for joins and Streams::Store. A window is
+  // kept at least until it closes, which is the default.
   absl::Duration retention = {};
-  // Windows begin so long after the multiples of `advance` since 1970-01-01, a Thursday. So weeks
-  // from Monday on have 4 days here.
+  // Windows start this long after the multiples of `advance` since 1970-01-01, a Thursday. For
+  // weeks that start on Monday, use 4 days.
   absl::Duration offset = {};
-  // Windows begin and end by the clocks of this zone, so a day may have 23 or 25 hours. `size` and
-  // `advance` must be whole days then. Default: UTC.
+  // Windows start and end in the local time of this zone, so a day may have 23 or 25 hours. `size`
+  // and `advance` must then be whole days. Default: UTC.
   std::optional<absl::TimeZone> time_zone = {};
 };
 
 // One window for each set of records of a key that lie within `time_difference` of each other: one
-// ends at each record, and one begins 1 ms after it if it has a record. Both ends belong to a
-// window. It is closed when a record arrives whose time is more than `grace` after its end. The
-// table keeps it for twice `time_difference` more, because new windows are made from old ones.
+// window ends at each record, and another starts 1 ms after it if it would contain a record. Both
+// ends are inclusive. A window closes when a record arrives whose time is more than `grace` after
+// its end. The table keeps it for another twice `time_difference`, because new windows are derived
+// from old ones.
 struct SlidingWindows {
   absl::Duration time_difference = {};                // 1 ms or more
   absl::Duration grace = {};                          // this and the rest are as in TimeWindows
-  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are told
+  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are emitted
   std::string late_topic = {};                        // for late records
   absl::Duration retention = {};                      // after the start of a window
 };
 
-// Windows that last as long as records of a key follow each other within `gap`. One is closed when
-// a record arrives whose time is more than `gap` and `grace` after its last record.
+// Windows that extend as long as the records of a key are at most `gap` apart. A session closes
+// when a record arrives whose time is more than `gap` plus `grace` after its last record.
 struct SessionWindows {
   absl::Duration gap = {};                            // 1 ms or more
   absl::Duration grace = {};                          // this and the rest are as in TimeWindows
-  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are told
+  EmitStrategy emit = EmitStrategy::kOnWindowUpdate;  // when results are emitted
   std::string late_topic = {};                        // for late records
   absl::Duration retention = {};                      // after the last record of a session
 };
 
-// How far the times of two records may be apart to join: the other one is at most `before` older or
-// `after` newer. None is negative.
+// How far apart the times of two records may be for them to join: the other record is at most
+// `before` older or `after` newer. No field may be negative.
 struct JoinWindows {
   absl::Duration before = {};  // how much older the other record may be
   absl::Duration after = {};   // how much newer
-  absl::Duration grace = {};   // how much longer a record is kept for others that come out of order
+  absl::Duration grace = {};   // how much longer a record is kept for out-of-order records
 };
 
 // A key in one window: the key of a windowed table.
@@ -78,7 +80,7 @@ template <typename K>
 struct Windowed {
   K key = {};
   absl::Time start = {};  // inclusive
-  // Exclusive, but for SlidingWindows. It is not stored: infinite in a key from a topic or a store.
+  // Exclusive, except for SlidingWindows. Not stored: infinite in a key from a topic or a store.
   absl::Time end = {};
 
   friend bool operator==(const Windowed&, const Windowed&) = default;
@@ -96,10 +98,10 @@ struct Session {
 
 namespace streams_internal {
 
-// Takes the last of the numbers behind a key, in milliseconds since 1970.
+// Consumes the last number of a serialized key, a time in milliseconds since 1970.
 absl::StatusOr<absl::Time> TakeTime(std::string_view* bytes);
 
-// How many bytes at the end of a key are its window.
+// The number of trailing bytes of a serialized key that encode its window.
 template <typename K>
 inline constexpr std::size_t kWindowBytes = 0;
 template <typename K>

@@ -1,4 +1,4 @@
-// A file system whose calls fail when a test wants it. Link eventlog::testing.
+// A file system that injects faults, for tests. Link eventlog::testing.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@
 
 namespace eventlog::inline v1 {
 
-// Forwards every call, also those of its Files, to another file system, except for the calls that a
-// test makes fail. A test names calls by the method of FileSystem or File, for example "OpenFile",
-// "WriteAt" or "SyncData". An unknown name aborts the program, because the test would otherwise
-// pass without testing anything.
+// Forwards every call, including those of its Files, to another file system, except for the calls
+// that a test makes fail. A test identifies calls by the method name in FileSystem or File, for
+// example "OpenFile", "WriteAt" or "SyncData". An unknown name aborts the process, because the test
+// would otherwise pass without testing anything.
 //
 // Thread-safe. Blocks where the other file system blocks. Must outlive every Log that uses it.
 class FaultFileSystem final : public FileSystem {
@@ -32,14 +32,14 @@ class FaultFileSystem final : public FileSystem {
   // A call that is about to be forwarded.
   struct Call {
     std::string_view name;  // for example "WriteAt"
-    // For a File, the path with which it was opened. The first of two paths.
+    // For a File, the path with which it was opened. For a call with two paths, the first.
     const std::string& path;
     int64_t number;  // counts all calls since the start or the last ResetCounts, from 1
   };
 
-  // Decides about a call. OK forwards it. Any other Status is returned instead.
+  // Decides the outcome of a call. OK forwards it; any other Status is returned instead.
   using Interceptor = std::function<absl::Status(const Call& call)>;
-  // The error that a call with this fault returns, for use in interceptors.
+  // Returns the error of a call with this fault, for use in interceptors.
   static absl::Status ErrorOf(Fault fault, const Call& call);
 
   // Forwards to `inner`, which must outlive this object and every File that it has opened.
@@ -51,17 +51,17 @@ class FaultFileSystem final : public FileSystem {
   void FailNext(std::string_view call, Fault fault);
   // Makes every call of this name fail until Heal.
   void FailAll(std::string_view call, Fault fault);
-  // Calls the interceptor before every call that has no fault set, on the thread of the caller and
-  // without a lock. It may use this object, and several threads may call it at the same time.
-  // Replaces the previous interceptor; null removes it.
+  // Calls the interceptor before every call that has no fault set, on the caller's thread and with
+  // no lock held. It may use this object, and several threads may call it concurrently. Replaces
+  // the previous interceptor; null removes it.
   void Intercept(Interceptor interceptor);
   // Removes all faults and the interceptor, so that every call is forwarded again.
   void Heal();
 
-  // The number of calls of this name since the start or the last ResetCounts, including failed
-  // ones.
+  // Returns the number of calls of this name since the start or the last ResetCounts, including
+  // failed ones.
   int64_t Count(std::string_view call) const;
-  // How often all calls together were made.
+  // Returns the total number of calls.
   int64_t Count() const;
   // Sets all counts to zero.
   void ResetCounts();

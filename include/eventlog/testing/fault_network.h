@@ -1,5 +1,5 @@
-// A network for tests of failover: replicas in one process, with time and faults under the test's
-// control. Link eventlog::replication.
+// A simulated network for failover tests: replicas in one process, with time and faults under the
+// test's control. Link eventlog::replication.
 #pragma once
 
 #include <cstdint>
@@ -10,28 +10,28 @@
 
 namespace eventlog::inline v1 {
 
-// Connects replicas, and has the coordinator by which they elect a leader. Thread-safe; must
-// outlive every Replica on it.
+// Connects replicas, and provides the coordinator through which they elect a leader. Thread-safe;
+// must outlive every Replica on it.
 //
-// On a manual clock, which all of them share, its replicas run together and without threads: a call
-// that waits, on any of them, does what is due on all. Advance the clock in steps below
-// ReplicaOptions::replica_lag_time_max, or they take each other for lost.
+// If all replicas share a manual clock, they run without threads: a blocking call on any replica
+// runs the due tasks of all of them. Advance the clock in steps shorter than
+// ReplicaOptions::replica_lag_time_max, or the replicas consider each other failed.
 class FaultNetwork {
  public:
-  // `clock` times what is late. It must outlive this.
+  // `clock` times delayed messages. It must outlive this object.
   explicit FaultNetwork(Clock* clock);
   ~FaultNetwork();
   FaultNetwork(const FaultNetwork&) = delete;
   FaultNetwork& operator=(const FaultNetwork&) = delete;
 
-  // How a replica on this network is opened: Replica::Open(log_options, network.Node("a")). The
-  // first to be opened leads immediately.
+  // Returns the options for a replica on this network: Replica::Open(log_options,
+  // network.Node("a")). The first replica to be opened becomes the leader immediately.
   ReplicaOptions Node(const std::string& name);
 
-  // Cuts a node off from the others and from the coordinator.
+  // Partitions a node from the other nodes and from the coordinator.
   void Isolate(const std::string& name);
-  // From now on messages between nodes are lost, late, repeated and out of order, at random. The
-  // same seed gives the same faults. The coordinator answers as before.
+  // Starts losing, delaying, duplicating and reordering messages between nodes at random. The same
+  // seed produces the same faults. The coordinator is unaffected.
   void Disturb(uint64_t seed);
   // Undoes Isolate and Disturb.
   void Heal();

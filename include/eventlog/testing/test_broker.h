@@ -1,5 +1,6 @@
-// A Kafka broker for tests of programs that use Kafka clients: there in a millisecond, and broken
-// on demand. Link eventlog::kafka. `eventlog serve --memory` is the same for other languages.
+// A Kafka broker for testing applications that use Kafka clients. It starts in a millisecond and
+// injects faults on demand. Link eventlog::kafka. `eventlog serve --memory` provides the same for
+// other languages.
 #pragma once
 
 #include <cstdint>
@@ -19,55 +20,55 @@
 
 namespace eventlog::inline v1 {
 
-// Which requests of clients a TestBroker meets with a fault, and with which. The names are Kafka's.
-// A name that is none of Kafka's aborts the test, which would test nothing. `eventlog serve` takes
-// the same fields as JSON.
+// A fault that a TestBroker injects, and the requests that it applies to. API and error names are
+// Kafka's. An unknown name aborts the test, which would otherwise test nothing. `eventlog serve`
+// accepts the same fields as JSON.
 struct KafkaFault {
-  // In `times`: every request, until TestBroker::Heal.
+  // As `times`: applies to every request, until TestBroker::Heal.
   static constexpr int32_t kAlways = std::numeric_limits<int32_t>::max();
 
-  // "Produce", "Fetch", "JoinGroup". Empty: every request, except for ApiVersions, by which a
-  // client begins.
+  // The API to match: "Produce", "Fetch", "JoinGroup". Empty: every request except ApiVersions,
+  // which a client sends first.
   std::string api = {};
-  // Only requests that name this topic. Empty: all.
+  // Matches only requests that name this topic. Empty: all topics.
   std::string topic = {};
-  // Only requests of this client. Empty: of all.
+  // Matches only requests from this client. Empty: all clients.
   std::string client_id = {};
-  // How many requests it meets. Default: the next one.
+  // The number of requests that the fault applies to. Default: the next one.
   int32_t times = 1;
-  // Answers with this error, "NOT_LEADER_OR_FOLLOWER", and does nothing else. Empty: does what was
-  // asked.
+  // Responds with this error, such as "NOT_LEADER_OR_FOLLOWER", without executing the request.
+  // Empty: executes the request.
   std::string error = {};
-  // Answers so much later, in real time.
+  // Delays the response by this much real time.
   absl::Duration delay = absl::ZeroDuration();
-  // Closes the connection in place of an answer. Without `error` the request has been done: the
-  // client cannot know.
+  // Closes the connection instead of responding. Without `error` the request has been executed, but
+  // the client cannot know that.
   bool disconnect = false;
-  // Only requests to this broker. 0: to all.
+  // Matches only requests to this broker. 0: all brokers.
   int32_t broker = 0;
 };
 
-// A request that a TestBroker has got.
+// A request that a TestBroker has received.
 struct KafkaRequest {
   std::string api = {};        // "Produce"
   int32_t version = 0;         // of the API
-  std::string client_id = {};  // as the client calls itself
+  std::string client_id = {};  // as sent by the client
   // All fields as JSON without spaces, "acks":-1. Records have "key", "value" and "headers"; other
   // bytes are in base64.
   std::string body = {};
 };
 
-// A broker with a log of its own in memory. Thread-safe. Make one for each test case, or use one
-// for all and Reset it. Programs in other languages control it by JSON over HTTP, on the port of
-// the clients.
+// A broker with its own memory log. Thread-safe. Create one for each test case, or share one and
+// Reset it. Tests in other languages control it with JSON over HTTP, on the same port as the Kafka
+// clients.
 class TestBroker {
  public:
-  // On a free port of this machine. Aborts the test when it cannot start.
+  // Starts a broker on a free local port. Aborts the test if it cannot start.
   TestBroker();
-  // With these topics, from the beginning and after each Reset. Returns the errors of
-  // KafkaServer::Start and Log::CreateTopic. `brokers`: how many clients see, 1 to 100. They share
-  // the log. Broker 1 leads partition 0 of each topic, broker 2 partition 1 and so on, and broker 1
-  // coordinates the groups and transactions.
+  // Starts a broker that has these topics, initially and after each Reset. Returns the errors of
+  // KafkaServer::Start and Log::CreateTopic. `brokers` is the number of brokers that clients see, 1
+  // to 100; they share the log. Broker 1 leads partition 0 of each topic, broker 2 partition 1 and
+  // so on, and broker 1 coordinates the groups and transactions.
   [[nodiscard]] static absl::StatusOr<std::unique_ptr<TestBroker>> Start(
       const KafkaServerOptions& options, std::map<std::string, TopicOptions> topics = {},
       int32_t brokers = 1);
@@ -75,44 +76,44 @@ class TestBroker {
   TestBroker(const TestBroker&) = delete;
   TestBroker& operator=(const TestBroker&) = delete;
 
-  // For the clients' bootstrap.servers: "127.0.0.1:43121". It is that of broker 1. With "http://"
-  // before it, it is the URL of a Schema Registry.
+  // Returns broker 1's address, for the clients' bootstrap.servers: "127.0.0.1:43121". Prefixed
+  // with "http://", it is also the URL of a Schema Registry.
   std::string address() const;
-  // What clients produce is here, and what is appended here they consume.
+  // Returns the broker's log. Clients produce to it and consume from it.
   Log& log();
 
-  // The next three abort the test on an error. Over HTTP they are there for other languages.
+  // The next three methods abort the test on an error. Other languages can call them over HTTP.
   //
   // Creates a topic. Without a number of partitions it gets KafkaServerOptions::num_partitions.
   void CreateTopic(const std::string& name, TopicOptions options = {});
   // Appends a record, as if a client had sent it. Creates the topic if there is none.
   RecordMetadata Append(const std::string& topic, const ProducerRecord& record);
-  // What a consumer with isolation.level=read_committed would get now, by partition and offset. A
-  // topic that nobody has used has none.
+  // Returns what a consumer with isolation.level=read_committed would read now, sorted by partition
+  // and offset. Empty for a topic that has not been used.
   std::vector<Record> Records(const std::string& topic) const;
 
-  // Meets requests from now on. Of several faults that fit the oldest is taken. Aborts the test
-  // when the fault does nothing.
+  // Applies the fault to matching requests from now on. If several faults match, the oldest
+  // applies. Aborts the test if the fault has no effect.
   void Inject(KafkaFault fault);
-  // Those that have not met all their requests yet.
+  // Returns the faults that are not used up yet.
   std::vector<KafkaFault> Faults() const;
-  // Forgets all faults.
+  // Removes all faults.
   void Heal();
-  // The requests so far, in the order they came, of one API or of all. The newest ten thousand are
-  // kept, as long as their bodies have less than 256 MiB.
+  // Returns the requests received so far for one API or for all, in arrival order. The newest ten
+  // thousand are kept, as long as their bodies total less than 256 MiB.
   std::vector<KafkaRequest> Requests(std::string_view api = {}) const;
-  // Moves the time of the log and its groups forward: records expire, members that send no
-  // heartbeats are gone, and transactions that are open for too long are aborted.
+  // Advances the time of the log and its groups: records expire, members that send no heartbeats
+  // are removed, and transactions that have been open for too long are aborted.
   void Advance(absl::Duration by);
-  // Makes a broker the leader of a partition. The others refuse requests for it from now on, by
-  // NOT_LEADER_OR_FOLLOWER, and clients look for the new leader. Aborts the test when there is no
+  // Makes a broker the leader of a partition. The other brokers then reject requests for it with
+  // NOT_LEADER_OR_FOLLOWER, so clients must find the new leader. Aborts the test if there is no
   // such broker.
   void MoveLeader(const std::string& topic, int32_t partition, int32_t broker);
-  // Moves the coordinator of a group or of a transactional id. Clients learn it by NOT_COORDINATOR.
+  // Moves the coordinator of a group or a transactional ID. Clients receive NOT_COORDINATOR.
   void MoveCoordinator(const std::string& group_or_id, int32_t broker);
-  // Makes it as it was at the beginning: without records, groups, schemas, faults and requests, and
-  // with the first leaders. Clients stay connected, except those that wait for an answer. Members
-  // of groups learn it from their next heartbeats, and read nothing before.
+  // Restores the initial state: no records, groups, schemas, faults or requests, and the original
+  // leaders. Clients stay connected, except those that are waiting for a response. Group members
+  // notice the reset at their next heartbeat, and read nothing until then.
   void Reset();
 
  private:

@@ -1,5 +1,5 @@
-// Runs a program of streams in a test: in memory, on this thread, and as fast as it can. It is the
-// code that runs in production. Link eventlog::streams.
+// Runs a streams application in a test: in memory, on the calling thread, and without waiting. It
+// uses the same code as production. Link eventlog::streams.
 #pragma once
 
 #include <memory>
@@ -21,17 +21,17 @@ template <typename K, typename V>
 struct TestRecord {
   K key = {};
   std::optional<V> value = {};  // nullopt: a tombstone
-  absl::Time timestamp = {};    // that of the newest record that it comes from
+  absl::Time timestamp = {};    // of the newest record that contributed to it
 
   friend bool operator==(const TestRecord&, const TestRecord&) = default;
 };
 
-// Owns a log in memory, with one partition for each topic, and a clock that stands at
-// 2000-01-01T00:00:00Z until the test or the time of a record moves it. Not thread-safe.
+// Owns a memory log with one partition per topic, and a clock that stays at 2000-01-01T00:00:00Z
+// until the test or a record's time advances it. Not thread-safe.
 class TopologyTestDriver {
  public:
-  // Creates the topics that the program names, and starts it. Create those that records choose in
-  // log(). Errors of Streams::Start.
+  // Creates the topics that the topology names, and starts the application. Topics that are chosen
+  // per record must be created through log(). Same errors as Streams::Start.
   [[nodiscard]] static absl::StatusOr<TopologyTestDriver> Start(const StreamsBuilder& program,
                                                                 const StreamsOptions& options = {
                                                                     .application_id = "test"});
@@ -40,10 +40,10 @@ class TopologyTestDriver {
   TopologyTestDriver(TopologyTestDriver&&) noexcept;
   TopologyTestDriver& operator=(TopologyTestDriver&&) noexcept;
 
-  // Appends a record to an input topic and processes it, with all that follows from it. Its time is
-  // that of the clock unless it is given; where that is later, the clock is set to it. The key may
-  // be nullopt, and so may the value: a tombstone. A topic that a pattern of the program matches is
-  // created. NotFound (kUnknownTopic: the program has no such topic); errors of Topic::Append and
+  // Appends a record to an input topic and processes it through the whole topology. Its timestamp
+  // defaults to the clock's time; a later timestamp advances the clock. The key may be nullopt, and
+  // so may the value, for a tombstone. A topic that matches a pattern of the topology is created.
+  // NotFound (kUnknownTopic: the topology has no such topic); errors of Topic::Append and
   // Streams::CatchUp.
   template <typename K, typename V>
   [[nodiscard]] absl::Status PipeInput(std::string_view topic, const K& key, const V& value,
@@ -51,8 +51,8 @@ class TopologyTestDriver {
                                        HeadersView headers = {}) {
     return Pipe(topic, BytesOf(key), BytesOf(value), timestamp, headers);
   }
-  // The records of an output topic that no call has returned yet. NotFound (kUnknownTopic);
-  // InvalidArgument: the bytes are none of K and V.
+  // Returns the records of an output topic that no earlier call has returned. NotFound
+  // (kUnknownTopic); InvalidArgument: the bytes cannot be deserialized as K and V.
   template <typename K, typename V>
   [[nodiscard]] absl::StatusOr<std::vector<TestRecord<K, V>>> ReadRecords(std::string_view topic) {
     const auto records = ReadRecords(topic);
@@ -71,13 +71,14 @@ class TopologyTestDriver {
     }
     return parsed;
   }
-  // As that, without types: these have their headers, and may have no key.
+  // Like the above, but returns raw records, which include headers and may have no key.
   [[nodiscard]] absl::StatusOr<std::vector<Record>> ReadRecords(std::string_view topic);
-  // Moves the clock, and calls the functions that wait for it. Errors of Streams::CatchUp.
+  // Advances the clock, and calls the punctuations that become due. Same errors as
+  // Streams::CatchUp.
   [[nodiscard]] absl::Status AdvanceWallClockTime(absl::Duration by);
-  // The program, for Store and Describe. Valid as long as this object.
+  // Returns the application, for Store and Describe. Valid as long as this object.
   Streams& streams();
-  // The log, for whatever else a test needs. Valid as long as this object.
+  // Returns the underlying log. Valid as long as this object.
   Log& log();
 
  private:

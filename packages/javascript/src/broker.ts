@@ -1,11 +1,11 @@
-/** The control of a broker: JSON over HTTP, on the port of Kafka's clients. */
+/** Controls a broker with JSON over HTTP, on the same port that Kafka clients use. */
 /// <reference types="node" preserve="true" />
 import { readFile, writeFile } from 'node:fs/promises';
 import { request as httpRequest } from 'node:http';
 
-/** Which requests of clients are met, and with what. Names are Kafka's. */
+/** A fault to inject, and the requests that it applies to. API and error names are Kafka's. */
 export interface Fault {
-  /** "Produce", "Fetch", "JoinGroup". Without it: every request but ApiVersions, by which a client begins. */
+  /** "Produce", "Fetch", "JoinGroup". Default: every request except ApiVersions, which a client sends first. */
   api?: string;
   /** Only requests that name this topic. */
   topic?: string;
@@ -13,13 +13,16 @@ export interface Fault {
   clientId?: string;
   /** Only requests to this broker. */
   broker?: number;
-  /** How many requests are met: the next one if it is left out, and with Infinity all until `heal` or `reset`. */
+  /** The number of requests to affect. Default 1; Infinity affects all until `heal` or `reset`. */
   times?: number;
-  /** Answers with this error, "NOT_LEADER_OR_FOLLOWER", and does nothing else. */
+  /** Responds with this error, such as "NOT_LEADER_OR_FOLLOWER", without executing the request. */
   error?: string;
-  /** Answers so much later. */
+  /** Delays the response by this many milliseconds. */
   delayMs?: number;
-  /** Closes the connection in place of an answer. Without `error` the request has been done: the client cannot know. */
+  /**
+   * Closes the connection instead of responding. Without `error` the request has been executed, but the client cannot
+   * know that.
+   */
   disconnect?: boolean;
 }
 
@@ -51,52 +54,54 @@ export interface StoredRecord extends RecordMetadata {
 export interface AppendOptions {
   key?: Data;
   headers?: Record<string, Data>;
-  /** Without it the key decides. */
+  /** Default: chosen by the key. */
   partition?: number;
-  /** Without it: now. */
+  /** Default: the current time. */
   timestampMs?: number;
 }
 
-/** Texts are stored as UTF-8. */
+/** Strings are stored as UTF-8. */
 export type Data = string | Uint8Array | null;
 
-/** Bytes that are no UTF-8 are in base64. */
+/** Bytes that are not valid UTF-8 are encoded as base64. */
 type JsonData = string | { base64: string } | null;
 
 const always = 2 ** 31 - 1;
 
-/** A broker that `eventlog serve --memory` has at an address. A call that it refuses is rejected with its reason. */
+/**
+ * A handle to a broker that `eventlog serve --memory` runs. If the broker rejects a call, its promise has the reason.
+ */
 export class Broker {
   /** For `brokers` of a client: "127.0.0.1:43121". */
   readonly address: string;
 
-  /** Without an address: the broker of KAFKA_BOOTSTRAP_SERVERS. */
+  /** The address defaults to KAFKA_BOOTSTRAP_SERVERS. */
   constructor(address = process.env.KAFKA_BOOTSTRAP_SERVERS) {
     if (!address) {
       throw new Error(
         "there is no broker: KAFKA_BOOTSTRAP_SERVERS is not set. Jest's config needs `testEnvironment: " +
-          "'@eventlog/broker/jest-environment'`, and that of Vitest `setupFiles: ['@eventlog/broker/vitest']`",
+          "'@eventlog/broker/jest-environment'`, and Vitest's needs `setupFiles: ['@eventlog/broker/vitest']`",
       );
     }
     this.address = address;
   }
 
-  /** Of the broker's Schema Registry: "http://127.0.0.1:43121". */
+  /** The URL of the broker's Schema Registry: "http://127.0.0.1:43121". */
   get schemaRegistryUrl(): string {
     return `http://${this.address}`;
   }
 
-  /** Meets the next requests that fit with a fault. */
+  /** Applies a fault to the next matching requests. */
   async inject({ clientId, delayMs, times = 1, ...fault }: Fault): Promise<void> {
     await this.#call('POST', '/faults', {
       client_id: clientId,
       delay_ms: delayMs,
       times: Math.min(times, always),
-      ...fault, // the last, so that the broker sees names that are its own, or wrong
+      ...fault, // last, so that the broker's own field names and misspelled ones reach it
     });
   }
 
-  /** Those that have not met all their requests yet. */
+  /** Returns the faults that are not used up yet. */
   async faults(): Promise<Required<Fault>[]> {
     const faults = (await this.#call('GET', '/faults')) as (Required<Fault> & { client_id: string; delay_ms: number })[];
     return faults.map(({ client_id, delay_ms, times, ...fault }) => ({
@@ -107,12 +112,12 @@ export class Broker {
     }));
   }
 
-  /** Forgets all faults. */
+  /** Removes all faults. */
   async heal(): Promise<void> {
     await this.#call('DELETE', '/faults');
   }
 
-  /** The requests of clients so far, of this API or of all. */
+  /** Returns the client requests received so far, for this API or for all. */
   async requests(api = ''): Promise<ClientRequest[]> {
     const query = new URLSearchParams({ api });
     const requests = (await this.#call('GET', `/requests?${query}`)) as (ClientRequest & { client_id: string })[];
@@ -141,7 +146,7 @@ export class Broker {
     return appended;
   }
 
-  /** What a consumer could read: committed records, by partition and offset. */
+  /** Returns the committed records, sorted by partition and offset. */
   async records(topic: string): Promise<StoredRecord[]> {
     const records = (await this.#call('GET', `/records?${new URLSearchParams({ topic })}`)) as JsonRecord[];
     return records.map(({ partition, offset, timestamp_ms, key, value, headers }) => ({
@@ -156,8 +161,8 @@ export class Broker {
   }
 
   /**
-   * The records of a topic, as soon as it has at least `count`. After the timeout it is rejected with what has come
-   * instead. Jest and Vitest end a test after 5 s; their fake timers do not stop this wait.
+   * Waits until the topic has at least `count` records, and returns them. After the timeout it rejects with the records
+   * that did arrive. Jest and Vitest time out a test after 5 s; their fake timers do not affect this wait.
    */
   async waitFor(topic: string, count = 1, { timeoutMs = 4000 } = {}): Promise<StoredRecord[]> {
     await this.#call('POST', '/wait', { topic, count, timeout_ms: timeoutMs });
@@ -169,13 +174,13 @@ export class Broker {
     await this.#send('POST', '/records.jsonl', await readFile(file), `${String(file)}: `);
   }
 
-  /** Writes the records of these topics, or of all, as a file for `load`. */
+  /** Writes the records of these topics, or of all topics, to a file for `load`. */
   async save(file: string | URL, ...topics: string[]): Promise<void> {
     const query = new URLSearchParams(topics.map((topic) => ['topic', topic]));
     await writeFile(file, await this.#send('GET', `/records.jsonl?${query}`));
   }
 
-  /** Moves time forward: records expire, silent members are gone, and late transactions are aborted. */
+  /** Advances time: records expire, members without heartbeats are removed, and timed-out transactions are aborted. */
   async advance(ms: number): Promise<void> {
     await this.#call('POST', '/time', { advance_ms: ms });
   }
@@ -190,7 +195,7 @@ export class Broker {
     await this.#call('POST', '/coordinators', { key, broker });
   }
 
-  /** Makes everything as it was at the beginning, but for the time. */
+  /** Restores the initial state, except for the time. */
   async reset(): Promise<void> {
     await this.#call('POST', '/reset');
   }
@@ -199,10 +204,10 @@ export class Broker {
     return JSON.parse(await this.#send(method, path, body && JSON.stringify(body)));
   }
 
-  /** Not by `fetch`, which takes 100 ms to load, and which tests replace. `about` begins the text of a refusal. */
+  /** Avoids `fetch`, which takes 100 ms to load and which tests mock. `about` is the prefix of an error message. */
   async #send(method: string, path: string, body?: string | Buffer, about = ''): Promise<string> {
     const [status, text] = await new Promise<[number | undefined, string]>((resolve, reject) => {
-      const options = { method, agent: false }; // Node's own agent can go to a proxy that the environment names
+      const options = { method, agent: false }; // Node's default agent may use a proxy from the environment
       const request = httpRequest(`http://${this.address}${path}`, options, (response) => {
         let text = '';
         response.setEncoding('utf8');

@@ -1,9 +1,9 @@
-/** For `globalSetup` of Jest and Vitest: one broker for all workers. It ends with this process. */
+/** For `globalSetup` of Jest and Vitest: one broker for all workers. It exits with this process. */
 import { startBroker, type Broker } from './index.js';
 
 let broker: Broker | undefined;
 
-/** Can run again: Jest's watch mode does that before each run. */
+/** May be called repeatedly: Jest's watch mode calls it before each run. */
 export = async function setUp(): Promise<void> {
   broker ??= await startBroker();
   await broker.reset();

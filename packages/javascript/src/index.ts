@@ -1,4 +1,4 @@
-/** A Kafka broker in memory for tests, which misbehaves when a test wants it to. */
+/** An in-memory Kafka broker for tests, with fault injection. */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -9,49 +9,49 @@ import { passProxy } from './proxy.js';
 export * from './broker.js';
 
 export interface BrokerOptions {
-  /** Names and numbers of partitions: { orders: 4 }. These topics are there after each reset, too. */
+  /** Topic names and partition counts: { orders: 4 }. These topics are recreated after each reset. */
   topics?: Record<string, number>;
   /** How many brokers clients see, 1 to 100. They share the records. */
   brokers?: number;
 }
 
-/** A broker of this process: it ends with it, or before by `close`. */
+/** A broker started by this process. It stops on `close`, or when this process exits. */
 export interface StartedBroker extends Broker {
-  /** Throws if the broker has ended by itself, with what it has said. */
+  /** Stops the broker. Throws with the broker's error output if it has already exited. */
   close(): void;
 }
 
-/** Starts a broker, which is empty. Where the environment names a proxy, it adds 127.0.0.1 to NO_PROXY. */
+/** Starts an empty broker. If the environment configures a proxy, adds 127.0.0.1 to NO_PROXY. */
 export async function startBroker({ topics = {}, brokers = 1 }: BrokerOptions = {}): Promise<StartedBroker> {
   passProxy(process.env);
   const names = Object.entries(topics).map(([name, partitions]) => `--topic=${name}:${partitions}`);
   const [program, ...words] = command(['serve', '--memory', `--brokers=${brokers}`, ...names]);
   const child = spawn(program, words, {
-    // Apart from the terminal: Ctrl-C would take the broker from tests that are still cleaning up.
+    // Detach from the terminal, or Ctrl-C would kill the broker while tests are still cleaning up.
     detached: true,
     windowsHide: true,
-    // Loaders and inspectors are meant for the tests. An editor that runs them by Electron is no Node without the other.
+    // Loaders and inspectors are meant for the tests only. An Electron-based editor needs ELECTRON_RUN_AS_NODE.
     env: { ...process.env, NODE_OPTIONS: undefined, NODE_V8_COVERAGE: '', ELECTRON_RUN_AS_NODE: '1' },
   });
-  let said = '';
-  child.stderr.on('data', (text) => (said += text));
+  let stderr = '';
+  child.stderr.on('data', (text) => (stderr += text));
   const address = await new Promise<string>((resolve, reject) => {
     createInterface(child.stdout).once('line', resolve);
     child.once('error', reject);
-    child.once('close', () => reject(new Error(`the broker did not start: ${said.trim()}`)));
+    child.once('close', () => reject(new Error(`the broker did not start: ${stderr.trim()}`)));
   });
-  // It does not keep this process from ending.
+  // The broker must not keep this process alive.
   for (const handle of [child, ...(child.stdio.slice(0, 3) as Socket[])]) handle.unref();
   return Object.assign(new Broker(address), {
     close() {
-      if (!child.killed && !child.kill()) throw new Error(`the broker has ended by itself: ${said.trim()}`);
+      if (!child.killed && !child.kill()) throw new Error(`the broker exited unexpectedly: ${stderr.trim()}`);
     },
   });
 }
 
-/** A broker ends with this process, also if that is killed: ours with its input, `eventlog` with its reader. */
+/** A broker exits even if this process is killed: serve.js when its stdin closes, `eventlog` when its stdout does. */
 function command(words: string[]): string[] {
   const other = process.env.EVENTLOG_PROGRAM;
   if (!other) return [process.execPath, join(__dirname, 'serve.js'), ...words, '--until-input-ends'];
-  return /\.[cm]?js$/.test(other) ? [process.execPath, other, ...words] : [other, ...words]; // Windows knows no #!
+  return /\.[cm]?js$/.test(other) ? [process.execPath, other, ...words] : [other, ...words]; // Windows has no #!
 }

@@ -1,4 +1,4 @@
-/** For `testEnvironment` of Jest: each test file has a broker of its own, and each test finds it empty. */
+/** For `testEnvironment` of Jest: each test file has its own broker, which is reset before each test. */
 import NodeEnvironment from 'jest-environment-node';
 import { startBroker, type BrokerOptions, type StartedBroker } from './index.js';
 import { passProxy } from './proxy.js';
@@ -18,17 +18,17 @@ export default class BrokerEnvironment extends NodeEnvironment {
   override async setup(): Promise<void> {
     await super.setup();
     this.#broker = await startBroker(this.#options);
-    // The tests see a copy, but the programs that they start get the original.
+    // Tests see a copy of the environment, but their child processes inherit the original.
     this.global.process.env[variable] = process.env[variable] = this.#broker.address;
     passProxy(this.global.process.env);
   }
 
-  /** Jest waits for it before the hooks of the test. */
+  /** Jest awaits this before it runs the test's hooks. */
   async handleTestEvent({ name }: { name: string }): Promise<void> {
     if (name === 'test_start') await this.#broker?.reset();
   }
 
-  /** Comes behind all hooks of the file, in which programs may send their last records. */
+  /** Runs after all hooks of the file, in which applications may send their last records. */
   override async teardown(): Promise<void> {
     if (this.#before === undefined) delete process.env[variable];
     else process.env[variable] = this.#before;

@@ -1,4 +1,4 @@
-/** For `setupFilesAfterEnv` of Jest 30: as `jest-environment`, but the broker ends before the file's own `afterAll`. */
+/** For `setupFilesAfterEnv` of Jest 30: like `jest-environment`, but the broker stops before the file's `afterAll`. */
 import { afterAll, beforeAll, beforeEach } from '@jest/globals';
 import { startBroker, type StartedBroker } from './index.js';
 
@@ -14,7 +14,7 @@ beforeAll(() => {
 beforeEach(() => broker?.reset());
 afterAll(() => broker?.close());
 
-/** Older versions do not call it. */
+/** Jest versions before 30 do not call this. */
 export = async function setUp(): Promise<void> {
   broker = await startBroker();
   process.env.KAFKA_BOOTSTRAP_SERVERS = broker.address;

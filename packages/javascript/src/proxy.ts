@@ -1,4 +1,4 @@
-/** Keeps the clients of the Schema Registry away from a company's proxy, which cannot reach this machine. */
+/** Makes Schema Registry clients bypass a corporate proxy, which cannot reach this machine. */
 export function passProxy(environment: NodeJS.ProcessEnv): void {
   if (!['HTTP_PROXY', 'http_proxy', 'ALL_PROXY', 'all_proxy'].some((name) => environment[name])) return;
   const { no_proxy: lower, NO_PROXY: upper } = environment;

@@ -1,6 +1,6 @@
 /**
- * The program that `startBroker` runs: `node serve.js serve --memory --brokers=3 --topic=orders:4`. It has the sockets
- * of broker.wasm, and prints their address as `eventlog serve` does.
+ * The script that `startBroker` runs: `node serve.js serve --memory --brokers=3 --topic=orders:4`. It provides the
+ * sockets for broker.wasm, and prints their address as `eventlog serve` does.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemFor } from './wasi.js';
 
-/** src/components/wasm/exports.cc describes them. */
+/** The module's exports, described in src/components/wasm/exports.cc. */
 interface Exports {
   memory: WebAssembly.Memory;
   _initialize(): void;
@@ -22,7 +22,7 @@ interface Exports {
   run(): number;
 }
 
-const mostBrokers = 100;
+const maxBrokers = 100;
 
 class Host {
   readonly #wasm: Exports;
@@ -39,10 +39,10 @@ class Host {
     this.#wasm._initialize();
   }
 
-  /** Returns the port of the first broker. The others follow it, unless `port` is 0 for any. */
+  /** Returns the first broker's port. The other brokers use the next ports, or any free ports if `port` is 0. */
   async start(topics: string[], brokers: number, port: number): Promise<number> {
     const ports: number[] = [];
-    for (let i = 0; i < brokers && i < mostBrokers; ++i) ports.push(await this.#listen(port && port + i));
+    for (let i = 0; i < brokers && i < maxBrokers; ++i) ports.push(await this.#listen(port && port + i));
     for (const topic of topics) this.#wasm.add_topic(this.#put(Buffer.from(topic)));
     const wrong = this.#wasm.start(brokers);
     if (wrong === 0) return ports[0];
@@ -77,7 +77,7 @@ class Host {
   }
 
   #put(bytes: Buffer): number {
-    const room = this.#wasm.room(bytes.length); // first: the memory may grow
+    const room = this.#wasm.room(bytes.length); // call this first, because the memory may grow
     new Uint8Array(this.#wasm.memory.buffer, room >>> 0, bytes.length).set(bytes);
     return bytes.length;
   }
@@ -88,7 +88,7 @@ class Host {
     if (ends) socket?.end();
   }
 
-  /** What has come by several sockets at once is answered together. */
+  /** Schedules one run of the broker for all input that has arrived on any socket. */
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
@@ -110,7 +110,7 @@ async function serve(): Promise<void> {
       'until-input-ends': { type: 'boolean' },
     },
   });
-  // The one way to notice on every system that whoever wanted the broker is gone.
+  // The only portable way to detect that the parent process has exited.
   if (values['until-input-ends']) process.stdin.resume().on('close', () => process.exit(0));
   const host = new Host(new WebAssembly.Module(readFileSync(join(__dirname, 'broker.wasm'))));
   const port = Number(process.env.EVENTLOG_LISTEN?.split(':').at(-1) || 0);

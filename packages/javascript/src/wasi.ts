@@ -1,4 +1,4 @@
-/** What the broker asks of a system. Node's own `node:wasi` is experimental, and crashes in Node 20. */
+/** The WASI calls that the broker needs. Node's own `node:wasi` is experimental, and crashes in Node 20. */
 import { randomFillSync } from 'node:crypto';
 import { writeSync } from 'node:fs';
 
@@ -6,7 +6,7 @@ type Call = (...values: never[]) => number;
 
 const badDescriptor = 8;
 
-/** The functions that this module imports from WASI: time, random numbers, and a place for its last words. */
+/** Returns the functions that this module imports from WASI: time, random numbers, and error output. */
 export function systemFor(module: WebAssembly.Module, memory: () => ArrayBuffer): Record<string, Call> {
   const calls: Record<string, Call> = {
     clock_time_get(clock: number, _precision: bigint, to: number) {

@@ -1,4 +1,4 @@
-"""A log in your own process: topics, records, groups and job queues, without a server.
+"""An embedded, durable event log: topics, records, groups and job queues, without a server.
 
     with eventlog.open("shop") as log:
         orders = log.topic("orders")
@@ -9,15 +9,15 @@
 
 Rules for the whole package:
 
-- Where bytes are wanted, `str` is taken as UTF-8. Durations are `timedelta` or seconds. Times are `datetime` with a
-  time zone; one without is a `ValueError`.
-- Every object can be used by several threads at once, except a `Write` and a `Consumer`.
-- Calls that wait let other threads run. Ctrl-C ends a wait for records or for another process.
+- Where bytes are expected, `str` is encoded as UTF-8. Durations are `timedelta` or seconds. Times are `datetime` with a
+  time zone; a naive one raises `ValueError`.
+- All objects are thread-safe, except `Write` and `Consumer`.
+- Blocking calls release the GIL. Ctrl-C interrupts a wait for records or for another process.
 - In asyncio use `async for`, `async with` and `send`, which never block the event loop, and `asyncio.to_thread` for
-  the rest.
-- Several processes may have a log open. In a forked child the calls on its parent's objects raise `Error` ("FORKED"),
-  and `close` does nothing: open the log there, after the fork. Nothing here can be pickled; send `record.value`.
-- What a log has to say by itself, such as a disk that fails, goes to `logging.getLogger("eventlog")`.
+  other calls.
+- Several processes may have a log open. In a forked child, calls on the parent's objects raise `Error` ("FORKED") and
+  `close` does nothing: open the log after the fork. These objects cannot be pickled; send `record.value` instead.
+- Log events, such as disk failures, are reported to `logging.getLogger("eventlog")`.
 """
 
 from typing import Final

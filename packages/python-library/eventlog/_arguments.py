@@ -1,4 +1,4 @@
-"""The types of arguments, and the checks of those that are no part of a record."""
+"""Argument types, and the validation of arguments that are not part of a record."""
 
 import math
 import os
@@ -13,10 +13,10 @@ Bytes: TypeAlias = str | bytes | bytearray | memoryview
 Value: TypeAlias = Bytes | _core.Delete
 Headers: TypeAlias = Mapping[str, Bytes] | Iterable[tuple[str, Bytes]]
 Place: TypeAlias = Literal["start", "end"] | datetime | int
-"""Where to begin or to end: a time, an offset, or with a negative number so many records before the end."""
+"""Where to start or stop: a time, an offset, or a negative number of records before the end."""
 Durability: TypeAlias = Literal["disk", "process"]
 
-_MOST = 2**63 - 1
+_MAX_INT64 = 2**63 - 1
 
 
 def check_choice(value: object, name: str, *choices: object) -> None:
@@ -24,11 +24,11 @@ def check_choice(value: object, name: str, *choices: object) -> None:
         raise ValueError(f"{name} must be {' or '.join(map(repr, choices))}, not {value!r}")
 
 
-def check_number(value: int, name: str, least: int, most: int = _MOST) -> int:
+def check_number(value: int, name: str, least: int, most: int = _MAX_INT64) -> int:
     if isinstance(value, bool) or not isinstance(value, int):
         raise TypeError(f"{name} must be an int, not {type(value).__name__}")
     if not least <= value <= most:
-        raise ValueError(f"{name} must be {least} {'or more' if most == _MOST else f'to {most}'}, not {value}")
+        raise ValueError(f"{name} must be {least} {'or more' if most == _MAX_INT64 else f'to {most}'}, not {value}")
     return value
 
 
@@ -50,7 +50,7 @@ def check_topics(topics: tuple[str, ...]) -> list[str]:
 def to_path(directory: str | os.PathLike[str]) -> bytes:
     path = os.fsencode(directory)
     if not path or b"\0" in path:
-        raise ValueError(f"{directory!r} cannot be the name of a directory")
+        raise ValueError(f"{directory!r} is not a valid directory name")
     return path
 
 
@@ -58,9 +58,9 @@ def to_place(place: Place) -> _core.Place:
     if isinstance(place, datetime):
         return _core.Place.time(to_millis(place))
     if isinstance(place, str):
-        check_choice(place, "a place that is no time or number", "start", "end")
+        check_choice(place, "a position given as a string", "start", "end")
         return _core.Place.start() if place == "start" else _core.Place.end()
-    check_number(place, "a place that is no time or text", -_MOST)
+    check_number(place, "a position that is not a datetime or str", -_MAX_INT64)
     return _core.Place.last(-place) if place < 0 else _core.Place.at(place)
 
 
@@ -71,7 +71,7 @@ def to_topic_options(
     key_index: bool | None,
     configs: Mapping[str, str | int] | None,
 ) -> tuple[int, list[tuple[str, str]]]:
-    """The number of partitions or 0, and all others as Kafka's configs."""
+    """Returns the number of partitions or 0, and all other options as Kafka configs."""
     pairs = [(check_name(name, "config"), value) for name, value in (configs or {}).items()]
     if durability is not None:
         check_choice(durability, "durability", "disk", "process")

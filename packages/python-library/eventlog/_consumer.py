@@ -1,4 +1,4 @@
-"""Loops over records, and which of them are done."""
+"""The consumer: iterates over records and tracks which of them are done."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ from eventlog._core import Record
 from eventlog._errors import Closed, Error, closed, logger
 from eventlog._reader import Reader
 from eventlog._time import Duration, to_timeout
-from eventlog._waiting import HURRY, Patience, in_event_loop, in_thread, wait, wait_async
+from eventlog._waiting import CLOSE_TIMEOUT, WaitLimit, in_event_loop, in_thread, wait, wait_async
 
 if TYPE_CHECKING:
     from eventlog._log import Log
 
 
 class Consumer(Reader):
-    """Iterate over it, with `for` or `async for`. From `Log.consumer` and `Log.read`.
+    """An iterator over records, for `for` or `async for`. Returned by `Log.consumer` and `Log.read`.
 
-    A record is done when the loop asks for the next one. What is done is committed before the loop waits or reads on,
-    and at the end of the `with` block. So after a crash, an exception or a `break` the group gets a few records again,
-    and never misses one: a new loop begins with the first that is not done. Do the work inside the loop:
-    `list(consumer)` says that all of it is done. For batches use `poll`.
+    A record is done when the loop requests the next one. Done records are committed before the loop waits or fetches
+    more, and at the end of the `with` block. After a crash, an exception or a `break`, the group may therefore receive
+    a few records again, but never misses one: a new loop starts at the first record that is not done. Do the work
+    inside the loop, because `list(consumer)` marks all records as done. For batches use `poll`.
 
-    It is for one loop at a time: that of a second thread or task is a `RuntimeError`. Any thread can `close` it.
+    Only one loop may use it at a time: a second thread or task raises `RuntimeError`. Any thread can `close` it.
     """
 
     def __init__(self, log: Log, group: str | None, open_native: Callable[[], _core.Consumer], timeout: float) -> None:
@@ -39,22 +39,22 @@ class Consumer(Reader):
         self._native: _core.Consumer | None = None
         self._timeout = timeout
         self._batch: list[Record] = []
-        self._next = 0  # in the batch
-        self._done = 0  # so many of the batch
-        self._user: int | None = None  # the thread that takes records now
-        self._async_loops = 0  # that have begun
-        self._lock = threading.RLock()  # for calls of `_native`; a handler of a signal may close
+        self._next = 0  # index of the next record in the batch
+        self._done = 0  # number of done records in the batch
+        self._user: int | None = None  # the thread that is currently consuming
+        self._async_loops = 0  # number of async loops started
+        self._lock = threading.RLock()  # guards `_native`; reentrant because a signal handler may close
         self._is_in_call = False
         self._is_closed = False
         log._session.add_reader(self)
-        # To join a group it may have to wait for another process.
+        # Joining a group may wait for another process, which must not block an event loop.
         if group is None or not in_event_loop():
             self._open()
 
     def __iter__(self) -> Iterator[Record]:
-        with self._turn():
+        with self._exclusive_use():
             self._go_back_to_undone()
-            while not self._is_closed:  # calls nothing for a record, which would take as long as to read it
+            while not self._is_closed:  # no calls per record: one costs as much as reading the record
                 self._done = at = self._next
                 if at < len(self._batch):
                     self._next = at + 1
@@ -63,14 +63,14 @@ class Consumer(Reader):
                     return
 
     def __next__(self) -> Record:
-        with self._turn():
+        with self._exclusive_use():
             if not (self._has_next() or self._fill(self._timeout)):
                 raise StopIteration
         self._next += 1
         return self._batch[self._done]
 
     def __aiter__(self) -> AsyncIterator[Record]:
-        self._check_turn()
+        self._check_exclusive_use()
         self._go_back_to_undone()
         self._async_loops += 1
         return _AsyncLoop(self, self._async_loops)
@@ -81,9 +81,9 @@ class Consumer(Reader):
         return self
 
     def poll(self, timeout: Duration = 0) -> list[Record]:
-        """The next records, all at once; none if `timeout` passes without one. They are done at the next call."""
+        """Returns the next batch of records, or an empty list after `timeout`. They count as done at the next call."""
         seconds = to_timeout(timeout)
-        with self._turn():
+        with self._exclusive_use():
             records = self._batch[self._done :] if self._has_next() or self._fill(seconds) else []
         if self._is_closed:
             raise closed("consumer")
@@ -91,17 +91,17 @@ class Consumer(Reader):
         return records
 
     def commit(self) -> None:
-        """Commits now what is done, and the record that the loop has. Call it before a `break`."""
-        with self._turn(), self._call() as native:
+        """Commits the done records and the loop's current record. Call it before a `break`."""
+        with self._exclusive_use(), self._call() as native:
             if self._group is None:
                 raise Error("only a consumer of a group can commit", "NO_GROUP")
             self._done = self._next
             native.commit(self._batch[: self._done])
 
     def seek(self, to: Place) -> None:
-        """Goes on at another place, in each of its partitions. A group commits that place."""
+        """Moves to another position in each of its partitions. A consumer in a group commits that position."""
         place = to_place(to)
-        with self._turn(), self._call() as native:
+        with self._exclusive_use(), self._call() as native:
             native.seek(place)
             self._batch, self._next, self._done = [], 0, 0
             if self._group is not None:
@@ -109,22 +109,22 @@ class Consumer(Reader):
 
     @property
     def lag(self) -> int:
-        """How many records are left."""
+        """The number of records that remain to be read."""
         with self._call() as native:
             return native.lag() + len(self._batch) - self._next
 
     def fileno(self) -> int:
-        """For `select` and event loops: after a `poll`, it is readable when the next one has records."""
+        """Returns a descriptor for `select` and event loops. After a `poll`, it is readable when more is available."""
         with self._call() as native:
             return native.fileno()
 
     def close(self) -> None:
-        """Commits what is done, leaves the group, and ends the loop, also that of another thread."""
+        """Commits the done records, leaves the group, and ends the loop, even in another thread."""
         if self._log._session.is_forked():
             return
         self._is_closed = True
-        # A call that is under way does the rest when it returns.
-        if not self._lock.acquire(timeout=HURRY):
+        # A call that is in progress finishes the close when it returns.
+        if not self._lock.acquire(timeout=CLOSE_TIMEOUT):
             return
         try:
             native = None if self._is_in_call else self._native
@@ -135,21 +135,21 @@ class Consumer(Reader):
             self._lock.release()
 
     @contextmanager
-    def _turn(self) -> Iterator[None]:
-        """Of two threads that take records, one would commit what the other has not done."""
+    def _exclusive_use(self) -> Iterator[None]:
+        """Excludes other threads: with two consuming threads, one would commit the other's unfinished records."""
         self._log._session.check_not_forked()
         with self._lock:
-            self._check_turn()
+            self._check_exclusive_use()
             before, self._user = self._user, threading.get_ident()
         try:
             yield
         finally:
             self._user = before
 
-    def _check_turn(self) -> None:
+    def _check_exclusive_use(self) -> None:
         self._log._session.check_not_forked()
         if self._user not in (None, threading.get_ident()):
-            raise RuntimeError("another thread uses this consumer now: make one for each")
+            raise RuntimeError("another thread is using this consumer: create one consumer per thread")
 
     @contextmanager
     def _call(self) -> Iterator[_core.Consumer]:
@@ -158,7 +158,7 @@ class Consumer(Reader):
             if self._is_closed:
                 raise closed("consumer")
             if self._is_in_call:
-                raise RuntimeError("the handler of a signal has interrupted this consumer, and can only close it")
+                raise RuntimeError("a signal handler that interrupts a consumer call may only close the consumer")
             try:
                 self._is_in_call = True
                 if self._native is None:
@@ -174,14 +174,14 @@ class Consumer(Reader):
             pass
 
     def _go_back_to_undone(self) -> None:
-        """A program that catches an exception and begins a new loop must not skip the record that has failed."""
+        """Rewinds, so that a new loop after a caught exception does not skip the failed record."""
         if self._group is not None:
             while self._done < self._next and _core.is_committed(self._batch[self._done]):  # by a Write
                 self._done += 1
             self._next = self._done
 
     def _has_next(self) -> bool:
-        """The loop asks for the next record, so those before it are done."""
+        """Marks the earlier records as done, and returns whether the batch has another one."""
         if self._is_closed:
             return False
         self._done = self._next
@@ -190,20 +190,20 @@ class Consumer(Reader):
     def _fill(self, timeout: float) -> bool:
         deadline = monotonic() + timeout
         with suppress(Closed):
-            while idle := self._read_on(deadline):
+            while idle := self._fetch(deadline):
                 wait(idle[1], deadline)
         return self._has_next()
 
     async def _fill_async(self) -> None:
         deadline = monotonic() + self._timeout
         with suppress(Closed):
-            while idle := await in_thread(self._read_on, deadline):
+            while idle := await in_thread(self._fetch, deadline):
                 await wait_async(idle[1], deadline)
 
-    def _read_on(self, deadline: float) -> tuple[_core.Consumer, int] | None:
-        """Gets the next batch. If it has to be waited for, returns the descriptor, and what keeps that open."""
+    def _fetch(self, deadline: float) -> tuple[_core.Consumer, int] | None:
+        """Fetches the next batch. If it must wait, returns the native consumer and the descriptor that it owns."""
         with self._call() as native:
-            if self._done == len(self._batch):  # another loop may have read on
+            if self._done == len(self._batch):  # another loop may already have fetched
                 self._commit_done(native)
                 self._batch, self._next, self._done = native.poll(self._batch), 0, 0
             if self._batch or monotonic() >= deadline:
@@ -216,22 +216,22 @@ class Consumer(Reader):
         try:
             native.commit(self._batch[: self._done])
         except Error as error:
-            # Another consumer has the partition by now, or nobody would be there to try again.
+            # Tolerate a partition that was reassigned, and errors during close, when no caller could retry.
             if error.reason != "GROUP_ACTIVE" and not (self._is_closed and error.reason in ("TIMED_OUT", "CLOSED")):
                 raise
-            logger.warning("group %s gets records again, because a commit has failed: %s", self._group, error)
+            logger.warning("commit failed, so group %s will receive some records again: %s", self._group, error)
 
     def _leave(self, native: _core.Consumer) -> None:
-        patience = Patience()
-        patience.hurry()
+        limit = WaitLimit()
+        limit.shorten()
         try:
-            patience.run(partial(self._commit_done, native))
+            limit.run(partial(self._commit_done, native))
         finally:
             native.close()
 
 
 class _AsyncLoop(AsyncIterator[Record]):
-    """Only the newest one goes on: of two tasks that take records, one would commit what the other has not done."""
+    """Only the newest loop may continue: with two consuming tasks, one would commit the other's unfinished records."""
 
     def __init__(self, consumer: Consumer, number: int) -> None:
         self._consumer = consumer
@@ -248,5 +248,5 @@ class _AsyncLoop(AsyncIterator[Record]):
 
     def _has_next(self) -> bool:
         if self._number != self._consumer._async_loops:
-            raise RuntimeError("another task has begun a loop over this consumer: make one for each")
+            raise RuntimeError("another task is iterating over this consumer: create one consumer per task")
         return self._consumer._has_next()

@@ -1,4 +1,4 @@
-"""The types of native/module.cc. Only `Record` and `DELETE` are for users."""
+"""Type stubs for native/module.cc. Only `Record` and `DELETE` are public."""
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
@@ -10,7 +10,7 @@ VERSION: Final[str]
 class Delete: ...
 
 DELETE: Final[Delete]
-"""As a value: deletes the key. None is a `TypeError`, so a value that is missing by mistake deletes nothing."""
+"""As a value: deletes the key. None raises `TypeError`, so an accidentally missing value deletes nothing."""
 
 class Record:
     """A record that was read. It owns its bytes. Also a buffer: `memoryview(record)` is its value without a copy."""
@@ -22,7 +22,7 @@ class Record:
     def partition(self) -> int: ...
     @property
     def offset(self) -> int:
-        """Its place in the partition, counted from 0."""
+        """The record's position in its partition, counted from 0."""
 
     @property
     def timestamp(self) -> datetime:
@@ -30,7 +30,7 @@ class Record:
 
     @property
     def key(self) -> str:
-        """Empty if there is none. Bytes that are not UTF-8 are kept: `key.encode(errors="surrogateescape")`."""
+        """Empty if the record has no key. To recover non-UTF-8 bytes, use `key.encode(errors="surrogateescape")`."""
 
     @property
     def value(self) -> bytes:
@@ -42,7 +42,7 @@ class Record:
 
     @property
     def headers(self) -> dict[str, bytes]:
-        """Of several with one name the last."""
+        """If several headers have the same name, the last one wins."""
 
     @property
     def has_key(self) -> bool: ...

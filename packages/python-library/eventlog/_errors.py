@@ -1,4 +1,4 @@
-"""The exceptions, and which of them an error of the library becomes."""
+"""Exception types, and their mapping from the C++ library's errors."""
 
 import logging
 import re
@@ -20,12 +20,12 @@ Reason: TypeAlias = Literal[
 class Error(Exception):
     """A call on a log has failed.
 
-    Wrong types and values are `TypeError` and `ValueError` instead, and files of another user are `PermissionError`.
+    Invalid arguments raise `TypeError` or `ValueError` instead, and another user's files raise `PermissionError`.
     """
 
     reason: Reason
     offset: int | None
-    """A valid offset, or the version that was found."""
+    """A valid offset to use instead, or the key's actual version."""
 
     def __init__(self, message: str, reason: Reason = "UNKNOWN", offset: int | None = None) -> None:
         super().__init__(message)
@@ -34,18 +34,18 @@ class Error(Exception):
 
 
 class Conflict(Error):
-    """Somebody else has changed the key: read again, decide again."""
+    """Another writer has changed the key: read it again and retry."""
 
 
 class Closed(Error):
-    """The log, the consumer or the queue was closed. Loops over it do not raise this: they end."""
+    """The log, the consumer or the queue was closed. Loops end instead of raising this."""
 
 
 class Reject(Exception):
     """Raised by a worker's function: the job can never succeed."""
 
 
-# What the library's messages call by its name in C++.
+# Replacements for the C++ names in the library's messages.
 _NAMES = {
     "TopicOptions::key_index": "key_index=True",
     "TopicOptions::cleanup_policy": "the config cleanup.policy",
@@ -53,7 +53,7 @@ _NAMES = {
     "OpenMode::kReadOnly": 'mode="read"',
     "Log::Reopen": "Log.reopen",
     "Log::Close": "Log.close",
-    "programs read that after eventlog::AddKafkaCodecs()": "this package reads LZ4 only",
+    "call eventlog::AddKafkaCodecs() first": "this package reads LZ4 only",
     "max_record_bytes": "the limit for a record",
     "the owner's max_write_bytes": "the limit for a write",
     "max_write_bytes": "the limit for a write",
@@ -61,14 +61,14 @@ _NAMES = {
 
 
 def in_python(message: str) -> str:
-    """A message of the library, with the names that users of this package have."""
+    """Returns a library message with C++ names replaced by their Python equivalents."""
     for theirs, ours in _NAMES.items():
         message = message.replace(theirs, ours)
     return re.sub(r"\b\w+Options(::|: )", "", message)
 
 
 def from_library(name: str, message: str, offset: int | None) -> Exception:
-    """`name` is that of the reason, or of the code where there is none."""
+    """Returns the exception for a library error. `name` is its reason, or its status code if it has no reason."""
     message = in_python(message)
     if name in ("INVALID_OPTION", "INVALID_TOPIC_NAME", "INVALID_ARGUMENT"):
         return ValueError(message)
@@ -77,7 +77,7 @@ def from_library(name: str, message: str, offset: int | None) -> Exception:
     if name == "FORKED":
         return forked()
     if name == "CONFIG_MISMATCH":
-        message = f"the topic exists with other options, which Log.alter_topic changes: {message}"
+        message = f"the topic exists with different options; use Log.alter_topic to change them: {message}"
     kind = {"CONFLICT": Conflict, "CLOSED": Closed}.get(name, Error)
     return kind(message, cast(Reason, name) if name in get_args(Reason) else "UNKNOWN", offset)
 

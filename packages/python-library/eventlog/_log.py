@@ -1,4 +1,4 @@
-"""Opens logs, and everything in them."""
+"""Opens logs, and their topics, consumers and queues."""
 
 import math
 import weakref
@@ -31,10 +31,10 @@ from eventlog._write import Write
 
 
 class Log:
-    """An open log, from `open` or `memory`.
+    """An open log, returned by `open` or `memory`.
 
-    It closes at the end of a `with` block, when the program has dropped it and all that came from it, or when the
-    program ends.
+    It closes at the end of a `with` block, when it and all objects created from it are garbage-collected, or when the
+    process exits.
     """
 
     def __init__(self, session: Session, *, is_read_only: bool = False) -> None:
@@ -53,12 +53,12 @@ class Log:
         key_index: bool | None = None,
         configs: Mapping[str, str | int] | None = None,
     ) -> Topic:
-        """Opens a topic, and creates it if there is none. What is None stays as it is, or gets its default.
+        """Opens a topic, creating it if necessary. An option that is None keeps its stored value or its default.
 
-        durability: "disk" (default) survives a power cut, "process" only the end of the process, and waits for no disk.
-        retention: how long records are kept at least; by default for ever. key_index: for `latest`, `history` and
-        `expected_version`. configs: all others, by Kafka's names. A topic that exists with another value is an `Error`
-        ("CONFIG_MISMATCH"): see `alter_topic`.
+        durability: "disk" (default) survives power loss; "process" survives only a process crash, but does not wait for
+        the disk. retention: the minimum time for which records are kept; unlimited by default. key_index: enables
+        `latest`, `history` and `expected_version`. configs: all other configs, by their Kafka names. If the topic
+        exists with a different value, raises `Error` ("CONFIG_MISMATCH"): see `alter_topic`.
         """
         options = to_topic_options(partitions, durability, retention, key_index, configs)
         return Topic(self, name, self._native.topic(check_name(name, "topic"), *options))
@@ -73,22 +73,22 @@ class Log:
         key_index: bool | None = None,
         configs: Mapping[str, str | int] | None = None,
     ) -> None:
-        """Changes what is not None. Partitions can only become more. A retention of `math.inf` is none."""
+        """Changes the options that are not None. Partitions can only be added. `retention=math.inf` is unlimited."""
         options = to_topic_options(partitions, durability, retention, key_index, configs)
         self._native.alter_topic(check_name(name, "topic"), *options)
 
     def topics(self) -> list[str]:
-        """The names, sorted."""
+        """Returns the topic names, sorted."""
         return self._native.topics()
 
     def delete_topic(self, name: str) -> None:
-        """Deletes its records, too, and where groups are in it."""
+        """Deletes the topic, its records, and the offsets that groups have committed in it."""
         self._native.delete_topic(check_name(name, "topic"))
 
     def read(self, *topics: str, start: Place = "start", until: Place | None = "end") -> Consumer:
-        """Reads from `start` to `until`, without a group. With until=None it waits for more, for ever.
+        """Reads from `start` to `until`, without a group. With until=None it waits for new records indefinitely.
 
-        A name may have `*` in it, for any characters. One without must exist ("UNKNOWN_TOPIC").
+        In a topic name, `*` matches any characters. A name without `*` must exist ("UNKNOWN_TOPIC").
         """
         end = None if until is None else to_place(until)
         read = partial(_core.Consumer.read, self._native, self._to_read(topics), to_place(start), end)
@@ -102,12 +102,12 @@ class Log:
         share: bool = True,
         timeout: Duration | None = None,
     ) -> Consumer:
-        """Reads what the group has not done yet. Topics are named as for `read`.
+        """Reads the records that the group has not processed yet. Topics are named as for `read`.
 
-        start: where a new group begins. share: consumers of the group, in all processes, divide the partitions, so a
-        topic with one partition goes to one of them, and the others stand by. With False a second consumer is refused
-        ("GROUP_ACTIVE"). timeout: the iteration ends when nothing has come for so long; with 0 when everything is
-        read, with None never. Inside of an event loop it joins the group at `async with`, or at its first use.
+        start: where a new group starts. share: the group's consumers, in all processes, divide the partitions, so a
+        topic with one partition goes to one of them while the others stand by. With False a second consumer is rejected
+        ("GROUP_ACTIVE"). timeout: iteration ends when no record has arrived for this long; with 0 when everything is
+        read, with None never. Inside an event loop it joins the group at `async with` or on first use.
         """
         check_name(group, "group")
         check_choice(start, "start", "start", "end")
@@ -125,39 +125,39 @@ class Log:
         backoff: Duration = 1.0,
         timeout: Duration | None = None,
     ) -> Queue:
-        """Opens a queue of jobs, and its topic if there is none. `group` is the topic's name and ".workers" by default.
+        """Opens a job queue, creating its topic if necessary. `group` defaults to the topic's name plus ".workers".
 
-        A job that fails comes back after `backoff`, then after twice as long, up to an hour. After `tries` it goes to
-        the topic `<group>.dead-letters`. timeout: as for `consumer`.
+        A failed job is retried after `backoff`, which doubles with each failure, up to an hour. After `tries` attempts
+        it goes to the topic `<group>.dead-letters`. timeout: as for `consumer`.
         """
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
         check_number(tries, "tries", 1, 1_000_000)
         if not 0.001 <= (pause := to_seconds(backoff, "backoff")) <= 3600:
-            raise ValueError(f"backoff must be a millisecond to an hour, not {backoff!r}")
-        patience = to_timeout(timeout)
+            raise ValueError(f"backoff must be between a millisecond and an hour, not {backoff!r}")
+        idle_timeout = to_timeout(timeout)
         self._check_keeps_groups()
-        return Queue(self.topic(topic), group, tries, pause, patience)
+        return Queue(self.topic(topic), group, tries, pause, idle_timeout)
 
     def write(self) -> Write:
-        """Collects records and the end of jobs, and writes all or nothing at the end of the `with` block."""
+        """Starts an atomic write of records and acknowledgements, which is applied at the end of the `with` block."""
         self._session.check_not_forked()
         return Write(self)
 
     def committed(self, group: str) -> dict[tuple[str, int], int]:
-        """The offset of the next record that the group reads, by topic and partition."""
+        """Returns the offset of the next record that the group will read, by topic and partition."""
         return self._native.committed(check_name(group, "group"))
 
     def lag(self, group: str) -> int:
-        """How many records the group has before it; with the group of a queue, how many jobs are not done."""
+        """Returns the number of records that the group has not processed; for a queue's group, the unfinished jobs."""
         return self._native.lag(check_name(group, "group"))
 
     def groups(self) -> list[str]:
-        """The names, sorted, with those of queues."""
+        """Returns the group names, sorted, including those of queues."""
         return self._native.groups()
 
     def reset(self, group: str, topic: str, to: Place = "start") -> None:
-        """Moves a group that nobody uses now, so that it reads records again or leaves some out."""
+        """Resets the offsets of a group that is not in use, so that it rereads or skips records."""
         self._native.reset(check_name(group, "group"), check_name(topic, "topic"), to_place(to))
 
     def backup(self, directory: str | PathLike[str], *, verify: bool = False, force: bool = False) -> None:
@@ -172,7 +172,7 @@ class Log:
         self._native.backup(to_path(directory), verify, force)
 
     def advance(self, by: Duration) -> None:
-        """Moves the time of a log from `memory(now=...)`, and does what is due then."""
+        """Advances the time of a log from `memory(now=...)`, and runs the tasks that become due."""
         if (seconds := to_seconds(by, "by")) > 100 * 365 * 86400:
             raise ValueError(f"by must be at most 100 years, not {by!r}")
         self._native.advance(seconds)
@@ -182,7 +182,7 @@ class Log:
         self._native.reopen()
 
     def close(self) -> None:
-        """Closes its consumers and queues, which ends their loops, writes what was sent, and closes the files."""
+        """Closes the log's consumers and queues, which ends their loops, flushes sent records, and closes the files."""
         self._session.close()
 
     def __enter__(self) -> Self:
@@ -192,7 +192,7 @@ class Log:
         self.close()
 
     def _to_read(self, topics: tuple[str, ...]) -> list[str]:
-        """The library makes the topic for the dead letters of a queue with the first one. Until then it is empty."""
+        """Creates requested dead-letter topics, which the library otherwise creates only for the first dead letter."""
         names = check_topics(topics)
         for name in names:
             group = name.removesuffix(".dead-letters")
@@ -202,7 +202,7 @@ class Log:
 
     def _check_keeps_groups(self) -> None:
         if self._is_read_only:
-            raise Error('a log with mode="read" cannot note what is done: use Log.read', "READ_ONLY")
+            raise Error('a log with mode="read" cannot commit offsets: use Log.read', "READ_ONLY")
 
 
 def open(
@@ -213,21 +213,21 @@ def open(
     timeout: Duration = 5.0,
     repair: Literal["truncate", "skip"] | None = None,
 ) -> Log:
-    """Opens the log in `directory`, and with mode="create" creates it if there is none.
+    """Opens the log in `directory`. With mode="create", creates it if it does not exist.
 
-    Any number of processes of one user can do so, and each can do everything. One of them writes for all; when it
-    ends, another one takes its place. With shared=False this process has the log alone. After `timeout` without the
-    log, because somebody else has it alone, it raises `Error` ("LOCKED").
+    Any number of processes of one user can open it, each with full access. One of them writes on behalf of all; when it
+    exits, another takes over. With shared=False this process has exclusive access. If another process still has
+    exclusive access after `timeout`, raises `Error` ("LOCKED").
 
-    With mode="read" it only looks, changes nothing, and sees what comes live, whoever writes. Damaged records are an
-    `Error` ("CORRUPT_DATA") that names the file, unless `repair` says what to do with them: "truncate" drops all from
-    the first damage on, "skip" only the damaged ones. A repair has the log alone.
+    With mode="read" the log is read-only, and shows new records live, whichever process writes them. Corrupt records
+    raise an `Error` ("CORRUPT_DATA") that names the file, unless `repair` is set: "truncate" drops everything from the
+    first corruption on, and "skip" drops only the corrupt records. A repair takes exclusive access.
     """
     check_choice(mode, "mode", "create", "existing", "read")
     check_choice(shared, "shared", True, False)
     check_choice(repair, "repair", "truncate", "skip", None)
     if mode == "read" and repair is not None:
-        raise ValueError('mode="read" repairs nothing')
+        raise ValueError('repair cannot be combined with mode="read"')
     path, seconds = to_path(directory), to_seconds(timeout, "timeout")
     shares = shared and mode != "read" and repair is None
     session = Session(lambda events: _core.Log.open(events, path, mode, shares, seconds, repair or ""))
@@ -240,6 +240,6 @@ def restore(backup: str | PathLike[str], directory: str | PathLike[str]) -> None
 
 
 def memory(*, now: datetime | None = None) -> Log:
-    """A log in memory, for tests. With `now` its time stands still until `Log.advance` moves it."""
+    """Opens an in-memory log, for tests. With `now` its clock is frozen until `Log.advance` advances it."""
     millis = None if now is None else to_millis(now)
     return Log(Session(lambda events: _core.Log.memory(events, millis)))

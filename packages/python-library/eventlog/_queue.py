@@ -1,4 +1,4 @@
-"""Jobs that go to one worker each."""
+"""Job queues: each job is delivered to one worker."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import ParamSpec, TypeVar, overload
 from eventlog import _core
 from eventlog._arguments import Bytes, Headers, check_name, check_number
 from eventlog._errors import Closed, closed
-from eventlog._job import Job, answer
+from eventlog._job import Job, acknowledge
 from eventlog._reader import Reader
 from eventlog._task import Task, call_task
 from eventlog._time import Duration, from_millis, to_seconds
@@ -25,11 +25,11 @@ _R = TypeVar("_R")
 
 
 class Queue(Reader):
-    """Jobs that go to one worker each, from `Log.queue`. Any number of threads may iterate over the same queue.
+    """A job queue, returned by `Log.queue`. Each job goes to one worker. Any number of threads may iterate over it.
 
-    A job is done when the loop asks for the next one, unless `retry` or `reject` said otherwise. After an exception or
-    a `break` it is tried again when the program drops it. So is a job that was on its way to a loop at a Ctrl-C or a
-    cancellation, which counts among its tries.
+    A job is done when the loop requests the next one, unless `retry` or `reject` was called. After an exception or a
+    `break`, the job is retried once the application drops it. A job that was being delivered during a Ctrl-C or a
+    cancellation is also retried, and that delivery counts as a try.
     """
 
     def __init__(self, topic: Topic, group: str, tries: int, backoff: float, timeout: float) -> None:
@@ -48,7 +48,7 @@ class Queue(Reader):
     def put(
         self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
     ) -> int:
-        """Stores a job, and returns its offset when it is safe. No worker gets it before `delay` has passed."""
+        """Stores a job, and returns its offset once it is durable. It is not delivered before `delay` has passed."""
         return self._topic.append(value, key=key, headers=headers, timestamp=self._due(delay))
 
     def send(
@@ -64,33 +64,34 @@ class Queue(Reader):
     def task(
         self, function: Callable[_P, _R] | None = None, /, *, name: str | None = None
     ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
-        """Makes a function of this queue: `@mails.task`. Its arguments have to fit into JSON.
+        """Registers a function as a task of this queue: `@mails.task`. Its arguments must be JSON-serializable.
 
-        A stored job knows its function by `name`, by default the name of the function: give the old one after a
-        renaming. Two of the same name are a `ValueError`.
+        A stored job refers to its function by `name`, which defaults to the function's name: pass the old name after
+        renaming it. A duplicate name raises `ValueError`.
         """
 
         def add(function: Callable[_P, _R]) -> Task[_P, _R]:
             if not callable(function):
-                raise TypeError(f"a task must be a function, not {type(function).__name__}; for a name say name=")
+                raise TypeError(f"a task must be a function, not {type(function).__name__}; to set its name, use name=")
             its_name = check_name(function.__name__ if name is None else name, "task")
             task = Task(self, function, its_name)
             self._session.check_not_forked()
             with self._functions_lock:
                 if its_name in self._functions:
-                    raise ValueError(f"the queue has a task {its_name!r} already")
+                    raise ValueError(f"the queue already has a task named {its_name!r}")
                 self._functions[its_name] = function
             return task
 
         return add if function is None else add(function)
 
     def run(self, function: Callable[[Job], object] | None = None, *, threads: int = 1) -> None:
-        """Works on the jobs with `function`, or with the functions of `task`, until `close`, Ctrl-C or SIGTERM.
+        """Processes jobs with `function`, or with the registered tasks, until `close`, Ctrl-C or SIGTERM.
 
-        Each worker finishes its job then. A job is done when the function returns; an `async def` runs in a loop of
-        its worker. After an exception the job is tried again, after `Reject` never. A job whose task this process does
-        not have is tried again, too: during a deployment another process may have it. If the log fails, this raises
-        its `Error`. Signals reach it on the main thread only. The `timeout` of the queue ends it like a loop.
+        Each worker then finishes its current job. A job is done when the function returns; an `async def` runs in its
+        worker's event loop. After an exception the job is retried, except after `Reject`. A job whose task is not
+        registered in this process is also retried, because during a deployment another process may have it. If the log
+        fails, this raises its `Error`. Signals are handled only on the main thread. The queue's `timeout` ends it as it
+        ends a loop.
         """
         check_number(threads, "threads", 1, 10_000)
         self._session.check_not_forked()
@@ -99,9 +100,9 @@ class Queue(Reader):
                 raise ValueError("the queue has no task yet, so run needs a function")
             function = functools.partial(call_task, self._functions)
         elif not callable(function):
-            raise TypeError(f"run takes a function, not {type(function).__name__}; for a number say threads=")
+            raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
         try:
-            own = Queue(self._topic, self._group, self._tries, self._backoff, self._timeout)  # for a signal to close
+            own = Queue(self._topic, self._group, self._tries, self._backoff, self._timeout)  # closed by signals
         except Closed:
             return
         with own:
@@ -121,7 +122,7 @@ class Queue(Reader):
                 if found is None:
                     return
                 yield found
-                answer(found, found.done)
+                acknowledge(found, found.done)
         except Closed:
             return
 
@@ -129,11 +130,11 @@ class Queue(Reader):
         return _AsyncLoop(self)
 
     def fileno(self) -> int:
-        """Readable while there is a job: for `select` and event loops."""
+        """Returns a descriptor for `select` and event loops, which is readable while a job is available."""
         return self._open().fileno()
 
     def close(self) -> None:
-        """Ends all loops over it, and `run`. Workers can finish the jobs that they have, and `put` goes on working."""
+        """Ends `run` and all loops over the queue. Workers can finish their current jobs, and `put` keeps working."""
         native, self._native = self._native, None
         if native is not None:
             native.close()
@@ -146,7 +147,7 @@ class Queue(Reader):
         return native
 
     def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
-        """The next job. If it has to be waited for, the descriptor, and what keeps that open."""
+        """Returns the next job. If it must wait, returns the native queue and the descriptor that it owns."""
         native = self._open()
         if hold := native.take():
             return Job(hold, self._topic._log)
@@ -160,7 +161,7 @@ class Queue(Reader):
 
 
 class _AsyncLoop(AsyncIterator[Job]):
-    """No generator, because one that is left by `break` would keep its job until the event loop collects it."""
+    """Not a generator, because a generator left by `break` would hold its job until the event loop collects it."""
 
     def __init__(self, queue: Queue) -> None:
         self._queue = queue
@@ -169,7 +170,7 @@ class _AsyncLoop(AsyncIterator[Job]):
     async def __anext__(self) -> Job:
         job, self._job = self._job, None
         if job is not None:
-            await in_thread(answer, job, job.done)
+            await in_thread(acknowledge, job, job.done)
         deadline = monotonic() + self._queue._timeout
         try:
             while isinstance(found := await in_thread(self._queue._take, deadline), tuple):

@@ -1,4 +1,4 @@
-"""What consumers and queues have in common."""
+"""The base class of consumers and queues."""
 
 from abc import ABC, abstractmethod
 from types import TracebackType

@@ -1,4 +1,4 @@
-"""Appends for asyncio. A thread does them, so nothing that the log waits for can hold up an event loop."""
+"""Appends for asyncio. They run on a thread, so that the log never blocks an event loop."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ _Outcome: TypeAlias = "tuple[Future[int], int | Exception]"
 
 
 class Sender:
-    """Keeps the order of the records. Those that come while some are written share the next sync."""
+    """Appends records in order. Records that arrive during a write share the next fsync."""
 
     def __init__(self, log: _core.Log) -> None:
         self._producer = _core.Producer.open(log)
         self._pending: SimpleQueue[tuple[_core.Topic, _core.Draft, Future[int]] | None] = SimpleQueue()
-        self._lock = threading.RLock()  # a handler of a signal may close
+        self._lock = threading.RLock()  # reentrant because a signal handler may close
         self._is_closed = False
         self._thread = threading.Thread(target=self._run, name="eventlog-sender", daemon=True)
         self._thread.start()
@@ -39,7 +39,7 @@ class Sender:
         return future
 
     def close(self, timeout: float) -> None:
-        """Takes no more records, and waits for those that it has."""
+        """Stops accepting records, and waits for the pending ones."""
         with self._lock:
             self._is_closed = True
             self._pending.put(None)
@@ -63,20 +63,20 @@ class Sender:
                 loop.call_soon_threadsafe(_resolve, outcomes)
             except RuntimeError:  # the loop is closed
                 for _, result in outcomes:
-                    _tell_nobody_waits(result)
+                    _log_unawaited_error(result)
         return len(sends) == len(taken)
 
 
 def _resolve(outcomes: Iterable[_Outcome]) -> None:
     for future, result in outcomes:
         if future.done():  # cancelled
-            _tell_nobody_waits(result)
+            _log_unawaited_error(result)
         elif isinstance(result, Exception):
             future.set_exception(result)
         else:
             future.set_result(result)
 
 
-def _tell_nobody_waits(result: int | Exception) -> None:
+def _log_unawaited_error(result: int | Exception) -> None:
     if isinstance(result, Exception):
-        logger.error("a record that nobody waits for any more has failed: %s", result)
+        logger.error("a send that is no longer awaited has failed: %s", result)

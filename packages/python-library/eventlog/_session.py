@@ -1,4 +1,4 @@
-"""The life of an open log: its events, its threads, and what ends with it."""
+"""The lifecycle of an open log: its events, its threads, and the objects that close with it."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Protocol
 from eventlog import _core
 from eventlog._errors import Error, closed, forked, in_python, logger
 from eventlog._sender import Sender
-from eventlog._waiting import HURRY
+from eventlog._waiting import CLOSE_TIMEOUT
 
 if TYPE_CHECKING:
     from asyncio import Future
@@ -25,17 +25,19 @@ class Closable(Protocol):
 
 
 class Session:
-    """Nothing here refers to the `Log`, so a log that a program has dropped can be closed."""
+    """Holds no reference to the `Log`, so that a log can be closed when it is garbage-collected."""
 
     def __init__(self, open_log: Callable[[_core.Events], _core.Log]) -> None:
         self._pid = os.getpid()
-        self._lock = threading.RLock()  # a handler of a signal may close
+        self._lock = threading.RLock()  # reentrant because a signal handler may close
         self._is_closed = False
         self._readers: weakref.WeakSet[Closable] = weakref.WeakSet()
         self._sender: Sender | None = None
         self._events = _core.Events()
-        self._teller = threading.Thread(target=_tell, args=[self._events], name="eventlog-events", daemon=True)
-        self._teller.start()
+        self._event_thread = threading.Thread(
+            target=_log_events, args=[self._events], name="eventlog-events", daemon=True
+        )
+        self._event_thread.start()
         try:
             self.log = open_log(self._events)
         except BaseException:
@@ -49,12 +51,12 @@ class Session:
         return os.getpid() != self._pid
 
     def check_not_forked(self) -> None:
-        """Call it before a lock is taken, which a thread of the parent may have held."""
+        """Call this before acquiring a lock, which a thread of the parent may have held during the fork."""
         if self.is_forked():
             raise forked()
 
     def add_reader(self, reader: Closable) -> None:
-        """The reader is closed with the log."""
+        """Registers a reader to be closed with the log."""
         self.check_not_forked()
         with self._lock:
             if self._is_closed:
@@ -81,24 +83,24 @@ class Session:
                 try:
                     reader.close()
                 except Error as error:
-                    logger.warning("a group gets records again, because its last commit has failed: %s", error)
+                    logger.warning("the final commit failed, so a group will receive some records again: %s", error)
             if self._sender is not None:
-                self._sender.close(HURRY)
+                self._sender.close(CLOSE_TIMEOUT)
         finally:
             self._close_log()
 
     def abandon(self) -> None:
-        """`close`, where nobody is there to get an exception."""
+        """Like `close`, but logs errors, because there is no caller to raise them to."""
         try:
             self.close()
         except Error as error:
-            logger.error("the log has not closed well: %s", error)
+            logger.error("cannot close the log cleanly: %s", error)
 
     def _close_log(self) -> None:
         try:
             self.log.close()
         except Error as error:
-            if error.reason == "IN_CALLBACK":  # of a signal, inside a call that the log would wait for
+            if error.reason == "IN_CALLBACK":  # a signal handler inside a call that Close would wait for
                 threading.Thread(target=self._close_log).start()
                 return
             self._end_threads()
@@ -107,20 +109,20 @@ class Session:
 
     def _end_threads(self) -> None:
         if self._sender is not None:
-            self._sender.close(HURRY)
+            self._sender.close(CLOSE_TIMEOUT)
         self._events.end()
-        if self._teller is not threading.current_thread():
-            self._teller.join(HURRY)  # not for ever: this thread may be inside of `logging`
+        if self._event_thread is not threading.current_thread():
+            self._event_thread.join(CLOSE_TIMEOUT)  # bounded: this thread may be inside `logging`
 
 
-def _tell(events: _core.Events) -> None:
+def _log_events(events: _core.Events) -> None:
     while event := events.next():
         level, message = event
         if logger.isEnabledFor(level):
             logger.log(level, "%s", in_python(message))
 
 
-@atexit.register  # at the import, so that what a program registers itself runs first
+@atexit.register  # registered at import, so that the application's own exit handlers run first
 def _close_all() -> None:
     for session in list(_sessions):
         session.abandon()

@@ -1,4 +1,4 @@
-"""Calls of functions as jobs: the name is a header, and the arguments are JSON."""
+"""Function calls as jobs: the task name is a header, and the arguments are JSON."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ _R = TypeVar("_R")
 
 
 class Task(Generic[_P, _R]):
-    """A function that can be called now, as ever, or later by a worker. From `Queue.task`."""
+    """A function that can be called directly, or queued for a worker. Returned by `Queue.task`."""
 
     def __init__(self, queue: Queue, function: Callable[_P, _R], name: str, delay: float = 0) -> None:
-        import inspect  # takes long, and only tasks need it
+        import inspect  # slow to import, and only tasks need it
 
         functools.update_wrapper(self, function, updated=())
         self._queue = queue
@@ -35,9 +35,9 @@ class Task(Generic[_P, _R]):
         return self._function(*args, **kwargs)
 
     def put(self, *args: _P.args, **kwargs: _P.kwargs) -> int:
-        """Stores the call as a job. Arguments that the function or JSON do not take are a `TypeError` now.
+        """Stores the call as a job. Raises `TypeError` if the arguments do not fit the function or JSON.
 
-        The worker gets what JSON makes of them: a tuple as a list, and the keys of a dict as `str`.
+        The worker receives the JSON-decoded arguments: a tuple becomes a list, and dict keys become `str`.
         """
         return self._queue.put(self._encode(args, kwargs), headers={TASK_HEADER: self._name}, delay=self._delay)
 
@@ -46,7 +46,7 @@ class Task(Generic[_P, _R]):
         return self._queue.send(self._encode(args, kwargs), headers={TASK_HEADER: self._name}, delay=self._delay)
 
     def after(self, delay: Duration) -> Task[_P, _R]:
-        """The same function; `put` then delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
+        """Returns a copy of the task whose `put` delays the job: `remind.after(timedelta(days=1)).put("ann")`."""
         return Task(self._queue, self._function, self._name, to_seconds(delay, "delay"))
 
     def _encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
@@ -60,12 +60,12 @@ class Task(Generic[_P, _R]):
 def call_task(functions: Mapping[str, Callable[..., object]], job: Job) -> object:
     name = job.headers.get(TASK_HEADER)
     if name is None:
-        raise Reject("the job is no call of a task: it needs a worker with a function of its own")
+        raise Reject("the job is not a task call: pass a function to Queue.run to process it")
     function = functions.get(name.decode(errors="replace"))
     if function is None:
         raise LookupError(f"this process has no task {name.decode(errors='replace')!r}")
     try:
         args, kwargs = json.loads(job.value)
     except (ValueError, TypeError) as error:
-        raise Reject(f"the job has no arguments of a task: {error}") from None
+        raise Reject(f"cannot decode the task arguments: {error}") from None
     return function(*args, **kwargs)

@@ -1,4 +1,4 @@
-"""Times and durations, as users give them and as the library takes them."""
+"""Converts times and durations between Python types and the library's units."""
 
 import math
 from datetime import UTC, datetime, timedelta

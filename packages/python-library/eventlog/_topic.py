@@ -49,24 +49,24 @@ class Topic:
         partition: int | None = None,
         expected_version: int | None = None,
     ) -> int:
-        """Appends one record, and returns its offset when it is safe. Threads that wait share one sync of the disk.
+        """Appends one record, and returns its offset once it is durable. Concurrent threads share one fsync.
 
-        Records with the same key keep their order. The value `DELETE` deletes the key. With `expected_version`, the
-        offset of the key's newest record, `NEW` or `NO_RECORD`, it raises `Conflict` if the key has changed. A record
-        of more than 1 MiB is an `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after
-        "POISONED", "TIMED_OUT" and Ctrl-C the record may be there or not.
+        Records with the same key keep their order. The value `DELETE` deletes the key. With `expected_version` (the
+        offset of the key's newest record, `NEW` or `NO_RECORD`), raises `Conflict` if the key has changed. A record of
+        more than 1 MiB raises `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after "POISONED",
+        "TIMED_OUT" or Ctrl-C the record may or may not exist.
         """
         return self._native.append(Draft(value, key, headers, timestamp, partition, expected_version))
 
     def extend(self, values: Iterable[Bytes | tuple[Bytes | None, Value]]) -> list[int]:
-        """Appends many values, or pairs of key and value, with one sync for each 8 MiB. Returns their offsets.
+        """Appends many values or (key, value) pairs, with one fsync per 8 MiB. Returns their offsets.
 
-        For all or nothing, use `Log.write`. One `str` or `bytes` in place of a list is a `TypeError`.
+        For atomicity, use `Log.write`. A single `str` or `bytes` instead of a list raises `TypeError`.
         """
         if isinstance(values, Bytes):
             raise TypeError("extend takes a list of values; append takes one")
         if isinstance(values, Mapping):
-            raise TypeError("extend takes pairs of key and value: give it the items() of the mapping")
+            raise TypeError("extend takes pairs of key and value: pass the mapping's items()")
         return self._native.extend(values)
 
     def send(
@@ -81,13 +81,13 @@ class Topic:
     ) -> Awaitable[int]:
         """`append` for asyncio: `offset = await orders.send("placed")`.
 
-        The record is on its way when this returns, behind those that were sent before. Cancelling does not stop it.
+        When this returns, the record is queued after those sent earlier. Cancelling does not stop the append.
         """
         draft = Draft(value, key, headers, timestamp, partition, expected_version)
         return self._log._session.send(self._native, draft)
 
     def latest(self, key: Bytes) -> Record | None:
-        """The newest record of the key; None if it has no value. Needs `key_index`."""
+        """Returns the newest record of the key, or None if the key has no value. Needs `key_index`."""
         return self._native.latest(key)
 
     def version(self, key: Bytes) -> int:
@@ -98,5 +98,5 @@ class Topic:
         return self._native.version(key)
 
     def history(self, key: Bytes, start: int = 0) -> list[Record]:
-        """All records of the key from the offset `start` on. Needs `key_index`."""
+        """Returns all records of the key from the offset `start` on. Needs `key_index`."""
         return self._native.history(key, check_number(start, "start", 0))

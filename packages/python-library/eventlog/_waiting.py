@@ -1,6 +1,6 @@
-"""How calls wait for records and for other processes, so that Ctrl-C and the event loop have their turn.
+"""Waits for records and for other processes, without blocking Ctrl-C or the event loop.
 
-asyncio is imported where it is needed, because that takes longer than all the rest of this package.
+asyncio is imported lazily, because importing it takes longer than the rest of this package.
 """
 
 import math
@@ -19,41 +19,41 @@ from eventlog._errors import logger
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
 
-HURRY = 2.0
-"""How many seconds `close` and a task that is cancelled wait for an owner of the log that stands still."""
+CLOSE_TIMEOUT = 2.0
+"""How many seconds `close` and a cancelled task wait for an unresponsive owner of the log."""
 
 
-class Patience:
-    """Of the calls that `run` makes, when they wait for another process. After it they fail with "TIMED_OUT"."""
+class WaitLimit:
+    """A deadline for the calls that `run` makes. After it, waits for another process fail with "TIMED_OUT"."""
 
     def __init__(self) -> None:
         self.deadline = math.inf
 
-    def hurry(self) -> None:
-        self.deadline = min(self.deadline, monotonic() + HURRY)
+    def shorten(self) -> None:
+        self.deadline = min(self.deadline, monotonic() + CLOSE_TIMEOUT)
 
     def run(self, function: Callable[[], _R]) -> _R:
-        token = _patience.set(self)
+        token = _wait_limit.set(self)
         try:
             return function()
         finally:
-            _patience.reset(token)
+            _wait_limit.reset(token)
 
 
-_patience: ContextVar[Patience] = ContextVar("eventlog.patience")
+_wait_limit: ContextVar[WaitLimit] = ContextVar("eventlog.wait_limit")
 
 
 def gives_up() -> bool:
-    """The library asks this while it waits for another process."""
-    patience = _patience.get(None)
-    return patience is not None and monotonic() >= patience.deadline
+    """Returns whether to abandon the wait. The library calls this while it waits for another process."""
+    limit = _wait_limit.get(None)
+    return limit is not None and monotonic() >= limit.deadline
 
 
 def wait(fd: int, deadline: float) -> None:
-    """Returns when the descriptor is readable, at the deadline of `monotonic`, or earlier."""
+    """Waits until the descriptor is readable or the `monotonic` deadline passes. May return earlier."""
     events = select.poll()
     events.register(fd, select.POLLIN)
-    # A signal that the kernel gives to another thread does not end the call.
+    # Wake up every second, because a signal that is delivered to another thread does not interrupt this call.
     events.poll(1000 * min(max(deadline - monotonic(), 0), 1))
 
 
@@ -62,7 +62,7 @@ async def wait_async(fd: int, deadline: float) -> None:
 
     loop = asyncio.get_running_loop()
     ready = asyncio.Event()
-    own = os.dup(fd)  # a loop has one reader for each descriptor, and a queue may have many workers
+    own = os.dup(fd)  # an event loop allows one reader per descriptor, but a queue may have many workers
     timer = loop.call_later(min(deadline - monotonic(), 3600), ready.set)
     try:
         loop.add_reader(own, ready.set)
@@ -75,20 +75,20 @@ async def wait_async(fd: int, deadline: float) -> None:
 
 
 async def in_thread(function: Callable[_P, _R], *args: _P.args, **kwargs: _P.kwargs) -> _R:
-    """A task that is cancelled waits for the end of the call, or it would go on without knowing what is done."""
+    """Runs a call on a thread. A cancelled task still waits for it, or it would not know what was done."""
     import asyncio
 
-    patience = Patience()
-    call = asyncio.get_running_loop().run_in_executor(None, patience.run, partial(function, *args, **kwargs))
+    limit = WaitLimit()
+    call = asyncio.get_running_loop().run_in_executor(None, limit.run, partial(function, *args, **kwargs))
     try:
         await asyncio.wait([call])
     except asyncio.CancelledError:
-        patience.hurry()
+        limit.shorten()
         while not call.done():
             with suppress(asyncio.CancelledError):
                 await asyncio.wait([call])
         if error := call.exception():
-            logger.warning("a call of a task that was cancelled has failed: %s", error)
+            logger.warning("a call from a cancelled task has failed: %s", error)
         raise
     return call.result()
 

@@ -1,4 +1,4 @@
-"""The threads of `Queue.run`, and the signals that end them."""
+"""The worker threads of `Queue.run`, and the signals that stop them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING
 
 from eventlog._errors import Reject, logger
-from eventlog._job import Job, answer, name_of
+from eventlog._job import Job, acknowledge, name_of
 
 if TYPE_CHECKING:
     from asyncio import Runner
@@ -31,7 +31,7 @@ def run_workers(queue: Queue, function: Callable[[Job], object], count: int) -> 
         except BaseException:
             queue.close()
             for worker in workers:
-                worker.await_end()  # a second Ctrl-C leaves them, and the process can end
+                worker.await_end()  # a second Ctrl-C abandons the workers, so the process can exit
             raise
     for worker in workers:
         if worker.failure is not None:
@@ -56,12 +56,13 @@ class _Worker(threading.Thread):
         self.failure: BaseException | None = None
         self._queue = queue
         self._function = function
-        self._has_ended = threading.Event()  # after a Ctrl-C in `join`, Python 3.11 takes a thread for ended
+        self._has_ended = threading.Event()  # after a Ctrl-C in `join`, Python 3.11 considers the thread ended
         self._resources = ExitStack()
         self._runner: Runner | None = None
 
     def await_end(self) -> None:
-        # A signal that the kernel gives to another thread does not end a wait.
+        # Wake up every second, because a signal that is delivered to another thread does not interrupt the
+        # wait.
         while self.ident is not None and not self._has_ended.wait(1):
             pass
 
@@ -81,24 +82,24 @@ class _Worker(threading.Thread):
             self._finish(self._function(job))
         except Reject as error:
             logger.error("%s is rejected: %s", name_of(job), error, exc_info=error.__cause__)
-            answer(job, partial(job.reject, str(error)))
+            acknowledge(job, partial(job.reject, str(error)))
         except BaseException as error:
-            if isinstance(error, SystemExit | KeyboardInterrupt):  # a CancelledError is the failure of one job
-                answer(job, job.retry)
+            if isinstance(error, SystemExit | KeyboardInterrupt):  # a CancelledError fails only this job
+                acknowledge(job, job.retry)
                 raise
             if job.tries < self._queue._tries:
                 logger.warning("%s has failed, try %d", name_of(job), job.tries, exc_info=error)
-                answer(job, job.retry)
+                acknowledge(job, job.retry)
             else:
                 logger.error("%s has failed for the last time", name_of(job), exc_info=error)
-                answer(job, partial(job.reject, f"{type(error).__name__}: {error}"))
+                acknowledge(job, partial(job.reject, f"{type(error).__name__}: {error}"))
 
     def _finish(self, result: object) -> None:
-        """A function that has only made a coroutine or a generator has not begun yet."""
+        """Runs a returned coroutine to completion, and rejects a generator: neither has started yet."""
         if result is None:
             return
         if isinstance(result, GeneratorType | AsyncGeneratorType):
-            raise TypeError("a function with `yield` cannot work on a job")
+            raise TypeError("a function with `yield` cannot process a job")
         if isinstance(result, Awaitable):
             if self._runner is None:
                 import asyncio

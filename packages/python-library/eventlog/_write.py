@@ -1,4 +1,4 @@
-"""All or nothing."""
+"""Atomic writes."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ if TYPE_CHECKING:
 
 
 class Write:
-    """What `Log.write` collects, in a `with` or `async with` block. An exception in the block writes nothing.
+    """An atomic write, collected in a `with` or `async with` block. After an exception in the block nothing is written.
 
-    The end of the block raises what `Topic.append` raises. Where that leaves open whether it was written, a new
-    consumer of the group begins at the right record. One write takes 16 MiB. Outside of its block, where nothing would
-    be written, the calls are a `RuntimeError`.
+    Leaving the block raises the same errors as `Topic.append`. If the outcome is unknown, a new consumer of the group
+    starts at the correct record. A write is limited to 16 MiB. Outside the block, where nothing would be written, calls
+    raise `RuntimeError`.
     """
 
     def __init__(self, log: Log) -> None:
@@ -54,34 +54,34 @@ class Write:
         return self
 
     def done(self, record: Record) -> Self:
-        """The record of a group or queue is done if this write succeeds. For a group so are those before it."""
+        """Marks a job or record as done if this write succeeds. In a group, earlier records are then done too."""
         self._check_open()
         if isinstance(record, Job):
             self._jobs.append(record)
         elif isinstance(record, Record):
             if _core.is_committed(record):
-                raise Error("the record is done already: its loop has gone on, or a write has said so", "NOT_HELD")
+                raise Error("the record was already committed, by its consumer loop or by another write", "NOT_HELD")
             self._records.append(record)
         else:
-            raise TypeError(f"a Record or a Job can be done, not {type(record).__name__}")
+            raise TypeError(f"done takes a Record or a Job, not {type(record).__name__}")
         return self
 
     def expect(self, topic: Topic, key: Bytes, version: int) -> Self:
-        """Raises `Conflict` and writes nothing unless this is the newest version of a key that was only read."""
+        """Makes the write raise `Conflict` and store nothing unless the key has this version. For keys only read."""
         self._check_open()
         self._expectations.append(_core.Expectation(self._own(topic), key, version))
         return self
 
     @property
     def offsets(self) -> list[int]:
-        """Of the records, after the `with` block."""
+        """The offsets of the appended records. Available after the `with` block."""
         if self._offsets is None:
             raise RuntimeError("nothing is written yet: that happens at the end of the with block")
         return self._offsets
 
     def __enter__(self) -> Self:
         if self._has_begun:
-            raise RuntimeError("a Write is for one with block: call log.write() again")
+            raise RuntimeError("a Write cannot be reused: call log.write() again")
         self._has_begun = self._is_open = True
         return self
 
@@ -108,7 +108,7 @@ class Write:
 
     def _check_open(self) -> None:
         if not self._is_open:
-            raise RuntimeError("a Write works inside of its block only: with log.write() as write")
+            raise RuntimeError("a Write can only be used inside its block: with log.write() as write")
 
     def _own(self, topic: Topic) -> _core.Topic:
         if not isinstance(topic, Topic):

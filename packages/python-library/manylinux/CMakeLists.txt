@@ -1,5 +1,6 @@
-# The modules of the wheels for one processor. Each has all libraries inside but glibc and libgcc_s.
-# `build` beside this file fetches what is needed, and gives its folder as TOOLS.
+# Builds the wheels' modules for one architecture. Each statically links all libraries except glibc
+# and libgcc_s. The `build` script in this folder fetches the dependencies, and passes their folder
+# as TOOLS.
 cmake_minimum_required(VERSION 3.25)
 project(eventlog_manylinux LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 20)
@@ -8,13 +9,13 @@ find_program(CMAKE_CXX_COMPILER_LAUNCHER ccache)
 add_compile_options(-O2 -DNDEBUG -fvisibility=hidden -ffunction-sections -fdata-sections)
 add_link_options(-static-libstdc++ -s)
 
-# Debian's archives cannot go into a shared library, so Abseil and LZ4 are compiled here.
+# Debian's static libraries cannot be linked into a shared library, so compile Abseil and LZ4 here.
 set(libraries ${TOOLS}/libraries)
 set(ABSL_PROPAGATE_CXX_STD ON CACHE BOOL "")
 add_subdirectory(${libraries}/abseil abseil EXCLUDE_FROM_ALL SYSTEM)
 set(lz4 ${libraries}/lz4/lib)
 add_library(lz4 STATIC ${lz4}/lz4.c ${lz4}/lz4frame.c ${lz4}/lz4hc.c ${lz4}/xxhash.c)
-# Behind Debian's headers, whose xxhash.h is newer than the one of LZ4.
+# Search after Debian's headers, whose xxhash.h is newer than LZ4's.
 target_compile_options(lz4 INTERFACE -idirafter${lz4})
 add_library(LZ4::lz4 ALIAS lz4)
 foreach(headers fmt::fmt-header-only xxHash::xxhash)
@@ -28,7 +29,8 @@ add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)
 
-# Each is in a folder with the tags of its wheel. nanobind has the stable ABI from Python 3.12 on.
+# Each module's folder is named after its wheel's tags. nanobind supports the stable ABI from 3.12
+# on.
 set(machine ${CMAKE_SYSTEM_PROCESSOR})
 function(add_module tags suffix python)
   eventlog_python_module(${tags} ${PROJECT_BINARY_DIR}/modules/${tags}/_core.${suffix}.so

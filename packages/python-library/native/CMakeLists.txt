@@ -1,11 +1,11 @@
 # eventlog_python_module(<target> <file> <Python's headers> <nanobind's folder> [<definition>...]):
-# eventlog._core for one kind of Python. nanobind's own CMake wants to run that Python, which a
-# build for another processor cannot.
+# builds eventlog._core for one Python variant. nanobind's own CMake code needs to run that Python,
+# which is impossible when cross-compiling.
 function(eventlog_python_module target file headers nanobind)
   add_library(${target}_nanobind OBJECT ${nanobind}/src/nb_combined.cpp)
   target_include_directories(${target}_nanobind SYSTEM
     PUBLIC ${headers} ${nanobind}/include PRIVATE ${nanobind}/ext/robin_map/include)
-  # With a domain it shares nothing with other modules that nanobind has made.
+  # A separate domain isolates this module from other nanobind modules.
   target_compile_definitions(${target}_nanobind
     PUBLIC NB_DOMAIN=eventlog ${ARGN} PRIVATE NB_COMPACT_ASSERTIONS)
   target_compile_features(${target}_nanobind PUBLIC cxx_std_20)
@@ -19,7 +19,7 @@ function(eventlog_python_module target file headers nanobind)
   add_library(${target} MODULE ${sources})
   target_compile_definitions(${target} PRIVATE EVENTLOG_VERSION="${eventlog_VERSION}")
   target_link_libraries(${target} PRIVATE ${target}_nanobind eventlog_compile eventlog::testing)
-  # Another module of the process may have another Abseil, so nothing but the entry is exported.
+  # Export only the entry point, because another module in the process may use another Abseil.
   target_link_options(${target} PRIVATE
     LINKER:--version-script=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map LINKER:--gc-sections)
   cmake_path(GET file PARENT_PATH folder)

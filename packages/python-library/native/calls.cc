@@ -42,8 +42,8 @@ bool GilRelease::GivesUp() {
   return gives_up;
 }
 
-// When Python ends, it unwinds the daemon threads that ask for the GIL, which would abort the
-// process in a destructor. So they sleep until the exit, as Python itself has it from 3.14 on.
+// At shutdown, Python unwinds daemon threads that request the GIL, which would abort the process
+// inside a destructor. Sleep until the exit instead, as Python itself does from 3.14 on.
 void GilRelease::Retake() {
   try {
     PyEval_RestoreThread(thread_);

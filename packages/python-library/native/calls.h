@@ -1,6 +1,8 @@
-// How Python calls the log: without the GIL, until Ctrl-C, and with exceptions for errors.
+// Calls from Python into the log: they release the GIL, can be interrupted by Ctrl-C, and raise
+// errors as exceptions.
 //
-// No thread of the log ever takes the GIL, so none can wait for Python or outlive it.
+// The log's threads never acquire the GIL, so they cannot block on Python or be affected by its
+// shutdown.
 #pragma once
 
 #include <string_view>
@@ -20,12 +22,12 @@ namespace eventlog::python {
 
 namespace nb = nanobind;
 
-// Bytes that are not UTF-8 are kept as in the names of files.
+// Decodes UTF-8. Invalid bytes are preserved with surrogateescape, as in file names.
 nb::str ToText(std::string_view bytes);
 
-// The exception for an error, as _errors.py makes it.
+// Returns the Python exception for an error, as built by _errors.py.
 nb::object ToException(const absl::Status& error);
-// Raises it unless the status is OK.
+// Raises that exception unless the status is OK.
 void Check(const absl::Status& status);
 template <typename T>
 T Check(absl::StatusOr<T> result) {
@@ -33,7 +35,7 @@ T Check(absl::StatusOr<T> result) {
   return *std::move(result);
 }
 
-// Other threads of Python run while this exists. Its own must not touch Python meanwhile.
+// Releases the GIL for its lifetime, during which this thread must not use Python.
 class GilRelease {
  public:
   GilRelease() : thread_(PyEval_SaveThread()) {}
@@ -41,8 +43,8 @@ class GilRelease {
   GilRelease(const GilRelease&) = delete;
   GilRelease& operator=(const GilRelease&) = delete;
 
-  // For a call that waits for another process: runs the handlers of the signals that have come, and
-  // asks _waiting.py. After an exception, which stays set, the answer is true.
+  // Called while waiting for another process: runs pending signal handlers, and asks _waiting.py
+  // whether to give up. Also returns true after an exception, which remains set.
   bool GivesUp();
 
  private:
@@ -51,8 +53,8 @@ class GilRelease {
   PyThreadState* thread_;
 };
 
-// Returns the result of `call`, which runs without the GIL. Throws what the handler of a signal has
-// raised while it waited for another process.
+// Runs `call` without the GIL and returns its result. Rethrows an exception that a signal handler
+// raised while the call waited for another process.
 template <typename Call>
 auto Unlocked(const Call& call) {
   auto result = [&] {
@@ -64,7 +66,7 @@ auto Unlocked(const Call& call) {
   return result;
 }
 
-// The value of `call`, or an exception.
+// Like Unlocked, but returns the value or raises the error.
 template <typename Call>
 auto Run(const Call& call) {
   return Check(Unlocked(call));

@@ -16,8 +16,8 @@
 namespace eventlog::python {
 namespace {
 
-// Otherwise a group that begins at the end would begin there again after a restart, and miss what
-// has come meanwhile. And its lag would be unknown.
+// Commits a new group's initial positions. Otherwise a group that starts at the end would do so
+// again after a restart and miss the records in between, and its lag would be unknown.
 absl::Status CommitBeginning(Consumer* consumer) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto committed, consumer->Committed());
   return committed.size() < consumer->Assignment().size() ? consumer->Commit() : absl::OkStatus();
@@ -34,14 +34,15 @@ class Reader {
   }
   ~Reader() {
     if (ready_fd_ >= 0) close(ready_fd_);
-    const GilRelease release;  // it tells the owner of the log
+    const GilRelease release;  // closing notifies the log's owner, which may block
     consumer_ = Consumer();
   }
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  // The next records, without waiting. None of them: all is read. `batch` is what the caller has of
-  // the last call: a Ctrl-C may have come before it could keep that.
+  // Returns the next records without waiting, or none if everything was read. `batch` is the
+  // caller's copy of the previous result, which is returned again if a Ctrl-C made the caller lose
+  // it.
   nb::list Poll(nb::handle batch) {
     if (!last_.empty() && !last_.is(batch)) return last_;
     ConsumerRecords records;
@@ -52,7 +53,7 @@ class Reader {
     return last_;
   }
 
-  // Commits records of one poll, unless a Write has done so.
+  // Commits records of one poll, unless a Write has already committed them.
   void Commit(const std::vector<const ReadRecord*>& records) {
     std::vector<const ReadRecord*> lasts;
     std::vector<TopicPartitionOffset> offsets;
@@ -81,7 +82,7 @@ class Reader {
     return Run([&] { return consumer_.Lag(); });
   }
 
-  // A copy, because another thread may close the consumer while this one waits.
+  // Returns a duplicate, because another thread may close the consumer while this one waits.
   int ReadyFd() {
     if (ready_fd_ < 0) {
       ready_fd_ = fcntl(Run([&] { return consumer_.ReadyFd(); }), F_DUPFD_CLOEXEC, 3);
@@ -99,7 +100,7 @@ class Reader {
  private:
   const std::string log_id_;
   Consumer consumer_;
-  nb::list last_;  // that Poll has returned
+  nb::list last_;  // the last result of Poll
   int ready_fd_ = -1;
 };
 

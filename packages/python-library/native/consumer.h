@@ -1,4 +1,4 @@
-// Reads records, and commits those that are done. _consumer.py lets in one call at a time.
+// Bindings that read and commit records. _consumer.py serializes the calls.
 #pragma once
 
 #include "calls.h"

@@ -6,7 +6,7 @@ namespace eventlog::python {
 namespace {
 
 int LevelOf(LogEvent::Kind kind) {
-  enum { kDebug = 10, kInfo = 20, kWarning = 30, kError = 40 };  // of `logging`
+  enum { kDebug = 10, kInfo = 20, kWarning = 30, kError = 40 };  // `logging` levels
   switch (kind) {
     case LogEvent::Kind::kRolled:
     case LogEvent::Kind::kRetained:
@@ -33,7 +33,7 @@ void Events::Mailbox::Put(std::optional<Event> event) {
 
 std::optional<Events::Event> Events::Mailbox::Take() {
   const GilRelease release;
-  while (sem_wait(&count) != 0) continue;  // a signal has come
+  while (sem_wait(&count) != 0) continue;  // interrupted by a signal
   const std::lock_guard lock(mutex);
   std::optional<Event> event = std::move(events.front());
   events.pop_front();

@@ -1,4 +1,4 @@
-// What a log has to say by itself lies here until a thread of Python fetches it.
+// Queues a log's events until a Python thread fetches them.
 #pragma once
 
 #include <semaphore.h>
@@ -17,9 +17,9 @@ namespace eventlog::python {
 // Thread-safe. Copies share their events.
 class Events {
  public:
-  // Puts the events here.
+  // Returns an observer that adds events to this queue.
   Observer observer() const;
-  // Waits for the next event, and returns its level for `logging` and its text. None: after End.
+  // Waits for the next event, and returns its `logging` level and message. Returns None after End.
   nb::object Next() const;
   void End() const;
 
@@ -33,7 +33,7 @@ class Events {
     void Put(std::optional<Event> event);
     std::optional<Event> Take();
 
-    sem_t count = {};  // a forked child could not destroy a condition variable that has a waiter
+    sem_t count = {};  // a forked child cannot destroy a condition variable that has a waiter
     std::mutex mutex;
     std::deque<std::optional<Event>> events;
   };

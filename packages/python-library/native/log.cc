@@ -77,7 +77,7 @@ void Reset(OpenLog& open, const std::string& group, const std::string& name, Off
 }
 
 void Advance(OpenLog& open, double seconds) {
-  if (open.clock == nullptr) throw nb::value_error("only memory(now=...) has a time to move");
+  if (open.clock == nullptr) throw nb::value_error("advance needs a log from memory(now=...)");
   open.clock->Advance(absl::Seconds(seconds));
   Run([&] { return open.log.RunMaintenance(); });
 }
@@ -86,7 +86,7 @@ int64_t NowMillis(const OpenLog& open) {
   return absl::ToUnixMillis((open.clock == nullptr ? Clock::System() : open.clock.get())->Now());
 }
 
-// What a repair has dropped, for people. Empty: nothing.
+// Returns a human-readable report of the records that a repair has dropped, or "" if none.
 nb::str Losses(const OpenLog& open) {
   const RecoveryReport report = open.log.recovery_report();
   return ToText(report.cut.empty() ? "" : report.text);

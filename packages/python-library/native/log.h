@@ -1,4 +1,4 @@
-// An open log. What is made of it keeps its Python object alive, and so the clock.
+// An open log. Objects created from it keep its Python object alive, and with it the clock.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@
 namespace eventlog::python {
 
 struct OpenLog {
-  std::unique_ptr<ManualClock> clock;  // null: the system's
+  std::unique_ptr<ManualClock> clock;  // null: the system clock
   Log log;
 };
 

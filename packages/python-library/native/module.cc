@@ -1,5 +1,5 @@
-// eventlog._core: the calls of the library, one to one. _core.pyi has their types, and the modules
-// beside it make of them what users get.
+// eventlog._core: one-to-one bindings of the library's calls. _core.pyi declares their types, and
+// the other Python modules build the public API on them.
 #include "calls.h"
 #include "consumer.h"
 #include "events.h"
@@ -11,7 +11,7 @@
 
 NB_MODULE(_core, module) {
   using namespace eventlog::python;
-  nb::set_leak_warnings(false);  // daemon threads and forked children keep objects to the end
+  nb::set_leak_warnings(false);  // daemon threads and forked children never free their objects
   module.attr("VERSION") = EVENTLOG_VERSION;
   BindRecords(module);
   BindEvents(module);

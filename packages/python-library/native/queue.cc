@@ -23,13 +23,13 @@ class JobQueue {
                                             .wait_for_timestamp = true});
         })) {}
   ~JobQueue() {
-    const GilRelease release;  // it tells the owner of the log
+    const GilRelease release;  // closing notifies the log's owner, which may block
     consumer_ = ShareConsumer();
   }
   JobQueue(const JobQueue&) = delete;
   JobQueue& operator=(const JobQueue&) = delete;
 
-  // Does not wait for one. Null: there is none.
+  // Returns the next job without waiting, or null if there is none.
   std::unique_ptr<Hold> Take() {
     ConsumerRecords records;
     Run([&] { return consumer_.Poll(absl::ZeroDuration(), &records); });
@@ -53,24 +53,24 @@ ReadRecord RecordOf(const Hold& hold) {
 }  // namespace
 
 Hold::~Hold() {
-  if (is_answered_) return;
-  const GilRelease release;  // it tells the owner of the log
+  if (is_acknowledged_) return;
+  const GilRelease release;  // releasing the job notifies the log's owner, which may block
   records_.Clear();
 }
 
 void Hold::Accept() {
   Run([&] { return queue_->Accept(job()); });
-  NoteAnswered();
+  MarkAcknowledged();
 }
 
 void Hold::Release(double seconds) {
   Run([&] { return queue_->Release(job(), absl::Seconds(seconds)); });
-  NoteAnswered();
+  MarkAcknowledged();
 }
 
 void Hold::Reject(const std::string& reason) {
   Run([&] { return queue_->Reject(job(), reason); });
-  NoteAnswered();
+  MarkAcknowledged();
 }
 
 void BindQueue(nb::module_& module) {

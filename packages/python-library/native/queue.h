@@ -1,4 +1,4 @@
-// Takes jobs, and says what became of them. Thread-safe.
+// Bindings that acquire and acknowledge jobs. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -11,7 +11,7 @@
 
 namespace eventlog::python {
 
-// One job, for as long as Python has this object. That keeps its queue alive.
+// Holds one job for the lifetime of its Python object, which also keeps the queue alive.
 class Hold {
  public:
   Hold(ShareConsumer* queue, ConsumerRecords records)
@@ -24,12 +24,12 @@ class Hold {
   void Accept();
   void Release(double seconds);
   void Reject(const std::string& reason);
-  void NoteAnswered() { is_answered_ = true; }
+  void MarkAcknowledged() { is_acknowledged_ = true; }
 
  private:
   ShareConsumer* const queue_;
   ConsumerRecords records_;
-  std::atomic<bool> is_answered_ = false;
+  std::atomic<bool> is_acknowledged_ = false;
 };
 
 void BindQueue(nb::module_& module);

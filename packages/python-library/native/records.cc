@@ -84,7 +84,7 @@ Bytes::Bytes(nb::handle from, const char* name) : owner_(nb::borrow(from)) {
       view_ = std::string_view(text, static_cast<std::size_t>(size));
       return;
     }
-    PyErr_Clear();  // such as the key of a record that is not UTF-8
+    PyErr_Clear();  // surrogates, for example from a record key that is not UTF-8
     owner_ = Owned(PyUnicode_AsEncodedString(from.ptr(), "utf-8", "surrogateescape"));
   } else if (!nb::isinstance<nb::bytes>(from)) {
     if (PyObject_CheckBuffer(from.ptr()) == 0) RaiseWrongType(name, "str or bytes", from);
@@ -96,7 +96,8 @@ Bytes::Bytes(nb::handle from, const char* name) : owner_(nb::borrow(from)) {
 
 Draft::Draft(nb::handle value, nb::handle key) {
   if (!key.is_none()) key_ = Bytes(key, "a key");
-  if (value.is_none()) throw nb::type_error("None is no value; eventlog.DELETE deletes a key");
+  if (value.is_none())
+    throw nb::type_error("a value must not be None; use eventlog.DELETE to delete a key");
   const bool is_plain = nb::isinstance<nb::bytes>(value) || nb::isinstance<nb::str>(value);
   if (is_plain || !nb::isinstance<Delete>(value)) {
     value_ = Bytes(value, "a value");
@@ -187,7 +188,7 @@ void BindRecords(nb::module_& module) {
 
   static PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(GetBuffer)},
                                 {0, nullptr}};
-  constexpr uint32_t kBatchRecords = 500;  // their objects are used again for the next batch
+  constexpr uint32_t kBatchRecords = 500;  // pooled objects are reused for the next batch
   using Self = const ReadRecord&;
   nb::class_<ReadRecord>(module, "Record", nb::type_slots(slots), nb::pooled(kBatchRecords),
                          "A record that was read.")
@@ -203,7 +204,7 @@ void BindRecords(nb::module_& module) {
       .def_prop_ro("headers", [](Self self) { return ToDict(self.headers); })
       .def_prop_ro("has_key", [](Self self) { return self.key.has_value(); })
       .def_ro("is_delete", &ReadRecord::is_delete)
-#if PY_VERSION_HEX < 0x030C0000  // later ones make it of the slot
+#if PY_VERSION_HEX < 0x030C0000  // later versions derive this method from the slot
       .def("__buffer__",
            [](Self self, int) { return Owned(PyMemoryView_FromObject(self.value.ptr())); })
 #endif

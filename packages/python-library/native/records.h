@@ -1,4 +1,4 @@
-// Records on their way from Python into the log, and back.
+// Converts records between Python and the log.
 #pragma once
 
 #include <atomic>
@@ -16,11 +16,11 @@ namespace eventlog::python {
 // The type of eventlog.DELETE.
 struct Delete {};
 
-// The bytes of a str or of any buffer. Nobody can change them, so they can be read without the GIL.
+// The bytes of a str or of any buffer. They are immutable, so they can be read without the GIL.
 class Bytes {
  public:
   Bytes() = default;  // null
-  // A TypeError calls it `name`.
+  // `name` identifies the argument in a TypeError.
   Bytes(nb::handle from, const char* name);
   BytesView view() const { return view_; }
 
@@ -29,7 +29,7 @@ class Bytes {
   BytesView view_;
 };
 
-// A record to append, whose types are checked.
+// A record to append, with validated field types.
 class Draft {
  public:
   Draft(nb::handle value, nb::handle key);
@@ -48,21 +48,21 @@ class Draft {
 // An offset, eventlog.NEW or eventlog.NO_RECORD. Rejects kAnyOffset, which disables the check.
 int64_t ToVersion(nb::handle from);
 
-// What the records of one partition have in common that one call has read.
+// The fields shared by the records that one call has read from one partition.
 struct Origin {
   std::string topic = {};
   int32_t partition = 0;
-  std::string log_id = {};           // empty: no group has read them
-  ConsumerGroupMetadata group = {};  // the member that has
-  // The offset that was committed last for one of them, by the consumer or by a Write.
+  std::string log_id = {};           // empty unless a group has read the records
+  ConsumerGroupMetadata group = {};  // the member that has read them
+  // The offset last committed for these records, by the consumer or by a Write.
   mutable std::atomic<int64_t> committed = 0;
 };
 
-// eventlog.Record. It owns its bytes, so one that is kept holds back no batch of the log.
+// eventlog.Record. It owns its bytes, so keeping one does not pin a batch of the log.
 struct ReadRecord {
   ReadRecord(std::shared_ptr<const Origin> its_origin, const RecordView& view);
   ReadRecord(std::shared_ptr<const Origin> its_origin, Record record);
-  // What to commit when it is done.
+  // Returns the offset to commit when this record is done.
   TopicPartitionOffset next() const;
   bool is_committed() const { return origin->committed > offset; }
 
@@ -77,7 +77,7 @@ struct ReadRecord {
 };
 
 std::shared_ptr<Origin> NewOrigin(std::string_view topic, int32_t partition);
-// Copies the records. `log_id` and `group` are for those that a group has read.
+// Copies the records. Set `log_id` and `group` if a group has read them.
 nb::list ToList(const ConsumerRecords& records, const std::string& log_id = {},
                 const ConsumerGroupMetadata& group = {});
 

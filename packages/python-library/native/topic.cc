@@ -24,11 +24,11 @@ Draft ToDraft(nb::handle item) {
   return {item[1], item[0]};
 }
 
-// In as many calls as the limit for one needs.
+// Splits the records into as many AppendAll calls as the size limit requires.
 absl::Status AppendInParts(const Topic& topic, const std::vector<Draft>& drafts,
                            std::vector<int64_t>* offsets) {
   constexpr std::size_t kPartBytes = 8 << 20;  // half of LogOptions::max_write_bytes
-  constexpr std::size_t kOverheadBytes = 32;   // of a record
+  constexpr std::size_t kOverheadBytes = 32;   // per record
   std::vector<ProducerRecord> part;
   std::vector<RecordMetadata> stored;
   for (auto next = drafts.begin(); next != drafts.end(); part.clear()) {
@@ -88,14 +88,14 @@ Results SendAndWait(Producer* producer, const Sends& sends) {
     const absl::Status sent = producer->Send(*sends[i].first, sends[i].second->view(), done);
     if (!sent.ok()) done(sent);
   }
-  // The callbacks have all errors. Those of a log that closes may run after this.
+  // The callbacks receive all errors. If the log is closing, they may run after Flush returns.
   producer->Flush().IgnoreError();
   std::unique_lock lock(mutex);
   all_done.wait(lock, [&] { return left == 0; });
   return results;
 }
 
-// The offset or the exception of each record.
+// Returns the offset or the exception of each record.
 nb::list SendAll(Producer& producer, const Sends& sends) {
   nb::list list;
   for (const auto& result : Unlocked([&] { return SendAndWait(&producer, sends); })) {

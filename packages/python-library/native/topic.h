@@ -1,4 +1,4 @@
-// Appends to a topic, at once or through a producer, and lookups by key.
+// Bindings for synchronous and producer appends, and for lookups by key.
 #pragma once
 
 #include "calls.h"

@@ -15,10 +15,10 @@ namespace eventlog::python {
 namespace {
 
 using Appends = std::vector<std::pair<const Topic*, const Draft*>>;
-// Of each group and partition the last record, in whatever order they were done.
+// The last done record of each group and partition, regardless of the order of the calls.
 using Commits = std::map<std::pair<std::string, TopicPartition>, const ReadRecord*>;
 
-// The newest version of a key that a Write depends on.
+// The expected version of a key that a Write depends on.
 struct Expectation {
   Expectation(const Topic& its_topic, nb::handle its_key, nb::handle its_version)
       : topic(its_topic), key(its_key, "a key"), version(ToVersion(its_version)) {}
@@ -33,9 +33,9 @@ Commits ToCommits(const Log& log, const std::vector<const ReadRecord*>& done) {
   const std::string log_id = done.empty() ? "" : log.cluster_id();
   for (const ReadRecord* const record : done) {
     const Origin& origin = *record->origin;
-    // A closed log has no id, and refuses the Write itself.
+    // A closed log has no ID. Let the Write itself fail in that case.
     if (origin.log_id.empty() || (origin.log_id != log_id && !log_id.empty())) {
-      throw nb::value_error("only a record of a group or a queue of this log can be done");
+      throw nb::value_error("done takes only a record of a group or a queue of this log");
     }
     const ReadRecord*& last = commits[{origin.group.group, {origin.topic, origin.partition}}];
     if (last == nullptr || last->offset < record->offset) last = record;
@@ -43,8 +43,8 @@ Commits ToCommits(const Log& log, const std::vector<const ReadRecord*>& done) {
   return commits;
 }
 
-// After a Write that may have been made, the consumer must not commit the records before its own:
-// that would take the group back.
+// After a Write that may have been applied, the consumer must not commit earlier records, because
+// that would move the group backward.
 void NoteCommits(const Commits& commits, const absl::Status& written) {
   const ErrorReason reason = ReasonOf(written);
   const bool is_unknown = reason == ErrorReason::kTimedOut || reason == ErrorReason::kPoisoned;
@@ -71,7 +71,7 @@ std::vector<int64_t> WriteAll(OpenLog& open, const Appends& appends,
     NoteCommits(commits, written);
     return written;
   });
-  for (Hold* const hold : jobs) hold->NoteAnswered();
+  for (Hold* const hold : jobs) hold->MarkAcknowledged();
   std::vector<int64_t> offsets;
   offsets.reserve(stored.size());
   for (const RecordMetadata& one : stored) offsets.push_back(one.offset);

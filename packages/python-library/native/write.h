@@ -1,4 +1,4 @@
-// Records, commits and ends of jobs that are written together.
+// Bindings for atomic writes of records, offset commits and job acknowledgements.
 #pragma once
 
 #include "calls.h"

@@ -1,5 +1,5 @@
-// What Abseil and RE2 ask of POSIX threads, where there is one thread only: the wasi-libc of Debian
-// 12 has no pthread.h.
+// Single-threaded stubs for the POSIX thread functions that Abseil and RE2 use. Debian 12's
+// wasi-libc has no pthread.h.
 #pragma once
 
 #define __NEED_pthread_t
@@ -39,7 +39,7 @@ inline int pthread_rwlock_unlock(pthread_rwlock_t*) { return 0; }
 inline int pthread_cond_init(pthread_cond_t*, const pthread_condattr_t*) { return 0; }
 inline int pthread_cond_destroy(pthread_cond_t*) { return 0; }
 inline int pthread_cond_signal(pthread_cond_t*) { return 0; }
-// Nobody else could ever end these waits.
+// No other thread could ever end these waits.
 inline int pthread_cond_wait(pthread_cond_t*, pthread_mutex_t*) { __builtin_trap(); }
 inline int pthread_cond_timedwait(pthread_cond_t*, pthread_mutex_t*, const timespec*) {
   return ETIMEDOUT;

@@ -1,5 +1,5 @@
-# The command-line tool. What it does is a library, so that tests can call it; command_line_*.cc,
-# main.cc and manual.cc know the command line.
+# The CLI. The commands are in a library so that tests can call them. Only command_line_*.cc,
+# main.cc and manual.cc depend on the command-line parser.
 if(NOT EVENTLOG_BUILD_TOOL)
   return()
 endif()
@@ -10,42 +10,13 @@ eventlog_component(cli
   PUBLIC eventlog_text fmt::fmt-header-only
   PRIVATE nlohmann_json::nlohmann_json
   SOURCES
-    backup_command.cc
-    backup_status_command.cc
-    bench_command.cc
-    consume_as_reader.cc
-    consume_command.cc
-    disk_usage.cc
-    dump_command.cc
-    group_command.cc
-    linked_segments.cc
-    maintain_command.cc
-    offsets.cc
-    open_log.cc
-    output.cc
-    place.cc
-    produce_command.cc
-    progress.cc
-    queue_command.cc
-    ready.cc
-    record_cutter.cc
-    record_filter.cc
-    record_format.cc
-    record_printer.cc
-    recover_command.cc
-    replica_command.cc
-    replica_report.cc
-    result.cc
-    shorten.cc
-    stats_command.cc
-    stop.cc
-    table.cc
-    top_command.cc
-    top_rates.cc
-    top_text.cc
-    topic_command.cc
-    unknown_name.cc
-    verify_command.cc)
+    backup_command.cc backup_status_command.cc bench_command.cc consume_as_reader.cc
+    consume_command.cc disk_usage.cc dump_command.cc group_command.cc linked_segments.cc
+    maintain_command.cc offset_arg.cc offsets.cc open_log.cc output.cc produce_command.cc
+    progress.cc queue_command.cc ready.cc record_filter.cc record_format.cc record_printer.cc
+    record_splitter.cc recover_command.cc replica_command.cc replica_report.cc result.cc shorten.cc
+    stats_command.cc stop.cc table.cc top_command.cc top_rates.cc top_text.cc topic_command.cc
+    unknown_name.cc verify_command.cc)
 
 add_executable(eventlog_tool
   command_line_backup.cc
@@ -83,8 +54,9 @@ if(EVENTLOG_BUILD_KAFKA)
 endif()
 eventlog_unity(eventlog_tool)
 
-# The same in one file that runs on any Linux of this processor, for `./dev release`. Without
-# connectors and librdkafka, because most of their libraries cannot be linked into it.
+# A statically linked CLI for `./dev release`, which runs on any Linux with this CPU architecture.
+# It omits the connectors and librdkafka, because most of their libraries cannot be linked
+# statically.
 add_executable(eventlog_static EXCLUDE_FROM_ALL
   $<TARGET_OBJECTS:eventlog_tool> static_program.cc)
 set_target_properties(eventlog_static PROPERTIES
@@ -94,5 +66,5 @@ target_link_libraries(eventlog_static PRIVATE
   eventlog_no_mirror
   $<FILTER:$<TARGET_PROPERTY:eventlog_tool,LINK_LIBRARIES>,EXCLUDE,pipeline|mirror>
   eventlog_no_pipeline)
-# No warnings: they are about the modules for names, which static_program.cc switches off.
+# Suppresses the linker warnings about name service (NSS) modules, which static_program.cc disables.
 target_link_options(eventlog_static PRIVATE -static-pie -s -Wl,--gc-sections,--no-warnings)

@@ -24,9 +24,10 @@ int64_t SegmentBytes(const std::string& log_directory) {
   return BytesUnder(internal::SegmentsDirectory(log_directory), ".log");
 }
 
-using Ends = std::map<std::pair<int32_t, int32_t>, int64_t>;  // by topic id and partition
+// The end offset of each partition, keyed by topic ID and partition number.
+using Ends = std::map<std::pair<int32_t, int32_t>, int64_t>;
 
-// The offsets where the partitions of a backup end.
+// Returns the end offset of each partition of the backup in `directory`.
 absl::StatusOr<Ends> EndsOf(const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto log,
                             inspect::StoredLog::Read(FileSystem::Posix(), directory));
@@ -46,7 +47,8 @@ int64_t CountNew(Ends older, const Ends& ends) {
   return count;
 }
 
-// Runs internal::BackUp or internal::Restore with a progress line.
+// Calls `copy`, which is internal::BackUp or internal::Restore, and shows a progress bar while it
+// runs.
 absl::Status Copy(absl::Status (*copy)(const internal::BackupInput&), internal::BackupInput input,
                   const std::string& activity, bool shows_progress) {
   Progress progress(
@@ -63,7 +65,8 @@ absl::Status Copy(absl::Status (*copy)(const internal::BackupInput&), internal::
 }  // namespace
 
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
-  // The run replaces the target, which may be the working directory.
+  // Resolve the target's path first. The backup replaces the target directory, and if that is the
+  // working directory, a relative path no longer leads to it.
   const std::string target = internal::ResolveTarget(FileSystem::Posix(), command.target);
   const auto older = EndsOf(target);
   EVENTLOG_RETURN_IF_ERROR(Copy(internal::BackUp,

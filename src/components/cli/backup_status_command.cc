@@ -13,13 +13,14 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// A backup may come from a machine whose clock is this far ahead.
+// How far in the future a backup's time may be without counting as an error. The backup may have
+// been made on a machine whose clock is ahead of this one.
 constexpr absl::Duration kClockSkew = absl::Minutes(5);
 
 absl::StatusOr<absl::Duration> ParseMaxAge(const std::string& text) {
   absl::Duration age = absl::InfiniteDuration();
   if (text.empty()) return age;
-  // Abseil has no unit for days.
+  // absl::ParseDuration does not accept days, so parse them as hours and multiply by 24.
   const bool is_in_days = text.ends_with('d');
   const std::string parsed = is_in_days ? text.substr(0, text.size() - 1) + "h" : text;
   const bool has_one_unit = text.find_first_not_of("0123456789.") == text.size() - 1;
@@ -41,7 +42,8 @@ absl::StatusOr<int> RunBackupStatus(const BackupStatusCommand& command, Output* 
   const absl::Duration age = Clock::System()->Now() - time;
   std::string problem;
   if (age > max_age) problem = "older than " + absl::FormatDuration(max_age);
-  // Such a backup would look recent for too long.
+  // Reject a backup whose time is in the future, because it would keep passing the --max-age check
+  // long after backups have stopped.
   if (age < -kClockSkew && !command.max_age.empty()) problem = "in the future: check the clocks";
   const nlohmann::ordered_json json = {{"ok", problem.empty()},
                                        {"time", absl::ToUnixMillis(time)},

@@ -1,5 +1,5 @@
-// A quick impression of the library's speed on the user's disk. The programs in benchmarks/ measure
-// it properly.
+// The `bench` command: a rough estimate of throughput and latency on the user's disk. Use the
+// programs in benchmarks/ for careful measurements.
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,12 +23,13 @@ namespace {
 
 constexpr std::size_t kKeyBytes = 8;
 constexpr std::size_t kValueBytes = 100;
-constexpr int kTogether = 1000;
-constexpr int64_t kMaxRecords = 2'000'000;  // of one measurement: some hundred MB of disk
+constexpr int kBatchRecords = 1000;
+// Maximum number of records per measurement, which limits disk usage to a few hundred MB.
+constexpr int64_t kMaxRecords = 2'000'000;
 constexpr std::size_t kBlockBytes = 4096;
 constexpr int64_t kBlocks = 4096;
 
-// A temporary directory. The destructor deletes it with everything in it.
+// A temporary directory. The destructor deletes it recursively.
 class Scratch {
  public:
   static absl::StatusOr<std::unique_ptr<Scratch>> Make(const std::string& parent) {
@@ -61,7 +62,7 @@ struct Latencies {
 
 struct Rate {
   double records_per_second = 0;
-  double megabytes_per_second = 0;  // 10^6, of keys and values
+  double megabytes_per_second = 0;  // key and value bytes; 1 MB = 10^6 bytes
 };
 
 struct Figures {
@@ -80,13 +81,13 @@ class Bench {
 
   absl::StatusOr<Figures> Run() {
     EVENTLOG_ASSIGN_OR_RETURN(log_, Log::Open({.directory = directory_ + "/log"}));
-    EVENTLOG_RETURN_IF_ERROR(AppendBesideBareSyncs());
+    EVENTLOG_RETURN_IF_ERROR(CompareAppendWithRawSync());
     EVENTLOG_ASSIGN_OR_RETURN(const Topic process,
                               log_.OpenTopic("process", {.durability = Durability::kProcess}));
     EVENTLOG_ASSIGN_OR_RETURN(figures_.process, Measure(0.1, [&](int64_t number) {
                                 return process.Append(Record(number)).status();
                               }));
-    EVENTLOG_RETURN_IF_ERROR(AppendTogether());
+    EVENTLOG_RETURN_IF_ERROR(AppendBatches());
     EVENTLOG_RETURN_IF_ERROR(Send());
     EVENTLOG_RETURN_IF_ERROR(PollAll());
     EVENTLOG_RETURN_IF_ERROR(log_.Close());
@@ -107,7 +108,8 @@ class Bench {
     return {static_cast<double>(records) / seconds, bytes / 1e6 / seconds};
   }
 
-  // Calls `step` for its part of the time. Each makes `records` records.
+  // Calls `step` repeatedly for the fraction `part` of the total time. Each call writes `records`
+  // records.
   template <typename Step>
   absl::StatusOr<Rate> Measure(double part, Step step, int64_t records = 1) {
     const absl::Duration start = Now();
@@ -127,8 +129,9 @@ class Bench {
     return absl::OkStatus();
   }
 
-  // Alternates between the two, because the speed of a disk changes with time.
-  absl::Status AppendBesideBareSyncs() {
+  // Measures the latency of durable appends and of raw write + fdatasync calls. Alternates between
+  // the two for a fair comparison, because disk speed varies over time.
+  absl::Status CompareAppendWithRawSync() {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_.OpenTopic("durable"));
     EVENTLOG_ASSIGN_OR_RETURN(
         const auto file,
@@ -156,12 +159,13 @@ class Bench {
         .status();
   }
 
-  absl::Status AppendTogether() {
+  absl::Status AppendBatches() {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_.OpenTopic("together"));
-    const std::vector<ProducerRecord> records(kTogether, {.key = "12345678", .value = value_});
+    const std::vector<ProducerRecord> records(kBatchRecords, {.key = "12345678", .value = value_});
     EVENTLOG_ASSIGN_OR_RETURN(
-        figures_.together, Measure(
-                               0.15, [&](int64_t) { return topic.AppendAll(records); }, kTogether));
+        figures_.together,
+        Measure(
+            0.15, [&](int64_t) { return topic.AppendAll(records); }, kBatchRecords));
     return absl::OkStatus();
   }
 
@@ -175,12 +179,12 @@ class Bench {
       return producer.Send(topic, Record(number));
     };
     EVENTLOG_RETURN_IF_ERROR(Measure(0.15, send));
-    EVENTLOG_RETURN_IF_ERROR(producer.Close());  // acknowledged, all of them
+    EVENTLOG_RETURN_IF_ERROR(producer.Close());  // waits until all records are acknowledged
     figures_.producer = RateOf(sent, Now() - start);
     return absl::OkStatus();
   }
 
-  // Reads the records of AppendAll repeatedly.
+  // Measures read throughput by repeatedly reading the records that AppendBatches wrote.
   absl::Status PollAll() {
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_.NewConsumer({.topics = {"together"}}));
     const absl::Duration start = Now();

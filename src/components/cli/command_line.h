@@ -1,5 +1,5 @@
-// The tool's command line: its commands, their options and help texts. Each function adds commands
-// to the program; the command that the user gives sets *action.
+// Defines the CLI's commands, options and help texts. Each function registers commands with `app`.
+// Parsing sets *action to the command that the user selected.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -35,16 +35,21 @@ void AddHandOver(CLI::App* app, Action* action);
 void AddMaintain(CLI::App* app, Action* action);
 void AddBench(CLI::App* app, Action* action);
 void AddConsole(CLI::App* app, Action* action);
-// `words`: of the command behind --.
+// Registers `serve`. `words` are the arguments after --, which form the command that it runs as a
+// child process.
 void AddServe(CLI::App* app, std::vector<std::string> words, Action* action);
 
-// For a text that a script may have left empty, which would mean something else.
+// Returns a validator that rejects an empty option value, such as an unset shell variable. An empty
+// value would otherwise be treated as if the option had been omitted.
 inline CLI::Validator NotEmpty() {
   return CLI::Validator(
-      [](const std::string& text) { return std::string(text.empty() ? "it is empty" : ""); }, "");
+      [](const std::string& text) {
+        return std::string(text.empty() ? "the value must not be empty" : "");
+      },
+      "");
 }
 
-// A command that has other commands.
+// Adds a command that only groups subcommands.
 inline CLI::App* AddCommandGroup(CLI::App* app, const std::string& name,
                                  const std::string& description, const std::string& footer) {
   CLI::App* group = app->add_subcommand(name, description);
@@ -53,7 +58,8 @@ inline CLI::App* AddCommandGroup(CLI::App* app, const std::string& name,
   return group;
 }
 
-// A command that calls `run` with *command, which its options fill in and which is static.
+// Adds a CLI command that calls `run` with *command. The parser stores the option values in
+// *command, which must have static storage duration.
 template <typename Command>
 CLI::App* AddCommand(CLI::App* app, const std::string& name, const std::string& description,
                      const std::string& footer, absl::StatusOr<int> (*run)(const Command&, Output*),
@@ -71,17 +77,19 @@ CLI::App* AddLogCommand(CLI::App* app, const std::string& name, const std::strin
                         absl::StatusOr<int> (*run)(const Command&, Output*), Command* command,
                         Action* action) {
   CLI::App* sub = AddCommand(app, name, description, footer, run, command, action);
-  sub->add_option("DIR", command->directory, "The log's directory")->required();
+  sub->add_option("DIR", command->directory, "Log directory")->required();
   return sub;
 }
 
-// --- options that several commands have
+// --- options shared by several commands
 
-// The message of CLI::NonNegativeNumber has 300 digits. The help does not say what is plain.
+// Validates that a number is not negative. CLI::NonNegativeNumber is not used, because its error
+// message prints a 300-digit upper bound. The empty description keeps the range out of the help.
 inline const CLI::Validator kNotNegative =
     CLI::Range(std::numeric_limits<int64_t>::max()).description("");
 
-// An option that takes a decimal number. CLI11 alone would read 010 as eight, and refuse 08.
+// Adds an option that takes a decimal number. Strips leading zeros, because CLI11 would otherwise
+// parse 010 as octal and reject 08.
 template <typename Number>
 CLI::Option* AddNumber(CLI::App* app, const std::string& name, Number* number,
                        const std::string& description, const CLI::Validator& range) {
@@ -94,26 +102,27 @@ CLI::Option* AddNumber(CLI::App* app, const std::string& name, Number* number,
 }
 
 inline void AddPartition(CLI::App* app, std::optional<int32_t>* partition) {
-  AddNumber(app, "--partition", partition, "Only this partition (default: all)", kNotNegative)
+  AddNumber(app, "--partition", partition, "Use only this partition (default: all)", kNotNegative)
       ->type_name("P");
 }
 
 inline void AddJsonFlag(CLI::App* app, bool* json) {
-  app->add_flag("--json", *json, "Print it as JSON");
+  app->add_flag("--json", *json, "Print the output as JSON");
 }
 
-// Of `group reset` and `queue reset`.
+// Adds the options shared by `group reset` and `queue reset`.
 void AddResetOptions(CLI::App* app, GroupResetCommand* command);
 
 inline void AddNoProgress(CLI::App* app, bool* progress) {
   app->add_flag_callback(
-      "--no-progress", [=] { *progress = false; }, "No progress on the terminal");
+      "--no-progress", [=] { *progress = false; }, "Do not show a progress bar");
 }
 
-// --config, which is for topics.
+// Adds --config, which sets topic configs.
 void AddConfigs(CLI::App* app, std::vector<std::string>* configs);
 
-// An option that takes one of these words. CLI11 alone would show the numbers behind them.
+// Adds an enum option that accepts the names in `words`. The help lists only these names; by
+// default, CLI11 would also show the numeric value of each.
 template <typename Enum>
 CLI::Option* AddWord(CLI::App* app, const std::string& name, Enum* value,
                      const std::string& description,
@@ -122,7 +131,7 @@ CLI::Option* AddWord(CLI::App* app, const std::string& name, Enum* value,
   for (const auto& [word, meaning] : words) names += (names.empty() ? "" : "|") + word;
   const CLI::CheckedTransformer known(words);
   const auto check = [known, names](std::string& text) {
-    return known(text).empty() ? std::string() : text + " is none of " + names;
+    return known(text).empty() ? std::string() : text + " is invalid: expected one of " + names;
   };
   return app->add_option(name, *value, description)
       ->transform(CLI::Validator(check, ""))

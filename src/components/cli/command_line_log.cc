@@ -1,4 +1,5 @@
-// stats, top, verify, dump, recover and bench: commands about a whole log or its files.
+// Options and help texts of stats, top, verify, dump, recover, maintain and bench, which operate on
+// a whole log or its files.
 #include <limits>
 #include <map>
 
@@ -9,8 +10,8 @@ namespace eventlog::inline v1::cli {
 
 void AddStats(CLI::App* app, Action* action) {
   static StatsCommand command;
-  CLI::App* sub = AddLogCommand(app, "stats", "Print what is in a log on one screen",
-                                "Works beside a process that has the log open.\n"
+  CLI::App* sub = AddLogCommand(app, "stats", "Summarize a log's topics, groups and disk usage",
+                                "Works while another process has the log open.\n"
                                 "Examples:\n"
                                 "  eventlog stats shop\n"
                                 "  eventlog stats shop --json",
@@ -21,22 +22,22 @@ void AddStats(CLI::App* app, Action* action) {
 void AddTop(CLI::App* app, Action* action) {
   static TopCommand command;
   CLI::App* sub = AddLogCommand(
-      app, "top", "Show every second what is written and how far the groups are behind",
-      "The busiest topics come first, and the groups and queues that are furthest\n"
-      "behind: as many as the window has room for. Rates are means of the last 10\n"
-      "seconds. \"caught up\" says when a group will be if it and its topics go on like\n"
-      "this; \"now\": it is behind by no more than it does in 10 seconds. Without a\n"
-      "terminal everything is printed, one table after another. Ctrl-C ends it. Works\n"
-      "beside a process that has the log open.\n"
+      app, "top", "Monitor append rates and consumer lag",
+      "Lists the busiest topics, and the groups and queues with the highest lag, as\n"
+      "far as they fit in the terminal. Rates are 10-second averages. \"caught up\"\n"
+      "estimates when a group's lag will reach zero at the current rates; \"now\" means\n"
+      "that the group can process its lag within 10 seconds. If the output is not a\n"
+      "terminal, every update prints all rows. Press Ctrl-C to exit. Works while\n"
+      "another process has the log open.\n"
       "Examples:\n"
       "  eventlog top shop\n"
       "  eventlog top shop -n 1\n"
       "  eventlog top shop -d 60 >>rates.txt",
       RunTop, &command, action);
-  AddNumber(sub, "-d,--delay", &command.delay_seconds, "Seconds between two tables (default 1)",
+  AddNumber(sub, "-d,--delay", &command.delay_seconds, "Seconds between updates (default: 1)",
             CLI::Range(0.1, 86400.0))
       ->type_name("S");
-  AddNumber(sub, "-n,--iterations", &command.most_tables, "End after this many tables",
+  AddNumber(sub, "-n,--iterations", &command.max_tables, "Exit after this many updates",
             CLI::Range(int64_t{1}, std::numeric_limits<int64_t>::max()).description(""))
       ->type_name("N");
 }
@@ -44,12 +45,13 @@ void AddTop(CLI::App* app, Action* action) {
 void AddVerify(CLI::App* app, Action* action) {
   static VerifyCommand command;
   CLI::App* sub =
-      AddLogCommand(app, "verify", "Check every byte of a log",
-                    "Opens and changes nothing. Prints file, bytes and offsets of each\n"
-                    "damage and exits with 1 when there is any. What a crash left behind\n"
-                    "the proven end is an \"unproven tail\", no damage. Works beside a\n"
-                    "process that has the log open: then it judges what the last checkpoint\n"
-                    "covers, not the journal and the ends.\n"
+      AddLogCommand(app, "verify", "Check all files of a log for corruption",
+                    "Only reads the files. Prints the file, byte range and offsets of each\n"
+                    "corruption, and exits with 1 if it finds any. Bytes that a crash left\n"
+                    "after the last data known to be durable are reported as an \"unproven\n"
+                    "tail\" and do not count as corruption. If another process has the log\n"
+                    "open, only data up to the last checkpoint is checked, and not the\n"
+                    "journal or the ends of the partitions.\n"
                     "Examples:\n"
                     "  eventlog verify shop\n"
                     "  eventlog verify shop --json",
@@ -61,31 +63,34 @@ void AddVerify(CLI::App* app, Action* action) {
 void AddDump(CLI::App* app, Action* action) {
   static DumpCommand command;
   CLI::App* sub =
-      AddCommand(app, "dump", "Print what is in one of a log's files",
-                 "The file is a segment (.log), an index, the journal, the catalog or the\n"
-                 "checkpoint; leave it in its place, some are read with others beside it.\n"
+      AddCommand(app, "dump", "Decode and print one file of a log",
+                 "FILE is a segment (.log), an index, a journal file, the catalog or the\n"
+                 "checkpoint. Leave it in the log directory, because decoding some files\n"
+                 "requires other files of the log.\n"
                  "Examples:\n"
                  "  eventlog dump shop/segments/1-0/00000000000000000000.log --records\n"
                  "  eventlog dump shop/checkpoint",
                  RunDump, &command, action);
-  sub->add_option("FILE", command.file, "The file")->required();
-  sub->add_flag("--records", command.records, "Print every record too");
+  sub->add_option("FILE", command.file, "File to decode")->required();
+  sub->add_flag("--records", command.records, "Also print every record");
   AddNoProgress(sub, &command.progress);
 }
 
 void AddRecover(CLI::App* app, Action* action) {
   static RecoverCommand command;
   CLI::App* sub = AddLogCommand(
-      app, "recover", "Open a log in a recovery mode and print what was found and done",
-      "refuse    changes nothing when there is damage (`verify` finds that of old segments)\n"
-      "truncate  cuts each damaged partition at its first damage: what follows is lost\n"
-      "skip      leaves out what is damaged and keeps what follows\n"
-      "Copy the log before the last two.\n"
+      app, "recover", "Recover a log and report the problems found and the repairs made",
+      "Modes:\n"
+      "  refuse    fail without changes if recovery finds corruption\n"
+      "            (use `verify` to check older segments too)\n"
+      "  truncate  truncate each corrupt partition at its first corruption, losing later records\n"
+      "  skip      drop the corrupt records and keep later ones\n"
+      "Copy the log directory before using truncate or skip.\n"
       "Examples:\n"
       "  eventlog recover shop --mode refuse\n"
       "  eventlog recover shop --mode skip",
       RunRecover, &command, action);
-  AddWord(sub, "--mode", &command.mode, "What to do about damage",
+  AddWord(sub, "--mode", &command.mode, "How to handle corruption",
           {{"refuse", RecoveryMode::kRefuse},
            {"truncate", RecoveryMode::kTruncate},
            {"skip", RecoveryMode::kSkipDamaged}})
@@ -96,29 +101,30 @@ void AddRecover(CLI::App* app, Action* action) {
 void AddMaintain(CLI::App* app, Action* action) {
   static MaintainCommand command;
   CLI::App* sub = AddLogCommand(
-      app, "maintain", "Delete and compact what is due, and print how much space that has freed",
-      "An open log does this by itself.\n"
+      app, "maintain", "Run pending retention and compaction, and print the space freed",
+      "While an application has the log open, this happens automatically.\n"
       "Examples:\n"
       "  eventlog maintain shop\n"
       "  eventlog maintain shop --compact",
       RunMaintain, &command, action);
   sub->add_flag("--compact", command.compact,
-                "Compact everything in compacted topics, also the newest records and what was "
-                "compacted before");
+                "Fully compact all compacted topics, including the newest records and previously "
+                "compacted segments");
 }
 
 void AddBench(CLI::App* app, Action* action) {
   static BenchCommand command;
   CLI::App* sub = AddCommand(
-      app, "bench", "Get a first impression of speed on this machine and disk",
-      "Makes a log of its own in a directory in DIR and removes it afterwards; it takes some\n"
-      "hundred MB for a moment.\n"
+      app, "bench", "Run a quick throughput and latency benchmark on this machine",
+      "Creates a temporary log of a few hundred MB in a subdirectory of DIR, and deletes it\n"
+      "afterwards.\n"
       "Examples:\n"
       "  eventlog bench\n"
       "  eventlog bench /var/lib --seconds 30 --json",
       RunBench, &command, action);
-  sub->add_option("DIR", command.directory, "Whose disk to measure (default: the current one)");
-  AddNumber(sub, "--seconds", &command.seconds, "About how long (default 10)",
+  sub->add_option("DIR", command.directory,
+                  "Directory on the disk to measure (default: current directory)");
+  AddNumber(sub, "--seconds", &command.seconds, "Approximate duration in seconds (default: 10)",
             CLI::Range(0.1, 3600.0))
       ->type_name("S");
   AddJsonFlag(sub, &command.json);

@@ -1,4 +1,4 @@
-// serve and console: the commands that other programs and browsers talk to.
+// Options and help texts of serve and console, the commands that run a server.
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
@@ -8,10 +8,10 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-constexpr const char* kProxyUrl = "Where browsers open that page, if a proxy passes them on";
+constexpr const char* kProxyUrl = "Public URL of the web console, if it is behind a reverse proxy";
 
-// The server's errors name the options of KafkaServerOptions. Each is a word of its own there, so
-// names of files stay as they are.
+// Runs `serve`, and replaces the KafkaServerOptions field names in its error message with the
+// corresponding flags. Only whole words are replaced, so file names are unaffected.
 absl::StatusOr<int> ServeWithFlags(const ServeCommand& command, Output* output) {
   constexpr std::pair<std::string_view, std::string_view> kFlags[] = {
       {"advertised_address", "--advertise"},
@@ -39,15 +39,16 @@ absl::StatusOr<int> ServeWithFlags(const ServeCommand& command, Output* output) 
 void AddConsole(CLI::App* app, Action* action) {
   static ConsoleCommand command;
   CLI::App* sub = AddLogCommand(
-      app, "console", "Show a log in a browser: its records, and where each group reads",
-      "Prints the address to open and runs until Ctrl-C. Works beside a process that has the\n"
-      "log open, and changes nothing: only the console of that process can move a group.\n"
+      app, "console", "Browse a log's records and group offsets in a web browser",
+      "Prints the console's URL and runs until Ctrl-C. Works while another process has the log\n"
+      "open. This console is read-only: to reset a group, use that process's own console.\n"
       "Examples:\n"
       "  eventlog console shop\n"
       "  eventlog console shop --listen 127.0.0.1:8080",
       RunConsole, &command, action);
-  sub->add_option("--listen", command.listen,
-                  "Where browsers connect, on this machine only (default: any free port)")
+  sub->add_option(
+         "--listen", command.listen,
+         "Local address to listen on; other machines cannot connect (default: any free port)")
       ->type_name("ADDRESS:PORT");
   sub->add_option("--console-url", command.url, kProxyUrl)->type_name("URL");
 }
@@ -56,71 +57,71 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   static ServeCommand command;
   command.words = std::move(words);
   CLI::App* sub = AddCommand(
-      app, "serve", "Let Kafka's clients use a log",
-      "Prints the address for bootstrap.servers and runs until SIGINT, SIGTERM, or until\n"
-      "nobody reads its output any more. With a COMMAND it runs as long as that, which finds\n"
-      "the address in KAFKA_BOOTSTRAP_SERVERS, and exits with its code.\n"
+      app, "serve", "Serve a log to Kafka clients",
+      "Prints the address to use as bootstrap.servers, and runs until SIGINT or SIGTERM, or until\n"
+      "the reader of its standard output exits. If a COMMAND is given, runs it with the address\n"
+      "in KAFKA_BOOTSTRAP_SERVERS, stops when it exits, and returns its exit code.\n"
       "Examples:\n"
       "  eventlog serve shop --listen 127.0.0.1:9092\n"
       "  eventlog serve --memory --topic orders:4 -- pytest tests",
       ServeWithFlags, &command, action);
-  sub->add_option("DIR", command.first, "The log's directory, unless it is in memory");
-  sub->add_option("COMMAND", command.others, "Behind --, what to run with this broker");
-  sub->add_flag("--memory", command.memory, "A log of its own that is gone at the end");
+  sub->add_option("DIR", command.first, "Log directory (omit with --memory)");
+  sub->add_option("COMMAND", command.others, "Command to run against this broker, given after --");
+  sub->add_flag("--memory", command.memory, "Serve an in-memory log that is discarded on exit");
   sub->add_flag("--read-only", command.read_only,
-                "Let clients read the log while another program writes it");
+                "Serve the log read-only, while another process may write to it");
   sub->add_flag("--console", command.console,
-                "Show the log at http://ADDRESS:PORT/ in a browser; always with --memory");
+                "Serve the web console at http://ADDRESS:PORT/ (always on with --memory)");
   sub->add_option("--console-url", command.console_url, kProxyUrl)->type_name("URL");
-  sub->add_option("--topic", command.topics, "A topic to create, as often as needed")
+  sub->add_option("--topic", command.topics, "Topic to create (repeatable)")
       ->allow_extra_args(false)
       ->type_name("NAME:PARTITIONS");
   sub->add_option("--http-topic", command.http_topics,
-                  "A topic that takes JSON by POST http://ADDRESS:PORT/topics/NAME, from those who "
-                  "know the token in the file, if there is one")
+                  "Topic that accepts JSON records at POST http://ADDRESS:PORT/topics/NAME; with "
+                  "FILE, requests must present the token in that file")
       ->allow_extra_args(false)
       ->type_name("NAME[:FILE]");
   CLI::Option* const connect = sub->add_option("--connect", command.pipeline_file,
-                                               "Also run the connectors that this file describes")
+                                               "Also run the connectors in this pipeline file")
                                    ->check(NotEmpty())
                                    ->type_name("FILE.toml");
   sub->add_flag("--check", command.check,
-                "With --connect: try every other end, say what is wrong, and exit")
+                "With --connect: test each connector's external system, report problems, and exit")
       ->needs(connect);
   sub->add_option("--brokers", command.brokers,
-                  "How many brokers clients see, with --memory (default: 1)")
+                  "With --memory: number of brokers that clients see (default: 1)")
       ->type_name("N");
   sub->add_option("--num-partitions", command.num_partitions,
-                  "Of topics that are created because a client uses them (default: 1)")
+                  "Partition count of automatically created topics (default: 1)")
       ->type_name("N");
   sub->add_option("--listen", command.listen,
-                  "Where clients connect (default: any free port, for this machine only); once for "
-                  "each address")
+                  "Address to listen on (repeatable; default: any free port on localhost)")
       ->allow_extra_args(false)
       ->envname("EVENTLOG_LISTEN")
       ->type_name("ADDRESS:PORT");
   sub->add_option("--advertise", command.advertise,
-                  "Where clients find it, if not where their first connection has reached it: the "
-                  "first for the first --listen, and so on")
+                  "Address to advertise to clients, one per --listen in the same order (default: "
+                  "the address that the client first connected to)")
       ->allow_extra_args(false)
       ->type_name("HOST:PORT");
   sub->add_option("--users", command.users_file,
-                  "Who can log in, and everybody has to: a NAME:PASSWORD in each line")
+                  "Require authentication, with the users in this file: one NAME:PASSWORD per line")
       ->check(NotEmpty())
       ->type_name("FILE");
   sub->add_option("--super-user", command.super_users,
-                  "A user who may do everything; others may do what ACLs allow them")
+                  "User with all permissions; other users are limited by ACLs")
       ->allow_extra_args(false)
       ->type_name("NAME");
   sub->add_option("--tls-certificate", command.tls.certificate_file,
-                  "This server's certificate; clients need one too, unless they log in")
+                  "Server certificate; clients need a certificate too, unless they use a password")
       ->type_name("FILE");
-  sub->add_option("--tls-key", command.tls.private_key_file, "Its private key")->type_name("FILE");
-  sub->add_option("--tls-ca", command.tls.ca_file, "The authority that has signed the clients'")
+  sub->add_option("--tls-key", command.tls.private_key_file, "Private key of --tls-certificate")
       ->type_name("FILE");
-  sub->add_flag("--insecure-plaintext", command.insecure_plaintext,
-                "Allow an address that other machines reach without TLS: whoever "
-                "reaches it can read and write the log");
+  sub->add_option("--tls-ca", command.tls.ca_file, "CA certificate for verifying clients")
+      ->type_name("FILE");
+  sub->add_flag(
+      "--insecure-plaintext", command.insecure_plaintext,
+      "Allow a non-local address without TLS; anyone who can connect can read and write the log");
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -1,5 +1,5 @@
-// The commands of the tool. Each prints its results to `output` and returns the exit code. main.cc
-// turns a Status into a message and an exit code, and flushes `output`.
+// The CLI commands. Each prints its results to `output` and returns the exit code. main.cc converts
+// an error Status into a message and an exit code, and flushes `output`.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +17,10 @@ namespace eventlog::inline v1::cli {
 
 struct TopicCommand {
   std::string directory = {};
-  std::string name = {};  // of `describe`: empty for all topics
+  std::string name = {};  // The topic name. If it is empty, `topic describe` shows all topics.
   int32_t partitions = 0;
-  std::vector<std::string> configs = {};  // "key=value"
-  bool json = false;                      // of `list` and `describe`
+  std::vector<std::string> configs = {};  // topic configs, each as "key=value"
+  bool json = false;                      // whether `list` and `describe` print JSON
 };
 absl::StatusOr<int> RunTopicCreate(const TopicCommand& command, Output* output);
 absl::StatusOr<int> RunTopicAlter(const TopicCommand& command, Output* output);
@@ -31,15 +31,15 @@ absl::StatusOr<int> RunTopicDelete(const TopicCommand& command, Output* output);
 struct DeleteRecordsCommand {
   std::string directory = {};
   std::string topic = {};
-  std::optional<int32_t> partition = {};  // unset: all of them
-  std::string before = {};                // a place
+  std::optional<int32_t> partition = {};  // unset: all partitions
+  std::string before = {};                // a position, parsed by ParseOffsetArg
 };
 absl::StatusOr<int> RunTopicDeleteRecords(const DeleteRecordsCommand& command, Output* output);
 
 struct GroupCommand {
   std::string directory = {};
-  std::string group = {};  // of `describe`: empty for all groups
-  bool json = false;       // of `list` and `describe`
+  std::string group = {};  // The group name. If it is empty, `group describe` shows all groups.
+  bool json = false;       // whether `list` and `describe` print JSON
 };
 absl::StatusOr<int> RunGroupList(const GroupCommand& command, Output* output);
 absl::StatusOr<int> RunGroupDescribe(const GroupCommand& command, Output* output);
@@ -49,13 +49,13 @@ struct GroupResetCommand {
   std::string directory = {};
   std::string group = {};
   std::string topic = {};
-  std::optional<int32_t> partition = {};  // unset: all of them
-  std::string to = {};                    // a place
+  std::optional<int32_t> partition = {};  // unset: all partitions
+  std::string to = {};                    // a position, parsed by ParseOffsetArg
   bool dry_run = false;
   bool json = false;
 };
 absl::StatusOr<int> RunGroupReset(const GroupResetCommand& command, Output* output);
-// Moves a group or a work queue.
+// Resets the offsets of a consumer group or a work queue.
 absl::StatusOr<int> ResetOffsets(const GroupResetCommand& command, Output* output);
 
 struct ReplicaStatusCommand {
@@ -66,8 +66,8 @@ absl::StatusOr<int> RunReplicaStatus(const ReplicaStatusCommand& command, Output
 
 struct QueueCommand {
   std::string directory = {};
-  std::string queue = {};  // of `describe`: empty for all queues
-  bool json = false;       // of `list` and `describe`
+  std::string queue = {};  // The queue name. If it is empty, `queue describe` shows all queues.
+  bool json = false;       // whether `list` and `describe` print JSON
 };
 absl::StatusOr<int> RunQueueList(const QueueCommand& command, Output* output);
 absl::StatusOr<int> RunQueueDescribe(const QueueCommand& command, Output* output);
@@ -76,9 +76,9 @@ absl::StatusOr<int> RunQueueReset(const GroupResetCommand& command, Output* outp
 struct QueueRedriveCommand {
   std::string directory = {};
   std::string queue = {};
-  std::string from = {};  // the topic with the dead letters; empty: the queue's default
+  std::string from = {};  // dead-letter topic; empty: "<queue>.dead-letters"
 };
-// Appends the records again that were set aside, and deletes their dead letters.
+// Appends dead-lettered records to their original topics again, and deletes the dead letters.
 absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* output);
 
 struct StatsCommand {
@@ -90,51 +90,60 @@ absl::StatusOr<int> RunStats(const StatsCommand& command, Output* output);
 struct TopCommand {
   std::string directory = {};
   double delay_seconds = 1;
-  std::optional<int64_t> most_tables = {};  // unset: until SIGINT or SIGTERM ends it, cleanly
+  // Number of screen updates after which to exit. If unset, runs until SIGINT or SIGTERM.
+  std::optional<int64_t> max_tables = {};
 };
 absl::StatusOr<int> RunTop(const TopCommand& command, Output* output);
 
-// Sets configs from "key=value" texts. InvalidArgument: the message names the invalid one.
+// Applies topic configs, given as "key=value" strings, to *options. Returns InvalidArgument for an
+// invalid config, and names it in the message.
 absl::Status SetConfigs(const std::vector<std::string>& configs, TopicOptions* options);
 
 struct ProduceCommand {
   std::string directory = {};
   std::string topic = {};
-  std::vector<std::string> files = {};    // none: standard input
-  bool json = false;                      // each line is a record, see record_json.h
-  bool from_archive = false;              // with `json`: the lines were written by the S3 sink
-  std::string key_delimiter = {};         // empty: records have no key
-  bool empty_is_null = false;             // an empty value makes a tombstone
-  std::vector<std::string> headers = {};  // "key=value", for every record
-  std::string timestamp = {};             // for records without one; empty: the time of the append
-  int32_t partition = kAnyPartition;      // for records without one
+  std::vector<std::string> files = {};  // empty: standard input
+  bool json = false;                    // each line is a JSON record, see record_json.h
+  bool from_archive = false;            // with `json`: the lines were written by the S3 sink
+  // Splits each line into key and value. If it is empty, records have no key.
+  std::string key_delimiter = {};
+  bool empty_is_null = false;             // store an empty value as a tombstone
+  std::vector<std::string> headers = {};  // "key=value", added to every record
+  // Timestamp of records that do not specify their own. If empty, the time of the append.
+  std::string timestamp = {};
+  int32_t partition = kAnyPartition;  // for records that do not specify a partition
   bool print_offsets = false;
   std::vector<std::string> configs = {};
 };
-// Each line of the files, or of standard input when there are none, becomes a record. Lines that
-// are available together are appended together. When a line is refused, all lines before it are
-// appended and none after it. When the log fails, the error names the line from which on some may
-// be missing. When nobody reads the offsets that it prints, it goes on appending.
+// Appends each line of the files, or of standard input if no files are given, as a record. Lines
+// that can be read without blocking are batched into one append. If a line is rejected, all earlier
+// lines are appended and no later ones. If a write to the log fails, the error names the first line
+// that may not have been stored. With `print_offsets`, appending continues even if the output pipe
+// is closed.
 absl::StatusOr<int> RunProduce(const ProduceCommand& command, Output* output);
 
 struct ConsumeCommand {
   std::string directory = {};
   std::vector<std::string> topics = {};
-  std::optional<int32_t> partition = {};  // unset: all of them
-  std::string from = {};                  // a place; empty: the group's, or the beginning
-  std::string until = {};                 // a place; empty: the end
-  std::optional<std::string> key = {};    // only records with this one
-  std::vector<std::string> headers = {};  // only records with all of these, see RecordFilter
+  std::optional<int32_t> partition = {};  // unset: all partitions
+  // Start position (see ParseOffsetArg). If empty, the group's committed offset or the beginning.
+  std::string from = {};
+  // End position, exclusive (see ParseOffsetArg). If empty, the end of each partition.
+  std::string until = {};
+  std::optional<std::string> key = {};  // print only records with this key
+  // Print only records that have all these headers (see RecordFilter).
+  std::vector<std::string> headers = {};
   std::optional<int64_t> max_records = {};
   bool follow = false;
   IsolationLevel isolation_level = IsolationLevel::kReadUncommitted;
   std::string group = {};
   std::string format = "%s\\n";
 };
-// How long it waits for records at once: a signal ends it by then.
+// Timeout of each Poll in `consume`. It limits how long the command takes to react to a signal.
 inline constexpr absl::Duration kPollTimeout = absl::Milliseconds(200);
-// SIGINT and SIGTERM end it cleanly: what was printed is committed. Without `follow` it fails then,
-// because something is missing.
+// Prints the records of the given topics. SIGINT and SIGTERM stop the command cleanly; with a
+// group, the offsets of the printed records are committed. Without `follow`, an interrupted command
+// fails, because its output is incomplete.
 absl::StatusOr<int> RunConsume(const ConsumeCommand& command, Output* output);
 
 struct VerifyCommand {
@@ -160,9 +169,9 @@ absl::StatusOr<int> RunRecover(const RecoverCommand& command, Output* output);
 
 struct BackupCommand {
   std::string directory = {};
-  std::string target = {};  // receives the backup
-  bool verify = false;      // as in BackupOptions
-  bool force = false;       // likewise
+  std::string target = {};  // the backup directory
+  bool verify = false;      // see BackupOptions::verify
+  bool force = false;       // see BackupOptions::force
   bool progress = true;
 };
 absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output);
@@ -183,36 +192,37 @@ absl::StatusOr<int> RunBackupStatus(const BackupStatusCommand& command, Output* 
 
 struct MaintainCommand {
   std::string directory = {};
-  bool compact = false;  // everything in compacted topics, whether it is due or not
+  bool compact = false;  // fully compact all compacted topics, even if not due
 };
-// Deletes and compacts what is due, and prints how much space that has freed.
+// Runs pending retention and compaction, and prints the space freed.
 absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output);
 
 struct BenchCommand {
-  std::string directory = ".";  // gets a directory for the measurements, which is removed again
+  std::string directory = ".";  // parent of the benchmark's temporary directory
   double seconds = 10;
   bool json = false;
 };
-// SIGINT and SIGTERM end it early, and cleanly.
+// Runs the benchmark. On SIGINT or SIGTERM, deletes its temporary files and exits early.
 absl::StatusOr<int> RunBench(const BenchCommand& command, Output* output);
 
 struct ConsoleCommand {
   std::string directory = {};
   std::string listen = "127.0.0.1:0";
-  std::string url = {};  // of a proxy
+  std::string url = {};  // public URL, if behind a proxy
 };
-// Shows the log in a browser until SIGINT or SIGTERM ends it, cleanly.
+// Serves the web console until SIGINT or SIGTERM, and then shuts down cleanly.
 absl::StatusOr<int> RunConsole(const ConsoleCommand& command, Output* output);
 
 struct MirrorCommand {
   std::string directory = {};
-  KafkaMirrorOptions options = {};        // name: empty for that of the directory
-  std::vector<std::string> configs = {};  // "key=value", of librdkafka
+  KafkaMirrorOptions options = {};        // if options.name is empty, the directory name is used
+  std::vector<std::string> configs = {};  // librdkafka properties, as "key=value"
   bool until_end = false;
   bool dry_run = false;
   bool progress = true;
 };
-// Runs until SIGINT or SIGTERM ends it, cleanly, or until the cluster has what was there at first.
+// Copies the log to a Kafka cluster until SIGINT or SIGTERM, and then shuts down cleanly. With
+// `until_end`, stops once it has copied the records that existed when it started.
 absl::StatusOr<int> RunMirror(const MirrorCommand& command, Output* output);
 
 struct HandOverCommand {
@@ -220,29 +230,35 @@ struct HandOverCommand {
   double timeout_seconds = 600;
   bool cancel = false;
 };
-// First copies what is there, beside the program that has the log open.
+// Permanently migrates the log to a Kafka cluster. It first copies the existing records, and during
+// that step the application may still have the log open.
 absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output);
 
 struct ServeCommand {
   bool memory = false;
   bool read_only = false;
-  std::vector<std::string> topics = {};  // "name:partitions"
-  std::string first = {};                // the directory, or the first word of the command
-  std::vector<std::string> others = {};  // words of the command before --
-  std::vector<std::string> words = {};   // and behind
+  std::vector<std::string> topics = {};  // topics to create, each as "name:partitions"
+  // First positional argument: the log directory, or with `memory`, the child command's name.
+  std::string first = {};
+  // Further positional arguments before --, which are part of the child command.
+  std::vector<std::string> others = {};
+  // Arguments after --, which are the rest of the child command.
+  std::vector<std::string> words = {};
   std::vector<std::string> listen = {"127.0.0.1:0"};
-  std::vector<std::string> advertise = {};  // for the first of these addresses, the second, ...
+  // The address to advertise to clients for each entry of `listen`, in the same order.
+  std::vector<std::string> advertise = {};
   TlsOptions tls = {};
   bool insecure_plaintext = false;
   int32_t num_partitions = 1;
-  int32_t brokers = 1;          // that clients see, with `memory`
-  std::string users_file = {};  // "name:password" in each line
+  int32_t brokers = 1;          // with `memory`: number of brokers that clients see
+  std::string users_file = {};  // one "name:password" per line
   std::vector<std::string> super_users = {};
   bool console = false;
   std::string console_url = {};
-  std::vector<std::string> http_topics = {};  // "name:token_file"
+  // Topics that accept records over HTTP, each as "name" or "name:token_file".
+  std::vector<std::string> http_topics = {};
   std::string pipeline_file = {};
-  bool check = false;  // of the pipeline's other ends, in place of serving
+  bool check = false;  // test the connectors' external systems instead of serving
 };
 absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output);
 

@@ -13,18 +13,20 @@ namespace {
 std::string TextOf(const ConnectorDescription& description) {
   switch (description.state) {
     case ConnectorDescription::State::kRunning:
-      return description.warning.empty() ? "runs" : "runs, but " + description.warning;
+      return description.warning.empty() ? "running"
+                                         : "running, with a warning: " + description.warning;
     case ConnectorDescription::State::kRetrying:
       if (ReasonOf(description.error) == ErrorReason::kUnknownTopic) {
-        return fmt::format("waits: {} yet", std::string(description.error.message()));
+        return fmt::format("waiting for the topic to be created: {}",
+                           std::string(description.error.message()));
       }
-      return fmt::format("tries again: {}", std::string(description.error.message()));
+      return fmt::format("retrying: {}", std::string(description.error.message()));
     case ConnectorDescription::State::kFollowing:
-      return "waits until this log leads";
+      return "waiting for this replica to become the leader";
     case ConnectorDescription::State::kClosed:
       break;
   }
-  return "is closed";
+  return "closed";
 }
 
 }  // namespace
@@ -44,12 +46,12 @@ absl::StatusOr<Connectors> Connectors::Start(const pipeline::Pipeline& pipeline,
   return connectors;
 }
 
-void Connectors::TellChanges() {
+void Connectors::ReportChanges() {
   for (Entry& entry : entries_) {
     std::string text = TextOf(entry.connector->Describe());
-    if (text == entry.told) continue;
+    if (text == entry.reported) continue;
     Note(fmt::format("[{}] {}", entry.name, text));
-    entry.told = std::move(text);
+    entry.reported = std::move(text);
   }
 }
 

@@ -1,4 +1,4 @@
-// The connectors of `serve --connect`, and what people are told of them.
+// Runs the connectors of `serve --connect` and reports their status.
 #pragma once
 
 #include <map>
@@ -16,22 +16,24 @@ namespace eventlog::inline v1::cli {
 
 class Connectors {
  public:
-  // Starts them. An error names the one that cannot start.
+  // Starts all connectors. An error names the connector that failed to start.
   static absl::StatusOr<Connectors> Start(const pipeline::Pipeline& pipeline, Log& log);
 
-  // Notes on standard error which of them run or do not, and why, if that has changed.
-  void TellChanges();
+  // Prints the state and any error of each connector to standard error, if they have changed since
+  // the last call.
+  void ReportChanges();
 
  private:
   struct Entry {
     std::string name;
     std::unique_ptr<pipeline::Running> connector;
-    std::string told;  // last
+    std::string reported;  // the status that was printed last
   };
   std::vector<Entry> entries_;
 };
 
-// Tries every other end, and prints a line for each. Returns whether all are fine.
+// Tests each connector's external system and prints one line per connector. Returns whether all
+// checks passed.
 absl::StatusOr<bool> CheckConnectors(const pipeline::Pipeline& pipeline, Output* output);
 
 }  // namespace eventlog::inline v1::cli

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/error.h"
+#include "cli/offset_arg.h"
 #include "cli/offsets.h"
 #include "cli/open_log.h"
 #include "cli/output.h"
-#include "cli/place.h"
 #include "cli/unknown_name.h"
 #include "eventlog/clock.h"
 #include "eventlog/errors.h"
@@ -23,17 +23,19 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-constexpr absl::Duration kBetweenLooks = absl::Seconds(1);  // for other topics
+// How often --follow checks for added or deleted topics and partitions.
+constexpr absl::Duration kRefreshInterval = absl::Seconds(1);
 
-// Whether a topic or partition was deleted, or changes too fast for this look.
+// Returns whether the error means that a topic or partition cannot be read at the moment: it was
+// deleted, or its files kept changing while they were being read.
 bool IsMissing(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kUnknownTopic ||
          ReasonOf(status) == ErrorReason::kUnknownPartition || absl::IsUnavailable(status);
 }
 
-// What is printed of a partition.
+// The offset range to print from one partition.
 struct Range {
-  std::string topic_id = {};  // a new topic of the same name has another one
+  std::string topic_id = {};  // changes if the topic is recreated with the same name
   TopicPartitionOffset next = {};
   int64_t until = 0;
   bool has_key_index = false;
@@ -46,7 +48,8 @@ class Reader {
   Reader(const ConsumeCommand& command, Log* log, Consumer* consumer, RecordPrinter* printer)
       : command_(command), log_(*log), consumer_(*consumer), printer_(*printer) {}
 
-  // Partition by partition. Then, if the command says so, what is appended.
+  // Prints the existing records one partition at a time. With --follow, then prints new records as
+  // they are appended.
   absl::Status Run() {
     EVENTLOG_ASSIGN_OR_RETURN(std::vector<Range> ranges, FindRanges(/*skips_missing=*/false));
     EVENTLOG_RETURN_IF_ERROR(SetBounds(&ranges));
@@ -61,7 +64,7 @@ class Reader {
   }
 
  private:
-  // The topics that were asked for, in this order and each once.
+  // Returns the requested topics in command-line order, without duplicates.
   absl::StatusOr<std::vector<TopicDescription>> FindTopics(bool skips_missing) const {
     std::vector<std::string> names;
     const auto add = [&names](const std::string& name) {
@@ -88,7 +91,7 @@ class Reader {
     return topics;
   }
 
-  // All that their partitions have.
+  // Returns the full offset range of each selected partition.
   absl::StatusOr<std::vector<Range>> FindRanges(bool skips_missing) {
     std::vector<Range> ranges;
     EVENTLOG_ASSIGN_OR_RETURN(const auto topics, FindTopics(skips_missing));
@@ -109,7 +112,8 @@ class Reader {
             {.topic_id = topic.topic_id,
              .next = {topic.name, number, marks->log_start_offset},
              .until = only_committed ? marks->last_stable_offset : marks->high_watermark,
-             // In a compacted topic a key may be in several partitions.
+             // Use the key index only if the topic is not compacted, because a compacted topic may
+             // have the same key in several partitions.
              .has_key_index = topic.options.key_index == true && !only_committed &&
                               topic.options.cleanup_policy == CleanupPolicy::kDelete});
       }
@@ -123,7 +127,7 @@ class Reader {
     const auto look_up =
         [&](const char* option,
             const std::string& text) -> absl::StatusOr<std::vector<TopicPartitionOffset>> {
-      EVENTLOG_ASSIGN_OR_RETURN(const Place place, ParsePlace(option, text));
+      EVENTLOG_ASSIGN_OR_RETURN(const OffsetArg place, ParseOffsetArg(option, text));
       auto offsets = LookUpOffsets(&consumer_, partitions, place, [](const auto&) {});
       if (!offsets.ok()) return internal::Annotate(offsets.status(), option);
       return offsets;
@@ -139,7 +143,7 @@ class Reader {
     return absl::OkStatus();
   }
 
-  // Prints the range, whose `next` moves on.
+  // Prints the records in the range, and advances range->next past them.
   absl::Status Print(Range* range) {
     if (range->next.offset >= range->until || printer_.done()) return absl::OkStatus();
     if (command_.key.has_value() && range->has_key_index) return PrintHistory(range);
@@ -148,8 +152,8 @@ class Reader {
     ConsumerRecords records;
     while (range->next.offset < range->until && !printer_.done()) {
       const absl::Status polled = consumer_.Poll(absl::ZeroDuration(), &records);
-      const bool is_cut = ReasonOf(polled) == ErrorReason::kLogTruncated;
-      if (ReasonOf(polled) == ErrorReason::kBelowLogStart || (is_cut && command_.follow)) {
+      const bool is_truncated = ReasonOf(polled) == ErrorReason::kLogTruncated;
+      if (ReasonOf(polled) == ErrorReason::kBelowLogStart || (is_truncated && command_.follow)) {
         EVENTLOG_RETURN_IF_ERROR(Seek(range));
         continue;
       }
@@ -165,7 +169,7 @@ class Reader {
     return absl::OkStatus();
   }
 
-  // The index knows where the key is, so nothing else is read.
+  // Uses the key index to read only the records with the requested key.
   absl::Status PrintHistory(Range* range) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_.OpenTopic(range->next.topic));
     ConsumerRecords records;
@@ -180,15 +184,16 @@ class Reader {
     return absl::OkStatus();
   }
 
-  // Goes to the range's next offset, or to the nearest one if the log no longer has it.
+  // Seeks to the range's next offset, or to the nearest offset if the log no longer contains it.
   absl::Status Seek(Range* range) {
     for (;;) {
       const absl::Status moved = consumer_.Seek({&range->next, 1});
       const std::optional<int64_t> nearest = ActualOffset(moved);
       if (!nearest.has_value()) return moved;
       Note(ReasonOf(moved) == ErrorReason::kBelowLogStart
-               ? fmt::format("{}-{}: offsets {} to {} were deleted meanwhile", range->next.topic,
-                             range->next.partition, range->next.offset, *nearest - 1)
+               ? fmt::format("{}-{}: skipping offsets {} to {}, which were deleted while reading",
+                             range->next.topic, range->next.partition, range->next.offset,
+                             *nearest - 1)
                : std::string(moved.message()));
       range->next.offset = *nearest;
       range->next.leader_epoch = -1;
@@ -196,10 +201,10 @@ class Reader {
   }
 
   absl::Status Follow() {
-    if (ranges_.empty()) Note("no topic matches yet");
+    if (ranges_.empty()) Note("no topic matches yet; waiting for one to be created");
     EVENTLOG_RETURN_IF_ERROR(AssignAll());
     ConsumerRecords records;
-    for (absl::Duration next_look = Now() + kBetweenLooks; !printer_.done();) {
+    for (absl::Duration next_refresh = Now() + kRefreshInterval; !printer_.done();) {
       const absl::Status polled = consumer_.Poll(kPollTimeout, &records);
       for (const RecordView& record : records) {
         if (printer_.done()) break;
@@ -209,49 +214,52 @@ class Reader {
       for (TopicPartitionOffset& next : records.NextOffsets()) {
         ranges_[{next.topic, next.partition}].next = std::move(next);
       }
-      // Neither a topic that was deleted nor a partition that was cut ends the command.
+      // With --follow, keep running if a topic was deleted or a partition was truncated.
       const ErrorReason reason = ReasonOf(polled);
-      const bool goes_on = reason == ErrorReason::kUnknownTopic ||
-                           reason == ErrorReason::kLogTruncated ||
-                           reason == ErrorReason::kBelowLogStart;
-      if (!goes_on) EVENTLOG_RETURN_IF_ERROR(polled);
-      if (Now() < next_look && !goes_on) continue;
-      EVENTLOG_ASSIGN_OR_RETURN(const bool has_others, LookForOthers());
-      if (has_others || goes_on) EVENTLOG_RETURN_IF_ERROR(AssignAll());
-      next_look = Now() + kBetweenLooks;
+      const bool is_recoverable = reason == ErrorReason::kUnknownTopic ||
+                                  reason == ErrorReason::kLogTruncated ||
+                                  reason == ErrorReason::kBelowLogStart;
+      if (!is_recoverable) EVENTLOG_RETURN_IF_ERROR(polled);
+      if (Now() < next_refresh && !is_recoverable) continue;
+      EVENTLOG_ASSIGN_OR_RETURN(const bool has_changed, RefreshRanges());
+      if (has_changed || is_recoverable) EVENTLOG_RETURN_IF_ERROR(AssignAll());
+      next_refresh = Now() + kRefreshInterval;
     }
     return absl::OkStatus();
   }
 
-  // Whether topics or partitions have come or gone.
-  absl::StatusOr<bool> LookForOthers() {
+  // Refreshes ranges_. Returns whether any topic or partition was added or removed.
+  absl::StatusOr<bool> RefreshRanges() {
     EVENTLOG_ASSIGN_OR_RETURN(std::vector<Range> found, FindRanges(/*skips_missing=*/true));
     std::map<TopicPartition, Range> ranges;
-    bool has_others = false;
+    bool has_changed = false;
     for (Range& range : found) {
       const auto known = ranges_.find(range.partition());
       if (known != ranges_.end() && known->second.topic_id == range.topic_id) {
         ranges.insert(ranges_.extract(known));
         continue;
       }
-      has_others = true;
+      has_changed = true;
       ranges[range.partition()] = std::move(range);
     }
     for (const auto& [partition, gone] : ranges_) {
-      has_others = true;
-      if (partition.partition != command_.partition.value_or(0)) continue;  // once for each topic
-      Note(fmt::format("topic {} was deleted: a new one is read from its beginning",
-                       partition.topic));
+      has_changed = true;
+      // Report each deleted topic only once, for the first of its partitions that was being read.
+      if (partition.partition != command_.partition.value_or(0)) continue;
+      Note(fmt::format(
+          "topic {} was deleted; if it is recreated, it will be read from the beginning",
+          partition.topic));
     }
     ranges_ = std::move(ranges);
-    return has_others;
+    return has_changed;
   }
 
   absl::Status AssignAll() {
     std::vector<TopicPartition> partitions;
     for (const auto& [partition, range] : ranges_) partitions.push_back(partition);
     const absl::Status assigned = consumer_.Assign(std::move(partitions));
-    if (ReasonOf(assigned) == ErrorReason::kUnknownTopic) return absl::OkStatus();  // the next look
+    // If a topic was just deleted, Follow calls this function again after its next refresh.
+    if (ReasonOf(assigned) == ErrorReason::kUnknownTopic) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(assigned);
     for (auto& [partition, range] : ranges_) EVENTLOG_RETURN_IF_ERROR(Seek(&range));
     return absl::OkStatus();
@@ -263,7 +271,7 @@ class Reader {
   Log& log_;
   Consumer& consumer_;
   RecordPrinter& printer_;
-  std::map<TopicPartition, Range> ranges_;  // that are followed
+  std::map<TopicPartition, Range> ranges_;  // the partitions being followed
 };
 
 }  // namespace

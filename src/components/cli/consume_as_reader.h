@@ -1,4 +1,5 @@
-// `consume` without a group: reads a log that another process may have open, and changes nothing.
+// Implements `consume` without --group. Opens the log read-only, so another process may have it
+// open.
 #pragma once
 
 #include "absl/status/status.h"
@@ -7,7 +8,8 @@
 
 namespace eventlog::inline v1::cli {
 
-// Errors as Log::Open with OpenMode::kReadOnly, Consumer and RecordPrinter.
+// Prints the records that `command` selects. Returns any error from opening the log read-only, from
+// the Consumer or from `printer`.
 absl::Status ConsumeAsReader(const ConsumeCommand& command, RecordPrinter* printer);
 
 }  // namespace eventlog::inline v1::cli

@@ -2,8 +2,8 @@
 
 #include "cli/commands.h"
 #include "cli/consume_as_reader.h"
+#include "cli/offset_arg.h"
 #include "cli/open_log.h"
-#include "cli/place.h"
 #include "cli/record_format.h"
 #include "cli/record_printer.h"
 #include "cli/result.h"
@@ -16,7 +16,8 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// The offsets to commit: for each partition, the offset after the last of these records.
+// Returns the offsets to commit for `records`: for each partition, the offset of its last record
+// plus one.
 std::vector<TopicPartitionOffset> OffsetsAfter(absl::Span<const RecordView> records) {
   std::vector<TopicPartitionOffset> offsets;
   for (const RecordView& record : records) {
@@ -41,8 +42,8 @@ absl::Status PrintPolled(const ConsumerRecords& records, Consumer* consumer,
   return consumer->Commit(OffsetsAfter({records.begin(), seen}));
 }
 
-// Moves every partition to `offset`, or to the nearest one that it has. At least one has to have
-// it.
+// Seeks every assigned partition to `offset`. A partition in which `offset` is out of range uses
+// its nearest valid offset instead. Fails if `offset` is out of range in all partitions.
 absl::Status SeekToOffset(int64_t offset, Consumer* consumer) {
   bool found = false;
   absl::Status missing;
@@ -69,20 +70,20 @@ absl::StatusOr<Consumer> MakeConsumer(const ConsumeCommand& command, Log* log) {
   } else {
     options.topics = command.topics;
   }
-  std::optional<Place> from;
+  std::optional<OffsetArg> from;
   if (!command.from.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(from, ParsePlace("--from", command.from));
+    EVENTLOG_ASSIGN_OR_RETURN(from, ParseOffsetArg("--from", command.from));
   }
   auto made = log->NewConsumer(std::move(options));
   EVENTLOG_RETURN_IF_ERROR(WithNearestTopic(made.status(), command.topics, *log));
   Consumer consumer = *std::move(made);
   if (!from.has_value()) return consumer;
-  if (from->kind == Place::Kind::kOffset) {
+  if (from->kind == OffsetArg::Kind::kOffset) {
     EVENTLOG_RETURN_IF_ERROR(SeekToOffset(from->value, &consumer));
   } else {
     EVENTLOG_RETURN_IF_ERROR(consumer.Seek(from->ToSpec()));
   }
-  // The group goes on there, even if nothing follows.
+  // Commit the new position, so that the group resumes from it even if no record is read.
   EVENTLOG_RETURN_IF_ERROR(consumer.Commit());
   return consumer;
 }
@@ -111,10 +112,10 @@ absl::Status ConsumeAsGroup(const ConsumeCommand& command, RecordPrinter* printe
 
 absl::StatusOr<int> RunConsume(const ConsumeCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(RecordFormat format, RecordFormat::Parse(command.format));
-  if (!command.from.empty()) EVENTLOG_RETURN_IF_ERROR(ParsePlace("--from", command.from));
-  if (!command.until.empty()) EVENTLOG_RETURN_IF_ERROR(ParsePlace("--until", command.until));
+  if (!command.from.empty()) EVENTLOG_RETURN_IF_ERROR(ParseOffsetArg("--from", command.from));
+  if (!command.until.empty()) EVENTLOG_RETURN_IF_ERROR(ParseOffsetArg("--until", command.until));
   if ((command.follow || !command.group.empty()) && !command.until.empty()) {
-    return absl::InvalidArgumentError("--until goes with neither --group nor --follow");
+    return absl::InvalidArgumentError("--until cannot be combined with --group or --follow");
   }
   StopOnSignals();
   RecordPrinter printer(command, std::move(format), output);
@@ -123,9 +124,10 @@ absl::StatusOr<int> RunConsume(const ConsumeCommand& command, Output* output) {
   } else {
     EVENTLOG_RETURN_IF_ERROR(ConsumeAsGroup(command, &printer));
   }
-  // Only following has no end of its own.
+  // With --follow, a signal is the normal way to stop. Without it, a signal leaves the output
+  // incomplete, so report an error.
   if (StopRequested() && !command.follow && !printer.has_all()) {
-    return absl::AbortedError("a signal ended it before it had printed everything");
+    return absl::AbortedError("interrupted by a signal before all records were printed");
   }
   return kExitGood;
 }

@@ -1,4 +1,4 @@
-// The footnote of reports whose record counts are computed from offsets.
+// The footnote that a CLI report prints when its record counts are only upper bounds.
 #pragma once
 
 #include <string_view>
@@ -12,8 +12,9 @@ inline bool HasTransactions(const inspect::StoredLog& log) {
   return log.FindTopic(internal::kTransactionStateTopic).ok();
 }
 
-// For counts by inspect::StoredPartition::RecordCount, which are exact for compacted segments.
-// Empty unless the log is used for transactions.
+// Returns the footnote for a report that prints inspect::StoredPartition::RecordCount. These counts
+// account for compaction, but include transaction markers and aborted records. Returns an empty
+// string if the log does not use transactions.
 inline std::string_view CountNote(const inspect::StoredLog& log) {
   if (!HasTransactions(log)) return {};
   return "\nRecord counts are upper bounds: they include transaction markers and aborted "

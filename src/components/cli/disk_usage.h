@@ -1,4 +1,4 @@
-// How much space files take.
+// Measures the disk usage of a directory.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 namespace eventlog::inline v1::cli {
 
-// The size of all files under the directory, or of those whose names end with `suffix`. Other
-// processes may create and delete files meanwhile. Files that cannot be read are not counted.
+// Returns the total size of the files under `directory` whose names end with `suffix`. Other
+// processes may create and delete files concurrently. Unreadable files are not counted.
 int64_t BytesUnder(const std::string& directory, std::string_view suffix = "");
 
 }  // namespace eventlog::inline v1::cli

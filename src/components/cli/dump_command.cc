@@ -13,8 +13,8 @@ namespace {
 
 using inspect::SegmentPart;
 
-// `text` in double quotes, with everything that is not printable ASCII as \n, \t or \xNN, so that
-// the contents of a log cannot control the terminal.
+// Returns `text` in double quotes, with all bytes other than printable ASCII escaped as \n, \t or
+// \xNN, so that log contents cannot inject terminal control sequences.
 std::string Quoted(std::string_view text) {
   std::string quoted = "\"";
   for (const char c : text) {
@@ -38,7 +38,8 @@ std::string QuotedOrNull(const BytesView& bytes) {
   return bytes.is_null() ? "null" : Quoted(bytes.view());
 }
 
-// Prints one of a log's files. Each call returns the exit code.
+// A visitor that prints a decoded file of a log, with one overload per file type. Each overload
+// returns the exit code of the command.
 class Dump {
  public:
   Dump(const DumpCommand& command, Output* output) : command_(command), output_(output) {}
@@ -240,7 +241,7 @@ absl::StatusOr<int> Dump::operator()(inspect::SegmentWalk& segment) const {
       Print("segment: header ok, topic {}, partition {}, base_offset {}, created_ms {}, {} bytes\n",
             header.identity.topic.ToString(), header.identity.partition, header.base_offset,
             header.created_ms, segment.size()));
-  // If the output is on a terminal too, the line of progress would mix with it.
+  // Hide the progress bar if the output also goes to a terminal, because the two would interleave.
   Progress progress({.what = "reading " + command_.file, .total = segment.size()},
                     command_.progress && !output_->is_terminal());
   int64_t batches = 0;

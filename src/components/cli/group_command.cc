@@ -4,9 +4,9 @@
 #include "base/did_you_mean.h"
 #include "base/error.h"
 #include "cli/commands.h"
+#include "cli/offset_arg.h"
 #include "cli/offsets.h"
 #include "cli/open_log.h"
-#include "cli/place.h"
 #include "cli/result.h"
 #include "cli/table.h"
 #include "cli/unknown_name.h"
@@ -24,7 +24,8 @@ std::string TextOf(const std::optional<int64_t>& number) {
 
 struct GroupPosition {
   TopicPartitionOffset committed = {};
-  std::optional<int64_t> end = {};  // this and the lag: unset when the log has no such partition
+  // The partition's end offset. Both `end` and `lag` are unset if the partition does not exist.
+  std::optional<int64_t> end = {};
   std::optional<int64_t> lag = {};
 };
 
@@ -72,7 +73,7 @@ nlohmann::ordered_json GroupJson(const std::string& group,
 struct Reset {
   std::string topic = {};
   int32_t partition = 0;
-  std::optional<int64_t> was = {};  // unset: nothing was committed
+  std::optional<int64_t> was = {};  // offset before the reset; unset if none was committed
   int64_t is = 0;
 };
 
@@ -114,7 +115,7 @@ absl::StatusOr<int> RunGroupDescribe(const GroupCommand& command, Output* output
   EVENTLOG_ASSIGN_OR_RETURN(const auto groups, log.ReadGroups());
   if (!command.group.empty() && !groups.contains(command.group)) {
     return internal::MakeError(ErrorReason::kUnknownGroup,
-                               fmt::format("group {} has committed nothing{}", command.group,
+                               fmt::format("group {} has no committed offsets{}", command.group,
                                            internal::DidYouMean(command.group, NamesOf(groups))));
   }
   inspect::LogEnds ends(&log);
@@ -139,14 +140,14 @@ absl::StatusOr<int> RunGroupReset(const GroupResetCommand& command, Output* outp
   if (queues.contains(command.group)) {
     return internal::MakeError(
         ErrorReason::kInconsistentGroupProtocol,
-        fmt::format("{} is a work queue, whose jobs `eventlog queue reset` would change",
+        fmt::format("{} is a work queue, not a consumer group; use `eventlog queue reset`",
                     command.group));
   }
   return ResetOffsets(command, output);
 }
 
 absl::StatusOr<int> ResetOffsets(const GroupResetCommand& command, Output* output) {
-  EVENTLOG_ASSIGN_OR_RETURN(const Place place, ParsePlace("--to", command.to));
+  EVENTLOG_ASSIGN_OR_RETURN(const OffsetArg place, ParseOffsetArg("--to", command.to));
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenExistingLog(command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets,
                             LookUpOffsets(&log, command.topic, command.partition, place));

@@ -1,5 +1,5 @@
-// Measures the space that hard links, such as those of a backup, keep in use after a command has
-// deleted or replaced segments.
+// Measures the disk space that is not freed when a command deletes or replaces segments, because
+// other hard links, such as those of a backup, still refer to the files.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,15 @@ namespace eventlog::inline v1::cli {
 
 class LinkedSegments {
  public:
-  // Finds the segments of the log that have more than one link. Construct it before the deletion.
-  // Files that cannot be read are treated as having no other link.
+  // Records which segments of the log have more than one hard link. Construct this object before
+  // deleting any segments. Unreadable files are treated as having no other link.
   explicit LinkedSegments(const std::string& log_directory);
 
-  // The bytes of those segments that the log no longer contains, by partition.
+  // Returns, for each partition, the total size of the hard-linked segments that the log has
+  // deleted or replaced since this object was constructed.
   std::map<TopicPartition, int64_t> HeldBytes() const;
-  // Prints their sum and the remedy on standard error, unless the sum is zero.
+  // Prints a warning to standard error with the total of HeldBytes and how to free that space.
+  // Prints nothing if the total is zero.
   void PrintWarning() const;
 
  private:

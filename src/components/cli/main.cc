@@ -1,4 +1,4 @@
-// The tool: parses the command line, runs the command and reports how it ended.
+// Entry point of the CLI: parses the command line, runs the command and reports its result.
 #include <signal.h>
 #include <unistd.h>
 
@@ -26,7 +26,8 @@ int Report(const absl::Status& status) {
 }
 
 #ifdef EVENTLOG_HAS_KAFKA
-// Takes the words behind -- from a command line of `serve`: CLI11 would take [ and ] apart.
+// Removes and returns the arguments after -- in a `serve` command line. They must bypass CLI11,
+// which would parse an argument that contains [ and ] as a list.
 std::vector<std::string> TakeServedCommand(int* argc, char** argv) {
   char** const end = argv + *argc;
   char** const dashes = std::find(argv, end, std::string_view("--"));
@@ -36,8 +37,8 @@ std::vector<std::string> TakeServedCommand(int* argc, char** argv) {
 }
 #endif
 
-// As CLI11 takes them, the last one first. It would take the next word for the missing value of
-// "--group=", so that becomes two words, of which the second one is empty.
+// Returns the arguments in reverse order, as CLI11 expects. "--group=" is split into the option and
+// an empty value, because CLI11 would otherwise use the next argument as its value.
 std::vector<std::string> ArgumentsOf(int argc, char** argv) {
   std::vector<std::string> arguments;
   for (int i = argc - 1; i > 0; --i) {
@@ -52,12 +53,13 @@ std::vector<std::string> ArgumentsOf(int argc, char** argv) {
 int Main(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   CLI::App app(
-      "Look into a log, write to it and read from it. One process at a time opens a log;\n"
-      "what only reads works beside it.");
+      "Inspect, write and read an eventlog directory.\n"
+      "Read-only commands work while another process has the log open. Commands that modify\n"
+      "the log need exclusive access, unless it is a shared log.");
   app.name("eventlog");
   app.set_version_flag("--version", "eventlog " EVENTLOG_VERSION);
   app.footer(
-      "Exit codes: 0 good, 1 damage or failure, 2 wrong usage.\n"
+      "Exit codes: 0 success, 1 failure or corruption, 2 usage error.\n"
       "Examples:\n"
       "  printf 'a\\nb\\n' | eventlog produce shop lines && eventlog consume shop lines\n"
       "  eventlog stats shop\n"
@@ -83,15 +85,17 @@ int Main(int argc, char** argv) {
 #ifdef EVENTLOG_HAS_KAFKA
   AddConsole(&app, &action);
   AddServe(&app, TakeServedCommand(&argc, argv), &action);
-  AddKafkaCodecs();  // every command reads what clients have compressed
+  // Register Kafka's compression codecs, so that every command can read batches that Kafka clients
+  // have compressed.
+  AddKafkaCodecs();
 #endif
   AddGenerate(&app, &action);
-  // For an unknown command CLI11 says only that one is required.
+  // Detect an unknown command here, because CLI11 would only report that a subcommand is required.
   const auto is_asked_for = [&](const CLI::App* command) { return command->check_name(argv[1]); };
   const std::vector<const CLI::App*> commands = std::as_const(app).get_subcommands(nullptr);
   if (argc > 1 && argv[1][0] != '-' &&
       std::none_of(commands.begin(), commands.end(), is_asked_for)) {
-    Note(std::string("there is no command ") + argv[1] + " (eventlog --help lists them)");
+    Note(std::string("unknown command ") + argv[1] + "; run eventlog --help to list the commands");
     return kExitUsage;
   }
   try {
@@ -115,6 +119,6 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace eventlog::inline v1::cli
 
-// Only a lack of memory throws here, and ends the tool.
+// Only an allocation failure can throw here, which terminates the process.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 int main(int argc, char** argv) { return eventlog::cli::Main(argc, argv); }

@@ -14,7 +14,7 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// The bytes by which each partition has shrunk.
+// Number of bytes by which each partition has shrunk.
 using Freed = std::map<TopicPartition, int64_t>;
 
 Observer NoteFreed(Freed* freed) {
@@ -24,7 +24,8 @@ Observer NoteFreed(Freed* freed) {
   };
 }
 
-// Compaction works in steps with pauses, so that an application can work beside it.
+// Runs maintenance until no task is due. One RunMaintenance call is not enough, because compaction
+// works in steps and pauses between them to limit its I/O.
 absl::Status RunDue(Log* log) {
   constexpr absl::Duration kLongestPause = absl::Seconds(1);
   for (;;) {
@@ -62,7 +63,9 @@ absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output) 
   int64_t total = 0;
   std::map<TopicPartition, int64_t> held = linked.HeldBytes();
   for (const auto& [partition, shrunk] : freed) {
-    // Negative if compaction has rewritten linked segments: the disk then stores both versions.
+    // Hard-linked segments were not really freed, so subtract them. The result is negative if
+    // compaction rewrote such segments, because the disk then stores both the old and the new
+    // files.
     const int64_t bytes = shrunk - held[partition];
     text += fmt::format("{}-{}: {} bytes freed\n", partition.topic, partition.partition,
                         std::max<int64_t>(bytes, 0));

@@ -11,17 +11,17 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// The hidden ones are in no group.
+// Returns the visible subcommands. In CLI11, hidden commands have an empty group name.
 std::vector<const CLI::App*> CommandsOf(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* sub) { return !sub->get_group().empty(); });
 }
 
-// Without --help, which every command has.
+// Returns the options except --help, which every command has.
 std::vector<const CLI::Option*> OptionsOf(const CLI::App& app) {
   return app.get_options([&](const CLI::Option* option) { return option != app.get_help_ptr(); });
 }
 
-// Calls `visit` for each command that does something, with all of its name: "eventlog topic list".
+// Calls `visit` for each leaf command with its full name, such as "eventlog topic list".
 void ForEachCommand(const CLI::App& app, const std::string& name,
                     const std::function<void(const CLI::App&, const std::string&)>& visit) {
   const std::vector<const CLI::App*> commands = CommandsOf(app);
@@ -31,7 +31,7 @@ void ForEachCommand(const CLI::App& app, const std::string& name,
   }
 }
 
-// As roff, where each letter stands for itself. `line_end` ends all lines but the last.
+// Escapes `text` so that roff prints it literally. `line_end` terminates every line but the last.
 std::string Roff(const std::string& text, const std::string& line_end = "\n") {
   return "\\&" + absl::StrReplaceAll(text, {{"\\", "\\e"},
                                             {"-", "\\-"},
@@ -42,7 +42,7 @@ std::string Roff(const std::string& text, const std::string& line_end = "\n") {
                                             {"\n", line_end + "\\&"}});
 }
 
-// Lines that stay as they are.
+// Returns `text` as a preformatted roff block.
 std::string RoffLines(const std::string& text) {
   return absl::StrCat(".PP\n.nf\n", Roff(text), "\n.fi\n");
 }
@@ -58,14 +58,17 @@ std::string RoffOption(const CLI::Option& option) {
 std::string RoffCommand(const CLI::App& command, const std::string& name) {
   CLI::Formatter formatter;
   formatter.label("Usage", "");
-  const std::string usage = formatter.make_usage(&command, name);  // ": eventlog ...\n"
+  // The usage text has the form ": eventlog ...\n". Its first two characters and the newline are
+  // removed below.
+  const std::string usage = formatter.make_usage(&command, name);
   std::string text = absl::StrCat(".SS\n", Roff(usage.substr(2, usage.size() - 3)), "\n",
                                   Roff(command.get_description()), ".\n");
   for (const CLI::Option* option : OptionsOf(command)) text += RoffOption(*option);
   return text + RoffLines(command.get_footer());
 }
 
-// A row of the table in the script: what can follow `before`.
+// Returns one entry of the bash script's completion table. It maps the partial command line
+// `before` to the `words` that can follow it.
 std::string Row(const std::string& before, const std::vector<std::string>& words) {
   if (words.empty()) return "";
   std::string row = absl::StrCat("    ['", before, "']='");
@@ -115,7 +118,7 @@ _eventlog() {
                       RowsOf(app, "eventlog"), R"(  )
   local command=eventlog word=${COMP_WORDS[COMP_CWORD]} before
   for before in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    [[ $before != -- ]] || return 0  # a command of its own follows
+    [[ $before != -- ]] || return 0  # a child command follows
     [[ $before == -* || -z ${after[$command $before -]} ]] || command+=" $before"
   done
   local words=${after[$command $before]-${after[$command]}}
@@ -128,7 +131,8 @@ complete -o default -F _eventlog eventlog
 
 void AddGenerate(CLI::App* app, Action* action) {
   static std::string page;
-  CLI::App* sub = app->add_subcommand("generate", "Print the manual, or the completion of bash");
+  CLI::App* sub =
+      app->add_subcommand("generate", "Print the man page or the bash completion script");
   sub->group("");
   sub->add_option("PAGE", page)->required()->check(CLI::IsMember({"man", "bash"}));
   sub->callback([=] {

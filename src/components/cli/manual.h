@@ -1,5 +1,5 @@
-// The manual and the completion of bash, made from the command line's own description: they say
-// what --help says.
+// Generates the man page and the bash completion script from the command-line definition, so that
+// they always match --help.
 #pragma once
 
 #include <string>
@@ -8,14 +8,15 @@
 
 namespace eventlog::inline v1::cli {
 
-// The page for man(1), in its language roff.
+// Returns the man page in roff format.
 std::string ManualPage(const CLI::App& app);
 
-// A script for bash(1), which completes commands, options and words like `--mode skip`. All else
-// is completed as a file.
+// Returns a bash script that completes commands, options and option values such as `--mode skip`.
+// Other arguments are completed as file names.
 std::string BashCompletion(const CLI::App& app);
 
-// `generate`, a hidden command that prints them. `./dev release` runs it.
+// Adds the hidden command `generate`, which prints the man page or the bash completion script.
+// `./dev release` runs it.
 void AddGenerate(CLI::App* app, Action* action);
 
 }  // namespace eventlog::inline v1::cli

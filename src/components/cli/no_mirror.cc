@@ -1,4 +1,4 @@
-// In place of mirror/mirror_command.cc, for a program without librdkafka.
+// Replaces mirror/mirror_command.cc in builds without librdkafka.
 #include "cli/commands.h"
 
 namespace eventlog::inline v1::cli {
@@ -7,8 +7,8 @@ namespace {
 
 absl::Status NoLibrary() {
   return absl::UnimplementedError(
-      "this program was built without librdkafka: docs/howto/kafka-cluster.md says how to build "
-      "one that has it");
+      "this executable was built without librdkafka; see docs/howto/kafka-cluster.md for build "
+      "instructions");
 }
 
 }  // namespace

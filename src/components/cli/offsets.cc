@@ -10,7 +10,7 @@ namespace eventlog::inline v1::cli {
 
 absl::StatusOr<std::vector<TopicPartitionOffset>> LookUpOffsets(Log* log, const std::string& topic,
                                                                 std::optional<int32_t> partition,
-                                                                const Place& place) {
+                                                                const OffsetArg& place) {
   const auto description = log->DescribeTopic(topic);
   EVENTLOG_RETURN_IF_ERROR(WithNearestTopic(description.status(), {topic}, *log));
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log->NewConsumer({}));
@@ -23,7 +23,7 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> LookUpOffsets(Log* log, const 
 }
 
 absl::StatusOr<std::vector<TopicPartitionOffset>> LookUpOffsets(
-    Consumer* consumer, const std::vector<TopicPartition>& partitions, const Place& place,
+    Consumer* consumer, const std::vector<TopicPartition>& partitions, const OffsetArg& place,
     absl::FunctionRef<void(const std::string&)> note) {
   std::vector<TopicPartitionOffset> offsets;
   std::vector<std::string> notes;
@@ -32,8 +32,8 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> LookUpOffsets(
     EVENTLOG_RETURN_IF_ERROR(consumer->Assign({partition}));
     auto listed = consumer->ListOffsets(place.ToSpec());
     if (const auto nearest = ActualOffset(listed.status()); nearest.has_value()) {
-      notes.push_back(fmt::format("{}-{} has no offset {}: {} is the nearest", partition.topic,
-                                  partition.partition, place.value, *nearest));
+      notes.push_back(fmt::format("{}-{} has no offset {}; using the nearest offset, {}",
+                                  partition.topic, partition.partition, place.value, *nearest));
       missing = listed.status();
       listed = consumer->ListOffsets(OffsetSpec::At(*nearest));
     }

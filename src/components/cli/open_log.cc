@@ -7,12 +7,13 @@
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "io/file_identity.h"
-#include "shared/open_shared.h"
+#include "multiprocess/open_shared.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
 
-// A process that shares a log has a socket there, and leaves it behind when it is killed.
+// Returns whether this command should try to open the log in shared mode. A socket in the directory
+// suggests a shared log, although it may be a stale socket of a killed process.
 bool MayBeShared(const LogOptions& options) {
   return options.open_mode != OpenMode::kReadOnly &&
          options.recovery_mode == RecoveryMode::kRefuse &&
@@ -25,16 +26,18 @@ absl::StatusOr<Log> OpenOrJoin(LogOptions options) {
     if (ReasonOf(alone.status()) != ErrorReason::kLocked || !MayBeShared(options)) return alone;
   }
   options.background_thread = true;
-  // When the owner ends, a process of the service should follow it, and not a short command.
-  return internal::shared::OpenShared(std::move(options), {.for_others = absl::Milliseconds(100)});
+  // Delay taking the lock by 100 ms. If the owner of the shared log exits, a long-running
+  // application then becomes the next owner rather than this short-lived command.
+  return internal::multiprocess::OpenShared(std::move(options),
+                                            {.for_others = absl::Milliseconds(100)});
 }
 
 }  // namespace
 
-absl::StatusOr<Log> OpenLog(LogOptions options, Beside beside) {
+absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access) {
   options.lock_timeout = absl::Milliseconds(500);
-  EVENTLOG_ASSIGN_OR_RETURN(Log log,
-                            beside == Beside::kSharers ? OpenOrJoin(options) : Log::Open(options));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      Log log, log_access == LogAccess::kJoinShared ? OpenOrJoin(options) : Log::Open(options));
   std::string losses = LossesIn(log.recovery_report(), options.recovery_mode);
   if (!losses.empty()) {
     losses.pop_back();
@@ -57,12 +60,12 @@ absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows) {
 }
 
 absl::StatusOr<Log> OpenForCopies(const std::string& directory, OpenMode mode) {
-  constexpr int64_t kMostBytes = int64_t{64} << 20;
+  constexpr int64_t kMaxBytes = int64_t{64} << 20;
   return OpenLog({.directory = directory,
                   .open_mode = mode,
-                  .max_write_bytes = kMostBytes,
-                  .max_record_bytes = kMostBytes,
-                  .tuning = {.journal_bytes = 2 * kMostBytes}});
+                  .max_write_bytes = kMaxBytes,
+                  .max_record_bytes = kMaxBytes,
+                  .tuning = {.journal_bytes = 2 * kMaxBytes}});
 }
 
 std::string LossesIn(const RecoveryReport& report, RecoveryMode mode) {

@@ -1,4 +1,4 @@
-// How the tool's commands open a log.
+// Helpers with which CLI commands open a log.
 #pragma once
 
 #include <string>
@@ -8,28 +8,29 @@
 
 namespace eventlog::inline v1::cli {
 
-// Whom a command can work beside.
-enum class Beside {
-  kSharers,  // processes that share the log: it joins them
-  kNobody,
+// Whether a command may run while other processes have the log open.
+enum class LogAccess {
+  kJoinShared,  // if the log is a shared log, open it in shared mode too
+  kExclusive,
 };
 
-// Waits half a second for another process that has the log open, which may be a short command.
-// Tells on standard error which acknowledged records a recovery has lost, because no later opening
-// reports that again.
-absl::StatusOr<Log> OpenLog(LogOptions options, Beside beside = Beside::kSharers);
+// Opens a log. Waits up to 500 ms for the directory lock, because another CLI command may hold it
+// briefly. If recovery finds that acknowledged records were lost, prints the losses to standard
+// error, because opening the log again will not report them.
+absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access = LogAccess::kJoinShared);
 
-// Opens a log that must exist already.
+// Opens an existing log. Does not create one.
 absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
 
-// Opens a log that another process may have open, and changes nothing. `follows`: it also shows
-// what is written later.
+// Opens a log read-only, which works while another process has it open. If `follows` is true,
+// records that are written after this call also become visible.
 absl::StatusOr<Log> OpenToRead(const std::string& directory, bool follows = true);
 
-// For commands that copy records: takes those as large as any program may have written.
+// Opens a log for commands that copy records. Raises the record and write size limits, so that the
+// log accepts any record that an application could have written.
 absl::StatusOr<Log> OpenForCopies(const std::string& directory, OpenMode mode);
 
-// "lost acknowledged records: ...", one line for each partition.
+// Returns one "lost acknowledged records: ..." line per affected partition.
 std::string LossesIn(const RecoveryReport& report, RecoveryMode mode);
 
 }  // namespace eventlog::inline v1::cli

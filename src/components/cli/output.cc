@@ -8,12 +8,12 @@
 #include <system_error>
 
 #include "cli/ready.h"
-#include "text/letters.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
 
-absl::Status NoReader() { return absl::CancelledError("nobody reads the output"); }
+absl::Status NoReader() { return absl::CancelledError("the reader closed the output pipe"); }
 
 }  // namespace
 
@@ -27,13 +27,13 @@ std::optional<Window> Output::window() const {
 }
 
 absl::Status Output::Append(std::string_view text) {
-  if (!is_terminal_) return AppendAsItIs(text);
+  if (!is_terminal_) return AppendRaw(text);
   std::string shown(text);
   text::ShowControls(0, &shown);
-  return AppendAsItIs(shown);
+  return AppendRaw(shown);
 }
 
-absl::Status Output::AppendAsItIs(std::string_view text) {
+absl::Status Output::AppendRaw(std::string_view text) {
   if (!error_.ok()) return error_;
   buffer_.append(text);
   return buffer_.size() < kBufferBytes ? absl::OkStatus() : Flush();
@@ -61,7 +61,7 @@ absl::Status Output::Flush() {
 
 void Note(const std::string& text) {
   Output output(STDERR_FILENO);
-  // There is nobody to tell of a failure.
+  // Ignore write errors, because there is nowhere else to report them.
   if (output.Append("eventlog: " + text + "\n").ok()) output.Flush().IgnoreError();
 }
 

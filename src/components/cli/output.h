@@ -1,4 +1,4 @@
-// Buffered output to a file descriptor, and notes on standard error.
+// Buffered output to a file descriptor, and diagnostics on standard error.
 #pragma once
 
 #include <cstddef>
@@ -10,17 +10,17 @@
 
 namespace eventlog::inline v1::cli {
 
-// The size of a terminal, in letters.
+// The size of a terminal, in characters.
 struct Window {
   int rows = 24;
   int columns = 80;
 };
 
-// Writes to `fd`, which it does not own, and waits while `fd` takes no more. The program must
-// ignore SIGPIPE. The destructor writes nothing.
+// A buffered writer for `fd`, which it does not own. Writes block until `fd` is writable. The
+// process must ignore SIGPIPE. The destructor does not flush.
 //
-// Errors of all methods: Cancelled (EPIPE: nobody reads the output any more, which is a reason to
-// end and no failure); Internal. After an error nothing more is written.
+// All methods can return Cancelled (EPIPE: the reader has closed the pipe, so the command should
+// stop without failing) or Internal. After an error, nothing more is written.
 class Output {
  public:
   static constexpr std::size_t kBufferBytes = 64 << 10;
@@ -28,14 +28,15 @@ class Output {
   explicit Output(int fd);
 
   bool is_terminal() const { return is_terminal_; }
-  // As it is now. nullopt: there is no terminal.
+  // Returns the current terminal size, or nullopt if the output is not a terminal.
   std::optional<Window> window() const;
-  // Adds `text`. Writes everything when the buffer has kBufferBytes or more. A terminal gets it as
-  // ShowControls makes it: names, keys and messages come from others, and must not control it.
+  // Buffers `text`, and flushes once the buffer reaches kBufferBytes. For a terminal, escapes
+  // control characters with ShowControls, because names, keys and messages are untrusted.
   absl::Status Append(std::string_view text);
-  // The same with `text` as it is.
-  absl::Status AppendAsItIs(std::string_view text);
-  // Writes everything that was added. When that is nothing, checks that there is still a reader.
+  // Like Append, but never escapes `text`.
+  absl::Status AppendRaw(std::string_view text);
+  // Writes the buffered text. Even if the buffer is empty, returns Cancelled if the reader has
+  // closed the pipe.
   absl::Status Flush();
 
  private:

@@ -12,11 +12,11 @@
 
 #include "base/error.h"
 #include "cli/commands.h"
+#include "cli/offset_arg.h"
 #include "cli/open_log.h"
-#include "cli/place.h"
 #include "cli/ready.h"
-#include "cli/record_cutter.h"
 #include "cli/record_format.h"
+#include "cli/record_splitter.h"
 #include "cli/result.h"
 #include "eventlog/log.h"
 #include "fmt/format.h"
@@ -28,13 +28,14 @@ namespace eventlog::inline v1::cli {
 namespace {
 
 constexpr std::size_t kReadBytes = 256 << 10;
-constexpr std::size_t kGatherBytes = 1 << 20;  // appends when it has read this much
+// Once this many bytes of input are buffered, they are appended before more input is read.
+constexpr std::size_t kGatherBytes = 1 << 20;
 constexpr std::ptrdiff_t kGatherLines = 1000;
 constexpr std::size_t kAppendLines = 1000;
 constexpr std::size_t kAppendBytes = 4 << 20;
 
-// The delimiter that `text` means, with the escapes of a format. Any other backslash stands for
-// itself.
+// Expands the escapes \n, \t and \\ in the value of --key-delimiter. Any other backslash is kept
+// unchanged.
 std::string ParseDelimiter(std::string_view text) {
   std::string delimiter;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -45,13 +46,14 @@ std::string ParseDelimiter(std::string_view text) {
   return delimiter;
 }
 
-// The texts "key=value" as headers.
+// Parses "key=value" strings into headers.
 absl::StatusOr<std::vector<Header>> ParseHeaders(const std::vector<std::string>& texts) {
   std::vector<Header> headers;
   for (const std::string_view text : texts) {
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos) {
-      return absl::InvalidArgumentError(fmt::format("--header {}: a header is KEY=VALUE", text));
+      return absl::InvalidArgumentError(
+          fmt::format("invalid --header {}: expected KEY=VALUE", text));
     }
     headers.push_back({text.substr(0, equals), text.substr(equals + 1)});
   }
@@ -59,11 +61,11 @@ absl::StatusOr<std::vector<Header>> ParseHeaders(const std::vector<std::string>&
 }
 
 struct Input {
-  std::string name = {};  // of the file; empty: standard input
+  std::string name = {};  // file name; empty: standard input
   int fd = -1;
 };
 
-// Reads input and appends its records.
+// Reads an input file or standard input, and appends its records to the topic.
 class InputProducer {
  public:
   InputProducer(const ProduceCommand& command, const Topic& topic, std::vector<Header> headers,
@@ -78,17 +80,18 @@ class InputProducer {
   absl::Status Run(const Input& input) {
     name_ = input.name;
     text::TextDecoder decoder;
-    RecordCutter cutter(command_.json);
+    RecordSplitter splitter(command_.json);
     bool more = true;
     while (more) {
       EVENTLOG_ASSIGN_OR_RETURN(more, Gather(input.fd, &decoder));
-      EVENTLOG_RETURN_IF_ERROR(AppendInput(!more, &cutter));
+      EVENTLOG_RETURN_IF_ERROR(AppendInput(!more, &splitter));
     }
     return absl::OkStatus();
   }
 
  private:
-  // Reads until there are enough lines, or until a read would wait. False: the input has ended.
+  // Reads until enough lines are buffered or the next read would block. Returns false at the end of
+  // the input.
   absl::StatusOr<bool> Gather(int fd, text::TextDecoder* decoder) {
     std::ptrdiff_t lines = 0;
     do {
@@ -105,10 +108,10 @@ class InputProducer {
       const absl::Status decoded = decoder->Decode(read_bytes == 0, had_bytes, &input_);
       if (!decoded.ok()) return internal::Annotate(decoded, InputName());
       if (const std::string_view guess = decoder->TakeGuess(); !guess.empty()) {
-        Note(
-            fmt::format("{0} looks like {1} without a byte-order mark, and is taken as it is. To "
-                        "store its text, convert it first, for instance with iconv -f {1} -t UTF-8",
-                        InputName(), guess));
+        Note(fmt::format(
+            "{0} looks like {1} without a byte-order mark, and is stored unconverted; to store it "
+            "as UTF-8, convert it first, for example with iconv -f {1} -t UTF-8",
+            InputName(), guess));
       }
       if (read_bytes == 0) return false;
       lines +=
@@ -117,11 +120,11 @@ class InputProducer {
     return true;
   }
 
-  // Appends the whole records that were read; `all`: the input has ended.
-  absl::Status AppendInput(bool all, RecordCutter* cutter) {
+  // Appends the complete records that have been read. `all` is true at the end of the input.
+  absl::Status AppendInput(bool all, RecordSplitter* splitter) {
     std::string_view left = input_;
     for (;;) {
-      const auto text = cutter->Next(all, &left);
+      const auto text = splitter->Next(all, &left);
       if (text.ok() && !text->has_value()) break;
       if (text.ok() && record_bytes_ + (*text)->size() > kAppendBytes) {
         EVENTLOG_RETURN_IF_ERROR(AppendRecords());
@@ -130,9 +133,9 @@ class InputProducer {
       if (added.ok()) added = command_.json ? AddJson(**text) : Add(**text);
       if (!added.ok()) {
         EVENTLOG_RETURN_IF_ERROR(AppendRecords());
-        return AtLine(added, cutter->line(), "nothing behind");
+        return AtLine(added, splitter->line(), "later lines were not");
       }
-      lines_.push_back(cutter->line());
+      lines_.push_back(splitter->line());
       record_bytes_ += (*text)->size();
       if (records_.size() >= kAppendLines) EVENTLOG_RETURN_IF_ERROR(AppendRecords());
     }
@@ -142,10 +145,10 @@ class InputProducer {
   }
 
   absl::Status Add(std::string_view line) {
-    if (line.ends_with('\r') && !std::exchange(has_told_of_returns_, true)) {
+    if (line.ends_with('\r') && !std::exchange(has_warned_about_crlf_, true)) {
       Note(InputName() +
-           " has Windows line ends: the records keep their carriage returns. To store it without "
-           "them, convert it first, for instance with sed 's/\\r$//'");
+           " has Windows line endings, and the records keep their carriage returns; to remove "
+           "them, convert it first, for example with sed 's/\\r$//'");
     }
     ProducerRecord record;
     record.partition = command_.partition;
@@ -165,12 +168,13 @@ class InputProducer {
     const auto whitespace =
         command_.from_archive ? text::Whitespace::kDecode : text::Whitespace::kRemove;
     EVENTLOG_ASSIGN_OR_RETURN(text::JsonRecord parsed, text::FromJson(line, whitespace));
-    if (parsed.has_bare_time && !has_told_of_unit_) {
-      // Not refused: it may be the copy of a record that has this time.
+    if (parsed.has_bare_time && !has_warned_about_unit_) {
+      // Only warn if the timestamp does not look like milliseconds. The input may have been
+      // exported from a record that really has this timestamp.
       const absl::Status unit = CheckMilliseconds(InputName() + ": \"timestamp\"",
                                                   absl::ToUnixMillis(parsed.record.timestamp));
-      has_told_of_unit_ = !unit.ok();
-      if (has_told_of_unit_) Note(std::string(unit.message()));
+      has_warned_about_unit_ = !unit.ok();
+      if (has_warned_about_unit_) Note(std::string(unit.message()));
     }
     if (parsed.partition == kAnyPartition) parsed.partition = command_.partition;
     if (parsed.record.timestamp == absl::InfinitePast() && timestamp_.has_value()) {
@@ -182,7 +186,8 @@ class InputProducer {
     return absl::OkStatus();
   }
 
-  // Appends what was added. When one record is refused, those before it are appended.
+  // Appends the pending records. If the log rejects one of them, appends only the records that
+  // precede it, and returns the error.
   absl::Status AppendRecords() {
     absl::Span<const ProducerRecord> records = records_;
     absl::Status status = topic_.AppendAll(records, &metadata_);
@@ -190,10 +195,11 @@ class InputProducer {
       records = records.subspan(0, *failed);
       EVENTLOG_RETURN_IF_ERROR(topic_.AppendAll(records, &metadata_));
       EVENTLOG_RETURN_IF_ERROR(PrintOffsets());
-      return AtLine(status, lines_[*failed], "nothing behind");
+      return AtLine(status, lines_[*failed], "later lines were not");
     }
     if (!status.ok()) {
-      return lines_.empty() ? status : AtLine(status, lines_.front(), "perhaps some from there on");
+      return lines_.empty() ? status
+                            : AtLine(status, lines_.front(), "this and later lines may be missing");
     }
     records_.clear();
     lines_.clear();
@@ -204,12 +210,13 @@ class InputProducer {
 
   std::string InputName() const { return name_.empty() ? "the input" : name_; }
 
-  // `rest`: what is appended of this line and those behind.
+  // Prefixes an error with the number of the input line that caused it. `rest` tells the user
+  // whether the remaining lines were appended.
   absl::Status AtLine(const absl::Status& status, int64_t line, std::string_view rest) const {
     const std::string place =
         name_.empty() ? fmt::format("line {}", line) : fmt::format("{}:{}", name_, line);
     return internal::Annotate(status,
-                              fmt::format("{} (all before it is appended, {})", place, rest));
+                              fmt::format("{} (earlier lines were appended, {})", place, rest));
   }
 
   absl::Status PrintOffsets() {
@@ -218,7 +225,8 @@ class InputProducer {
       absl::Status printed =
           output_->Append(fmt::format("{} {}\n", record.partition, record.offset));
       if (printed.ok()) printed = output_->Flush();
-      // The input is appended all the same. The output keeps its error, and the tool ends with it.
+      // If the offsets cannot be printed, continue to append records anyway. Output remembers the
+      // error, and the CLI reports it on exit.
       if (!printed.ok()) break;
     }
     return absl::OkStatus();
@@ -230,12 +238,12 @@ class InputProducer {
   const std::vector<Header> headers_;
   const std::optional<absl::Time> timestamp_;
   Output* const output_;
-  std::string name_;  // of the input
-  bool has_told_of_returns_ = false;
-  bool has_told_of_unit_ = false;
-  std::string input_;                    // read, and not appended yet
+  std::string name_;  // input file name
+  bool has_warned_about_crlf_ = false;
+  bool has_warned_about_unit_ = false;
+  std::string input_;                    // input that was read but not yet appended
   std::vector<ProducerRecord> records_;  // views into input_ or parsed_
-  std::vector<int64_t> lines_;           // where they begin
+  std::vector<int64_t> lines_;           // line number at which each record starts
   std::deque<text::JsonRecord> parsed_;
   std::size_t record_bytes_ = 0;
   std::vector<RecordMetadata> metadata_;
@@ -277,7 +285,8 @@ absl::StatusOr<int> RunProduce(const ProduceCommand& command, Output* output) {
     inputs.push_back({name, fileno(files.back().get())});
   }
   if (inputs.empty()) inputs.push_back({"", STDIN_FILENO});
-  // The input may come from a `consume` of the same log. That closes the log before it prints.
+  // Wait for input before opening the log. The input may be piped from a `consume` of the same log,
+  // which closes the log before it prints.
   WaitUntilReady(inputs.front().fd, POLLIN);
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kCreateIfMissing));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log.OpenTopic(command.topic, options));
@@ -285,7 +294,8 @@ absl::StatusOr<int> RunProduce(const ProduceCommand& command, Output* output) {
   const absl::Status status = ProduceAll(inputs, &producer);
   const absl::Status closed = log.Close();
   if (absl::IsInvalidArgument(status)) {
-    // The input is wrong. main.cc would take this error for a wrong command line.
+    // The input data is invalid. Report the error here and exit with 1, because main.cc would treat
+    // InvalidArgument as a command-line usage error.
     Note(Describe(status));
     return kExitFailed;
   }

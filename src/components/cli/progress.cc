@@ -13,11 +13,11 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-constexpr int64_t kMuch = int64_t{64} << 20;
-constexpr absl::Duration kPatience = absl::Seconds(1);
+constexpr int64_t kLargeInputBytes = int64_t{64} << 20;
+constexpr absl::Duration kShowDelay = absl::Seconds(1);
 constexpr absl::Duration kInterval = absl::Milliseconds(200);
 constexpr int kBarColumns = 24;
-// Moves to the start of the line and erases it.
+// The terminal control sequence that moves the cursor to the start of the line and erases the line.
 constexpr char kErase[] = "\r\033[K";
 
 std::string Seconds(absl::Duration duration) {
@@ -34,7 +34,7 @@ void Write(const std::string& text) {
 }  // namespace
 
 Progress::Progress(Work work, bool wanted) : work_(std::move(work)) {
-  // Where no further thread can be started, the work is done without a bar.
+  // If the thread cannot be started, the operation runs without a progress bar.
   if (wanted && isatty(STDERR_FILENO) != 0) static_cast<void>(thread_.Start([this] { Draw(); }));
 }
 
@@ -55,7 +55,7 @@ void Progress::Draw() {
   internal::MutexLock lock(&mutex_);
   while (!ended_) {
     const absl::Duration elapsed = clock->Monotonic() - start;
-    if (work_.total >= kMuch || elapsed >= kPatience) {
+    if (work_.total >= kLargeInputBytes || elapsed >= kShowDelay) {
       Write(kErase + Line(work_, done_.load(std::memory_order_relaxed), elapsed));
       drawn = true;
     }
@@ -69,14 +69,14 @@ std::string Progress::Line(const Work& work, int64_t done, absl::Duration elapse
     return fmt::format("{}: {}, {} so far", work.what, HumanBytes(work.size_bytes),
                        Seconds(elapsed));
   }
-  // The files may have grown since they were counted.
+  // Cap the progress at 100%, because the files may have grown since `total` was computed.
   const double part = std::min(1.0, static_cast<double>(done) / static_cast<double>(work.total));
   const auto filled = static_cast<std::size_t>(part * kBarColumns);
   std::string line = fmt::format(
       "{} [{}{}] {:3.0f}% of {}", work.what, std::string(filled, '#'),
       std::string(kBarColumns - filled, '.'), part * 100,
       work.unit.empty() ? HumanBytes(work.total) : fmt::format("{} {}", work.total, work.unit));
-  if (part > 0 && elapsed >= kPatience) {
+  if (part > 0 && elapsed >= kShowDelay) {
     line += fmt::format(", {} left", Seconds(elapsed * (1 / part - 1)));
   }
   return line;

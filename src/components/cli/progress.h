@@ -1,4 +1,4 @@
-// Shows the progress of long work in a line on the terminal.
+// A one-line terminal progress bar for long operations.
 #pragma once
 
 #include <atomic>
@@ -11,16 +11,18 @@
 
 namespace eventlog::inline v1::cli {
 
-// Shows the line on standard error and erases it at the end. The line appears immediately when
-// there is much to do, else after a second. Writes nothing when standard error is not a terminal.
-// Any thread may call Add.
+// Draws the progress bar on standard error, and erases it on destruction. The bar appears
+// immediately for large inputs, and otherwise after one second. Writes nothing if standard error is
+// not a terminal. Add is thread-safe.
 class Progress {
  public:
   struct Work {
-    std::string what = {};   // "verifying shop"
-    int64_t total = -1;      // -1: unknown; then the line shows the time and size_bytes
-    int64_t size_bytes = 0;  // of what is worked on
-    std::string unit = {};   // of `total`: "records"; empty: bytes
+    std::string what = {};  // the label, such as "verifying shop"
+    // Total amount of work, or -1 if unknown. If it is unknown, the elapsed time and size_bytes are
+    // shown instead of a bar.
+    int64_t total = -1;
+    int64_t size_bytes = 0;  // size of the input
+    std::string unit = {};   // unit of `total`, such as "records"; empty: bytes
   };
   Progress(Work work, bool wanted);
   ~Progress();
@@ -29,7 +31,7 @@ class Progress {
 
   void Add(int64_t amount) { done_.fetch_add(amount, std::memory_order_relaxed); }
 
-  // The line without control characters.
+  // Returns the text of the progress bar, without control characters.
   static std::string Line(const Work& work, int64_t done, absl::Duration elapsed);
 
  private:
@@ -40,7 +42,7 @@ class Progress {
   internal::Mutex mutex_;
   internal::CondVar ended_changed_;
   bool ended_ ABSL_GUARDED_BY(mutex_) = false;
-  internal::Thread thread_;  // not started: nothing is drawn
+  internal::Thread thread_;  // not started if no bar is shown
 };
 
 }  // namespace eventlog::inline v1::cli

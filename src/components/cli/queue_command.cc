@@ -39,7 +39,7 @@ absl::StatusOr<StoredLog::Queues> ReadQueues(const StoredLog& log, const std::st
   if (found == queues.end()) {
     return internal::MakeError(
         ErrorReason::kUnknownGroup,
-        fmt::format("there is no queue {}{}", queue, internal::DidYouMean(queue, NamesOf(queues))));
+        fmt::format("unknown queue {}{}", queue, internal::DidYouMean(queue, NamesOf(queues))));
   }
   return StoredLog::Queues{*found};
 }
@@ -77,20 +77,24 @@ nlohmann::ordered_json JsonOf(const std::string& queue,
   return json;
 }
 
-// Adds the record that a dead letter was, at the place where it was before. An error says why it
-// cannot go there, and adds nothing.
-absl::Status PutBack(Log* log, const RecordView& letter, WriteBatch* batch) {
+// Restores the original record from the dead letter `letter`, and adds it to *batch for its
+// original topic and partition. If that is impossible, returns the error and adds nothing.
+absl::Status AddOriginalRecord(Log* log, const RecordView& letter, WriteBatch* batch) {
   const auto name = letter.headers().Last(DeadLetter::kTopic);
   const auto partition = letter.headers().Last(DeadLetter::kPartition);
   ProducerRecord record(letter);
   if (!name.has_value() || !partition.has_value() ||
       !absl::SimpleAtoi(internal::ToAbsl(*partition), &record.partition)) {
-    return absl::InvalidArgumentError("it is no dead letter");
+    return absl::InvalidArgumentError(
+        "the record is not a dead letter: the header with its original topic or partition is "
+        "missing or invalid");
   }
   EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription known, log->DescribeTopic(*name));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic target, log->OpenTopic(known.name));
   if (known.options.key_index == true && !record.key.is_null()) {
-    record.partition = kAnyPartition;  // where the key belongs, also if the topic was made again
+    // Choose the partition by key, because the topic may have been recreated with a different
+    // number of partitions.
+    record.partition = kAnyPartition;
   }
   const std::vector<Header> headers = DeadLetter::HeadersBefore(letter.headers());
   record.headers = headers;
@@ -98,8 +102,10 @@ absl::Status PutBack(Log* log, const RecordView& letter, WriteBatch* batch) {
   return absl::OkStatus();
 }
 
-// Several queues may have their dead letters in one topic, and `letters` may be none of those.
-absl::Status CheckAllOf(const std::string& queue, const std::string& letters, Log* log) {
+// Checks that the topic `letters` is a dead-letter topic, and contains no dead letters of queues
+// other than `queue`. The check is needed because several queues may use the same dead-letter
+// topic, and because the user may have named an ordinary topic by mistake.
+absl::Status CheckDeadLetterTopic(const std::string& queue, const std::string& letters, Log* log) {
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
                             log->NewConsumer({.topics = {letters}, .until = OffsetSpec::Latest()}));
   ConsumerRecords records;
@@ -112,10 +118,10 @@ absl::Status CheckAllOf(const std::string& queue, const std::string& letters, Lo
       has_letters = has_letters || letter.headers().Last(DeadLetter::kTopic).has_value();
       const auto other = letter.headers().Last(DeadLetter::kGroup);
       if (!other.has_value() || *other == queue) continue;
-      return absl::FailedPreconditionError(fmt::format(
-          "{}-{}: the record at offset {} is a dead letter of the queue {}; nothing was "
-          "put back",
-          letter.topic(), letter.partition(), letter.offset(), std::string(*other)));
+      return absl::FailedPreconditionError(
+          fmt::format("{}-{}: the record at offset {} is a dead letter of another queue, {}; "
+                      "nothing was redriven",
+                      letter.topic(), letter.partition(), letter.offset(), std::string(*other)));
     }
   } while (!records.caught_up());
   if (has_letters || !has_records) return absl::OkStatus();
@@ -127,12 +133,13 @@ struct Redriven {
   int64_t kept = 0;
 };
 
-// Puts back the letters that were in the topic, and appends those again that have nowhere to go: so
-// all before can be deleted. Both happen in the write that moves the position, and one that is
-// killed goes on where it stopped.
-class Redriving {
+// Moves the dead letters that exist when it starts back to their original topics. A dead letter
+// that cannot be moved is appended to the dead-letter topic again, so that all old records of that
+// topic can be deleted at the end. Every append is atomic with a commit of the read position, so a
+// redrive that is killed resumes where it stopped.
+class Redriver {
  public:
-  Redriving(Log* log, std::string letters)
+  Redriver(Log* log, std::string letters)
       : log_(log), letters_(std::move(letters)), position_{.group = letters_ + ".redrive"} {}
 
   absl::StatusOr<Redriven> Run() {
@@ -150,7 +157,8 @@ class Redriving {
     }
     EVENTLOG_RETURN_IF_ERROR(consumer.Close());
     const absl::Status forgotten = log_->DeleteGroup(position_.group);
-    if (!absl::IsNotFound(forgotten)) EVENTLOG_RETURN_IF_ERROR(forgotten);  // there was no letter
+    // Ignore NotFound: if the dead-letter topic was empty, the group never committed an offset.
+    if (!absl::IsNotFound(forgotten)) EVENTLOG_RETURN_IF_ERROR(forgotten);
     return count_;
   }
 
@@ -161,7 +169,8 @@ class Redriving {
 
   absl::Status Move(const ConsumerRecords& records) {
     std::vector<RecordView> letters;
-    for (const RecordView& letter : records) {  // without those that were kept just now
+    // Skip the dead letters that this run could not redrive and has appended to the topic again.
+    for (const RecordView& letter : records) {
       if (letter.offset() < EndOf(letter.partition()).offset) letters.push_back(letter);
     }
     std::vector<TopicPartitionOffset> next = records.NextOffsets();
@@ -169,7 +178,8 @@ class Redriving {
       const TopicPartitionOffset& end = EndOf(offset.partition);
       if (offset.offset > end.offset) offset = end;
     }
-    std::vector<absl::Status> results(letters.size());  // not OK: why the letter stays
+    // For each dead letter: OK, or the error that prevents it from being redriven.
+    std::vector<absl::Status> results(letters.size());
     std::vector<RecordMetadata> places;
     for (bool moved = false; !moved;) {
       EVENTLOG_ASSIGN_OR_RETURN(moved, TryMove(letters, next, &results, &places));
@@ -177,13 +187,16 @@ class Redriving {
     for (std::size_t i = 0; i < letters.size(); ++i) {
       ++(results[i].ok() ? count_.put_back : count_.kept);
       if (results[i].ok()) continue;
-      Note(fmt::format("{}-{}: the record at offset {} stays: {}", letters_, places[i].partition,
-                       places[i].offset, Describe(results[i])));
+      Note(
+          fmt::format("{}-{}: the record at offset {} cannot be redriven, and remains in this "
+                      "dead-letter topic: {}",
+                      letters_, places[i].partition, places[i].offset, Describe(results[i])));
     }
     return absl::OkStatus();
   }
 
-  // False: nothing is written, because the log refuses one more letter. Its result says why.
+  // Tries to redrive `letters` in one atomic write. If the log rejects one of them, stores the
+  // error in its entry of *results, writes nothing and returns false, so that the caller can retry.
   absl::StatusOr<bool> TryMove(const std::vector<RecordView>& letters,
                                const std::vector<TopicPartitionOffset>& next,
                                std::vector<absl::Status>* results,
@@ -191,7 +204,7 @@ class Redriving {
     WriteBatch batch;
     for (std::size_t i = 0; i < letters.size(); ++i) {
       absl::Status* const result = &(*results)[i];
-      if (result->ok()) *result = PutBack(log_, letters[i], &batch);
+      if (result->ok()) *result = AddOriginalRecord(log_, letters[i], &batch);
       if (result->ok()) continue;
       ProducerRecord same(letters[i]);
       same.partition = letters[i].partition();
@@ -201,8 +214,9 @@ class Redriving {
     absl::Status written = log_->Write(batch, places);
     if (written.ok()) return true;
     const std::size_t refused = FailedIndex(written).value_or(letters.size());
-    const bool is_its_fault = absl::IsInvalidArgument(written) || absl::IsNotFound(written);
-    if (refused >= letters.size() || !is_its_fault || !(*results)[refused].ok()) return written;
+    const bool is_caused_by_record = absl::IsInvalidArgument(written) || absl::IsNotFound(written);
+    if (refused >= letters.size() || !is_caused_by_record || !(*results)[refused].ok())
+      return written;
     (*results)[refused] = std::move(written);
     return false;
   }
@@ -211,7 +225,8 @@ class Redriving {
   const std::string letters_;
   const ConsumerGroupMetadata position_;
   Topic topic_;
-  std::vector<TopicPartitionOffset> ends_;  // before anything was kept, by partition
+  // The end offset of each partition of the dead-letter topic when the redrive started.
+  std::vector<TopicPartitionOffset> ends_;
   Redriven count_;
 };
 
@@ -257,11 +272,12 @@ absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* 
       command.from.empty() ? DeadLetter::TopicOf(command.queue) : command.from;
   Redriven count;
   if (command.from.empty() && !stored.FindTopic(letters).ok()) {
-    EVENTLOG_RETURN_IF_ERROR(ReadQueues(stored, command.queue));  // it may have no dead letters yet
+    // There is no dead-letter topic yet, so only check that the queue exists.
+    EVENTLOG_RETURN_IF_ERROR(ReadQueues(stored, command.queue));
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenForCopies(command.directory, OpenMode::kExisting));
-    EVENTLOG_RETURN_IF_ERROR(CheckAllOf(command.queue, letters, &log));
-    EVENTLOG_ASSIGN_OR_RETURN(count, Redriving(&log, letters).Run());
+    EVENTLOG_RETURN_IF_ERROR(CheckDeadLetterTopic(command.queue, letters, &log));
+    EVENTLOG_ASSIGN_OR_RETURN(count, Redriver(&log, letters).Run());
     EVENTLOG_RETURN_IF_ERROR(log.Close());
   }
   EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format("{} put back\n", count.put_back)));

@@ -1,13 +1,14 @@
-// Waits for a file descriptor, which somebody may have set to O_NONBLOCK.
+// Helpers for polling a file descriptor, which another process may have set to O_NONBLOCK.
 #pragma once
 
 namespace eventlog::inline v1::cli {
 
-// Waits until a read (POLLIN) or write (POLLOUT) of `fd` would not wait, or fail; at most so many
-// milliseconds, or for ever (-1). False: it would wait still. A signal may end it early.
+// Waits until a read (POLLIN) or write (POLLOUT) on `fd` would succeed or fail without blocking,
+// for at most `timeout_ms` (-1: no timeout). Returns false on timeout. A signal may end the wait
+// early.
 bool WaitUntilReady(int fd, short events, int timeout_ms = -1);
 
-// Whether nobody can read any more what is written to `fd`.
+// Returns whether the reader has closed the other end of the pipe or socket `fd`.
 bool IsReaderGone(int fd);
 
 }  // namespace eventlog::inline v1::cli

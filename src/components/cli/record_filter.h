@@ -1,4 +1,4 @@
-// Which records `consume` prints.
+// The --key and --header filters of `consume`.
 #pragma once
 
 #include <optional>
@@ -11,11 +11,11 @@
 
 namespace eventlog::inline v1::cli {
 
-// The records that have the key, when one is given, and all the headers.
+// Matches records that have the given key, if any, and all the given headers.
 class RecordFilter {
  public:
-  // A header is "name=value": the record's last header of this name has this value; or "name": the
-  // record has a header of this name.
+  // Each entry of `headers` is either "name=value", which requires the record's last header of that
+  // name to have that value, or "name", which requires only that the header exists.
   RecordFilter(std::optional<std::string> key, const std::vector<std::string>& headers);
 
   bool Matches(const text::RecordFields& record) const;

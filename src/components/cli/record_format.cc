@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "fmt/format.h"
-#include "text/letters.h"
+#include "text/escape.h"
 #include "text/time_text.h"
 
 namespace eventlog::inline v1::cli {
@@ -102,10 +102,10 @@ absl::StatusOr<RecordFormat> RecordFormat::Parse(std::string_view text) {
     } else if (kind == '\\' && Unescaped(letter) != '\0') {
       plain.push_back(Unescaped(letter));
     } else {
-      return absl::InvalidArgumentError(fmt::format(
-          "format \"{}\": there is no \"{}\" (fields are %t %p %o %k %s %T %R %h %S %K %J %%, "
-          "escapes \\n \\t \\\\)",
-          text, text.substr(i - 1, 2)));
+      return absl::InvalidArgumentError(
+          fmt::format("invalid format \"{}\": unknown specifier \"{}\" (fields: %t %p %o %k %s %T "
+                      "%R %h %S %K %J %%; escapes: \\n \\t \\\\)",
+                      text, text.substr(i - 1, 2)));
     }
   }
   if (!plain.empty()) format.pieces_.push_back({'\0', std::move(plain)});

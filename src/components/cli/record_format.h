@@ -1,4 +1,4 @@
-// How `consume` prints a record: kcat's format strings.
+// The output format of `consume`, which uses kcat-style format strings.
 #pragma once
 
 #include <string>
@@ -10,25 +10,28 @@
 
 namespace eventlog::inline v1::cli {
 
-// What a backslash and `letter` stand for; '\0': nothing.
+// Returns the character that a backslash followed by `letter` stands for, such as a newline for
+// 'n'. Returns '\0' if that is not a valid escape sequence.
 char Unescaped(char letter);
 
-// %t topic, %p partition, %o offset, %k key, %s value, %T timestamp in milliseconds since 1970, %R
-// the same as RFC 3339, %h headers ("name=value,name=value"; a null value is NULL), %K and %S the
-// bytes of key and value (-1: null), %J all of it as JSON, %% a percent sign; \n, \t and \\. A key
-// or value that is null prints nothing. "json" alone is %J\n. Immutable, thread-safe.
+// A parsed format string. Fields: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp
+// in milliseconds since 1970, %R timestamp in RFC 3339, %h headers ("name=value,name=value"; a null
+// value prints as NULL), %K key size and %S value size in bytes (-1: null), %J the whole record as
+// JSON, %% a percent sign. Escapes: \n, \t and \\. A null key or value prints nothing. The format
+// "json" is short for %J\n. Immutable and thread-safe.
 class RecordFormat {
  public:
-  // InvalidArgument: an unknown escape; the message names it.
+  // Returns InvalidArgument for an unknown field or escape, and names it in the message.
   static absl::StatusOr<RecordFormat> Parse(std::string_view text);
 
-  // Appends the record to *to. For a terminal its fields are as ShowControls makes them; what the
-  // format itself has stays.
+  // Appends the formatted record to *to. For a terminal, the fields are escaped with ShowControls,
+  // but the literal text of the format is not.
   void Append(const text::RecordFields& record, bool for_terminal, std::string* to) const;
 
  private:
   struct Piece {
-    char field = '\0';  // the letter after the percent sign, or '\0': `text`
+    // The format letter that follows %, or '\0' if this piece is the literal string `text`.
+    char field = '\0';
     std::string text = {};
   };
   std::vector<Piece> pieces_;

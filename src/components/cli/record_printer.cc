@@ -20,7 +20,7 @@ absl::Status RecordPrinter::Print(const text::RecordFields& record) {
   --left_;
   text_.clear();
   format_.Append(record, output_->is_terminal(), &text_);
-  return output_->AppendAsItIs(text_);
+  return output_->AppendRaw(text_);
 }
 
 }  // namespace eventlog::inline v1::cli

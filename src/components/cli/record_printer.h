@@ -1,4 +1,4 @@
-// Prints the records that `consume` was asked for, as many as it was asked for.
+// Prints records for `consume`, applying its filters and its --max limit.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ class RecordPrinter {
   // `output` must outlive this object.
   RecordPrinter(const ConsumeCommand& command, RecordFormat format, Output* output);
 
-  // Whether it has printed as many records as were asked for.
+  // Returns whether the --max limit has been reached.
   bool has_all() const { return left_ <= 0; }
-  // Whether it has, or a signal ends the command.
+  // Returns whether the --max limit has been reached or a stop signal has arrived.
   bool done() const;
-  // Prints the record if it passes the filter. Errors as Output.
+  // Prints the record if it passes the filter. Returns the errors of Output.
   absl::Status Print(const text::RecordFields& record);
-  // Writes what was printed.
+  // Flushes the output buffer.
   absl::Status Flush() { return output_->Flush(); }
 
  private:

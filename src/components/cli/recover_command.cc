@@ -12,7 +12,7 @@ namespace eventlog::inline v1::cli {
 namespace {
 
 absl::StatusOr<Log> Open(const RecoverCommand& command) {
-  // The library does not report its progress.
+  // Log::Open reports no progress, so the bar shows only the elapsed time.
   const Progress progress(
       {.what = "recovering " + command.directory,
        .size_bytes = BytesUnder(internal::SegmentsDirectory(command.directory), ".log")},
@@ -33,7 +33,8 @@ absl::StatusOr<int> RunRecover(const RecoverCommand& command, Output* output) {
   text +=
       fmt::format("{}: {} records replayed, {} bytes cut\n", report.clean ? "clean" : "recovered",
                   report.records_replayed, report.bytes_cut);
-  // First, because no later opening reports this again.
+  // Print the recovery report before Close, which can fail. The report must not be lost, because
+  // opening the log again will not repeat it.
   const absl::Status printed = output->Append(text);
   EVENTLOG_RETURN_IF_ERROR(log.Close());
   EVENTLOG_RETURN_IF_ERROR(printed);

@@ -11,10 +11,13 @@ namespace eventlog::inline v1::cli {
 absl::StatusOr<int> RunReplicaStatus(const ReplicaStatusCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto report, ReadReplicaReport(command.directory));
   if (!report.has_value()) {
-    return internal::MakeError(ErrorReason::kDirectoryNotFound,
-                               command.directory + ": no replica was opened here");
+    return internal::MakeError(
+        ErrorReason::kDirectoryNotFound,
+        command.directory +
+            ": no replica status found; the directory has never been opened as a replica");
   }
-  // In one line. The error of a replica may name a file whose name is no UTF-8.
+  // Print the JSON on one line. Replace invalid UTF-8, because the replica's last error may contain
+  // a file name with arbitrary bytes.
   const auto json = [&] {
     return ToJson(*report).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
   };

@@ -11,7 +11,7 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// After what is known, if anything is wrong.
+// Returns a line of text with the replica's last error, or "" if there is no error.
 std::string ErrorOf(const internal::ReplicaStatus& status) {
   return status.last_error.empty() ? "" : "last error: " + status.last_error + "\n";
 }

@@ -1,4 +1,4 @@
-// How the replica in a directory stands, as `replica status` and `stats` show it.
+// The status of the replica in a directory, as `replica status` and `stats` print it.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +13,14 @@ namespace eventlog::inline v1::cli {
 
 struct ReplicaReport {
   internal::ReplicaStatus status = {};
-  int64_t age_ms = 0;  // since the replica wrote it
+  int64_t age_ms = 0;  // time since the replica wrote the status
 };
 
-// nullopt: no replica was opened there.
+// Reads the replica's status file. Returns nullopt if the directory has never been opened as a
+// replica.
 absl::StatusOr<std::optional<ReplicaReport>> ReadReplicaReport(const std::string& directory);
-std::string ToText(const ReplicaReport& report);  // one line
+// Formats the report as one status line, followed by the replica's last error if there is one.
+std::string ToText(const ReplicaReport& report);
 nlohmann::ordered_json ToJson(const ReplicaReport& report);
 
 }  // namespace eventlog::inline v1::cli

@@ -12,9 +12,9 @@ std::string Describe(const absl::Status& status) {
   std::string text = name + ": " + std::string(status.message());
   if (reason == ErrorReason::kLocked) {
     text +=
-        "; end that process, or use what works beside it: topic list, topic describe, group list, "
+        "; stop that process, or use a read-only command: topic list, topic describe, group list, "
         "group describe, queue list, queue describe, replica status, stats, top, console, verify, "
-        "dump, backup, mirror, consume without --group, and serve --read-only";
+        "dump, backup, backup-status, mirror, consume without --group, and serve --read-only";
   }
   return text;
 }

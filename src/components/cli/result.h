@@ -1,4 +1,4 @@
-// How a command ends: its exit code, and the message on standard error.
+// Maps the result of a command to an exit code and an error message.
 #pragma once
 
 #include <string>
@@ -9,14 +9,14 @@
 namespace eventlog::inline v1::cli {
 
 inline constexpr int kExitGood = 0;
-inline constexpr int kExitFailed = 1;  // damage, or the command did not do what was asked
-inline constexpr int kExitUsage = 2;   // the command line is wrong
+inline constexpr int kExitFailed = 1;  // corruption was found, or the command failed
+inline constexpr int kExitUsage = 2;   // invalid command line
 
-// "CORRUPT_DATA: message": the name of the reason, or of the code when there is no reason. For a
-// log that is in use it adds which commands work all the same.
+// Formats an error as "CORRUPT_DATA: message". The prefix is the error reason, or the status code
+// if there is no reason. For a locked log, appends the list of commands that do not need the lock.
 std::string Describe(const absl::Status& status);
-// kExitUsage when the command line is wrong; kExitGood for Cancelled, which means that nobody reads
-// the output any more; else kExitFailed.
+// Returns kExitUsage for an invalid command line, kExitGood for OK and for Cancelled (the reader
+// closed the output pipe), and otherwise kExitFailed.
 int ExitCodeOf(const absl::Status& status);
 
 }  // namespace eventlog::inline v1::cli

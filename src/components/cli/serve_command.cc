@@ -1,4 +1,5 @@
-// Serves a log over Kafka's protocol, as long as it is wanted or as long as a command runs.
+// The `serve` command: serves a log over the Kafka protocol until it is stopped or its child
+// command exits.
 #include <signal.h>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -38,11 +39,12 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// Variables in the environment of a command.
+// Environment variables that are set for the child command.
 constexpr const char* kServers = "KAFKA_BOOTSTRAP_SERVERS";
-constexpr const char* kTestBroker = "EVENTLOG_TEST_BROKER";  // which a test suite may empty
+// The address of an in-memory broker whose data tests may delete. Set only with --memory.
+constexpr const char* kTestBroker = "EVENTLOG_TEST_BROKER";
 
-// The lines of a file that are not empty.
+// Returns the non-empty lines of a file.
 absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
   std::ifstream input(file, std::ios::binary);
   int error = input ? 0 : errno;
@@ -62,7 +64,7 @@ absl::StatusOr<std::vector<std::string>> ReadLines(const std::string& file) {
   return lines;
 }
 
-// Reads who can log in, with which password.
+// Reads the --users file into a map from user name to password.
 absl::StatusOr<std::map<std::string, std::string>> ReadUsers(const std::string& file) {
   std::map<std::string, std::string> passwords;
   if (file.empty()) return passwords;
@@ -72,15 +74,17 @@ absl::StatusOr<std::map<std::string, std::string>> ReadUsers(const std::string& 
     const bool is_good = colon != std::string::npos && colon > 0 && colon + 1 < line.size();
     if (!is_good || !passwords.emplace(line.substr(0, colon), line.substr(colon + 1)).second) {
       return absl::InvalidArgumentError(
-          fmt::format("{}: user {} has no NAME:PASSWORD of its own", file, passwords.size() + 1));
+          fmt::format("{}: entry {} must have the form NAME:PASSWORD, with a unique name", file,
+                      passwords.size() + 1));
     }
   }
-  if (passwords.empty()) return absl::InvalidArgumentError(file + " names no users");
+  if (passwords.empty())
+    return absl::InvalidArgumentError(file + " contains no NAME:PASSWORD lines");
   return passwords;
 }
 
-// Reads the tokens of topics that take events over HTTP. `texts` have a topic each, and behind a
-// colon the file with its token.
+// Returns the access token of each topic that accepts records over HTTP. Each entry of `texts` is
+// "TOPIC:TOKEN_FILE", or "TOPIC" for a topic without a token.
 absl::StatusOr<std::map<std::string, std::string>> ReadTokens(
     const std::vector<std::string>& texts) {
   std::map<std::string, std::string> tokens;
@@ -91,18 +95,18 @@ absl::StatusOr<std::map<std::string, std::string>> ReadTokens(
     const std::string file = text.substr(colon + 1);
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadLines(file));
     if (lines.size() != 1) {
-      return absl::InvalidArgumentError(file + " has no single line with a token");
+      return absl::InvalidArgumentError(file + " must contain exactly one line, with the token");
     }
     *token = lines.front();
   }
   return tokens;
 }
 
-// Sets where clients connect: each --listen with its --advertise.
+// Sets the listeners, pairing each --listen with its --advertise.
 absl::Status SetListeners(const ServeCommand& command, KafkaServerOptions* options) {
   if (command.advertise.size() > command.listen.size()) {
     return absl::InvalidArgumentError("--advertise " + command.advertise.back() +
-                                      " has no --listen of its own");
+                                      " has no matching --listen");
   }
   for (std::size_t i = 0; i < command.listen.size(); ++i) {
     const std::string advertised = i < command.advertise.size() ? command.advertise[i] : "";
@@ -116,7 +120,7 @@ absl::Status SetListeners(const ServeCommand& command, KafkaServerOptions* optio
   return absl::OkStatus();
 }
 
-// What the system takes in place of a list of texts, which must outlive it.
+// Returns a null-terminated argv-style array of pointers into `texts`, which must outlive it.
 std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
   std::vector<char*> pointers;
   pointers.reserve(texts.size() + 1);
@@ -125,7 +129,8 @@ std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
   return pointers;
 }
 
-// Starts the command, which gets SIGPIPE as if a shell had started it: this process ignores it.
+// Spawns the child command. Restores the default SIGPIPE action for it, because this process
+// ignores SIGPIPE.
 absl::StatusOr<pid_t> Start(const std::vector<std::string>& command,
                             const std::vector<std::string>& environment) {
   sigset_t defaults;
@@ -144,9 +149,10 @@ absl::StatusOr<pid_t> Start(const std::vector<std::string>& command,
       fmt::format("cannot run {}: {}", command[0], std::generic_category().message(failed)));
 }
 
-// Runs the command until it ends, and returns its exit code, or 128 and the number of the signal
-// that has ended it, as a shell does. It is asked to stop when this process is, unless Ctrl-C has
-// reached both: a second signal would cut off what the command does at its end.
+// Runs the child command to completion. Returns its exit code, or 128 plus the signal number, like
+// a shell. If this process receives SIGINT or SIGTERM, sends SIGTERM to the child. The exception is
+// a Ctrl-C that the terminal also delivered to the child, because a second signal would interrupt
+// the child's cleanup.
 absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const std::string& address,
                              const std::vector<std::string>& variables) {
   std::vector<std::string> environment;
@@ -160,35 +166,38 @@ absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const std:
   }
   EVENTLOG_ASSIGN_OR_RETURN(const pid_t child, Start(command, environment));
   int ended = 0;
-  // A wait without end could miss a signal that comes just before it.
-  for (bool told = false; waitpid(child, &ended, WNOHANG) == 0;) {
-    const bool is_elsewhere = getpgid(child) != getpgrp();  // it has left this job
-    const bool must_tell = StopRequestedHere() || (StopRequested() && is_elsewhere);
-    if (must_tell && !std::exchange(told, true)) kill(child, SIGTERM);
+  // Poll for the child's exit. A blocking waitpid would not notice a SIGINT or SIGTERM that arrived
+  // just before the call.
+  for (bool signaled = false; waitpid(child, &ended, WNOHANG) == 0;) {
+    const bool is_elsewhere = getpgid(child) != getpgrp();  // the child left our process group
+    const bool must_signal = StopRequestedHere() || (StopRequested() && is_elsewhere);
+    if (must_signal && !std::exchange(signaled, true)) kill(child, SIGTERM);
     absl::SleepFor(absl::Milliseconds(10));
   }
   return WIFEXITED(ended) ? WEXITSTATUS(ended) : 128 + WTERMSIG(ended);
 }
 
-// Why the server can do nothing any more. A log whose disk has failed for a moment goes on, because
-// nobody else can reopen it.
-absl::Status KeepGoing(Log* log) {
+// Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
+// transient, and no other code in this process would reopen the log. Returns an error if the server
+// cannot continue.
+absl::Status ReopenIfPoisoned(Log* log) {
   const absl::Status state = log->CheckWritable();
   if (ReasonOf(state) == ErrorReason::kReadOnly) return absl::OkStatus();
   if (ReasonOf(state) != ErrorReason::kPoisoned) return state;
   EVENTLOG_RETURN_IF_ERROR(log->Reopen());
-  Note("the log was recovered and goes on");
+  Note("reopened the log after a storage error; writes are accepted again");
   return absl::OkStatus();
 }
 
-// Until the command ends, or without one until nobody wants the server any more or `look` returns
-// an error. The command finds the address in these variables.
+// Blocks while the server runs. If `command` is given, runs it with each of the environment
+// `variables` set to `address`, and waits until it exits. Otherwise prints `address`, and waits for
+// a stop signal, a closed output pipe or an error from `health_check`.
 absl::StatusOr<int> Serve(const std::string& address, const std::vector<std::string>& command,
-                          Output* output, absl::FunctionRef<absl::Status()> look,
+                          Output* output, absl::FunctionRef<absl::Status()> health_check,
                           const std::vector<std::string>& variables = {kServers}) {
   if (!command.empty()) return RunToEnd(command, address, variables);
   EVENTLOG_RETURN_IF_ERROR(output->Append(address + "\n"));
-  EVENTLOG_RETURN_IF_ERROR(WaitForStop(output, look));
+  EVENTLOG_RETURN_IF_ERROR(WaitForStop(output, health_check));
   return kExitGood;
 }
 
@@ -222,43 +231,42 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
   std::vector<std::string> words = command.others;
   words.insert(words.end(), command.words.begin(), command.words.end());
   if (command.memory && command.read_only) {
-    return absl::InvalidArgumentError("--read-only is for a directory, not for --memory");
+    return absl::InvalidArgumentError("--read-only cannot be combined with --memory");
   }
   if (!command.pipeline_file.empty() && (command.memory || command.read_only)) {
-    return absl::InvalidArgumentError("--connect is for a directory that this program writes");
+    return absl::InvalidArgumentError("--connect cannot be combined with --memory or --read-only");
   }
   if (command.memory) {
     if (!command.first.empty()) words.insert(words.begin(), command.first);
     EVENTLOG_ASSIGN_OR_RETURN(const auto broker,
                               TestBroker::Start(options, topics, command.brokers));
-    const auto go_on = [] { return absl::OkStatus(); };
-    return Serve(broker->address(), words, output, go_on, {kServers, kTestBroker});
+    const auto no_check = [] { return absl::OkStatus(); };
+    return Serve(broker->address(), words, output, no_check, {kServers, kTestBroker});
   }
   if (command.first.empty()) {
-    return absl::InvalidArgumentError("serve needs a directory or --memory");
+    return absl::InvalidArgumentError("serve requires a directory or --memory");
   }
-  if (command.brokers != 1) {
-    return absl::InvalidArgumentError("--brokers is for tests, with --memory");
-  }
-  const auto tell = [](const LogEvent& event) {
+  if (command.brokers != 1) return absl::InvalidArgumentError("--brokers requires --memory");
+  const auto report_errors = [](const LogEvent& event) {
     if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
       Note(std::string(event.message));
     }
   };
   const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
   EVENTLOG_ASSIGN_OR_RETURN(
-      Log log,
-      OpenLog({.directory = command.first, .open_mode = mode, .observer = tell}, Beside::kNobody));
+      Log log, OpenLog({.directory = command.first, .open_mode = mode, .observer = report_errors},
+                       LogAccess::kExclusive));
   for (const auto& [name, topic] : topics) {
     EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(name, topic).status());
   }
   EVENTLOG_ASSIGN_OR_RETURN(KafkaServer server, KafkaServer::Start(log, options));
   EVENTLOG_ASSIGN_OR_RETURN(Connectors connectors, Connectors::Start(pipeline, log));
-  const auto look = [&] {
-    connectors.TellChanges();
-    return KeepGoing(&log);
+  const auto health_check = [&] {
+    connectors.ReportChanges();
+    return ReopenIfPoisoned(&log);
   };
-  EVENTLOG_ASSIGN_OR_RETURN(const int exit_code, Serve(server.address(), words, output, look));
+  EVENTLOG_ASSIGN_OR_RETURN(const int exit_code,
+                            Serve(server.address(), words, output, health_check));
   connectors = Connectors();
   server = KafkaServer();
   EVENTLOG_RETURN_IF_ERROR(log.Close());

@@ -12,13 +12,14 @@ namespace {
 std::vector<std::string_view> LettersOf(std::string_view text) {
   std::vector<std::string_view> letters;
   for (std::size_t at = 0; at < text.size(); at += letters.back().size()) {
-    letters.push_back(text.substr(at, std::max<std::size_t>(internal::LetterBytes(text, at), 1)));
+    letters.push_back(text.substr(at, std::max<std::size_t>(internal::Utf8CharBytes(text, at), 1)));
   }
   return letters;
 }
 
-// Chinese letters and emoji take two columns. Others of as many bytes take one, and leave a little
-// space free.
+// Returns the width of a UTF-8 character in terminal columns. Assumes that every character of three
+// or more bytes is two columns wide, like CJK characters and emoji. Overestimating the width only
+// leaves some space unused.
 std::size_t ColumnsOf(std::string_view letter) { return letter.size() > 2 ? 2 : 1; }
 
 template <typename Letter>

@@ -1,4 +1,4 @@
-// Makes names fit into the columns of a terminal.
+// Shortens names to fit terminal columns.
 #pragma once
 
 #include <cstddef>
@@ -6,8 +6,9 @@
 
 namespace eventlog::inline v1::cli {
 
-// The name, or "orders.eu...created.v2" where it would take more than so many columns: long names
-// often begin alike, and often end alike. It must be UTF-8 without control characters.
+// Returns `name`, or an abbreviation such as "orders.eu...created.v2" if it is wider than
+// `columns`. Both ends are kept, because long names often share a prefix or a suffix. `name` must
+// be UTF-8 without control characters.
 std::string Shorten(const std::string& name, std::size_t columns);
 
 }  // namespace eventlog::inline v1::cli

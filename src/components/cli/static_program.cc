@@ -1,6 +1,6 @@
-// Only in the static program. To find a host by its name, the C library would load the modules that
-// /etc/nsswitch.conf lists, which belong to the machine's own C library and may not fit. Hosts in
-// files and in the DNS it finds by itself.
+// Restricts host name resolution to glibc's built-in "files" and "dns" lookups. This file is linked
+// only into the static executable. By default, glibc would load the NSS modules listed in
+// /etc/nsswitch.conf, which belong to the machine's own C library and may be incompatible.
 #include <nss.h>
 
 namespace eventlog::inline v1::cli {

@@ -21,26 +21,28 @@ namespace {
 struct TopicStats {
   std::string name = {};
   int32_t partitions = 0;
-  int64_t records = 0;  // an upper bound if LogStats::count_note is set
+  // Number of records. It is only an upper bound if the log uses transactions (see CountNote).
+  int64_t records = 0;
   int64_t bytes = 0;
   std::optional<int64_t> oldest_ms = {};
   std::optional<int64_t> newest_ms = {};
 };
 
-// The position of a group in one topic, over all partitions for which it has committed an offset.
+// The lag of a consumer group in one topic, summed over the partitions for which the group has
+// committed an offset.
 struct GroupStats {
   std::string group = {};
   std::string topic = {};
   int32_t partitions = 0;
-  std::optional<int64_t> lag = {};  // unset: the log does not have the topic
+  std::optional<int64_t> lag = {};  // unset if the topic does not exist
 };
 
 struct LogStats {
   std::vector<TopicStats> topics = {};
   std::vector<GroupStats> groups = {};
-  std::optional<ReplicaReport> replica = {};  // if it is one
+  std::optional<ReplicaReport> replica = {};  // set if the log is a replica
   int64_t journal_bytes = 0;
-  int64_t disk_bytes = 0;  // of all files, reserved space included
+  int64_t disk_bytes = 0;  // size of all files, including reserved space
   std::string_view count_note = {};
 };
 
@@ -89,7 +91,8 @@ absl::StatusOr<LogStats> Collect(const std::string& directory) {
   LogStats stats;
   for (const internal::CatalogTopic* topic : log.Topics()) {
     auto of_topic = CollectTopic(log, *topic);
-    if (ReasonOf(of_topic.status()) == ErrorReason::kUnknownTopic) continue;  // deleted meanwhile
+    // Skip a topic that another process has just deleted.
+    if (ReasonOf(of_topic.status()) == ErrorReason::kUnknownTopic) continue;
     EVENTLOG_RETURN_IF_ERROR(of_topic);
     stats.topics.push_back(*std::move(of_topic));
   }

@@ -10,7 +10,7 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-// A signal handler must not take a lock.
+// Atomics, because a signal handler must not take a lock.
 std::atomic<bool> stop_requested{false};
 std::atomic<bool> stop_requested_here{false};
 static_assert(std::atomic<bool>::is_always_lock_free);
@@ -34,12 +34,12 @@ bool StopRequested() { return stop_requested; }
 
 bool StopRequestedHere() { return stop_requested_here; }
 
-absl::Status WaitForStop(Output* output, absl::FunctionRef<absl::Status()> look) {
-  constexpr absl::Duration kBetweenLooks = absl::Milliseconds(50);
+absl::Status WaitForStop(Output* output, absl::FunctionRef<absl::Status()> health_check) {
+  constexpr absl::Duration kRefreshInterval = absl::Milliseconds(50);
   while (!StopRequested()) {
     EVENTLOG_RETURN_IF_ERROR(output->Flush());
-    EVENTLOG_RETURN_IF_ERROR(look());
-    absl::SleepFor(kBetweenLooks);
+    EVENTLOG_RETURN_IF_ERROR(health_check());
+    absl::SleepFor(kRefreshInterval);
   }
   return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// Lets SIGINT and SIGTERM end a long command cleanly.
+// Graceful shutdown of long-running commands on SIGINT and SIGTERM.
 #pragma once
 
 #include "absl/functional/function_ref.h"
@@ -7,16 +7,18 @@
 
 namespace eventlog::inline v1::cli {
 
-// From now on these signals do not end the process.
+// Installs handlers that record SIGINT and SIGTERM instead of terminating the process.
 void StopOnSignals();
-// Whether one of them has come since.
+// Returns whether SIGINT or SIGTERM has been received since the call of StopOnSignals.
 bool StopRequested();
-// The same without those of a terminal: Ctrl-C reaches all processes of a job.
+// Like StopRequested, but ignores signals from the terminal (Ctrl-C), which reach the whole process
+// group.
 bool StopRequestedHere();
-// Waits until one comes, for a server that has printed its address. Cancelled: nobody reads the
-// output any more, so whoever has started this process to get a server is gone. Calls `look` from
-// time to time, and returns its error.
+// Blocks until SIGINT or SIGTERM is received. Server commands call it after printing their address.
+// Returns Cancelled if the output pipe is closed, which means that the process that started the
+// server has exited. Calls `health_check` periodically, and returns its first error.
 absl::Status WaitForStop(
-    Output* output, absl::FunctionRef<absl::Status()> look = [] { return absl::OkStatus(); });
+    Output* output,
+    absl::FunctionRef<absl::Status()> health_check = [] { return absl::OkStatus(); });
 
 }  // namespace eventlog::inline v1::cli

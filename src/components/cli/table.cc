@@ -15,7 +15,7 @@ bool IsNumber(const std::string& cell) {
 
 }  // namespace
 
-std::string Table::ToString(std::size_t most_columns) const {
+std::string Table::ToString(std::size_t max_columns) const {
   const std::size_t columns = rows_[0].size();
   std::vector<std::size_t> widths(columns, 0);
   std::vector<bool> numbers(columns, true);
@@ -25,10 +25,10 @@ std::string Table::ToString(std::size_t most_columns) const {
       if (i > 0 && !IsNumber(rows_[i][k])) numbers[k] = false;
     }
   }
-  constexpr std::size_t kLeastColumns = 10;  // of the first cells
+  constexpr std::size_t kMinColumns = 10;  // minimum width of the first column
   std::size_t others = 0;
   for (std::size_t k = 1; k < columns; ++k) others += 2 + widths[k];
-  widths[0] = std::min(widths[0], std::max(most_columns, others + kLeastColumns) - others);
+  widths[0] = std::min(widths[0], std::max(max_columns, others + kMinColumns) - others);
   std::string text;
   for (const std::vector<std::string>& row : rows_) {
     std::string line;

@@ -1,4 +1,4 @@
-// What a command reports: rows of text under a heading for people, or JSON.
+// Formats command output as a text table or as JSON.
 #pragma once
 
 #include <cstddef>
@@ -11,30 +11,31 @@
 
 namespace eventlog::inline v1::cli {
 
-// Columns are as wide as their longest cell, and two spaces apart. Columns of numbers are aligned
-// to the right. Lines do not end with spaces.
+// A text table. Columns are as wide as their longest cell and two spaces apart. Numeric columns are
+// right-aligned. Lines have no trailing spaces.
 class Table {
  public:
   explicit Table(std::vector<std::string> heading) { rows_.push_back(std::move(heading)); }
-  // Has as many cells as the heading.
+  // Adds a row, which must have as many cells as the heading.
   void Add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
   bool empty() const { return rows_.size() == 1; }
-  // One line for the heading, one for each row. Where they would be longer than `most_columns`, the
-  // first cells are shortened, which must be UTF-8 without control characters then.
-  std::string ToString(std::size_t most_columns = std::string::npos) const;
+  // Returns one line for the heading and one per row. If lines would be wider than `max_columns`,
+  // the cells of the first column are shortened. In that case, those cells must be UTF-8 without
+  // control characters.
+  std::string ToString(std::size_t max_columns = std::string::npos) const;
 
  private:
   std::vector<std::vector<std::string>> rows_;
 };
 
-// A report for programs: JSON on several lines. Bytes that are no UTF-8, which names of groups and
-// files may have, are replaced.
+// Returns pretty-printed JSON. Replaces invalid UTF-8, which group and file names may contain.
 std::string JsonReport(const nlohmann::ordered_json& json);
 
-// Names on a line each, or [{"KIND": "NAME"}, ...], where the other reports have them too.
+// Formats a list of names, one per line. With `json`, returns [{"KIND": "NAME"}, ...] instead,
+// where KIND is `kind`, such as "topic". The other JSON reports use the same key for the name.
 std::string NameReport(const std::string& kind, const std::vector<std::string>& names, bool json);
 
-// The keys of a map by names.
+// Returns the keys of a map that is keyed by name.
 template <typename ByName>
 std::vector<std::string> NamesOf(const ByName& by_name) {
   std::vector<std::string> names;
@@ -43,10 +44,10 @@ std::vector<std::string> NamesOf(const ByName& by_name) {
   return names;
 }
 
-// The number, or null.
+// Converts an optional number to a JSON number or null.
 nlohmann::ordered_json OrNull(const std::optional<int64_t>& number);
 
-// "812 bytes", "1.5 KiB", "64.0 MiB".
+// Formats a size, for example as "812 bytes", "1.5 KiB" or "64.0 MiB".
 std::string HumanBytes(int64_t bytes);
 
 }  // namespace eventlog::inline v1::cli

@@ -29,7 +29,8 @@ absl::Status AddTopics(const Log& log, LogCounts* counts, PartitionEnds* ends) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> names, log.ListTopics());
   for (const std::string& name : names) {
     const auto topic = log.DescribeTopic(name);
-    if (ReasonOf(topic.status()) == ErrorReason::kUnknownTopic) continue;  // deleted meanwhile
+    // Skip a topic that another process has just deleted.
+    if (ReasonOf(topic.status()) == ErrorReason::kUnknownTopic) continue;
     EVENTLOG_RETURN_IF_ERROR(topic);
     LogCounts::Topic& found = counts->topics[topic->topic_id];
     found.name = name;
@@ -47,23 +48,28 @@ absl::Status AddGroups(const Log& log, LogCounts* counts) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> groups, log.ListGroups());
   for (const std::string& group : groups) {
     const auto description = log.DescribeGroup(group);
-    if (!description.ok()) continue;  // deleted meanwhile
+    if (!description.ok()) continue;  // another process has just deleted the group
     for (const auto& [committed, lag] : description->partitions) {
-      if (lag < 0) continue;  // a relay commits offsets of other sources
+      // Skip partitions that do not exist in this log. Source connectors commit such offsets to
+      // store their position in an external system.
+      if (lag < 0) continue;
       counts->groups[group][{committed.topic, committed.partition}] = {committed.offset, lag};
     }
   }
   return absl::OkStatus();
 }
 
-// The files also say which jobs a queue has done behind the oldest one that is left.
+// Adds the progress of each work queue to *counts. Reads the queue state from the log's files,
+// because jobs finish out of order, and the files also record the finished jobs at higher offsets
+// than the oldest unfinished one.
 absl::Status AddQueues(const inspect::StoredLog& files, const PartitionEnds& ends,
                        LogCounts* counts) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto queues, files.ReadQueues());
   for (const auto& [queue, states] : queues) {
     for (const inspect::StoredLog::QueueState& state : states) {
       const auto end = ends.find({state.topic, state.partition});
-      if (end == ends.end()) continue;  // it is newer than this look
+      // Skip a partition that was created after the end offsets were read.
+      if (end == ends.end()) continue;
       const int64_t behind = state.waiting + state.held + state.failed;
       counts->groups[queue][end->first] = {end->second - behind, behind};
     }
@@ -88,7 +94,7 @@ bool HasCompactedSegment(const std::string& directory, const inspect::StoredLog&
   return false;
 }
 
-absl::StatusOr<LogCounts> Look(const Log& log, inspect::StoredLog* files) {
+absl::StatusOr<LogCounts> TakeSample(const Log& log, inspect::StoredLog* files) {
   LogCounts counts = {.time = Clock::System()->Monotonic()};
   PartitionEnds ends;
   EVENTLOG_RETURN_IF_ERROR(files->Refresh());
@@ -101,12 +107,12 @@ absl::StatusOr<LogCounts> Look(const Log& log, inspect::StoredLog* files) {
 }
 
 absl::Status Draw(const std::string& text, Output* output) {
-  // Writes over what is there. That flickers less than to erase it first.
+  // Overwrite the previous screen, which flickers less than clearing it first.
   const std::string lines = absl::StrReplaceAll(text, {{"\n", "\033[K\n"}});
-  return output->AppendAsItIs("\033[H" + lines + "\033[J");
+  return output->AppendRaw("\033[H" + lines + "\033[J");
 }
 
-// Ends early when a signal or the reader of the output ends the command.
+// Sleeps for `delay`. Returns early on a stop signal or if the output pipe is closed.
 absl::Status WaitFor(absl::Duration delay, Output* output) {
   constexpr absl::Duration kSignalTimeout = absl::Milliseconds(200);
   const absl::Duration end = Clock::System()->Monotonic() + delay;
@@ -126,19 +132,20 @@ absl::StatusOr<int> RunTop(const TopCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const Log log, OpenToRead(command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(inspect::StoredLog files,
                             inspect::StoredLog::Read(FileSystem::Posix(), command.directory));
-  RecentMoments moments;
+  RateTracker samples;
   const absl::Duration delay = absl::Seconds(command.delay_seconds);
-  // A rate takes two looks. The first table does not wait long for the second one.
+  // Computing a rate needs two samples. Take the second sample after at most one second, even if
+  // --delay is longer, so that the first table appears quickly.
   absl::Duration pause = std::min(delay, absl::Seconds(1));
   for (int64_t tables = 0; !StopRequested(); ++tables) {
-    EVENTLOG_ASSIGN_OR_RETURN(LogCounts counts, Look(log, &files));
-    moments.Add(std::move(counts));
+    EVENTLOG_ASSIGN_OR_RETURN(LogCounts counts, TakeSample(log, &files));
+    samples.Add(std::move(counts));
     if (tables > 0) {
-      const std::string text = TopText(command.directory, moments.Rates(), output->window());
+      const std::string text = TopText(command.directory, samples.Rates(), output->window());
       EVENTLOG_RETURN_IF_ERROR(output->is_terminal()
                                    ? Draw(text, output)
                                    : output->Append((tables > 1 ? "\n" : "") + text));
-      if (tables == command.most_tables) break;
+      if (tables == command.max_tables) break;
       pause = delay;
     }
     EVENTLOG_RETURN_IF_ERROR(WaitFor(pause, output));

@@ -1,5 +1,4 @@
-// How fast a log gets records, and how fast its groups read them: told by what the log had at two
-// moments.
+// Computes append rates and consumption rates from samples of a log's offsets.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +13,26 @@
 
 namespace eventlog::inline v1::cli {
 
-// What a log has at one moment.
+// A sample of a log's offsets at one point in time.
 struct LogCounts {
   struct Topic {
     std::string name = {};
     int32_t partitions = 0;
-    int64_t records = 0;   // offsets between log start and end
-    int64_t appended = 0;  // offsets up to the end
+    int64_t records = 0;   // sum of (high watermark - log start offset) over all partitions
+    int64_t appended = 0;  // sum of the high watermarks of all partitions
   };
-  // Of a group in one partition.
+  // The progress of a group in one partition: the number of offsets that it has processed, and its
+  // lag.
   struct Position {
     int64_t done = 0;
     int64_t behind = 0;
   };
-  absl::Duration time = {};                                               // of the monotonic clock
-  std::map<std::string, Topic> topics = {};                               // by their ids
-  std::map<std::string, std::map<TopicPartition, Position>> groups = {};  // work queues too
-  bool may_have_gaps = false;  // some topic has offsets without a record
+  absl::Duration time = {};                  // when the sample was taken (monotonic clock)
+  std::map<std::string, Topic> topics = {};  // keyed by topic ID
+  // The progress of each consumer group and work queue, keyed by its name and then by partition.
+  std::map<std::string, std::map<TopicPartition, Position>> groups = {};
+  // Whether some offsets may have no data record, because of compaction or transaction markers.
+  bool may_have_gaps = false;
 };
 
 struct LogRates {
@@ -44,30 +46,32 @@ struct LogRates {
     std::string name = {};
     int64_t behind = 0;
     double done_per_second = 0;
-    // Until it has caught up, if all goes on as it does. nullopt: it never will. Zero: it is behind
-    // by no more than it does in kSpan, as every group is between two commits.
+    // Estimated time until the group catches up at the current rates, or nullopt if it never will.
+    // Zero if the group can process its lag within kSpan, because that much lag is normal between
+    // two offset commits.
     std::optional<absl::Duration> left = {};
   };
-  std::vector<Topic> topics = {};  // the busiest first
-  std::vector<Group> groups = {};  // those first that are furthest behind
-  bool may_have_gaps = false;      // as in LogCounts
+  std::vector<Topic> topics = {};  // sorted by append rate, highest first
+  std::vector<Group> groups = {};  // sorted by lag, highest first
+  bool may_have_gaps = false;      // see LogCounts::may_have_gaps
 };
 
-class RecentMoments {
+class RateTracker {
  public:
-  // Kafka's clients commit every five seconds. In a shorter time they would seem to stand still.
+  // The period over which rates are averaged. Kafka clients commit their offsets every five
+  // seconds, so over a shorter period they would appear stalled.
   static constexpr absl::Duration kSpan = absl::Seconds(10);
 
-  // Later than those before.
-  void Add(LogCounts moment);
-  // The mean rates of the last kSpan, or since the last moment but one if that is longer. There
-  // must be two moments.
+  // Adds a sample, which must be newer than all previous ones.
+  void Add(LogCounts sample);
+  // Returns the average rates over the last kSpan. If the two newest samples are further apart than
+  // kSpan, averages between those two. Requires at least two samples.
   LogRates Rates() const;
 
  private:
   LogRates::Group RatesOf(const std::string& group) const;
 
-  std::deque<LogCounts> moments_;
+  std::deque<LogCounts> samples_;
 };
 
 }  // namespace eventlog::inline v1::cli

@@ -8,14 +8,16 @@
 #include "cli/shorten.h"
 #include "cli/table.h"
 #include "fmt/format.h"
-#include "text/letters.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
 
-// Keeps the first rows of both tables. Each gets half of the window, and what the other leaves.
+// Truncates the topic table and the group table to fit a terminal with `rows` lines. Each table
+// gets half of the lines, plus any that the other table does not need.
 void KeepWhatFits(int rows, LogRates* rates) {
-  constexpr int kOtherRows = 7;  // the first line, headings, empty lines and the cursor's
+  // Lines not available for table rows: the summary, headings, blank lines and the cursor's line.
+  constexpr int kOtherRows = 7;
   const auto room = static_cast<std::size_t>(std::max(rows - kOtherRows, 2));
   const std::size_t topics = std::min(rates->topics.size(), room);
   const std::size_t groups = std::min(rates->groups.size(), std::max(room / 2, room - topics));
@@ -23,7 +25,7 @@ void KeepWhatFits(int rows, LogRates* rates) {
   rates->topics.resize(std::min(topics, room - groups));
 }
 
-// Names come from others, and must not control the terminal.
+// Escapes line breaks and control characters, because names are untrusted.
 std::string OnOneLine(const std::string& name) {
   std::string line = absl::StrReplaceAll(name, {{"\n", "\\n"}, {"\t", "\\t"}});
   text::ShowControls(0, &line);

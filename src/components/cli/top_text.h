@@ -1,4 +1,4 @@
-// The screen of `eventlog top`.
+// Renders the screen of `eventlog top`.
 #pragma once
 
 #include <optional>
@@ -9,8 +9,8 @@
 
 namespace eventlog::inline v1::cli {
 
-// Lines for the busiest topics and the groups that are furthest behind: as many as the window has
-// room for, and no longer than that. Without a window: all of them. No name can make another line.
+// Returns tables of the busiest topics and of the groups with the highest lag, limited to the
+// window's height and width. Without a window, includes all rows. Line breaks in names are escaped.
 std::string TopText(const std::string& directory, LogRates rates,
                     const std::optional<Window>& window);
 

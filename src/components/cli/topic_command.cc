@@ -4,9 +4,9 @@
 #include "cli/commands.h"
 #include "cli/count_note.h"
 #include "cli/linked_segments.h"
+#include "cli/offset_arg.h"
 #include "cli/offsets.h"
 #include "cli/open_log.h"
-#include "cli/place.h"
 #include "cli/result.h"
 #include "cli/table.h"
 #include "cli/unknown_name.h"
@@ -40,7 +40,9 @@ absl::StatusOr<std::vector<PartitionSize>> Measure(const inspect::StoredLog& log
 }
 
 auto ConfigsOf(internal::CatalogTopic topic) {
-  SetGrowthHistory({}, &topic);  // stored with the configs, but not one of them
+  // Remove the history of added partitions. The catalog stores it among the topic's configs, but it
+  // is not a user-visible config.
+  SetGrowthHistory({}, &topic);
   return std::move(topic.configs);
 }
 
@@ -85,7 +87,7 @@ absl::Status SetConfigs(const std::vector<std::string>& configs, TopicOptions* o
   for (const std::string& config : configs) {
     const std::size_t equals = config.find('=');
     if (equals == std::string::npos) {
-      return absl::InvalidArgumentError("--config " + config + ": a config is key=value");
+      return absl::InvalidArgumentError("invalid --config " + config + ": expected KEY=VALUE");
     }
     EVENTLOG_RETURN_IF_ERROR(
         SetConfig(options, config.substr(0, equals), config.substr(equals + 1)));
@@ -109,7 +111,7 @@ absl::StatusOr<int> RunTopicAlter(const TopicCommand& command, Output*) {
   options.partitions = command.partitions;
   EVENTLOG_RETURN_IF_ERROR(SetConfigs(command.configs, &options));
   if (command.partitions == 0 && command.configs.empty()) {
-    return absl::InvalidArgumentError("nothing to alter: give --config or --partitions");
+    return absl::InvalidArgumentError("nothing to alter; specify --config or --partitions");
   }
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenExistingLog(command.directory));
   EVENTLOG_RETURN_IF_ERROR(
@@ -162,7 +164,7 @@ absl::StatusOr<int> RunTopicDelete(const TopicCommand& command, Output*) {
 }
 
 absl::StatusOr<int> RunTopicDeleteRecords(const DeleteRecordsCommand& command, Output* output) {
-  EVENTLOG_ASSIGN_OR_RETURN(const Place place, ParsePlace("--before", command.before));
+  EVENTLOG_ASSIGN_OR_RETURN(const OffsetArg place, ParseOffsetArg("--before", command.before));
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenExistingLog(command.directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto offsets,
                             LookUpOffsets(&log, command.topic, command.partition, place));

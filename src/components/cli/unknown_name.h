@@ -1,4 +1,4 @@
-// Errors of names that a log lacks, with the one that the user may have meant.
+// Adds "did you mean" suggestions to unknown-topic and unknown-group errors.
 #pragma once
 
 #include <string>
@@ -9,7 +9,9 @@
 
 namespace eventlog::inline v1::cli {
 
-// Both return any other error as it is. `topics`: the names that the user has given.
+// If `status` is an unknown-topic or unknown-group error, these functions append the most similar
+// existing name to its message. Any other status is returned unchanged. `topics` and `group` are
+// the names that the user specified.
 absl::Status WithNearestTopic(const absl::Status& status, const std::vector<std::string>& topics,
                               const Log& log);
 absl::Status WithNearestGroup(const absl::Status& status, const std::string& group, const Log& log);

@@ -92,7 +92,8 @@ absl::StatusOr<VerifyReport> Run(const VerifyCommand& command) {
 absl::StatusOr<int> RunVerify(const VerifyCommand& command, Output* output) {
   EVENTLOG_ASSIGN_OR_RETURN(const VerifyReport report, Run(command));
   const absl::Status printed = output->Append(command.json ? JsonText(report) : PlainText(report));
-  if (!report.damage.empty()) return kExitFailed;  // also when nobody reads it to the end
+  // Corruption makes the command fail, even if the report could not be printed.
+  if (!report.damage.empty()) return kExitFailed;
   EVENTLOG_RETURN_IF_ERROR(printed);
   return kExitGood;
 }

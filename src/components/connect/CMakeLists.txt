@@ -1,11 +1,11 @@
-# eventlog::connect: moves events between a log and other systems. Each of these has a folder and a
-# target of its own, because it brings a library along.
+# eventlog::connect: moves events between a log and external systems. Each system has its own folder
+# and target, because each depends on a different library.
 eventlog_component(connect
-  SOURCES connector.cc runner.cc shared_log.cc sink_place.cc sink_transfer.cc source_transfer.cc)
+  SOURCES connector.cc runner.cc shared_log.cc sink_position.cc sink_transfer.cc source_transfer.cc)
 
 # eventlog_connector(<name> PACKAGES <package>... LIBRARIES <target>... SOURCES <file>...):
-# eventlog::<name>, which needs these libraries. In this project it is left out where one is
-# missing; a host that names it has to have them.
+# Defines eventlog::<name>, which needs these libraries. A top-level build skips the target if a
+# package is missing. If a parent project requests the connector, its packages are required.
 function(eventlog_connector name)
   cmake_parse_arguments(PARSE_ARGV 1 with "" "" "PACKAGES;LIBRARIES;SOURCES")
   set(required REQUIRED)
@@ -26,7 +26,7 @@ function(eventlog_connector name)
 endfunction()
 
 set(folders ${EVENTLOG_CONNECTORS})
-list(REMOVE_ITEM folders kafka_client)  # is more than a connector, and beside this folder
+list(REMOVE_ITEM folders kafka_client)  # built from ../kafka_client: more than a connector
 foreach(folder IN LISTS folders)
   add_subdirectory(${folder})
 endforeach()

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mistakes.h"
 #include "base/own_log.h"
+#include "base/validation_errors.h"
 #include "connect/runner.h"
 #include "connect/sink_transfer.h"
 #include "connect/source_transfer.h"
@@ -13,44 +13,45 @@ namespace eventlog::inline v1 {
 namespace {
 
 using internal::ConnectorRunner;
-using internal::Mistakes;
+using internal::ValidationErrors;
 
-void CheckCommon(const ConnectorOptions& options, Mistakes* mistakes) {
-  mistakes->Require(!options.name.empty(), "name must not be empty");
-  mistakes->Require(
+void CheckCommon(const ConnectorOptions& options, ValidationErrors* errors) {
+  errors->Require(!options.name.empty(), "name must not be empty");
+  errors->Require(
       options.retry_backoff >= absl::Milliseconds(1) && options.retry_backoff <= absl::Minutes(1),
       "retry_backoff must be 1 ms to 1 min");
 }
 
 absl::Status CheckSource(const ConnectorOptions& options) {
-  Mistakes mistakes;
-  CheckCommon(options, &mistakes);
-  mistakes.Require(options.topics.empty(), "topics are for sinks");
-  mistakes.Require(options.dead_letter_topic.empty(), "dead_letter_topic is for sinks");
-  return mistakes.Check("ConnectorOptions");
+  ValidationErrors errors;
+  CheckCommon(options, &errors);
+  errors.Require(options.topics.empty(), "the option 'topics' applies only to sinks");
+  errors.Require(options.dead_letter_topic.empty(), "dead_letter_topic applies only to sinks");
+  return errors.Check("ConnectorOptions");
 }
 
 absl::Status CheckSink(const ConnectorOptions& options) {
-  Mistakes mistakes;
-  CheckCommon(options, &mistakes);
+  ValidationErrors errors;
+  CheckCommon(options, &errors);
   const auto& topics = options.topics;
-  mistakes.Require(!topics.empty(), "topics must not be empty");
-  mistakes.Require(
-      std::find(topics.begin(), topics.end(), options.dead_letter_topic) == topics.end(),
-      "dead_letter_topic must not be among topics");
-  mistakes.Require(options.max_poll_records >= 1 && options.max_poll_records <= 100'000,
-                   "max_poll_records must be 1 to 100000");
-  return mistakes.Check("ConnectorOptions");
+  errors.Require(!topics.empty(), "the option 'topics' must not be empty");
+  errors.Require(std::find(topics.begin(), topics.end(), options.dead_letter_topic) == topics.end(),
+                 "dead_letter_topic must not be listed in the option 'topics'");
+  errors.Require(options.max_poll_records >= 1 && options.max_poll_records <= 100'000,
+                 "max_poll_records must be 1 to 100000");
+  return errors.Check("ConnectorOptions");
 }
 
-// A sink needs no more than to read, if its target keeps the offsets.
-absl::Status CheckTakesRecords(Log& log) {
+// Checks that a source can write to the log, now or later. A follower or a poisoned log passes,
+// because it may become writable. Sinks skip this check: they need only read access if their target
+// system stores the offsets.
+absl::Status CheckAcceptsWrites(Log& log) {
   const absl::Status writable = log.CheckWritable();
   const bool follows = ReasonOf(writable) == ErrorReason::kNotLeader;
   return follows || ReasonOf(writable) == ErrorReason::kPoisoned ? absl::OkStatus() : writable;
 }
 
-// A topic need not exist, but its name has to be possible.
+// Validates the topic names. The topics need not exist yet.
 absl::Status CheckTopics(const Log& log, const ConnectorOptions& options) {
   for (const std::string& topic : options.topics) {
     if (topic.find('*') != std::string::npos) continue;
@@ -61,10 +62,11 @@ absl::Status CheckTopics(const Log& log, const ConnectorOptions& options) {
   const auto dead_letters = log.DescribeTopic(options.dead_letter_topic);
   if (absl::IsNotFound(dead_letters.status())) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(dead_letters.status());
-  Mistakes mistakes;
-  mistakes.Require(dead_letters->options.cleanup_policy == CleanupPolicy::kDelete,
-                   "dead_letter_topic is compacted, so it would lose records");
-  return mistakes.Check("ConnectorOptions");
+  ValidationErrors errors;
+  errors.Require(dead_letters->options.cleanup_policy == CleanupPolicy::kDelete,
+                 "dead_letter_topic must not be a compacted topic, because compaction would delete "
+                 "dead letters");
+  return errors.Check("ConnectorOptions");
 }
 
 absl::StatusOr<std::unique_ptr<ConnectorRunner>> StartRunner(
@@ -83,7 +85,7 @@ absl::StatusOr<Connector> Connector::Start(Log& log, std::unique_ptr<SourceTask>
   EVENTLOG_RETURN_IF_ERROR(internal::CheckIsOwnLog(log, "a Connector"));
   EVENTLOG_RETURN_IF_ERROR(CheckSource(options));
   EVENTLOG_RETURN_IF_ERROR(source->CheckOptions());
-  EVENTLOG_RETURN_IF_ERROR(CheckTakesRecords(log));
+  EVENTLOG_RETURN_IF_ERROR(CheckAcceptsWrites(log));
   auto transfer = std::make_unique<internal::SourceTransfer>(log, std::move(source), options);
   Connector connector;
   EVENTLOG_ASSIGN_OR_RETURN(connector.runner_, StartRunner(log, std::move(transfer), options));
@@ -109,7 +111,7 @@ Connector::Connector() = default;
 Connector::~Connector() {
   if (runner_ == nullptr) return;
   if (runner_->Forked()) {
-    // Leak it. Its thread and its connections belong to the parent process.
+    // Leak the runner: its thread and its connections belong to the parent process.
     static_cast<void>(runner_.release());
     return;
   }

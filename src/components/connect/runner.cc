@@ -10,22 +10,24 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr absl::Duration kLongestPause = absl::Minutes(1);
-// How long a turn waits for records. In between the connector looks whether its log still leads,
-// and a sink whether something has become safe. Short while somebody waits in CatchUp.
-constexpr absl::Duration kLongestWait = absl::Seconds(1);
+constexpr absl::Duration kMaxBackoff = absl::Minutes(1);
+// How long a step waits for records. The wait is bounded because the connector checks between steps
+// whether its log is still the leader, and a sink checks whether it can commit more offsets.
+// kShortWait applies while a caller is blocked in CatchUp.
+constexpr absl::Duration kMaxWait = absl::Seconds(1);
 constexpr absl::Duration kShortWait = absl::Milliseconds(10);
-// The least time between two looks at a source that has nothing.
-constexpr absl::Duration kLookInterval = absl::Milliseconds(100);
+// Minimum interval between polls of an idle source.
+constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 
-// The runner whose task is called on this thread.
-thread_local const ConnectorRunner* running_here = nullptr;
+// The runner whose task is executing on this thread.
+thread_local const ConnectorRunner* current_runner = nullptr;
 
 absl::Status CheckNotByTask(const ConnectorRunner* runner, std::string_view call) {
-  if (running_here != runner) return absl::OkStatus();
+  if (current_runner != runner) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInCallback,
-      fmt::format("{} was called by the connector's own task, for which it would wait", call));
+      fmt::format("{} must not be called from the connector's own task, because it would deadlock",
+                  call));
 }
 
 }  // namespace
@@ -47,30 +49,31 @@ ConnectorRunner::~ConnectorRunner() { log_.connectors()->Remove(this); }
 
 ConnectorCounts ConnectorRunner::Count() {
   MutexLock lock(&mutex_);
-  return {name_, now_.state == State::kRunning, now_.records, now_.dead_letters};
+  return {name_, description_.state == State::kRunning, description_.records,
+          description_.dead_letters};
 }
 
 absl::Status ConnectorRunner::Start() {
   if (clock_->IsManual()) return absl::OkStatus();
   return worker_.Start([this] {
-    MutexLock turn(&turn_mutex_);
-    return TakeTurn();
+    MutexLock step(&step_mutex_);
+    return RunStep();
   });
 }
 
-absl::Duration ConnectorRunner::TakeTurn() {
-  absl::Duration wait = worker_.is_serving() ? kShortWait : kLongestWait;
+absl::Duration ConnectorRunner::RunStep() {
+  absl::Duration wait = worker_.is_serving() ? kShortWait : kMaxWait;
   if (worker_.BeginServing()) {
     wait = absl::ZeroDuration();
     transfer_->BeginCatchUp();
   }
   const absl::Duration begin = clock_->Monotonic();
-  Moved moved;
-  running_here = this;
+  MoveResult moved;
+  current_runner = this;
   const absl::Status status = OpenOrMove(wait, &moved);
   if (!status.ok() && std::exchange(is_open_, false)) transfer_->Stop();
-  running_here = nullptr;
-  if (status.ok()) {  // before CatchUp returns
+  current_runner = nullptr;
+  if (status.ok()) {  // update the state before CatchUp returns
     const absl::Status trouble = transfer_->Trouble();
     if (trouble.ok()) {
       has_reported_ = false;
@@ -79,20 +82,20 @@ absl::Duration ConnectorRunner::TakeTurn() {
       EnterRetrying(trouble);
     }
   }
-  Note(moved);
-  if (!status.ok()) return PauseAfter(status);
-  pause_ = absl::ZeroDuration();
-  if (!moved.may_pause) return pause_;
-  return std::max(begin + kLookInterval - clock_->Monotonic(), absl::ZeroDuration());
+  RecordProgress(moved);
+  if (!status.ok()) return BackoffAfter(status);
+  backoff_ = absl::ZeroDuration();
+  if (!moved.may_pause) return backoff_;
+  return std::max(begin + kPollInterval - clock_->Monotonic(), absl::ZeroDuration());
 }
 
-absl::Status ConnectorRunner::OpenOrMove(absl::Duration wait, Moved* moved) {
+absl::Status ConnectorRunner::OpenOrMove(absl::Duration wait, MoveResult* moved) {
   EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
   if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(transfer_->Open());
   return transfer_->Move(wait, moved);
 }
 
-absl::Duration ConnectorRunner::PauseAfter(const absl::Status& error) {
+absl::Duration ConnectorRunner::BackoffAfter(const absl::Status& error) {
   const absl::Status log = log_.CheckUsable();
   if (ReasonOf(log) == ErrorReason::kClosed) {
     Enter(State::kClosed, log);
@@ -100,18 +103,20 @@ absl::Duration ConnectorRunner::PauseAfter(const absl::Status& error) {
   }
   if (ReasonOf(log) == ErrorReason::kNotLeader) {
     Enter(State::kFollowing, log);
-    return kLongestWait;
+    return kMaxWait;
   }
   EnterRetrying(error);
-  // A topic that does not exist yet is no reason to be late when it does.
+  // Do not increase the backoff while the error is a missing topic, so that the connector starts
+  // soon after the topic is created.
   const bool grows = ReasonOf(error) != ErrorReason::kUnknownTopic;
-  // Nor is a target that answers, and has no room yet.
-  constexpr int kMostForRoom = 8;
-  const bool lacks_room = absl::IsOutOfRange(error) && ReasonOf(error) == ErrorReason::kNone;
-  const absl::Duration longest =
-      std::min(kLongestPause, lacks_room ? kMostForRoom * retry_backoff_ : kLongestPause);
-  pause_ = std::min(std::max(grows ? pause_ * 2 : pause_, retry_backoff_), longest);
-  return pause_;
+  // OutOfRange without a reason means that the sink's target system is reachable but temporarily
+  // full. Use a lower maximum backoff in that case.
+  constexpr int kFullTargetBackoffFactor = 8;
+  const bool is_target_full = absl::IsOutOfRange(error) && ReasonOf(error) == ErrorReason::kNone;
+  const absl::Duration longest = std::min(
+      kMaxBackoff, is_target_full ? kFullTargetBackoffFactor * retry_backoff_ : kMaxBackoff);
+  backoff_ = std::min(std::max(grows ? backoff_ * 2 : backoff_, retry_backoff_), longest);
+  return backoff_;
 }
 
 void ConnectorRunner::EnterRetrying(const absl::Status& error) {
@@ -122,29 +127,30 @@ void ConnectorRunner::EnterRetrying(const absl::Status& error) {
 }
 
 void ConnectorRunner::Report(std::string_view what) {
-  running_here = this;  // an observer that closed the connector would wait for itself
+  // If the observer calls Close, make that call fail instead of deadlocking.
+  current_runner = this;
   log_.Report(LogEvent::Kind::kConnectorError, fmt::format("connector {}: {}", name_, what));
-  running_here = nullptr;
+  current_runner = nullptr;
 }
 
-void ConnectorRunner::Note(const Moved& moved) {
-  if (moved.records + moved.dead_letters > 0) pause_ = absl::ZeroDuration();
+void ConnectorRunner::RecordProgress(const MoveResult& moved) {
+  if (moved.records + moved.dead_letters > 0) backoff_ = absl::ZeroDuration();
   if (!moved.warning.empty()) Report(moved.warning);
   {
     MutexLock lock(&mutex_);
-    if (!moved.warning.empty()) now_.warning = moved.warning;
-    now_.records += moved.records;
-    now_.dead_letters += moved.dead_letters;
-    if (moved.records > 0) now_.last_record = clock_->Now();
+    if (!moved.warning.empty()) description_.warning = moved.warning;
+    description_.records += moved.records;
+    description_.dead_letters += moved.dead_letters;
+    if (moved.records > 0) description_.last_record = clock_->Now();
   }
   if (moved.caught_up) worker_.FinishServing();
 }
 
 void ConnectorRunner::Enter(State state, const absl::Status& error) {
   MutexLock lock(&mutex_);
-  if (now_.state != state) now_.since = clock_->Now();
-  now_.state = state;
-  now_.error = OwnCopy(error);
+  if (description_.state != state) description_.since = clock_->Now();
+  description_.state = state;
+  description_.error = OwnCopy(error);
   if (state == State::kClosed) worker_.End();
 }
 
@@ -154,8 +160,8 @@ ConnectorDescription ConnectorRunner::Describe() {
   if (ReasonOf(log) == ErrorReason::kClosed && !worker_.has_ended()) Enter(State::kClosed, log);
   const int64_t lag = transfer_->Lag();
   MutexLock lock(&mutex_);
-  ConnectorDescription now = now_;
-  now.error = OwnCopy(now_.error);
+  ConnectorDescription now = description_;
+  now.error = OwnCopy(description_.error);
   now.lag = lag;
   return now;
 }
@@ -166,7 +172,7 @@ absl::Status ConnectorRunner::CatchUp(absl::Duration timeout) {
   const absl::Duration end = clock_->Monotonic() + timeout;
   const int64_t request = worker_.Ask();
   if (clock_->IsManual()) {
-    TakeTurnsFor(request, end);
+    RunStepsFor(request, end);
   } else {
     transfer_->WakeReader();
   }
@@ -179,15 +185,16 @@ absl::Status ConnectorRunner::CatchUp(absl::Duration timeout) {
       break;
   }
   MutexLock lock(&mutex_);
-  return MakeError(ErrorReason::kTimedOut,
-                   fmt::format("the connector has not caught up{}{}", now_.error.ok() ? "" : ": ",
-                               ToStd(now_.error.message())));
+  return MakeError(
+      ErrorReason::kTimedOut,
+      fmt::format("timed out waiting for the connector to catch up{}{}",
+                  description_.error.ok() ? "" : ": ", ToStd(description_.error.message())));
 }
 
-void ConnectorRunner::TakeTurnsFor(int64_t request, absl::Duration end) {
-  MutexLock turn(&turn_mutex_);
+void ConnectorRunner::RunStepsFor(int64_t request, absl::Duration end) {
+  MutexLock step(&step_mutex_);
   while (!worker_.has_ended()) {
-    const absl::Duration next = clock_->Monotonic() + TakeTurn();
+    const absl::Duration next = clock_->Monotonic() + RunStep();
     if (worker_.HasServed(request)) return;
     clock_->AdvanceTo(std::min(next, end));
     if (next > end) return;
@@ -200,7 +207,7 @@ absl::Status ConnectorRunner::Close() {
   MutexLock close(&close_mutex_);
   worker_.End();
   worker_.Join([this] { transfer_->Wakeup(); });
-  MutexLock turn(&turn_mutex_);
+  MutexLock step(&step_mutex_);
   if (std::exchange(is_open_, false)) transfer_->Stop();
   Enter(State::kClosed, absl::OkStatus());
   return member_.Close();

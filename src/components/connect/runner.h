@@ -1,4 +1,4 @@
-// Keeps a connector going: its thread, its pauses after errors, and what it says about itself.
+// Runs a connector: its thread, its backoff after errors, and its status.
 #pragma once
 
 #include <cstdint>
@@ -18,42 +18,44 @@
 
 namespace eventlog::inline v1::internal {
 
-// Works in turns: each opens the transfer or moves one batch. A thread of its own takes them; on a
-// manual clock CatchUp does.
+// The runner works in steps. Each step opens the transfer or moves one batch of records. A
+// dedicated thread runs the steps; if the log has a manual clock, CatchUp runs them instead.
 class ConnectorRunner final : public CountedConnector {
  public:
-  // `member` has joined the connector's group, and keeps others out of it.
+  // `member` is a consumer in the group that has the connector's name. Its membership prevents a
+  // second connector with the same name from starting.
   ConnectorRunner(Log& log, Consumer member, std::unique_ptr<Transfer> transfer,
                   absl::Duration retry_backoff);
-  ~ConnectorRunner() override;  // after Close
+  ~ConnectorRunner() override;  // requires a prior Close
   ConnectorRunner(const ConnectorRunner&) = delete;
   ConnectorRunner& operator=(const ConnectorRunner&) = delete;
 
-  // ResourceExhausted: there can be no further thread.
+  // Starts the thread. ResourceExhausted: the thread cannot be created.
   absl::Status Start();
-  // As those of Connector.
+  // These implement the Connector methods with the same names.
   ConnectorDescription Describe();
   absl::Status CatchUp(absl::Duration timeout);
   absl::Status Close();
-  // In a child of the process that opened the log nothing of it may be used.
+  // Whether this process is a forked child, in which the runner is unusable.
   bool Forked() { return ReasonOf(log_->CheckWritable()) == ErrorReason::kForked; }
   ConnectorCounts Count() override;
 
  private:
   using State = ConnectorDescription::State;
 
-  // Returns how long to wait before the next turn.
-  absl::Duration TakeTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  absl::Status OpenOrMove(absl::Duration wait, Moved* moved)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  absl::Duration PauseAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  void Note(const Moved& moved) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
+  // Runs one step and returns how long to wait before the next.
+  absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Status OpenOrMove(absl::Duration wait, MoveResult* moved)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Duration BackoffAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void RecordProgress(const MoveResult& moved) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void Enter(State state, const absl::Status& error);
-  // Also tells the log's observer, once until it runs again.
-  void EnterRetrying(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  void Report(std::string_view what) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  // Answers one request of CatchUp on this thread.
-  void TakeTurnsFor(int64_t request, absl::Duration end);
+  // Enters the state kRetrying. Reports the error to the log's observer, unless an error was
+  // already reported and the connector has not recovered since.
+  void EnterRetrying(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void Report(std::string_view what) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  // Serves one CatchUp request on the calling thread.
+  void RunStepsFor(int64_t request, absl::Duration end);
 
   SharedLog log_;
   Clock* const clock_;
@@ -63,14 +65,15 @@ class ConnectorRunner final : public CountedConnector {
   const absl::Duration retry_backoff_;
   Worker worker_;
 
-  Mutex turn_mutex_;  // held during a turn, and taken before mutex_
-  bool is_open_ ABSL_GUARDED_BY(turn_mutex_) = false;
-  absl::Duration pause_ ABSL_GUARDED_BY(turn_mutex_) = absl::ZeroDuration();  // the last one
-  bool has_reported_ ABSL_GUARDED_BY(turn_mutex_) = false;                    // why it does not run
+  Mutex step_mutex_;  // held during a step; acquired before mutex_
+  bool is_open_ ABSL_GUARDED_BY(step_mutex_) = false;
+  absl::Duration backoff_ ABSL_GUARDED_BY(step_mutex_) = absl::ZeroDuration();  // the last backoff
+  // an error was reported since the last success
+  bool has_reported_ ABSL_GUARDED_BY(step_mutex_) = false;
 
   Mutex mutex_;
-  ConnectorDescription now_ ABSL_GUARDED_BY(mutex_);
-  Mutex close_mutex_;  // taken first of all
+  ConnectorDescription description_ ABSL_GUARDED_BY(mutex_);
+  Mutex close_mutex_;  // acquired before the other locks
 };
 
 }  // namespace eventlog::inline v1::internal

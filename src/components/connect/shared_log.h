@@ -1,4 +1,4 @@
-// The log of a host, for a connector that may outlive the host's handle.
+// A connector's own handle to the log, which may outlive the application's handle.
 #pragma once
 
 #include <string>
@@ -14,28 +14,29 @@
 
 namespace eventlog::inline v1::internal {
 
-// A handle of the log, with the things that no public header has.
+// A log handle with additional operations that are not in the public API. Despite its name, it is
+// unrelated to logs that several processes share.
 class SharedLog {
  public:
-  // The log must have been open.
+  // `log` must have been opened.
   explicit SharedLog(const Log& log) : log_(log.NewHandle()) {}
 
   Log* operator->() { return &log_; }
-  // Whether connectors may work on it: as Log::CheckWritable, but OK for a log that is only read.
+  // Checks that connectors can use the log. Like Log::CheckWritable, but OK for a read-only log.
   absl::Status CheckUsable() {
     const absl::Status status = log_.CheckWritable();
     return ReasonOf(status) == ErrorReason::kReadOnly ? absl::OkStatus() : status;
   }
-  // Whether it was opened with OpenMode::kReadOnly: then it has no group of the connector's.
+  // Whether the log is read-only, in which case it cannot store the connector's committed offsets.
   bool is_read_only() const { return log_.options().open_mode == OpenMode::kReadOnly; }
-  // Those that the metrics show.
+  // Returns the log's list of running connectors, which is used for metrics.
   ConnectorList* connectors();
-  // As Log::ListGroups, without work queues.
+  // Like Log::ListGroups, but without work queues.
   std::vector<std::string> ConsumerGroups();
-  // Whether an append of this record would be refused as it is. InvalidArgument
+  // Checks whether an append would accept this record. Fails with InvalidArgument
   // (kInvalidTopicName, kRecordTooLarge, kInvalidOption).
   absl::Status Check(std::string_view topic, const ProducerRecord& record);
-  // Tells the observer. Call it without a lock that an observer could want.
+  // Sends an event to the observer. The caller must not hold a lock that the observer could need.
   void Report(LogEvent::Kind kind, std::string message);
 
  private:

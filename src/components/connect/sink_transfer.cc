@@ -11,15 +11,16 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// The metadata of its offsets are notes of ours.
-constexpr std::string_view kNotesTopic = "eventlog.sink";
+// A pseudo-topic whose offset metadata holds the sink's own state.
+constexpr std::string_view kMetadataTopic = "eventlog.sink";
 constexpr int32_t kIdsPartition = 0;
 constexpr int32_t kNamingPartition = 1;
-// A poll ends after some bytes of each partition. There should be as many records as are wanted.
+// Estimated size of a record. A poll reads a limited number of bytes from each partition, and this
+// estimate is used to raise that limit so that a poll can return max_poll_records.
 constexpr int64_t kBytesPerRecord = 256;
-// A target that is not ready may refuse all records as if they were bad. They must not all become
-// dead letters.
-constexpr int kMostRefused = 1'000;
+// Maximum number of consecutive dead letters per topic. A target system that is not ready may
+// reject every record as invalid; without this limit, all records would become dead letters.
+constexpr int kMaxConsecutiveRejections = 1'000;
 
 }  // namespace
 
@@ -36,13 +37,13 @@ absl::StatusOr<Consumer> SinkTransfer::NewReader() {
       .isolation_level = IsolationLevel::kReadCommitted};
   if (!options_.dead_letter_topic.empty()) {
     reading.filter = [this](const RecordView& record) {
-      return record.topic() != options_.dead_letter_topic;  // a pattern may match it
+      return record.topic() != options_.dead_letter_topic;  // a topic pattern may match it
     };
   }
   return log_->NewConsumer(std::move(reading));
 }
 
-// --- where it goes on
+// --- resuming
 
 absl::Status SinkTransfer::Open() {
   EVENTLOG_ASSIGN_OR_RETURN(Consumer reader, NewReader());
@@ -54,55 +55,62 @@ absl::Status SinkTransfer::Open() {
   put_.clear();
   committed_.clear();
   for (const TopicPartition& partition : reader_.Assignment()) {
-    EVENTLOG_RETURN_IF_ERROR(TopicId(partition.topic).status());  // also for Lag
+    // caches the topic ID, which Lag needs
+    EVENTLOG_RETURN_IF_ERROR(TopicId(partition.topic).status());
   }
-  return GoToPlaces();
+  return SeekToStoredOffsets();
 }
 
-absl::Status SinkTransfer::GoToPlaces() {
+absl::Status SinkTransfer::SeekToStoredOffsets() {
   EVENTLOG_ASSIGN_OR_RETURN(auto offsets, task_->Open());
   target_keeps_offsets_ = offsets.has_value();
   if (!target_keeps_offsets_ && log_.is_read_only()) {
     return absl::PermissionDeniedError(
-        "the target keeps no offsets, and a log that is only read takes none for it");
+        "cannot run this sink on a read-only log: the sink's target system does not store offsets, "
+        "so they must be committed to the log");
   }
   if (!target_keeps_offsets_) {
     EVENTLOG_ASSIGN_OR_RETURN(offsets, log_->CommittedOffsets(options_.name));
   }
   const OffsetMap kept = ByPartition(*offsets);
-  TakeNotes(kept);
+  LoadMetadata(kept);
   for (const TopicPartition& partition : reader_.Assignment()) {
-    const auto place = kept.find(partition);
-    EVENTLOG_RETURN_IF_ERROR(GoTo(partition, place == kept.end() ? nullptr : &place->second));
+    const auto stored_offset = kept.find(partition);
+    EVENTLOG_RETURN_IF_ERROR(
+        SeekPartition(partition, stored_offset == kept.end() ? nullptr : &stored_offset->second));
   }
   return absl::OkStatus();
 }
 
-void SinkTransfer::TakeNotes(const OffsetMap& kept) {
-  const auto ids = kept.find({std::string(kNotesTopic), kIdsPartition});
+void SinkTransfer::LoadMetadata(const OffsetMap& kept) {
+  const auto ids = kept.find({std::string(kMetadataTopic), kIdsPartition});
   stored_ids_ = ids == kept.end() ? TopicIds() : DecodeTopicIds(ids->second.metadata);
   if (target_keeps_offsets_) return;
-  const auto naming = kept.find({std::string(kNotesTopic), kNamingPartition});
+  const auto naming = kept.find({std::string(kMetadataTopic), kNamingPartition});
   stored_naming_ = naming == kept.end() ? "" : naming->second.metadata;
   const bool has_begun = ids != kept.end();
   naming_ = task_->Naming(has_begun ? std::optional(stored_naming_) : std::nullopt);
 }
 
-absl::Status SinkTransfer::GoTo(const TopicPartition& partition, const TopicPartitionOffset* kept) {
+absl::Status SinkTransfer::SeekPartition(const TopicPartition& partition,
+                                         const TopicPartitionOffset* kept) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::string id, TopicId(partition.topic));
   if (kept == nullptr) {
-    // With a topic the log also deletes the offsets that groups have in it.
+    // A missing offset may mean that the topic was recreated, because deleting a topic also deletes
+    // its committed offsets. Compare the stored topic ID to detect that.
     const auto known = stored_ids_.find(partition.topic);
     if (known != stored_ids_.end() && known->second != id) {
-      return RemadeError(partition.topic, keeper());
+      return TopicRecreatedError(partition.topic, location());
     }
     return reader_.Seek(partition, OffsetSpec::Earliest());
   }
-  EVENTLOG_RETURN_IF_ERROR(SeekToKept(&reader_, *kept, id, keeper()));
-  TopicPartitionOffset& place = put_[partition];
-  place = *kept;
-  place.metadata = id;
-  if (!target_keeps_offsets_) committed_[partition] = place;  // else the group gets a copy
+  EVENTLOG_RETURN_IF_ERROR(SeekToStoredOffset(&reader_, *kept, id, location()));
+  TopicPartitionOffset& stored_offset = put_[partition];
+  stored_offset = *kept;
+  stored_offset.metadata = id;
+  if (!target_keeps_offsets_)
+    // Offsets that the target stores are committed to the group later.
+    committed_[partition] = stored_offset;
   return absl::OkStatus();
 }
 
@@ -135,21 +143,22 @@ void SinkTransfer::Wakeup() {
 
 // --- moving records
 
-absl::Status SinkTransfer::Move(absl::Duration timeout, Moved* moved) {
+absl::Status SinkTransfer::Move(absl::Duration timeout, MoveResult* moved) {
   absl::Status status = PollAndPut(timeout, moved);
   moved->warning = task_->TakeWarning();
   return status;
 }
 
-absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, Moved* moved) {
+absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved) {
   const absl::Status polled = reader_.Poll(timeout, &polled_);
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
   if (polled_.empty()) {
     EVENTLOG_RETURN_IF_ERROR(task_->Idle());
-    if (std::exchange(has_put_, false)) PassMarkers();
-    EVENTLOG_RETURN_IF_ERROR(CommitSafe());
+    if (std::exchange(has_put_, false)) SkipTransactionMarkers();
+    EVENTLOG_RETURN_IF_ERROR(CommitDurable());
   } else {
-    // It may have lost the lead while it waited. Then another connector puts these records.
+    // This replica may have lost leadership during the poll. The connector on the new leader then
+    // delivers these records, so do not deliver them here.
     EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
     Transform();
     EVENTLOG_RETURN_IF_ERROR(Put(0, kept_.size(), moved));
@@ -162,45 +171,47 @@ absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, Moved* moved) {
 
 void SinkTransfer::Transform() {
   kept_.clear();
-  places_.clear();
+  polled_indexes_.clear();
   for (std::size_t i = 0; i < polled_.size(); ++i) {
     Record record = polled_[i].ToOwned();
     if (options_.transform && !options_.transform(record)) continue;
     kept_.push_back(std::move(record));
-    places_.push_back(i);
+    polled_indexes_.push_back(i);
   }
 }
 
-// Halves what the target refuses until one record is left.
-absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, Moved* moved) {
+// Passes the records [begin, end) to the sink task. If the target rejects them, bisects the range
+// to isolate the rejected record.
+absl::Status SinkTransfer::Put(std::size_t begin, std::size_t end, MoveResult* moved) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto next, NextOffsets(begin, end));
   const std::size_t count = end - begin;
   const absl::Status stored = task_->Put(absl::MakeConstSpan(kept_).subspan(begin, count), next);
-  const bool is_refused = absl::IsInvalidArgument(stored) && count > 0;
-  if (is_refused && count > 1) {
+  const bool is_rejected = absl::IsInvalidArgument(stored) && count > 0;
+  if (is_rejected && count > 1) {
     const std::size_t middle = begin + count / 2;
     EVENTLOG_RETURN_IF_ERROR(Put(begin, middle, moved));
     return Put(middle, end, moved);
   }
-  if (is_refused) {
-    EVENTLOG_RETURN_IF_ERROR(SetAside(begin, stored));
+  if (is_rejected) {
+    EVENTLOG_RETURN_IF_ERROR(WriteDeadLetter(begin, stored));
     EVENTLOG_RETURN_IF_ERROR(task_->Put({}, next));
     ++moved->dead_letters;
   } else {
     EVENTLOG_RETURN_IF_ERROR(stored);
     moved->records += static_cast<int64_t>(count);
-    NoteTaken(begin, end);
+    ResetRejectionCounts(begin, end);
   }
   for (const TopicPartitionOffset& offset : next) put_[{offset.topic, offset.partition}] = offset;
   has_put_ = true;
-  return CommitSafe();
+  return CommitDurable();
 }
 
-// Those behind the records, and behind what the transform has dropped after them.
+// Returns the offsets at which to resume after the records [begin, end). The offsets also skip any
+// following records that the transform filtered out.
 absl::StatusOr<std::vector<TopicPartitionOffset>> SinkTransfer::NextOffsets(std::size_t begin,
                                                                             std::size_t end) {
-  const std::size_t first = begin == 0 ? 0 : places_[begin];
-  const std::size_t last = end == places_.size() ? polled_.size() : places_[end];
+  const std::size_t first = begin == 0 ? 0 : polled_indexes_[begin];
+  const std::size_t last = end == polled_indexes_.size() ? polled_.size() : polled_indexes_[end];
   std::vector<TopicPartitionOffset> next;
   for (std::size_t i = first; i < last; ++i) {
     const RecordView& record = polled_[i];
@@ -211,10 +222,11 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> SinkTransfer::NextOffsets(std:
       added.topic = std::string(record.topic());
       added.partition = record.partition();
       EVENTLOG_ASSIGN_OR_RETURN(added.metadata, TopicId(added.topic));
-      // A pattern goes on with the new topic of a name.
+      // A pattern subscription restarts a recreated topic without an error. Detect that here: the
+      // offsets go backwards.
       const auto before = put_.find({added.topic, added.partition});
       if (before != put_.end() && record.offset() < before->second.offset) {
-        return RemadeError(added.topic, keeper());
+        return TopicRecreatedError(added.topic, location());
       }
     }
     next.back().offset = record.offset() + 1;
@@ -223,42 +235,44 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> SinkTransfer::NextOffsets(std:
   return next;
 }
 
-absl::Status SinkTransfer::SetAside(std::size_t record, const absl::Status& why) {
-  const RecordView& original = polled_[places_[record]];
+absl::Status SinkTransfer::WriteDeadLetter(std::size_t record, const absl::Status& why) {
+  const RecordView& original = polled_[polled_indexes_[record]];
   if (options_.dead_letter_topic.empty()) {
-    return Annotate(why, fmt::format("the target refuses {}-{} offset {}", original.topic(),
+    return Annotate(why, fmt::format("the target rejected {}-{} offset {}", original.topic(),
                                      original.partition(), original.offset()));
   }
-  int& refused = refused_[std::string(original.topic())];
-  if (refused == kMostRefused) {
-    return Annotate(why, fmt::format("the target has refused {} records of {} one after another, "
-                                     "which may be its own fault, and now {}-{} offset {}",
-                                     refused, original.topic(), original.topic(),
-                                     original.partition(), original.offset()));
+  int& rejected = rejected_[std::string(original.topic())];
+  if (rejected == kMaxConsecutiveRejections) {
+    return Annotate(
+        why,
+        fmt::format("the target has rejected {} consecutive records of topic {}, which suggests a "
+                    "problem with the target, so {}-{} offset {} is not dead-lettered",
+                    rejected, original.topic(), original.topic(), original.partition(),
+                    original.offset()));
   }
   const DeadLetter dead_letter(original, options_.name, 1, ToStd(why.message()));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_->OpenTopic(options_.dead_letter_topic));
   EVENTLOG_RETURN_IF_ERROR(topic.Append(dead_letter.record()));
-  ++refused;
+  ++rejected;
   return absl::OkStatus();
 }
 
-void SinkTransfer::NoteTaken(std::size_t begin, std::size_t end) {
-  for (std::size_t i = begin; i < end && !refused_.empty(); ++i) {
-    refused_.erase(std::string(polled_[places_[i]].topic()));
+void SinkTransfer::ResetRejectionCounts(std::size_t begin, std::size_t end) {
+  for (std::size_t i = begin; i < end && !rejected_.empty(); ++i) {
+    rejected_.erase(std::string(polled_[polled_indexes_[i]].topic()));
   }
 }
 
-// The ends of transactions take offsets, too. Those behind the last record count as stored, so that
-// the group has no lag then.
-void SinkTransfer::PassMarkers() {
+// Advances the sink's offsets past transaction markers that follow the last record. Markers also
+// occupy offsets, so the group's lag would otherwise never reach zero.
+void SinkTransfer::SkipTransactionMarkers() {
   for (auto& [partition, offset] : put_) {
     const auto position = reader_.Position(partition);
     if (position.ok()) offset.offset = std::max(offset.offset, *position);
   }
 }
 
-absl::Status SinkTransfer::CommitSafe() {
+absl::Status SinkTransfer::CommitDurable() {
   if (put_ == committed_) return absl::OkStatus();
   std::vector<TopicPartitionOffset> safe;
   for (const auto& [partition, offset] : put_) safe.push_back(offset);
@@ -275,7 +289,7 @@ absl::Status SinkTransfer::CommitSafe() {
     MutexLock lock(&mutex_);
     for (const auto& [topic, id] : topic_ids_) ids[topic] = id;
   }
-  AddNotes(ids, &batch);
+  AddMetadata(ids, &batch);
   if (log_.is_read_only()) {
     MutexLock lock(&mutex_);
     stored_ = committed;
@@ -288,17 +302,17 @@ absl::Status SinkTransfer::CommitSafe() {
   return absl::OkStatus();
 }
 
-void SinkTransfer::AddNotes(const TopicIds& ids, WriteBatch* batch) {
+void SinkTransfer::AddMetadata(const TopicIds& ids, WriteBatch* batch) {
   const auto add = [&](int32_t partition, std::string text) {
     const TopicPartitionOffset note = {
-        .topic = std::string(kNotesTopic), .partition = partition, .metadata = std::move(text)};
+        .topic = std::string(kMetadataTopic), .partition = partition, .metadata = std::move(text)};
     batch->CommitOffsets({.group = options_.name}, {&note, 1});
   };
   if (ids != stored_ids_) add(kIdsPartition, EncodeTopicIds(ids));
   if (naming_ != stored_naming_) add(kNamingPartition, naming_);
 }
 
-// --- being asked
+// --- CatchUp and Lag
 
 void SinkTransfer::BeginCatchUp() {
   catching_up_ = true;
@@ -314,11 +328,11 @@ absl::StatusOr<bool> SinkTransfer::HasCaughtUp() {
     if (position.ok() && *position < end.offset) return false;
   }
   EVENTLOG_RETURN_IF_ERROR(task_->Idle());
-  PassMarkers();
-  EVENTLOG_RETURN_IF_ERROR(CommitSafe());
+  SkipTransactionMarkers();
+  EVENTLOG_RETURN_IF_ERROR(CommitDurable());
   if (put_ == committed_) return true;
   EVENTLOG_RETURN_IF_ERROR(task_->Flush());
-  EVENTLOG_RETURN_IF_ERROR(CommitSafe());
+  EVENTLOG_RETURN_IF_ERROR(CommitDurable());
   return put_ == committed_;
 }
 

@@ -1,4 +1,4 @@
-// From the log to a SinkTask.
+// Transfers records from the log to a SinkTask.
 #pragma once
 
 #include <cstddef>
@@ -13,24 +13,26 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "connect/shared_log.h"
-#include "connect/sink_place.h"
+#include "connect/sink_position.h"
 #include "connect/transfer.h"
 #include "eventlog/connector.h"
 #include "eventlog/consumer.h"
 
 namespace eventlog::inline v1::internal {
 
-// The group of the connector has the offsets behind which everything is safe in the target. It is
-// in use there only for targets that keep none; for them it also has the ids of the topics and
-// SinkTask::Naming, as the metadata of offsets for a topic that the log does not have.
+// The consumer group with the connector's name stores the offsets up to which all records are
+// durable in the target system. The sink resumes from these offsets only if the target stores no
+// offsets itself. In that case the group also stores the topic IDs and the result of
+// SinkTask::Naming, as the offset metadata of a pseudo-topic.
 class SinkTransfer : public Transfer {
  public:
   SinkTransfer(Log& log, std::unique_ptr<SinkTask> task, ConnectorOptions options);
 
-  // What a consumer can read, for Open. InvalidArgument (kInvalidOption), NotFound (kUnknownTopic).
+  // Creates the consumer that Open uses. Fails with InvalidArgument (kInvalidOption) or NotFound
+  // (kUnknownTopic).
   absl::StatusOr<Consumer> NewReader();
   absl::Status Open() override;
-  absl::Status Move(absl::Duration timeout, Moved* moved) override;
+  absl::Status Move(absl::Duration timeout, MoveResult* moved) override;
   absl::Status Trouble() const override { return task_->Trouble(); }
   void Stop() override;
   void BeginCatchUp() override;
@@ -39,49 +41,53 @@ class SinkTransfer : public Transfer {
   int64_t Lag() override;
 
  private:
-  absl::Status GoToPlaces();
-  // What the group keeps besides offsets.
-  void TakeNotes(const OffsetMap& kept);
-  void AddNotes(const TopicIds& ids, WriteBatch* batch);
-  // `kept`: null if neither the target nor the group has a place in this partition.
-  absl::Status GoTo(const TopicPartition& partition, const TopicPartitionOffset* kept);
-  OffsetKeeper keeper() const {
-    return target_keeps_offsets_ ? OffsetKeeper::kTarget : OffsetKeeper::kGroup;
+  absl::Status SeekToStoredOffsets();
+  // These two methods load and store the topic IDs and the naming scheme, which the connector's
+  // group holds in addition to offsets.
+  void LoadMetadata(const OffsetMap& kept);
+  void AddMetadata(const TopicIds& ids, WriteBatch* batch);
+  // `kept` is null if neither the target nor the group has an offset for this partition.
+  absl::Status SeekPartition(const TopicPartition& partition, const TopicPartitionOffset* kept);
+  OffsetLocation location() const {
+    return target_keeps_offsets_ ? OffsetLocation::kTarget : OffsetLocation::kGroup;
   }
   absl::StatusOr<std::string> TopicId(const std::string& topic);
-  absl::Status PollAndPut(absl::Duration timeout, Moved* moved);
+  absl::Status PollAndPut(absl::Duration timeout, MoveResult* moved);
   void Transform();
-  // These three are about a part of kept_.
-  absl::Status Put(std::size_t begin, std::size_t end, Moved* moved);
+  // The parameters `begin`, `end` and `record` of the next three methods are indexes into kept_.
+  absl::Status Put(std::size_t begin, std::size_t end, MoveResult* moved);
   absl::StatusOr<std::vector<TopicPartitionOffset>> NextOffsets(std::size_t begin, std::size_t end);
-  absl::Status SetAside(std::size_t record, const absl::Status& why);
-  void NoteTaken(std::size_t begin, std::size_t end);
-  void PassMarkers();
-  absl::Status CommitSafe();
+  absl::Status WriteDeadLetter(std::size_t record, const absl::Status& why);
+  void ResetRejectionCounts(std::size_t begin, std::size_t end);
+  void SkipTransactionMarkers();
+  absl::Status CommitDurable();
   absl::StatusOr<bool> HasCaughtUp();
 
   SharedLog log_;
   const std::unique_ptr<SinkTask> task_;
   const ConnectorOptions options_;
   bool target_keeps_offsets_ = false;
-  TopicIds stored_ids_;  // those in the group
+  TopicIds stored_ids_;  // the topic IDs that the connector's group stores
   std::string naming_;
   std::string stored_naming_;
 
   ConsumerRecords polled_;
-  std::vector<Record> kept_;            // of these, as the transform has left them
-  std::vector<std::size_t> places_;     // of kept_ in polled_
-  OffsetMap put_;                       // behind all that the target was given
-  OffsetMap committed_;                 // behind what is safe of it
-  bool has_put_ = false;                // since the last poll without records
-  std::map<std::string, int> refused_;  // records of a topic since the target has last taken one
+  std::vector<Record> kept_;                 // the records of polled_ that the transform kept
+  std::vector<std::size_t> polled_indexes_;  // index in polled_ of each record of kept_
+  OffsetMap put_;                            // offsets after all records passed to the target
+  OffsetMap committed_;                  // offsets after the records that are durable in the target
+  bool has_put_ = false;                 // Put was called since the last empty poll
+  std::map<std::string, int> rejected_;  // consecutive rejected records, by topic
   bool catching_up_ = false;
-  std::optional<std::vector<TopicPartitionOffset>> ends_;  // when that began
+  std::optional<std::vector<TopicPartitionOffset>> ends_;  // end offsets when the catch-up began
 
   Mutex mutex_;
-  Consumer reader_;  // without the group. Only Open replaces it, under the mutex, for Wakeup
-  TopicIds topic_ids_ ABSL_GUARDED_BY(mutex_);  // of all that it reads
-  // As committed_, for Lag: a log that is only read has no group of the connector's.
+  // A consumer without a group. Only Open replaces it, and holds mutex_ to do so because Wakeup
+  // uses it from other threads.
+  Consumer reader_;
+  TopicIds topic_ids_ ABSL_GUARDED_BY(mutex_);  // IDs of all topics that the sink reads
+  // A copy of committed_ that Lag uses if the log is read-only, because such a log cannot store
+  // committed offsets.
   OffsetMap stored_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kPositionTopic = "eventlog.source";
 
-// Other systems have names that no topic can have.
+// Escapes the characters of an external name that are not allowed in topic names.
 std::string TopicNameOf(std::string_view name) {
   std::string topic;
   for (const char letter : name) {
@@ -43,10 +43,10 @@ absl::Status SourceTransfer::Open() {
 
 void SourceTransfer::Stop() {
   task_->Stop();
-  topics_.clear();  // one may have been deleted
+  topics_.clear();  // a topic may have been deleted
 }
 
-absl::Status SourceTransfer::Move(absl::Duration timeout, Moved* moved) {
+absl::Status SourceTransfer::Move(absl::Duration timeout, MoveResult* moved) {
   SourceRecords read;
   const absl::Status polled = task_->Poll(timeout, &read);
   moved->warning = std::move(read.warning);
@@ -54,22 +54,23 @@ absl::Status SourceTransfer::Move(absl::Duration timeout, Moved* moved) {
   const bool has_moved = !read.position.empty() && read.position != position_;
   if (!read.records.empty() && !read.position.empty() && !has_moved) {
     return absl::InternalError(
-        "the source returned records without a new position: a restart would repeat them");
+        "the source returned records without advancing its position, so a restart would duplicate "
+        "them");
   }
-  const bool has_news = has_moved || !read.records.empty();
-  if (has_news) {
+  const bool has_data = has_moved || !read.records.empty();
+  if (has_data) {
     EVENTLOG_RETURN_IF_ERROR(Write(&read, &moved->records));
     if (has_moved) position_ = std::move(read.position);
     EVENTLOG_RETURN_IF_ERROR(task_->Commit(position_));
   }
-  moved->caught_up = read.caught_up || !has_news;
-  moved->may_pause = !has_news;
+  moved->caught_up = read.caught_up || !has_data;
+  moved->may_pause = !has_data;
   return absl::OkStatus();
 }
 
 absl::Status SourceTransfer::Write(SourceRecords* read, int64_t* written) {
   WriteBatch batch;
-  std::vector<const std::string*> topics;  // of the batch's elements
+  std::vector<const std::string*> topics;  // topic of each element of the batch
   for (Record& record : read->records) {
     if (options_.transform && !options_.transform(record)) continue;
     EVENTLOG_ASSIGN_OR_RETURN(const Topic* const topic, FindTopic(record.topic));
@@ -82,8 +83,8 @@ absl::Status SourceTransfer::Write(SourceRecords* read, int64_t* written) {
     batch.CommitOffsets({.group = options_.name}, {&position, 1});
   }
   const absl::Status stored = log_->Write(batch);
-  const std::size_t refused = FailedIndex(stored).value_or(topics.size());
-  if (refused < topics.size()) return Annotate(stored, "topic " + *topics[refused]);
+  const std::size_t rejected = FailedIndex(stored).value_or(topics.size());
+  if (rejected < topics.size()) return Annotate(stored, "topic " + *topics[rejected]);
   EVENTLOG_RETURN_IF_ERROR(stored);
   *written = static_cast<int64_t>(topics.size());
   return absl::OkStatus();

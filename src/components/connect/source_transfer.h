@@ -1,4 +1,4 @@
-// From a SourceTask into the log.
+// Transfers records from a SourceTask to the log.
 #pragma once
 
 #include <cstdint>
@@ -15,30 +15,31 @@
 
 namespace eventlog::inline v1::internal {
 
-// The position of the source of this name, as the log has it. Empty: it has none.
+// Returns the position that the log stores for the named source, or an empty string if it has none.
 absl::StatusOr<std::string> StoredPosition(SharedLog* log, std::string_view name);
 
-// The group of the connector has its position, as the metadata of an offset for a topic that the
-// log does not have.
+// The source position is stored in the consumer group with the connector's name, as the offset
+// metadata of a pseudo-topic.
 class SourceTransfer : public Transfer {
  public:
   SourceTransfer(Log& log, std::unique_ptr<SourceTask> task, ConnectorOptions options);
 
   absl::Status Open() override;
-  absl::Status Move(absl::Duration timeout, Moved* moved) override;
+  absl::Status Move(absl::Duration timeout, MoveResult* moved) override;
   void Stop() override;
   void WakeReader() override { task_->Wakeup(); }
   void Wakeup() override { task_->Wakeup(); }
 
  private:
-  // Writes records with their position, and counts those that the transform has left.
+  // Writes the records and their source position atomically. Sets `*written` to the number of
+  // records that the transform did not filter out.
   absl::Status Write(SourceRecords* read, int64_t* written);
   absl::StatusOr<const Topic*> FindTopic(const std::string& name);
 
   SharedLog log_;
   const std::unique_ptr<SourceTask> task_;
   const ConnectorOptions options_;
-  std::string position_;  // as the log has it
+  std::string position_;  // as stored in the log
   std::map<std::string, Topic> topics_;
 };
 

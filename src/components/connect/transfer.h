@@ -1,4 +1,5 @@
-// One direction of a connector. The runner decides when it works.
+// The interface that sources and sinks implement to move records. ConnectorRunner schedules its
+// calls.
 #pragma once
 
 #include <cstdint>
@@ -9,33 +10,36 @@
 
 namespace eventlog::inline v1::internal {
 
-// What one Transfer::Move has done, also when it has ended with an error.
-struct Moved {
+// The outcome of one Transfer::Move. It is valid even if the call has failed.
+struct MoveResult {
   int64_t records = 0;
   int64_t dead_letters = 0;
-  bool caught_up = false;    // everything that was there at the last BeginCatchUp is stored
-  bool may_pause = false;    // nothing was there, and the task may not have waited for it
+  bool caught_up = false;  // all records that existed at the last BeginCatchUp are stored
+  // No records were available, and the task may have returned without blocking. The runner may
+  // sleep before the next step.
+  bool may_pause = false;
   std::string warning = {};  // see SourceRecords::warning and SinkTask::TakeWarning
 };
 
-// Between two systems, of which one is the log. One thread at a time calls the methods, but those
-// that wake and Lag, which are thread-safe.
+// Moves records between the log and an external system. One thread at a time may call the methods,
+// except for WakeReader, Wakeup and Lag, which are thread-safe.
 class Transfer {
  public:
   virtual ~Transfer() = default;
-  // Connects both sides and finds the position. Called again after every error.
+  // Connects to the external system and the log, and finds the position at which to resume. Called
+  // again after every error.
   virtual absl::Status Open() = 0;
   // Moves one batch, or waits for one up to `timeout`.
-  virtual absl::Status Move(absl::Duration timeout, Moved* moved) = 0;
+  virtual absl::Status Move(absl::Duration timeout, MoveResult* moved) = 0;
   // See SinkTask::Trouble.
   virtual absl::Status Trouble() const { return absl::OkStatus(); }
-  // Disconnects what Open has connected, also after an error of it.
+  // Disconnects what Open has connected. Also called after Open has failed.
   virtual void Stop() = 0;
-  // Moved::caught_up is about what is there now.
+  // Starts a catch-up: Move sets MoveResult::caught_up once all records that exist now are stored.
   virtual void BeginCatchUp() {}
-  // Ends a wait for records, but nothing that a target is doing with some.
+  // Interrupts a wait for records, but not a write to the target.
   virtual void WakeReader() = 0;
-  // Ends any call that waits.
+  // Interrupts any blocking call.
   virtual void Wakeup() = 0;
   // See ConnectorDescription::lag.
   virtual int64_t Lag() { return 0; }

@@ -1,5 +1,6 @@
-# Who leads, kept by servers that others run. Each has a target of its own, because each brings a
-# client library along. One whose library is missing is not built.
+# Coordinators, which store the leadership record (the current leader and ISR) in an external
+# service. Each is a separate target, because each depends on a different client library. A target
+# is not built if its library is missing.
 if(NOT EVENTLOG_BUILD_KAFKA)
   return()
 endif()

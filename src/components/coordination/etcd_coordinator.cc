@@ -1,4 +1,4 @@
-// Speaks etcd's JSON over HTTP, so that no gRPC is needed.
+// Coordinator backed by etcd. Uses etcd's JSON API over HTTP to avoid a dependency on gRPC.
 #include "eventlog/etcd_coordinator.h"
 
 #include <algorithm>
@@ -11,9 +11,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/strip.h"
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/mutex.h"
 #include "base/text.h"
+#include "base/validation_errors.h"
 #include "curl/curl_call.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
@@ -21,16 +21,16 @@
 namespace eventlog::inline v1 {
 namespace {
 
-using internal::Words;
+using internal::PrintableLine;
 using nlohmann::json;
 
-constexpr absl::Duration kPatience = absl::Seconds(3);  // of a call, with all of its requests
-// Of one server, while there are others.
-constexpr absl::Duration kShortPatience = absl::Milliseconds(500);
+constexpr absl::Duration kCallTimeout = absl::Seconds(3);  // for a whole call, including retries
+// With several etcd servers, the timeout for the first attempt on each of them.
+constexpr absl::Duration kFirstAttemptTimeout = absl::Milliseconds(500);
 
 absl::Duration Now() { return Clock::System()->Monotonic(); }
 
-// For libcurl, which takes 0 for no limit.
+// Converts a timeout for libcurl. Never returns 0, which libcurl treats as no limit.
 long ToMs(absl::Duration time) {
   return std::max<long>(1, static_cast<long>(absl::ToInt64Milliseconds(time)));
 }
@@ -39,30 +39,33 @@ std::string Base64(std::string_view text) {
   return absl::Base64Escape(absl::string_view(text.data(), text.size()));
 }
 
-// Empty when there is no such string.
+// Returns the string field `name`, or an empty string if it is missing.
 std::string TextIn(const json& object, const char* name) {
   const auto found = object.find(name);
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-// etcd writes its numbers as strings.
+// Parses the revision field `name`. etcd encodes numbers as JSON strings.
 absl::StatusOr<int64_t> VersionIn(const json& object, const char* name) {
   const std::string text = TextIn(object, name);
   int64_t version = 0;
   std::from_chars(text.data(), text.data() + text.size(), version);
-  if (version <= 0) return absl::DataLossError(std::string("etcd: the answer has no ") + name);
+  if (version <= 0)
+    return absl::DataLossError(std::string("etcd: the response has no valid ") + name);
   return version;
 }
 
-// Newer versions of etcd have a "message", older ones an "error", and a proxy has neither.
+// Converts an HTTP error response to a status. The error text is in the JSON field "message" (newer
+// etcd versions) or "error" (older ones). A proxy's response has neither field, so its whole body
+// is used.
 absl::Status Refusal(const std::string& url, long code, const json& parsed,
-                     const std::string& answer) {
-  std::string words = Words(TextIn(parsed, "message"));
-  if (words.empty()) words = Words(TextIn(parsed, "error"));
-  if (words.empty()) words = Words(answer);
-  const std::string message = url + " answers " + std::to_string(code) + ": " + words;
+                     const std::string& response) {
+  std::string words = PrintableLine(TextIn(parsed, "message"));
+  if (words.empty()) words = PrintableLine(TextIn(parsed, "error"));
+  if (words.empty()) words = PrintableLine(response);
+  const std::string message = url + " returned HTTP " + std::to_string(code) + ": " + words;
   switch (code) {
-    case 400:  // also when there is no login
+    case 400:  // also returned if the credentials are missing
     case 401:
       return absl::UnauthenticatedError(message);
     case 403:
@@ -79,39 +82,39 @@ absl::Status Refusal(const std::string& url, long code, const json& parsed,
 struct Request {
   std::string path;
   std::string body;
-  bool changes = false;  // the record: such a request is sent only once
+  bool changes = false;  // true for a write, which must not be sent twice
 };
 
-// What came of a request to one server.
+// Result of one request to one server.
 struct Outcome {
-  absl::StatusOr<json> answer = absl::UnknownError("");
+  absl::StatusOr<json> response = absl::UnknownError("");
   bool was_late = false;
-  bool was_refused = false;  // by the server, in its own words
+  bool was_refused = false;  // the server returned an error response
   bool may_be_done = false;
 };
 
 class EtcdCoordinator final : public Coordinator {
  public:
-  // The endpoints have no slash at their end.
+  // The endpoints must not end with a slash.
   explicit EtcdCoordinator(EtcdCoordinatorOptions options)
       : options_(std::move(options)), key_(Base64(options_.key)) {}
 
   absl::StatusOr<Entry> Read() override {
-    EVENTLOG_ASSIGN_OR_RETURN(const json answer,
+    EVENTLOG_ASSIGN_OR_RETURN(const json response,
                               Post({"/v3/kv/range", json{{"key", key_}}.dump()}));
-    const json found = answer.value("kvs", json::array());
+    const json found = response.value("kvs", json::array());
     if (!found.is_array() || found.empty() || !found[0].is_object()) return Entry();
     Entry entry;
     EVENTLOG_ASSIGN_OR_RETURN(entry.version, VersionIn(found[0], "mod_revision"));
     std::string value;
     if (!absl::Base64Unescape(TextIn(found[0], "value"), &value)) {
-      return absl::DataLossError("etcd: the value is not base64");
+      return absl::DataLossError("etcd: the stored value is not valid base64");
     }
     entry.value = std::move(value);
     return entry;
   }
 
-  // A key that does not exist has the revision 0.
+  // A key that does not exist has revision 0.
   absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
     const json unchanged = {{"key", key_},
                             {"target", "MOD"},
@@ -119,23 +122,25 @@ class EtcdCoordinator final : public Coordinator {
                             {"mod_revision", std::to_string(version)}};
     const json put = {{"request_put", {{"key", key_}, {"value", Base64(value)}}}};
     const json change = {{"compare", json::array({unchanged})}, {"success", json::array({put})}};
-    EVENTLOG_ASSIGN_OR_RETURN(const json answer,
+    EVENTLOG_ASSIGN_OR_RETURN(const json response,
                               Post({"/v3/kv/txn", change.dump(), /*changes=*/true}));
-    if (answer.value("succeeded", json()) != true) {
-      return absl::AbortedError("etcd: another version");
+    if (response.value("succeeded", json()) != true) {
+      return absl::AbortedError(
+          "etcd: compare-and-set failed: the key was modified after it was read");
     }
-    return VersionIn(answer.value("header", json()), "revision");
+    return VersionIn(response.value("header", json()), "revision");
   }
 
  private:
-  // Logs in first if it has to. A login expires after some minutes, and when the server restarts.
+  // Sends the request. Logs in first if there is no token yet, or if etcd rejects the token. A
+  // token expires after a few minutes, and when the server restarts.
   absl::StatusOr<json> Post(const Request& request) {
-    const absl::Duration end = Now() + kPatience;
+    const absl::Duration end = Now() + kCallTimeout;
     if (options_.user.empty()) return Send(request, "", end);
     std::string token = Token();
     if (!token.empty()) {
-      absl::StatusOr<json> answer = Send(request, token, end);
-      if (!absl::IsUnauthenticated(answer.status())) return answer;
+      absl::StatusOr<json> response = Send(request, token, end);
+      if (!absl::IsUnauthenticated(response.status())) return response;
     }
     EVENTLOG_ASSIGN_OR_RETURN(token, LogIn(end));
     return Send(request, token, end);
@@ -143,11 +148,11 @@ class EtcdCoordinator final : public Coordinator {
 
   absl::StatusOr<std::string> LogIn(absl::Duration end) {
     const json login = {{"name", options_.user}, {"password", options_.password}};
-    EVENTLOG_ASSIGN_OR_RETURN(const json answer,
+    EVENTLOG_ASSIGN_OR_RETURN(const json response,
                               Send({"/v3/auth/authenticate", login.dump()}, "", end));
-    std::string token = TextIn(answer, "token");
+    std::string token = TextIn(response, "token");
     if (token.empty() || !std::all_of(token.begin(), token.end(), absl::ascii_isgraph)) {
-      return absl::DataLossError("etcd: the answer has no token");
+      return absl::DataLossError("etcd: the authentication response has no valid token");
     }
     internal::MutexLock lock(&mutex_);
     token_ = token;
@@ -158,24 +163,27 @@ class EtcdCoordinator final : public Coordinator {
     return token_;
   }
 
-  // Tries the servers in turn, and those that are slow once more with more patience. Ends with a
-  // server that may have made the change, because it must not be made twice.
+  // Tries each server in turn until one succeeds. If any attempt timed out, tries all servers again
+  // with a longer timeout. A write is not retried once a server may have applied it, because it
+  // must not be applied twice.
   absl::StatusOr<json> Send(const Request& request, const std::string& token, absl::Duration end) {
     const std::size_t count = options_.endpoints.size();
-    absl::Status failed = absl::UnavailableError("etcd: no time is left for another request");
-    bool has_words = false;
-    for (const bool is_patient : {count == 1, true}) {
+    absl::Status failed =
+        absl::UnavailableError("etcd: timed out before the request could be sent");
+    bool has_server_error = false;
+    for (const bool uses_full_timeout : {count == 1, true}) {
       bool was_late = false;
       for (std::size_t left = count; left > 0 && Now() < end; --left) {
         const std::size_t at = current_.load() % count;
         const absl::Duration share = (end - Now()) / left;
-        Outcome outcome = SendTo(options_.endpoints[at] + request.path, request, token,
-                                 is_patient ? share : std::min(share, kShortPatience), end);
-        if (outcome.answer.ok()) return std::move(outcome.answer);
+        Outcome outcome =
+            SendTo(options_.endpoints[at] + request.path, request, token,
+                   uses_full_timeout ? share : std::min(share, kFirstAttemptTimeout), end);
+        if (outcome.response.ok()) return std::move(outcome.response);
         current_.store(at + 1);
-        // A server that answers knows more than one that cannot be reached.
-        if (outcome.was_refused || !has_words) failed = outcome.answer.status();
-        has_words = has_words || outcome.was_refused;
+        // Prefer a server's error response to a connection error: it is more informative.
+        if (outcome.was_refused || !has_server_error) failed = outcome.response.status();
+        has_server_error = has_server_error || outcome.was_refused;
         if (outcome.may_be_done && request.changes) return failed;
         was_late = was_late || outcome.was_late;
       }
@@ -184,9 +192,10 @@ class EtcdCoordinator final : public Coordinator {
     return failed;
   }
 
-  // `patience` is that for the connection, and for an answer that another server can give too.
+  // Sends the request to one server. `timeout` limits the time to connect, and the total time of a
+  // read. A write cannot be retried on another server, so it may run until the deadline `end`.
   Outcome SendTo(const std::string& url, const Request& request, const std::string& token,
-                 absl::Duration patience, absl::Duration end) const {
+                 absl::Duration timeout, absl::Duration end) const {
     const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(),
                                                                    &curl_easy_cleanup);
     std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(nullptr,
@@ -194,30 +203,30 @@ class EtcdCoordinator final : public Coordinator {
     if (!token.empty()) {
       headers.reset(curl_slist_append(nullptr, ("Authorization: " + token).c_str()));
     }
-    internal::CurlAnswer answer;
+    internal::CurlResponse response;
     CURL* const call = curl.get();
     curl_easy_setopt(call, CURLOPT_URL, url.c_str());
     curl_easy_setopt(call, CURLOPT_HTTPHEADER, headers.get());
     curl_easy_setopt(call, CURLOPT_POSTFIELDS, request.body.data());
     curl_easy_setopt(call, CURLOPT_POSTFIELDSIZE, static_cast<long>(request.body.size()));
     curl_easy_setopt(call, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(call, CURLOPT_CONNECTTIMEOUT_MS, ToMs(patience));
-    curl_easy_setopt(call, CURLOPT_TIMEOUT_MS, ToMs(request.changes ? end - Now() : patience));
-    internal::SetUpCall(call, options_.tls, &answer);
+    curl_easy_setopt(call, CURLOPT_CONNECTTIMEOUT_MS, ToMs(timeout));
+    curl_easy_setopt(call, CURLOPT_TIMEOUT_MS, ToMs(request.changes ? end - Now() : timeout));
+    internal::SetUpCall(call, options_.tls, &response);
     const CURLcode done = curl_easy_perform(call);
     long sent_bytes = 0;
     curl_easy_getinfo(call, CURLINFO_REQUEST_SIZE, &sent_bytes);
     if (done != CURLE_OK) {
-      return {.answer = answer.WhyNone(url, done),
+      return {.response = response.ToStatus(url, done),
               .was_late = done == CURLE_OPERATION_TIMEDOUT,
               .may_be_done = sent_bytes > 0};
     }
     long code = 0;
     curl_easy_getinfo(call, CURLINFO_RESPONSE_CODE, &code);
-    json parsed = json::parse(answer.body, nullptr, /*allow_exceptions=*/false);
-    if (code == 200 && parsed.is_object()) return {.answer = std::move(parsed)};
-    // The codes from 300 to 499 are for requests that were not carried out, but for 408.
-    return {.answer = Refusal(url, code, parsed, answer.body),
+    json parsed = json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+    if (code == 200 && parsed.is_object()) return {.response = std::move(parsed)};
+    // Status codes 300 to 499, except 408, mean that the request was not executed.
+    return {.response = Refusal(url, code, parsed, response.body),
             .was_refused = true,
             .may_be_done = code < 300 || code >= 500 || code == 408};
   }
@@ -226,15 +235,15 @@ class EtcdCoordinator final : public Coordinator {
   const std::string key_;
   std::atomic<std::size_t> current_{0};  // the endpoint that is tried first
   internal::Mutex mutex_;
-  std::string token_ ABSL_GUARDED_BY(mutex_);  // of the last login
+  std::string token_ ABSL_GUARDED_BY(mutex_);  // from the last authentication
 };
 
-// Returns the endpoint as the beginning of a URL: without spaces around it and slashes at its end.
+// Returns the endpoint as a URL prefix, without surrounding whitespace or trailing slashes.
 absl::StatusOr<std::string> ParseEndpoint(const std::string& text) {
-  if (text.find('@') != std::string::npos) {  // errors name the endpoint, and so its password
+  if (text.find('@') != std::string::npos) {  // checked first: later errors would print a password
     return internal::MakeError(ErrorReason::kInvalidOption,
-                               "EtcdCoordinatorOptions: an endpoint has no user and password: they "
-                               "are options of their own");
+                               "EtcdCoordinatorOptions: an endpoint must not contain credentials; "
+                               "set the options 'user' and 'password' instead");
   }
   std::string_view endpoint = internal::ToStd(absl::StripAsciiWhitespace(text));
   while (endpoint.ends_with('/')) endpoint.remove_suffix(1);
@@ -254,13 +263,14 @@ absl::StatusOr<std::string> ParseEndpoint(const std::string& text) {
 
 absl::StatusOr<std::unique_ptr<Coordinator>> NewEtcdCoordinator(
     const EtcdCoordinatorOptions& options) {
-  internal::Mistakes mistakes;
-  mistakes.Require(!options.key.empty(), "key must be set");
-  mistakes.Require(!options.endpoints.empty(), "endpoints must be set");
-  mistakes.Require(options.tls.certificate_file.empty() == options.tls.private_key_file.empty(),
-                   "a certificate_file needs its private_key_file, and the other way round");
-  mistakes.Require(options.password.empty() || !options.user.empty(), "a password needs its user");
-  EVENTLOG_RETURN_IF_ERROR(mistakes.Check("EtcdCoordinatorOptions"));
+  internal::ValidationErrors errors;
+  errors.Require(!options.key.empty(), "the option 'key' must be set");
+  errors.Require(!options.endpoints.empty(), "the option 'endpoints' must be set");
+  errors.Require(options.tls.certificate_file.empty() == options.tls.private_key_file.empty(),
+                 "the options 'certificate_file' and 'private_key_file' must be set together");
+  errors.Require(options.password.empty() || !options.user.empty(),
+                 "the option 'password' requires the option 'user'");
+  EVENTLOG_RETURN_IF_ERROR(errors.Check("EtcdCoordinatorOptions"));
   EtcdCoordinatorOptions checked = options;
   for (std::string& endpoint : checked.endpoints) {
     EVENTLOG_ASSIGN_OR_RETURN(endpoint, ParseEndpoint(endpoint));

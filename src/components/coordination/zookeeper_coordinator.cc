@@ -1,6 +1,6 @@
 #include "eventlog/zookeeper_coordinator.h"
 
-#define THREADED  // declares the functions that wait
+#define THREADED  // enables ZooKeeper's synchronous API
 #include <zookeeper/zookeeper.h>
 
 #include <algorithm>
@@ -24,8 +24,9 @@
 namespace eventlog::inline v1 {
 namespace {
 
-constexpr absl::Duration kZooKeeperPatience = absl::Seconds(3);  // of a call
-// The client gives up a silent server after two thirds of this.
+constexpr absl::Duration kZooKeeperTimeout = absl::Seconds(3);  // per call
+// The ZooKeeper session timeout. The client library disconnects from an unresponsive server after
+// two thirds of it.
 constexpr int kSessionTimeoutMs = 4'500;
 constexpr int kMaxValueBytes = 64 << 10;
 
@@ -47,7 +48,7 @@ absl::Status Failed(std::string_view call, int error) {
   }
 }
 
-// Its client would write to stderr. Errors are returned.
+// Discards the client library's log output, which would go to stderr. Errors are returned instead.
 void Ignore(const char* /*message*/) {}
 
 struct CaughtUp {
@@ -67,7 +68,8 @@ void OnCaughtUp(int result, const char* /*path*/, const void* data) {
   caught_up->done.NotifyAll();
 }
 
-// ZooKeeper's library has two threads, and ends the process when it cannot start them.
+// Checks that two threads can be started. The ZooKeeper library needs two, and terminates the
+// process if it cannot start them.
 absl::Status CheckThreads() {
   std::promise<void> both;
   const std::shared_future<void> both_run = both.get_future().share();
@@ -81,7 +83,8 @@ absl::Status CheckThreads() {
   return status;
 }
 
-// A node that was created has the version 0 there, and 1 here.
+// The version of a Coordinator entry is the ZooKeeper node's version plus one. A newly created node
+// has version 0 in ZooKeeper and version 1 in the Coordinator API.
 class ZooKeeperCoordinator final : public Coordinator {
  public:
   explicit ZooKeeperCoordinator(ZooKeeperCoordinatorOptions options)
@@ -92,7 +95,7 @@ class ZooKeeperCoordinator final : public Coordinator {
 
   absl::StatusOr<Entry> Read() override {
     internal::MutexLock one_call(&call_mutex_);
-    const absl::Duration end = NowOfZooKeeper() + kZooKeeperPatience;
+    const absl::Duration end = NowOfZooKeeper() + kZooKeeperTimeout;
     EVENTLOG_RETURN_IF_ERROR(Connect(end));
     EVENTLOG_RETURN_IF_ERROR(CatchUp(end));
     std::string value(kMaxValueBytes, '\0');
@@ -101,14 +104,14 @@ class ZooKeeperCoordinator final : public Coordinator {
     const int read = zoo_get(session_, options_.path.c_str(), 0, value.data(), &size, &stat);
     if (read == ZNONODE) return Entry();
     if (read != ZOK) return Failed("get", read);
-    if (size <= 0) return Entry();  // somebody has made the node, and nobody has led yet
+    if (size <= 0) return Entry();  // the node exists, but no leader has written it yet
     value.resize(static_cast<std::size_t>(size));
     return Entry{std::move(value), stat.version + 1};
   }
 
   absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
     internal::MutexLock one_call(&call_mutex_);
-    EVENTLOG_RETURN_IF_ERROR(Connect(NowOfZooKeeper() + kZooKeeperPatience));
+    EVENTLOG_RETURN_IF_ERROR(Connect(NowOfZooKeeper() + kZooKeeperTimeout));
     const int size = static_cast<int>(value.size());
     Stat stat = {};
     if (version == 0) {
@@ -137,7 +140,8 @@ class ZooKeeperCoordinator final : public Coordinator {
     changed_.NotifyAll();
   }
 
-  // Until it is connected or over, which is a negative state.
+  // Waits until the session is connected, the session has ended (its state is negative), or the
+  // deadline `end` has passed. Returns the session state.
   int AwaitState(absl::Duration end) {
     internal::MutexLock lock(&mutex_);
     while (state_ != ZOO_CONNECTED_STATE && state_ >= 0) {
@@ -148,7 +152,8 @@ class ZooKeeperCoordinator final : public Coordinator {
     return state_;
   }
 
-  // A session that has expired is over. Otherwise the client connects again by itself.
+  // Waits for a connected session. Starts a new session if there is none or the current one has
+  // expired. After any other disconnect, the client library reconnects automatically.
   absl::Status Connect(absl::Duration end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) {
     if (session_ != nullptr && AwaitState(end) < 0) {
       zookeeper_close(std::exchange(session_, nullptr));
@@ -157,17 +162,17 @@ class ZooKeeperCoordinator final : public Coordinator {
     const int state = AwaitState(end);
     if (state == ZOO_CONNECTED_STATE) return absl::OkStatus();
     if (state == ZOO_AUTH_FAILED_STATE) return Failed("login", ZAUTHFAILED);
-    return absl::UnavailableError("ZooKeeper: no connection to " + options_.hosts);
+    return absl::UnavailableError("ZooKeeper: cannot connect to " + options_.hosts);
   }
   absl::Status BeginSession() ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) {
     EVENTLOG_RETURN_IF_ERROR(CheckThreads());
     SetState(0);
     session_ = zookeeper_init2(options_.hosts.c_str(), &OnEvent, kSessionTimeoutMs, nullptr, this,
                                /*flags=*/0, &Ignore);
-    if (session_ == nullptr) return absl::UnavailableError("ZooKeeper: cannot begin a session");
+    if (session_ == nullptr) return absl::UnavailableError("ZooKeeper: cannot create a session");
     if (options_.user.empty()) return absl::OkStatus();
     const std::string login = options_.user + ":" + options_.password;
-    // The client sends it before any request, also when it connects again.
+    // The client sends the credentials before any request, including after a reconnect.
     const int added = zoo_add_auth(session_, "digest", login.data(), static_cast<int>(login.size()),
                                    /*completion=*/nullptr, nullptr);
     if (added == ZOK) return absl::OkStatus();
@@ -175,7 +180,8 @@ class ZooKeeperCoordinator final : public Coordinator {
     return Failed("login", added);
   }
 
-  // A server may be behind the others. After this it has what was stored before.
+  // Calls ZooKeeper's sync operation, so that the next read sees all earlier writes even if the
+  // connected server was lagging.
   absl::Status CatchUp(absl::Duration end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) {
     const auto caught_up = std::make_shared<CaughtUp>();
     auto* const data = new std::shared_ptr<CaughtUp>(caught_up);
@@ -188,7 +194,7 @@ class ZooKeeperCoordinator final : public Coordinator {
     while (!caught_up->is_done) {
       const absl::Duration left = end - NowOfZooKeeper();
       if (left <= absl::ZeroDuration()) {
-        return absl::UnavailableError("ZooKeeper: it does not answer");
+        return absl::UnavailableError("ZooKeeper: timed out waiting for a response");
       }
       caught_up->done.WaitFor(&caught_up->mutex, left);
     }
@@ -214,15 +220,15 @@ class ZooKeeperCoordinator final : public Coordinator {
   }
 
   const ZooKeeperCoordinatorOptions options_;
-  internal::Mutex call_mutex_;  // one call at a time
+  internal::Mutex call_mutex_;  // serializes calls
   zhandle_t* session_ ABSL_GUARDED_BY(call_mutex_) = nullptr;
   internal::Mutex mutex_;
   internal::CondVar changed_;
   int state_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-// Returns the hosts as the C client wants them: each with a port, without brackets and spaces. A
-// path behind them is the root of all paths.
+// Converts the `hosts` option to the format of ZooKeeper's C client: comma-separated host:port
+// pairs without brackets or spaces. A trailing path, ZooKeeper's chroot suffix, is kept.
 absl::StatusOr<std::string> ParseHosts(std::string_view text) {
   const std::size_t slash = std::min(text.find('/'), text.size());
   std::string hosts;
@@ -239,16 +245,16 @@ absl::StatusOr<std::string> ParseHosts(std::string_view text) {
                           std::from_chars(address.data() + colon + 1, end, port).ptr == end &&
                           port != 0;
     if (host.empty() || !has_port) {
-      return internal::MakeError(
-          ErrorReason::kInvalidOption,
-          "ZooKeeperCoordinatorOptions: '" + std::string(address) + "' in hosts is not host:port");
+      return internal::MakeError(ErrorReason::kInvalidOption,
+                                 "ZooKeeperCoordinatorOptions: '" + std::string(address) +
+                                     "' in the option 'hosts' is not host:port");
     }
     if (!hosts.empty()) hosts += ',';
     hosts += std::string(host) + ":" + std::to_string(port);
   }
   if (hosts.empty()) {
     return internal::MakeError(ErrorReason::kInvalidOption,
-                               "ZooKeeperCoordinatorOptions: hosts must be set");
+                               "ZooKeeperCoordinatorOptions: the option 'hosts' must be set");
   }
   return hosts + std::string(text.substr(slash));
 }
@@ -258,15 +264,15 @@ absl::StatusOr<std::string> ParseHosts(std::string_view text) {
 absl::StatusOr<std::unique_ptr<Coordinator>> NewZooKeeperCoordinator(
     const ZooKeeperCoordinatorOptions& options) {
   if (!options.path.starts_with('/') || options.path.ends_with('/')) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "ZooKeeperCoordinatorOptions: path must begin with / and not end "
-                               "with it");
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        "ZooKeeperCoordinatorOptions: 'path' must begin with a slash and must not end with one");
   }
   if (options.user.empty() ? !options.password.empty()
                            : options.user.find(':') != std::string::npos) {
     return internal::MakeError(ErrorReason::kInvalidOption,
-                               "ZooKeeperCoordinatorOptions: a password needs its user, whose name "
-                               "has no colon");
+                               "ZooKeeperCoordinatorOptions: the option 'password' requires the "
+                               "option 'user', and 'user' must not contain a colon");
   }
   ZooKeeperCoordinatorOptions checked = options;
   EVENTLOG_ASSIGN_OR_RETURN(checked.hosts, ParseHosts(options.hosts));

@@ -1,5 +1,5 @@
-// What every call by libcurl needs. In a header, because the targets that link libcurl have no
-// other library in common.
+// Helpers for all libcurl calls. Header-only, because the targets that link libcurl have no other
+// library in common.
 #pragma once
 
 #include <curl/curl.h>
@@ -16,14 +16,14 @@
 
 namespace eventlog::inline v1::internal {
 
-// Call it before the first call of libcurl.
+// Initializes libcurl. Must be called before any other libcurl function.
 inline void StartCurl() {
   static std::once_flag once;
   std::call_once(once, [] { curl_global_init(CURL_GLOBAL_DEFAULT); });
 }
 
-// What a server has said, as one line for people: it comes from outside.
-inline std::string Words(std::string_view text) {
+// Converts untrusted text from a server to one printable line of limited length.
+inline std::string PrintableLine(std::string_view text) {
   constexpr std::size_t kMaxWords = 300;
   std::string words(text.substr(0, kMaxWords));
   std::replace_if(
@@ -31,31 +31,32 @@ inline std::string Words(std::string_view text) {
   return words;
 }
 
-// Where an answer goes, and the reason when there is none. Must outlive the call.
-struct CurlAnswer {
+// Receives the response body, or the error if there is no response. Must outlive the call.
+struct CurlResponse {
   std::string body = {};
   std::size_t max_bytes = 64 << 20;  // a longer body fails the call
   std::array<char, CURL_ERROR_SIZE> error = {};
 
-  // Unauthenticated: a file for TLS cannot be used. Otherwise Unavailable.
-  absl::Status WhyNone(const std::string& url, CURLcode code) const {
+  // Returns the error of a failed call: Unauthenticated if a local certificate, key or CA file is
+  // unusable, and Unavailable otherwise.
+  absl::Status ToStatus(const std::string& url, CURLcode code) const {
     const std::string why =
-        url + ": " + Words(error[0] == 0 ? curl_easy_strerror(code) : error.data());
+        url + ": " + PrintableLine(error[0] == 0 ? curl_easy_strerror(code) : error.data());
     const bool is_own_file = code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE;
     return is_own_file ? absl::UnauthenticatedError(why) : absl::UnavailableError(why);
   }
 };
 
-inline std::size_t AppendAnswer(char* bytes, std::size_t size, std::size_t count, void* to) {
-  auto* const answer = static_cast<CurlAnswer*>(to);
+inline std::size_t AppendResponse(char* bytes, std::size_t size, std::size_t count, void* to) {
+  auto* const answer = static_cast<CurlResponse*>(to);
   if (answer->body.size() + size * count > answer->max_bytes) return 0;
   answer->body.append(bytes, size * count);
   return size * count;
 }
 
-inline void SetUpCall(CURL* call, const TlsOptions& tls, CurlAnswer* answer) {
+inline void SetUpCall(CURL* call, const TlsOptions& tls, CurlResponse* answer) {
   curl_easy_setopt(call, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(call, CURLOPT_WRITEFUNCTION, &AppendAnswer);
+  curl_easy_setopt(call, CURLOPT_WRITEFUNCTION, &AppendResponse);
   curl_easy_setopt(call, CURLOPT_WRITEDATA, answer);
   curl_easy_setopt(call, CURLOPT_ERRORBUFFER, answer->error.data());
   const auto set_file = [call](CURLoption option, const std::string& file) {
@@ -64,7 +65,7 @@ inline void SetUpCall(CURL* call, const TlsOptions& tls, CurlAnswer* answer) {
   set_file(CURLOPT_CAINFO, tls.ca_file);
   set_file(CURLOPT_SSLCERT, tls.certificate_file);
   set_file(CURLOPT_SSLKEY, tls.private_key_file);
-  curl_easy_setopt(call, CURLOPT_KEYPASSWD, "");  // else it asks for one on the terminal
+  curl_easy_setopt(call, CURLOPT_KEYPASSWD, "");  // otherwise libcurl prompts on the terminal
 }
 
 }  // namespace eventlog::inline v1::internal

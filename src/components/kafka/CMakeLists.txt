@@ -1,4 +1,4 @@
-# eventlog::kafka: a log over Kafka's protocol.
+# eventlog::kafka: serves a log over the Kafka protocol.
 if(NOT EVENTLOG_BUILD_KAFKA)
   return()
 endif()
@@ -13,69 +13,23 @@ eventlog_component(kafka
   PRIVATE eventlog_net eventlog_text $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> LZ4::lz4
           OpenSSL::Crypto ZLIB::ZLIB re2 snappy zstd
   SOURCES
-    kafka_server.cc
-    request_handler.cc
-    service.cc
-    test_broker.cc
-    test_control.cc
-    console/console.cc
-    console/console_log.cc
-    console/console_server.cc
-    console/group_move.cc
-    console/overview.cc
-    console/page.cc
-    console/record_search.cc
-    console/text_search.cc
-    groups/classic_group.cc
-    groups/consumer_groups.cc
-    groups/groups.cc
-    groups/live_members.cc
-    groups/share_members.cc
-    groups/share_offsets.cc
-    groups/share_records.cc
-    groups/share_sessions.cc
-    http/events.cc
-    http/json.cc
-    http/metrics.cc
-    http/record_lines.cc
-    http/record_waits.cc
-    http/topic_requests.cc
-    protocol/batch.cc
-    protocol/codecs.cc
-    protocol/crc32c.cc
-    protocol/error_code.cc
-    protocol/wire.cc
-    registry/avro_resolution.cc
-    registry/avro_schema.cc
-    registry/registry_routes.cc
-    registry/schema_json.cc
-    registry/schema_registry.cc
-    request/brokers.cc
-    request/exchange.cc
-    request/faults.cc
-    request/kept_state.cc
-    request/refusal.cc
-    request/request_json.cc
-    request/topic_finder.cc
-    security/access.cc
-    security/acls.cc
-    security/digest.cc
-    security/sasl.cc
-    security/scram.cc
-    security/users.cc
-    topics/metadata.cc
-    topics/configs.cc
-    topics/fetches.cc
-    topics/known_configs.cc
-    topics/placement.cc
-    topics/records.cc
-    topics/topic_access.cc
-    topics/topic_admin.cc
-    topics/topic_configs.cc
-    transactions/producers.cc
-    transactions/transaction_coordinator.cc
-    transactions/transactional_id.cc)
-# GCC 12 warns that an empty std::optional might be destroyed with its contents (its bug 80635).
+    console/console.cc console/console_log.cc console/console_server.cc console/group_move.cc
+    console/overview.cc console/page.cc console/record_search.cc console/text_search.cc
+    groups/classic_group.cc groups/consumer_groups.cc groups/groups.cc groups/live_members.cc
+    groups/share_members.cc groups/share_offsets.cc groups/share_records.cc groups/share_sessions.cc
+    http/events.cc http/json.cc http/metrics.cc http/record_lines.cc http/record_waits.cc
+    http/topic_requests.cc kafka_server.cc protocol/batch.cc protocol/codecs.cc protocol/crc32c.cc
+    protocol/error_code.cc protocol/wire.cc registry/avro_resolution.cc registry/avro_schema.cc
+    registry/registry_routes.cc registry/schema_json.cc registry/schema_registry.cc
+    request/brokers.cc request/exchange.cc request/faults.cc request/refusal.cc
+    request/request_json.cc request/state_topic.cc request/topic_finder.cc request_handler.cc
+    security/access.cc security/acls.cc security/digest.cc security/sasl.cc security/scram.cc
+    security/users.cc service.cc test_broker.cc test_control.cc topics/configs.cc topics/fetches.cc
+    topics/known_configs.cc topics/metadata.cc topics/placement.cc topics/records.cc
+    topics/topic_access.cc topics/topic_admin.cc topics/topic_configs.cc transactions/producers.cc
+    transactions/transaction_coordinator.cc transactions/transactional_id.cc)
+# GCC 12 falsely warns that the destructor of an empty std::optional may use its uninitialized value
+# (GCC bug 80635).
 target_compile_options(eventlog_kafka PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 

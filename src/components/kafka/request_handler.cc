@@ -14,7 +14,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr absl::Duration kBetweenExpiries = absl::Seconds(1);
+constexpr absl::Duration kExpiryInterval = absl::Seconds(1);
 
 bool HasFailed(const ProduceResponse& response) {
   return std::any_of(response.topics.begin(), response.topics.end(), [](const auto& topic) {
@@ -24,7 +24,7 @@ bool HasFailed(const ProduceResponse& response) {
   });
 }
 
-// Whether its records are few and wait for no sync.
+// Whether the request is small and needs no fsync, replication or transaction.
 bool IsQuick(const ProduceRequest& request, TopicFinder* topics) {
   constexpr std::size_t kFewBytes = 64 << 10;
   std::size_t bytes = 0;
@@ -38,7 +38,8 @@ bool IsQuick(const ProduceRequest& request, TopicFinder* topics) {
   return bytes <= kFewBytes && !request.transactional_id.has_value();
 }
 
-// The state of a share group has a coordinator for each partition, "group:topic id:partition".
+// Validates the key of a FindCoordinator request. A share group has one key per partition, in the
+// form "group:topic id:partition".
 bool IsCoordinatorKey(CoordinatorType type, const std::string& key, int16_t version) {
   constexpr int16_t kKnowsShares = 6;
   if (type == CoordinatorType::kShare) {
@@ -50,11 +51,11 @@ bool IsCoordinatorKey(CoordinatorType type, const std::string& key, int16_t vers
 }  // namespace
 
 RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
-                               internal::EventFd news, int32_t num_partitions,
+                               internal::EventFd records_ready, int32_t num_partitions,
                                const Brokers* brokers, Faults* faults)
     : engine_(std::move(engine)),
       loop_(loop),
-      deputy_(loop),
+      standby_(loop),
       brokers_(brokers),
       faults_(faults),
       topics_(engine_.get()),
@@ -64,7 +65,7 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       admin_(engine_.get(), &topics_, num_partitions),
       transactions_(engine_.get(), &producers_),
       records_(engine_.get(), &topics_, &producers_, &transactions_),
-      fetches_(engine_.get(), &topics_, loop, std::move(news)),
+      fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
       groups_(engine_.get(), &topics_, &configs_, &acls_, &transactions_, loop),
       share_records_(engine_.get()),
       share_offsets_(engine_.get(), &topics_, &share_records_),
@@ -73,7 +74,9 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       access_(engine_.get(), &acls_, &topics_),
       users_(engine_.get()),
       sasl_(engine_.get(), &users_, loop) {
-  ScheduleExpiry(absl::ZeroDuration());  // now, because markers may be missing
+  // Run the first check immediately, because it also writes the transaction markers that are
+  // missing after a restart.
+  ScheduleExpiry(absl::ZeroDuration());
 }
 
 absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
@@ -93,21 +96,22 @@ void RequestHandler::Clear() {
 }
 
 template <typename Response>
-RequestHandler::Ending RequestHandler::Answering(Response response) {
+RequestHandler::Completion RequestHandler::RespondWith(Response response) {
   return [response = std::move(response)](Exchange exchange) mutable {
     exchange.Answer(std::move(response));
   };
 }
 
-void RequestHandler::Offload(Exchange exchange, absl::AnyInvocable<Ending()> work, bool is_quick) {
-  auto guarded = [this, work = std::move(work)]() mutable -> Ending {
+void RequestHandler::Offload(Exchange exchange, absl::AnyInvocable<Completion()> work,
+                             bool is_quick) {
+  auto guarded = [this, work = std::move(work)]() mutable -> Completion {
     const internal::Call call(engine_.get());
     if (!call.status().ok()) return [](Exchange refused) { refused.Close(); };
     return work();
   };
   if (engine_->options().memory) return guarded()(std::move(exchange));
-  Ending quick_end;
-  if (is_quick && deputy_.Cover([&] { quick_end = guarded(); })) {
+  Completion quick_end;
+  if (is_quick && standby_.RunWithStandby([&] { quick_end = guarded(); })) {
     return quick_end(std::move(exchange));
   }
   loop_->RunBlocking(
@@ -120,7 +124,7 @@ void RequestHandler::Offload(Exchange exchange, absl::AnyInvocable<Ending()> wor
 
 namespace {
 
-// The type of the request that a part's function takes.
+// Deduces the request type of a component's handler function.
 template <typename Part, typename Response, typename Request, typename... More>
 Request RequestOf(Response (Part::*)(const Request&, More...));
 template <typename Part, typename Response, typename Request, typename... More>
@@ -128,9 +132,9 @@ Request RequestOf(Response (Part::*)(const Request&, More...) const);
 template <typename Part, typename Request>
 Request RequestOf(void (Part::*)(Exchange, const Request&));
 
-// Calls a part's function, with the version of the request if it wants that.
+// Calls a component's handler, passing the request version if it accepts one.
 template <auto kFunction, typename Part, typename Request>
-auto Ask(Part& part, const Request& request, int16_t version) {
+auto CallHandler(Part& part, const Request& request, int16_t version) {
   if constexpr (requires { (part.*kFunction)(request, version); }) {
     return (part.*kFunction)(request, version);
   } else {
@@ -138,10 +142,11 @@ auto Ask(Part& part, const Request& request, int16_t version) {
   }
 }
 
-// Of several brokers each lists only its own.
+// With several brokers, each broker's response lists only the partitions that it leads, and the
+// groups and transactions that it coordinates.
 template <typename Response>
-void KeepOwn(const Brokers& brokers, const net::Peer& peer, Response* response) {
-  if constexpr (requires { brokers.KeepOwn(peer, response); }) brokers.KeepOwn(peer, response);
+void KeepLocal(const Brokers& brokers, const net::Peer& peer, Response* response) {
+  if constexpr (requires { brokers.KeepLocal(peer, response); }) brokers.KeepLocal(peer, response);
 }
 
 }  // namespace
@@ -152,8 +157,8 @@ void RequestHandler::Now(Exchange exchange) {
   const internal::Call call(engine_.get());
   if (!call.status().ok()) return exchange.Close();
   if (!exchange.Read(&request)) return;
-  auto response = Ask<kFunction>(this->*kPart, request, exchange.version());
-  KeepOwn(*brokers_, exchange.peer(), &response);
+  auto response = CallHandler<kFunction>(this->*kPart, request, exchange.version());
+  KeepLocal(*brokers_, exchange.peer(), &response);
   exchange.Answer(std::move(response));
 }
 
@@ -164,9 +169,9 @@ void RequestHandler::Blocking(Exchange exchange) {
   const int16_t version = exchange.version();
   const net::Peer peer = exchange.peer();
   Offload(std::move(exchange), [this, request = std::move(request), version, peer] {
-    auto response = Ask<kFunction>(this->*kPart, request, version);
-    KeepOwn(*brokers_, peer, &response);
-    return Answering(std::move(response));
+    auto response = CallHandler<kFunction>(this->*kPart, request, version);
+    KeepLocal(*brokers_, peer, &response);
+    return RespondWith(std::move(response));
   });
 }
 
@@ -242,7 +247,7 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
     {api::kHeartbeat.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Heartbeat>},
     {api::kLeaveGroup.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Leave>},
     {api::kConsumerGroupHeartbeat.key,
-     &RequestHandler::Later<&RequestHandler::groups_, &Groups::FollowGroup>},
+     &RequestHandler::Later<&RequestHandler::groups_, &Groups::ConsumerGroupHeartbeat>},
     {api::kConsumerGroupDescribe.key,
      &RequestHandler::Now<&RequestHandler::groups_, &Groups::DescribeNew>},
     {api::kDescribeGroups.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Describe>},
@@ -253,7 +258,7 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
     {api::kOffsetDelete.key, &RequestHandler::DeleteOffsets},
 
     {api::kShareGroupHeartbeat.key,
-     &RequestHandler::Later<&RequestHandler::groups_, &Groups::FollowShareGroup>},
+     &RequestHandler::Later<&RequestHandler::groups_, &Groups::ShareGroupHeartbeat>},
     {api::kShareGroupDescribe.key,
      &RequestHandler::Now<&RequestHandler::groups_, &Groups::DescribeShared>},
     {api::kShareFetch.key,
@@ -281,31 +286,32 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
 };
 
 void RequestHandler::Handle(Exchange exchange) {
-  static_assert(std::size(kEntries) == std::size(kApis), "each request is advertised and answered");
+  static_assert(std::size(kEntries) == std::size(kApis), "every advertised API needs a handler");
   const Login* const login = Sasl::LoginOf(exchange);
   if (login != nullptr) Refresh();
   if (Sasl::IsToken(exchange)) return sasl_.TakeToken(std::move(exchange));
   const bool is_served = exchange.Open();
   const int16_t api_key = exchange.api().key;
   if (!is_served && api_key == api::kApiVersions.key) {
-    // A newer client learns from the oldest form of the answer which versions there are.
+    // Respond in version 0, so that a newer client can learn which versions are supported.
     exchange.UseOldestVersion();
     ApiVersionsResponse response = ListVersions();
     response.error_code = ErrorCode::kUnsupportedVersion;
     return exchange.Answer(std::move(response));
   }
-  const bool is_stranger = login != nullptr && login->trust() != Login::Trust::kTrusted;
-  if (!is_served || (is_stranger && !Sasl::IsForStrangers(exchange.api()))) {
+  const bool is_unauthenticated = login != nullptr && login->trust() != Login::Trust::kTrusted;
+  if (!is_served || (is_unauthenticated && !Sasl::IsAllowedBeforeLogin(exchange.api()))) {
     return exchange.Close();
   }
   if (faults_ != nullptr) {
     live_members_.Note(exchange);
     const std::optional<KafkaFault> fault =
-        faults_->Meet(exchange, brokers_->ReachedBy(exchange.peer()), &topics_);
-    if (fault.has_value()) return Spoil(std::move(exchange), *fault);
+        faults_->Intercept(exchange, brokers_->ReachedBy(exchange.peer()), &topics_);
+    if (fault.has_value()) return ApplyFault(std::move(exchange), *fault);
     const ErrorCode elsewhere = brokers_->Redirect(exchange, &topics_);
     if (elsewhere != ErrorCode::kNone) return Refuse(std::move(exchange), elsewhere);
-    if (live_members_.IsTooEarly(exchange)) {  // the client asks again a moment later
+    // the consumer has not noticed a broker reset; it retries shortly
+    if (live_members_.IsTooEarly(exchange)) {
       return Refuse(std::move(exchange), ErrorCode::kNotLeaderOrFollower);
     }
   }
@@ -315,7 +321,7 @@ void RequestHandler::Handle(Exchange exchange) {
 void RequestHandler::CheckPassword(const std::string& user, const std::string& password,
                                    absl::AnyInvocable<void(bool is_right)> then) {
   Refresh();
-  // It takes milliseconds, which the other clients should not have to wait.
+  // Password hashing takes milliseconds, so keep it off the loop thread.
   loop_->RunBlocking([this, user, password, then = std::move(then)]() mutable {
     loop_->Post([then = std::move(then), is_right = users_.IsPassword(user, password)]() mutable {
       then(is_right);
@@ -324,13 +330,16 @@ void RequestHandler::CheckPassword(const std::string& user, const std::string& p
 }
 
 void RequestHandler::Refresh() {
-  // Only a follower's are changed by others. It may have become the leader since the last request.
+  // Replication changes the users and ACLs only on a follower, so a leader can skip the check. A
+  // new leader checks once more, for changes that it received as a follower since the previous
+  // request.
   const bool follows = !engine_->CheckWritable().ok();
   const bool has_followed = std::exchange(follows_, follows);
-  if ((!follows && !has_followed) || (!users_.HasNews() && !acls_.HasNews())) return;
+  if ((!follows && !has_followed) || (!users_.HasChanged() && !acls_.HasChanged())) return;
   const internal::Call call(engine_.get());
   if (!call.status().ok()) return;
-  // Damage is reported by the next start. Until then what is known still holds.
+  // If loading fails, keep the users and ACLs that are already loaded. Corruption is reported at
+  // the next startup.
   users_.Load().IgnoreError();
   acls_.Load().IgnoreError();
 }
@@ -349,7 +358,7 @@ void RequestHandler::Dispatch(Exchange exchange) {
   (this->*entry->answer)(std::move(exchange));
 }
 
-void RequestHandler::Spoil(Exchange exchange, const KafkaFault& fault) {
+void RequestHandler::ApplyFault(Exchange exchange, const KafkaFault& fault) {
   using Reply = net::FrameServer::Reply;
   using Answer = std::optional<net::Answer>;
   if (fault.disconnect) {
@@ -365,7 +374,7 @@ void RequestHandler::Spoil(Exchange exchange, const KafkaFault& fault) {
             delay, [this, timer, reply = std::move(reply), answer = std::move(answer)]() mutable {
               Reply due = std::move(reply);
               Answer with = std::move(answer);
-              delayed_.erase(timer);  // and this function with it
+              delayed_.erase(timer);  // this also destroys the running lambda
               due(std::move(with));
             });
       };
@@ -411,8 +420,8 @@ void RequestHandler::Reset() {
 
 ApiVersionsResponse RequestHandler::ListVersions() {
   ApiVersionsResponse response;
-  // Version 2: the first batch adds its partition, and each transaction has its own epoch
-  // (KIP-890).
+  // Transaction version 2 (KIP-890): the first batch implicitly adds its partition to the
+  // transaction, and each transaction has its own epoch.
   constexpr int16_t kTransactionVersion = 2;
   response.supported_features = {{"transaction.version", 0, kTransactionVersion}};
   response.finalized_features_epoch = 0;
@@ -432,10 +441,10 @@ void RequestHandler::DescribeVersions(Exchange exchange) {
     return exchange.Answer(std::move(refused));
   }
   ApiVersionsResponse response = ListVersions();
-  // Java's clients before 3.8 refuse a feature whose versions begin with 0. As in Kafka, only those
-  // that ask in this version hear of such features.
-  constexpr int16_t kTakesZero = 4;
-  if (exchange.version() < kTakesZero) response.supported_features.reset();
+  // Java clients before 3.8 reject a supported feature whose minimum version is 0. As in Kafka,
+  // such features are therefore sent only in ApiVersions version 4 and later.
+  constexpr int16_t kAcceptsMinVersionZero = 4;
+  if (exchange.version() < kAcceptsMinVersionZero) response.supported_features.reset();
   exchange.Answer(std::move(response));
 }
 
@@ -456,7 +465,7 @@ void RequestHandler::DescribeTopics(Exchange exchange) {
   const int16_t version = exchange.version();
   const net::Peer peer = exchange.peer();
   Offload(std::move(exchange), [this, request = std::move(request), version, peer] {
-    return Answering(metadata_.Describe(request, version, peer));
+    return RespondWith(metadata_.Describe(request, version, peer));
   });
 }
 
@@ -466,10 +475,11 @@ void RequestHandler::Produce(Exchange exchange) {
   const int16_t version = exchange.version();
   auto pin = exchange.pin();
   const bool is_quick = IsQuick(request, &topics_);
-  auto produce = [this, request = std::move(request), version, pin]() -> Ending {
+  auto produce = [this, request = std::move(request), version, pin]() -> Completion {
     ProduceResponse response = records_.Produce(request, version, pin);
-    if (request.acks != 0) return Answering(std::move(response));
-    // The client does not wait. Only the end of its connection tells it of an error.
+    if (request.acks != 0) return RespondWith(std::move(response));
+    // With acks=0 there is no response, so closing the connection is the only way to signal an
+    // error.
     return [has_failed = HasFailed(response)](Exchange unanswered) {
       has_failed ? unanswered.Close() : unanswered.Finish();
     };
@@ -480,10 +490,10 @@ void RequestHandler::Produce(Exchange exchange) {
 void RequestHandler::InitProducerId(Exchange exchange) {
   InitProducerIdRequest request;
   if (!exchange.Read(&request)) return;
-  if (request.transactional_id.has_value() && expiry_ == nullptr) ScheduleExpiry(kBetweenExpiries);
+  if (request.transactional_id.has_value() && expiry_ == nullptr) ScheduleExpiry(kExpiryInterval);
   const int16_t version = exchange.version();
   Offload(std::move(exchange), [this, request = std::move(request), version] {
-    return Answering(records_.InitProducerId(request, version));
+    return RespondWith(records_.InitProducerId(request, version));
   });
 }
 
@@ -494,7 +504,7 @@ void RequestHandler::ScheduleExpiry(absl::Duration delay) {
       if (call.status().ok()) transactions_.Expire();
     };
     engine_->options().memory ? look() : loop_->RunBlocking(look);
-    transactions_.is_idle() ? expiry_.reset() : ScheduleExpiry(kBetweenExpiries);
+    transactions_.is_idle() ? expiry_.reset() : ScheduleExpiry(kExpiryInterval);
   });
 }
 
@@ -503,7 +513,7 @@ void RequestHandler::CommitOffsets(Exchange exchange) {
   if (!exchange.Read(&request)) return;
   const ErrorCode checked = groups_.CheckCommit(request);
   Offload(std::move(exchange), [this, request = std::move(request), checked] {
-    return Answering(groups_.Commit(request, checked));
+    return RespondWith(groups_.Commit(request, checked));
   });
 }
 
@@ -513,7 +523,7 @@ void RequestHandler::CommitInTransaction(Exchange exchange) {
   const ErrorCode checked = groups_.CheckCommit(request);
   const int16_t version = exchange.version();
   Offload(std::move(exchange), [this, request = std::move(request), version, checked] {
-    return Answering(groups_.Commit(request, version, checked));
+    return RespondWith(groups_.Commit(request, version, checked));
   });
 }
 
@@ -521,7 +531,7 @@ void RequestHandler::DeleteGroups(Exchange exchange) {
   DeleteGroupsRequest request;
   if (!exchange.Read(&request)) return;
   DeleteGroupsResponse response;
-  std::set<std::string> known;  // also those that have committed nothing
+  std::set<std::string> known;  // existing groups, including those without commits
   for (const std::string& group : request.groups) {
     bool was_known = false;
     response.results.push_back({group, groups_.Forget(group, &was_known), {}});
@@ -536,7 +546,7 @@ void RequestHandler::DeleteGroups(Exchange exchange) {
       const bool is_done = result.error_code == ErrorCode::kGroupIdNotFound;
       if (is_done && known.contains(result.group_id)) result.error_code = ErrorCode::kNone;
     }
-    return Answering(std::move(response));
+    return RespondWith(std::move(response));
   });
 }
 
@@ -546,7 +556,7 @@ void RequestHandler::DeleteOffsets(Exchange exchange) {
   auto subscriptions = groups_.SubscriptionsOf(request.group_id);
   Offload(std::move(exchange),
           [this, request = std::move(request), subscriptions = std::move(subscriptions)] {
-            return Answering(groups_.DeleteOffsets(request, subscriptions));
+            return RespondWith(groups_.DeleteOffsets(request, subscriptions));
           });
 }
 
@@ -555,8 +565,9 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
   if (!exchange.Read(&request)) return;
   FindCoordinatorResponse response;
   const int16_t version = exchange.version();
-  // Replicas get records from the journal, which keeps no transactions. Clients would ask again
-  // after another error.
+  // Replicated logs do not support transactions, because replicas copy the journal, and the journal
+  // does not store transactions. We report an authorization failure because clients would retry any
+  // other error.
   const bool has_any = request.key_type != CoordinatorType::kTransaction ||
                        engine_->kind() != internal::LogKind::kReplicated;
   const auto find = [&](const std::string& key) -> FindCoordinatorResponse::Coordinator {
@@ -571,7 +582,7 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
   };
   for (const std::string& key : request.coordinator_keys)
     response.coordinators.push_back(find(key));
-  const auto only = find(request.key);  // old versions ask for one
+  const auto only = find(request.key);  // old request versions have a single key instead of a list
   response.error_code = only.error_code;
   response.node_id = only.node_id;
   response.host = only.host;

@@ -1,4 +1,4 @@
-// Gives each request to the part that answers it.
+// Dispatches each Kafka request to the component that handles it.
 #pragma once
 
 #include <list>
@@ -31,24 +31,25 @@
 #include "kafka/topics/topic_admin.h"
 #include "kafka/transactions/producers.h"
 #include "kafka/transactions/transaction_coordinator.h"
-#include "net/deputy.h"
 #include "net/loop.h"
+#include "net/standby_thread.h"
 
 namespace eventlog::inline v1::kafka {
 
-// All of its functions are for the loop's thread.
+// Use only on the event loop thread.
 class RequestHandler {
  public:
-  // `loop` and `brokers` must outlive it, and `loop` run no task of it any more when it is
-  // destroyed. `faults`: null, but for tests.
-  RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop, internal::EventFd news,
-                 int32_t num_partitions, const Brokers* brokers, Faults* faults);
+  // `loop` and `brokers` must outlive the handler, and `loop` must not run the handler's tasks
+  // after the handler is destroyed. `faults` is null except in tests.
+  RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
+                 internal::EventFd records_ready, int32_t num_partitions, const Brokers* brokers,
+                 Faults* faults);
 
-  // Reads who may connect and do what. Before the first request.
+  // Loads the users and ACLs. Call it before the first request.
   absl::Status Secure(const KafkaSecurityOptions& options);
   void Handle(Exchange exchange);
   const Acls* acls() const { return &acls_; }
-  // Tells `then`, later, whether this user has this password.
+  // Verifies a password asynchronously, and calls `then` with the result.
   void CheckPassword(const std::string& user, const std::string& password,
                      absl::AnyInvocable<void(bool is_right)> then);
   // Call it when a connection has closed.
@@ -56,19 +57,18 @@ class RequestHandler {
     share_sessions_.Disconnect(connection);
     live_members_.Disconnect(connection);
   }
-  // A test has moved time: ends the members that are silent, and the locks and transactions whose
-  // time is over.
+  // Expires group members, acquisition locks and transactions after a test has advanced the clock.
   void Expire();
-  // Deletes all topics and groups of a log in memory, and forgets faults and requests.
+  // Deletes all topics and groups of a memory log, and clears faults and recorded requests.
   void Reset();
-  // Ends all requests that wait, without an answer.
+  // Abandons all pending requests without a response.
   void Clear();
 
  private:
-  // What to do with a request in the end, on the loop's thread.
-  using Ending = absl::AnyInvocable<void(Exchange)>;
+  // The final step of a request, which runs on the loop thread.
+  using Completion = absl::AnyInvocable<void(Exchange)>;
 
-  // The part that answers a request.
+  // Maps an API key to its handler.
   struct Entry {
     int16_t api_key = 0;
     void (RequestHandler::*answer)(Exchange) = nullptr;
@@ -77,18 +77,20 @@ class RequestHandler {
 
   static ApiVersionsResponse ListVersions();
   template <typename Response>
-  static Ending Answering(Response response);
-  // Runs `work` on another thread, where it may block, then the Ending that it returns. When the
-  // log is in memory nothing blocks, and all of it runs here. So does quick work, which takes less
-  // time than waking a thread, as long as there is somebody who covers for this one.
-  void Offload(Exchange exchange, absl::AnyInvocable<Ending()> work, bool is_quick = false);
-  // Both send what a function of one of the parts below returns for the request. Blocking calls it
-  // through Offload.
+  static Completion RespondWith(Response response);
+  // Runs `work` on a thread that may block, then runs the Completion that it returns on the event
+  // loop thread. With a memory log nothing blocks, so both run inline. Set `is_quick` if `work`
+  // takes less time than waking a thread. It then also runs inline, provided that the standby
+  // thread is available to take over the event loop if `work` stalls.
+  void Offload(Exchange exchange, absl::AnyInvocable<Completion()> work, bool is_quick = false);
+  // Now and Blocking call the member function kFunction of the component kPart, and send its result
+  // as the response. Now makes the call on the event loop thread, and Blocking makes it through
+  // Offload.
   template <auto kPart, auto kFunction>
   void Now(Exchange exchange);
   template <auto kPart, auto kFunction>
   void Blocking(Exchange exchange);
-  // Gives the request to a part that answers it later.
+  // Passes the request to a component that responds asynchronously.
   template <auto kPart, auto kFunction>
   void Later(Exchange exchange);
   void Produce(Exchange exchange);
@@ -103,26 +105,27 @@ class RequestHandler {
   void DeleteGroups(Exchange exchange);
   void DeleteOffsets(Exchange exchange);
 
-  // Looks after transactions as long as there are any.
+  // Schedules the periodic check for expired transactions, which repeats as long as any
+  // transactional ids exist.
   void ScheduleExpiry(absl::Duration delay);
-  // Reads again who may connect and do what, when another replica has changed it.
+  // Reloads the users and ACLs if another replica has changed them.
   void Refresh();
-  // Does what the client may do of the request.
+  // Authorizes the request, and handles the parts that are allowed.
   void Serve(Exchange exchange);
-  // Gives the request to whoever answers it.
+  // Passes the request to its handler.
   void Dispatch(Exchange exchange);
-  void Spoil(Exchange exchange, const KafkaFault& fault);
-  // Answers with this error and does nothing else.
+  void ApplyFault(Exchange exchange, const KafkaFault& fault);
+  // Responds with this error without executing the request.
   void Refuse(Exchange exchange, ErrorCode code);
 
   const std::shared_ptr<internal::Engine> engine_;
   net::Loop* const loop_;
-  net::Deputy deputy_;
+  net::StandbyThread standby_;
   const Brokers* const brokers_;
   Faults* const faults_;
-  bool follows_ = true;                                     // the log, at the last request
-  std::list<std::unique_ptr<net::Loop::Planned>> delayed_;  // answers
-  std::unique_ptr<net::Loop::Planned> expiry_;              // of transactions
+  bool follows_ = true;  // whether the log was a follower replica when the previous request arrived
+  std::list<std::unique_ptr<net::Loop::Planned>> delayed_;  // timers of delayed responses
+  std::unique_ptr<net::Loop::Planned> expiry_;              // transaction expiry timer
   TopicFinder topics_;
   Metadata metadata_;
   Placement placement_;

@@ -17,12 +17,13 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kMaxFrameBytes = std::size_t{100} << 20;  // as in Kafka
+// Maximum size of a request, as in Kafka.
+constexpr std::size_t kMaxFrameBytes = std::size_t{100} << 20;
 constexpr std::size_t kMaxMemoryBytes = std::size_t{256} << 20;
-constexpr absl::Duration kMaxIdle = absl::Minutes(10);  // as in Kafka
+constexpr absl::Duration kMaxIdle = absl::Minutes(10);  // idle connection timeout, as in Kafka
 constexpr absl::Duration kMaxLogin = absl::Seconds(10);
 
-// Where the server shall listen.
+// Parses and validates the listen addresses.
 absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& options) {
   std::vector<std::string> texts = {options.listen};
   for (const KafkaListener& more : options.more_listeners) texts.push_back(more.listen);
@@ -38,13 +39,14 @@ absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& 
 }  // namespace
 
 Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t num_partitions,
-                 TestHooks hooks, internal::EventFd news)
+                 TestHooks hooks, internal::EventFd records_ready)
     : engine_(std::move(engine)),
       mark_(std::move(mark)),
       num_partitions_(num_partitions),
       faults_(hooks.advance ? std::make_unique<Faults>() : nullptr),
       hooks_(std::move(hooks)),
-      handler_(engine_, &loop_, std::move(news), num_partitions, &brokers_, faults_.get()) {}
+      handler_(engine_, &loop_, std::move(records_ready), num_partitions, &brokers_,
+               faults_.get()) {}
 
 Service::~Service() {
   loop_.Close();
@@ -77,22 +79,21 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   const internal::Call call(engine.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   if (engine->is_guest()) {
-    return internal::MakeError(
-        ErrorReason::kNotLeader,
-        "only the owner of a shared log can serve it to Kafka's clients: start "
-        "the server after LogEvent::Kind::kOwner");
+    return internal::MakeError(ErrorReason::kNotLeader,
+                               "only the owner of a shared log can serve it to Kafka clients: "
+                               "start the server after LogEvent::Kind::kOwner");
   }
-  EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd news, internal::EventFd::Create());
-  // A second one would take the transactions and groups of the first for those of a process that
-  // has ended.
+  EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd records_ready, internal::EventFd::Create());
+  // Allow only one server per log. A second server would treat the first one's open transactions
+  // and groups as left over from a process that has exited.
   if (engine->is_served()->exchange(true)) {
-    return absl::FailedPreconditionError("another KafkaServer serves this log");
+    return absl::FailedPreconditionError("another KafkaServer already serves this log");
   }
   Mark mark(engine->is_served());
   std::unique_ptr<Service> service;
   EVENTLOG_RETURN_IF_ERROR(net::Loop::Make([&] {
     service.reset(new Service(std::move(engine), std::move(mark), options.num_partitions,
-                              std::move(hooks), std::move(news)));
+                              std::move(hooks), std::move(records_ready)));
   }));
   EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
   EVENTLOG_RETURN_IF_ERROR(service->brokers_.AddListener(options.advertised_address));
@@ -136,7 +137,8 @@ absl::Status Service::Listen(const std::vector<net::Address>& addresses,
   }
   servers_.push_back(std::move(server));
   if (!address_.empty()) return absl::OkStatus();
-  // Some clients try only one of a name's addresses, and not every machine has ::1.
+  // Report 127.0.0.1 instead of "localhost": some clients try only one address of a host name, and
+  // not every machine has ::1.
   if (first.host == net::kLocalhost) first.host = "127.0.0.1";
   address_ = first.ToString();
   return absl::OkStatus();
@@ -145,13 +147,13 @@ absl::Status Service::Listen(const std::vector<net::Address>& addresses,
 std::unique_ptr<Console> Service::MakeConsole(const KafkaServerOptions& options) {
   const bool is_for_tests = faults_ != nullptr;
   if (!options.console && !is_for_tests) return nullptr;
-  Console::MayLook may_look;
+  Console::AccessCheck has_access;
   if (MustLogIn(options.security) && !is_for_tests) {
-    may_look = [users = options.security.super_users](const std::string& user) {
+    has_access = [users = options.security.super_users](const std::string& user) {
       return std::find(users.begin(), users.end(), user) != users.end();
     };
   }
-  return std::make_unique<Console>(&loop_, engine_, std::move(may_look));
+  return std::make_unique<Console>(&loop_, engine_, std::move(has_access));
 }
 
 std::vector<net::HttpRoute> Service::Routes(const KafkaServerOptions& options) {

@@ -1,5 +1,5 @@
-// What serves a log over Kafka's protocol: a loop with its thread, the sockets, and the handler of
-// the requests.
+// Serves a log over the Kafka protocol. Owns the event loop and its thread, the sockets and the
+// request handler.
 #pragma once
 
 #include <atomic>
@@ -26,68 +26,69 @@
 
 namespace eventlog::inline v1::kafka {
 
-// The controls of a log for tests. Empty: it is none.
+// Hooks that control the log of a test broker. Empty for a normal server.
 struct TestHooks {
-  std::function<void(absl::Duration by)> advance = {};  // moves its time
-  std::function<void()> begin = {};                     // creates its topics after a reset
+  std::function<void(absl::Duration by)> advance = {};  // advances the clock
+  std::function<void()> begin = {};  // recreates the initial topics after a reset
 };
 
 class Service {
  public:
-  // Errors as KafkaServer::Start. With `hooks` it is a broker for tests, or several: clients can
-  // make it misbehave and delete everything.
+  // Starts the server, and fails with the same errors as KafkaServer::Start. With `hooks`, starts
+  // one or more test brokers, whose clients can inject faults and delete all data.
   static absl::StatusOr<std::unique_ptr<Service>> Start(std::shared_ptr<internal::Engine> engine,
                                                         const KafkaServerOptions& options,
                                                         TestHooks hooks = {}, int32_t brokers = 1);
-  // Closes all connections. Waits for requests that wait for the disk.
+  // Closes all connections, and waits for the requests that are blocked on disk I/O.
   ~Service();
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
   const std::string& address() const { return address_; }
   Brokers* brokers() { return &brokers_; }
-  // Null unless it is a broker for tests.
+  // Returns the fault injector, or null if this is not a test broker.
   Faults* faults() const { return faults_.get(); }
-  // The next two are for tests, and for any other thread than the loop's. The first moves time, the
-  // second makes everything as it was at the beginning.
+  // For tests; must not be called on the loop thread. Advance moves the clock forward, and Reset
+  // restores the initial state.
   void Advance(absl::Duration by);
   void Reset();
 
  private:
-  // The mark of a log that it is served, which goes with this object.
+  // Clears the log's "is served" flag when this object is destroyed.
   struct Unmark {
     void operator()(std::atomic<bool>* is_served) const { is_served->store(false); }
   };
   using Mark = std::unique_ptr<std::atomic<bool>, Unmark>;
 
   Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t num_partitions,
-          TestHooks hooks, internal::EventFd news);
+          TestHooks hooks, internal::EventFd records_ready);
   // Adds a broker that listens at these addresses, one for each listener.
   absl::Status Listen(const std::vector<net::Address>& addresses, net::FrameServerOptions sockets,
                       const net::FrameServer::Handler& handler);
-  // Null unless somebody wants one, or it is a broker for tests.
+  // Returns null unless the options enable the console or this is a test broker.
   std::unique_ptr<Console> MakeConsole(const KafkaServerOptions& options);
-  // Everything that is served over HTTP, on the port of Kafka's clients.
+  // Returns all HTTP routes. They are served on the Kafka port.
   std::vector<net::HttpRoute> Routes(const KafkaServerOptions& options);
   std::unique_ptr<net::HttpServer> MakeHttp(const KafkaServerOptions& options,
                                             std::string proxy_origin);
-  // What Advance and Reset do, for the loop's thread.
+  // The implementations of Advance and Reset. Call them only on the event loop thread.
   void AdvanceNow(absl::Duration by);
   void ResetNow();
 
-  const std::shared_ptr<internal::Engine> engine_;  // first: what the loop has left may use it
+  // Declared first, so that it outlives the event loop's pending tasks.
+  const std::shared_ptr<internal::Engine> engine_;
   const Mark mark_;
-  const int32_t num_partitions_;  // of topics for which nobody says how many
+  const int32_t num_partitions_;  // default partition count for new topics
   net::Loop loop_;
   Brokers brokers_;
   const std::unique_ptr<Faults> faults_;
   const TestHooks hooks_;
-  SchemaRegistry schemas_;  // of a broker for tests
+  SchemaRegistry schemas_;  // only used by a test broker
   RequestHandler handler_;
-  std::unique_ptr<Console> console_;                        // null: there is none
-  std::unique_ptr<net::HttpServer> http_;                   // of all brokers
+  std::unique_ptr<Console> console_;                        // null if disabled
+  std::unique_ptr<net::HttpServer> http_;                   // shared by all brokers
   std::vector<std::unique_ptr<net::FrameServer>> servers_;  // one for each broker
-  std::string address_;                                     // of the first one
+  std::string address_;                                     // address of the first broker
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -13,7 +13,7 @@
 namespace eventlog::inline v1 {
 namespace {
 
-// A test that goes on would test nothing.
+// Aborts on error, because the rest of the test would be meaningless.
 void AbortUnless(const absl::Status& status) {
   if (status.ok()) return;
   std::fputs(("TestBroker: " + std::string(status.message()) + "\n").c_str(), stderr);
@@ -25,7 +25,7 @@ void AbortUnless(const absl::Status& status) {
 struct TestBroker::State {
   kafka::TestClock clock;
   std::map<std::string, TopicOptions> topics;
-  int32_t num_partitions = 1;  // of topics for which nobody says how many
+  int32_t num_partitions = 1;  // default partition count for new topics
   Log log;
   std::unique_ptr<kafka::Service> service;
 
@@ -42,15 +42,15 @@ struct TestBroker::State {
   static absl::StatusOr<std::unique_ptr<State>> Start(const KafkaServerOptions& options,
                                                       std::map<std::string, TopicOptions> topics,
                                                       int32_t brokers) {
-    constexpr int32_t kMostBrokers = 100;
-    if (brokers < 1 || brokers > kMostBrokers) {
+    constexpr int32_t kMaxBrokers = 100;
+    if (brokers < 1 || brokers > kMaxBrokers) {
       return absl::InvalidArgumentError(
-          fmt::format("there can be 1 to {} brokers, not {}", kMostBrokers, brokers));
+          fmt::format("a test cluster must have 1 to {} brokers, not {}", kMaxBrokers, brokers));
     }
     auto state = std::make_unique<State>();
     state->topics = std::move(topics);
     state->num_partitions = options.num_partitions;
-    // Records expire when a test moves time, and not minutes later.
+    // Check retention every second, so records expire as soon as a test advances the clock.
     EVENTLOG_ASSIGN_OR_RETURN(
         state->log, Log::Open({.memory = true,
                                .background_thread = net::Loop::HasThreads(),
@@ -59,7 +59,8 @@ struct TestBroker::State {
     EVENTLOG_RETURN_IF_ERROR(state->CreateTopics());
     const kafka::TestHooks hooks = {
         [raw = state.get()](absl::Duration by) { raw->Advance(by); },
-        [raw = state.get()] { raw->CreateTopics().IgnoreError(); },  // it was possible before
+        // Errors are ignored, because the same call succeeded at startup.
+        [raw = state.get()] { raw->CreateTopics().IgnoreError(); },
     };
     EVENTLOG_ASSIGN_OR_RETURN(
         state->service,

@@ -1,4 +1,4 @@
-// The system's time, which a test can move forward.
+// The system clock plus an offset that a test can increase.
 #pragma once
 
 #include <algorithm>
@@ -15,12 +15,13 @@ class TestClock final : public Clock {
  public:
   absl::Time Now() override { return System()->Now() + ahead(); }
   absl::Duration Monotonic() override { return System()->Monotonic() + ahead(); }
-  // At most 200 years in all: later times have no number of nanoseconds.
+  // Moves the clock forward. The total offset is capped at 200 years, so that times still fit into
+  // 64-bit nanoseconds.
   void Advance(absl::Duration by) {
-    constexpr absl::Duration kMost = absl::Hours(24 * 365 * 200);
+    constexpr absl::Duration kMaxAdvance = absl::Hours(24 * 365 * 200);
     int64_t ahead = ahead_ns_.load();
     while (!ahead_ns_.compare_exchange_weak(
-        ahead, absl::ToInt64Nanoseconds(std::min(absl::Nanoseconds(ahead) + by, kMost)))) {
+        ahead, absl::ToInt64Nanoseconds(std::min(absl::Nanoseconds(ahead) + by, kMaxAdvance)))) {
     }
   }
 

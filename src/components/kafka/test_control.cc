@@ -13,14 +13,17 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t kMaxBodyBytes = 64 << 10;  // parsed JSON may take sixty times as much
+// Maximum size of a request body. Parsed JSON can take 60 times as much memory as its text.
+constexpr std::size_t kMaxBodyBytes = 64 << 10;
 constexpr std::size_t kMaxFileBytes = 64 << 20;
 
-net::HttpAnswer Did(const absl::Status& status) { return status.ok() ? Done() : Refuse(status); }
+net::HttpResponse ResponseFor(const absl::Status& status) {
+  return status.ok() ? Done() : Refuse(status);
+}
 
-net::HttpAnswer Inject(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse Inject(const net::HttpRequest& request, const TestControl& control) {
   Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
-  if (!fields.is_object()) return Refuse(400, "a fault is a JSON object");
+  if (!fields.is_object()) return Refuse(400, "a fault must be a JSON object");
   KafkaFault fault;
   int64_t delay_ms = 0;
   std::string wrong;
@@ -29,14 +32,15 @@ net::HttpAnswer Inject(const net::HttpRequest& request, const TestControl& contr
                     take("client_id", &fault.client_id) && take("times", &fault.times) &&
                     take("error", &fault.error) && take("delay_ms", &delay_ms) &&
                     take("disconnect", &fault.disconnect) && take("broker", &fault.broker);
-  if (!good) return Refuse(400, wrong + " has the wrong type or size");
-  if (!fields.empty()) return Refuse(400, "a fault has no field " + fields.items().begin().key());
+  if (!good) return Refuse(400, "the field " + wrong + " has the wrong type or is out of range");
+  if (!fields.empty()) return Refuse(400, "unknown fault field: " + fields.items().begin().key());
   fault.delay = absl::Milliseconds(delay_ms);
-  return Did(control.faults->Inject(std::move(fault)));
+  return ResponseFor(control.faults->Inject(std::move(fault)));
 }
 
-// Both move what the JSON names to another broker.
-net::HttpAnswer MoveLeader(const net::HttpRequest& request, const TestControl& control) {
+// MoveLeader and MoveCoordinator move a partition's leadership or a coordinator role to another
+// broker.
+net::HttpResponse MoveLeader(const net::HttpRequest& request, const TestControl& control) {
   Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
   std::string topic;
   int32_t partition = 0;
@@ -45,27 +49,28 @@ net::HttpAnswer MoveLeader(const net::HttpRequest& request, const TestControl& c
   const bool good = fields.is_object() && Take(&fields, "topic", &topic, &wrong) &&
                     Take(&fields, "partition", &partition, &wrong) &&
                     Take(&fields, "broker", &broker, &wrong) && fields.empty() && !topic.empty();
-  if (!good) return Refuse(400, "a leader has the fields topic, partition and broker");
-  return Did(control.brokers->MoveLeader(topic, partition, broker));
+  if (!good)
+    return Refuse(400, "moving a leader requires the fields 'topic', 'partition' and 'broker'");
+  return ResponseFor(control.brokers->MoveLeader(topic, partition, broker));
 }
 
-net::HttpAnswer MoveCoordinator(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse MoveCoordinator(const net::HttpRequest& request, const TestControl& control) {
   Json fields = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
   std::string key;
   int32_t broker = 0;
   std::string wrong;
   const bool good = fields.is_object() && Take(&fields, "key", &key, &wrong) &&
                     Take(&fields, "broker", &broker, &wrong) && fields.empty() && !key.empty();
-  if (!good) return Refuse(400, "a coordinator has the fields key and broker");
-  return Did(control.brokers->MoveCoordinator(key, broker));
+  if (!good) return Refuse(400, "moving a coordinator requires the fields 'key' and 'broker'");
+  return ResponseFor(control.brokers->MoveCoordinator(key, broker));
 }
 
-net::HttpAnswer Heal(const net::HttpRequest& /*request*/, const TestControl& control) {
+net::HttpResponse Heal(const net::HttpRequest& /*request*/, const TestControl& control) {
   control.faults->Heal();
   return Done();
 }
 
-net::HttpAnswer ListFaults(const net::HttpRequest& /*request*/, const TestControl& control) {
+net::HttpResponse ListFaults(const net::HttpRequest& /*request*/, const TestControl& control) {
   Json left = Json::array();
   for (const KafkaFault& fault : control.faults->Left()) {
     left.push_back({{"api", fault.api},
@@ -80,7 +85,7 @@ net::HttpAnswer ListFaults(const net::HttpRequest& /*request*/, const TestContro
   return Done(left);
 }
 
-net::HttpAnswer ListRequests(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse ListRequests(const net::HttpRequest& request, const TestControl& control) {
   std::string_view api;
   for (const auto& [name, value] : request.parameters) {
     if (name != "api") return Refuse(400, "/requests has no parameter " + name);
@@ -103,9 +108,10 @@ void MoveTime(const net::HttpRequest& request, net::HttpReply reply, const TestC
   int64_t advance_ms = -1;
   std::string wrong;
   const bool good = fields.is_object() && Take(&fields, "advance_ms", &advance_ms, &wrong);
-  constexpr int64_t kMost = int64_t{100} * 365 * 24 * 3600 * 1000;
-  if (!good || advance_ms < 0 || advance_ms > kMost) {
-    return reply(Refuse(400, "advance_ms says how far time moves forward, at most 100 years"));
+  constexpr int64_t kMaxAdvance = int64_t{100} * 365 * 24 * 3600 * 1000;
+  if (!good || advance_ms < 0 || advance_ms > kMaxAdvance) {
+    return reply(
+        Refuse(400, "advance_ms must be a non-negative number of milliseconds, at most 100 years"));
   }
   control.loop->Post([control, advance_ms, reply = std::move(reply)]() mutable {
     control.advance(absl::Milliseconds(advance_ms));
@@ -113,26 +119,26 @@ void MoveTime(const net::HttpRequest& request, net::HttpReply reply, const TestC
   });
 }
 
-net::HttpAnswer AddTopic(const net::HttpRequest& request, const TestControl& control) {
-  return Did(CreateTopic(Json::parse(request.body, nullptr, /*allow_exceptions=*/false),
-                         control.engine.get(), control.num_partitions));
+net::HttpResponse AddTopic(const net::HttpRequest& request, const TestControl& control) {
+  return ResponseFor(CreateTopic(Json::parse(request.body, nullptr, /*allow_exceptions=*/false),
+                                 control.engine.get(), control.num_partitions));
 }
 
-net::HttpAnswer AppendTo(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse AppendTo(const net::HttpRequest& request, const TestControl& control) {
   return AppendRecords(request.body, [&] {
     return OpenToAppend(control.engine, request.names.front(), control.num_partitions);
   });
 }
 
-net::HttpAnswer ListRecords(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse ListRecords(const net::HttpRequest& request, const TestControl& control) {
   return ReadRecords(request.parameters, control.engine, control.loop);
 }
 
-net::HttpAnswer Load(const net::HttpRequest& request, const TestControl& control) {
-  return Did(LoadLines(request.body, control.engine, control.num_partitions));
+net::HttpResponse Load(const net::HttpRequest& request, const TestControl& control) {
+  return ResponseFor(LoadLines(request.body, control.engine, control.num_partitions));
 }
 
-net::HttpAnswer Save(const net::HttpRequest& request, const TestControl& control) {
+net::HttpResponse Save(const net::HttpRequest& request, const TestControl& control) {
   std::vector<std::string> topics;
   for (const auto& [name, value] : request.parameters) {
     if (name != "topic") return Refuse(400, "/records.jsonl has no parameter " + name);
@@ -148,8 +154,8 @@ net::HttpAnswer Save(const net::HttpRequest& request, const TestControl& control
 std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
   using Request = net::HttpRequest;
   using Reply = net::HttpReply;
-  // JSON can be long, and other clients should not wait for it.
-  const auto aside = [control](net::HttpAnswer (*answer)(const Request&, const TestControl&)) {
+  // Run handlers off the loop thread, so that large JSON does not delay other clients.
+  const auto blocking = [control](net::HttpResponse (*answer)(const Request&, const TestControl&)) {
     return [control, answer](Request request, Reply reply) {
       control.loop->RunBlocking(
           [control, answer, request = std::move(request), reply = std::move(reply)]() mutable {
@@ -172,19 +178,19 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
     waits->Add(request.body, std::move(reply));
   };
   std::vector<net::HttpRoute> routes = {
-      {"GET", "/faults", aside(ListFaults)},
-      {"POST", "/faults", aside(Inject)},
-      {"DELETE", "/faults", aside(Heal)},
-      {"GET", "/requests", aside(ListRequests)},
-      {"POST", "/topics", aside(AddTopic)},
-      {"POST", "/topics/*", aside(AppendTo)},
-      {"GET", "/records", aside(ListRecords)},
-      {"GET", "/records.jsonl", aside(Save)},
-      {"POST", "/records.jsonl", aside(Load)},
+      {"GET", "/faults", blocking(ListFaults)},
+      {"POST", "/faults", blocking(Inject)},
+      {"DELETE", "/faults", blocking(Heal)},
+      {"GET", "/requests", blocking(ListRequests)},
+      {"POST", "/topics", blocking(AddTopic)},
+      {"POST", "/topics/*", blocking(AppendTo)},
+      {"GET", "/records", blocking(ListRecords)},
+      {"GET", "/records.jsonl", blocking(Save)},
+      {"POST", "/records.jsonl", blocking(Load)},
       {"POST", "/wait", wait},
       {"POST", "/time", move_time},
-      {"POST", "/leaders", aside(MoveLeader)},
-      {"POST", "/coordinators", aside(MoveCoordinator)},
+      {"POST", "/leaders", blocking(MoveLeader)},
+      {"POST", "/coordinators", blocking(MoveCoordinator)},
       {"POST", "/reset", reset},
   };
   for (net::HttpRoute& route : routes) {

@@ -1,5 +1,5 @@
-// The control of a test broker from any language: JSON over HTTP, on the port of Kafka's clients.
-// docs/kafka.md lists the requests.
+// The test broker's control API, which tests in any language can call: JSON over HTTP, on the Kafka
+// port. docs/kafka.md lists the requests.
 #pragma once
 
 #include <cstdint>
@@ -16,16 +16,16 @@
 
 namespace eventlog::inline v1::kafka {
 
-// What the requests act on, which must outlive the routes. Both functions are called on the loop's
-// thread.
+// The objects that the control requests act on. They must outlive the routes. `advance` and `reset`
+// are called on the event loop thread.
 struct TestControl {
   net::Loop* loop = nullptr;
   std::shared_ptr<internal::Engine> engine = {};
-  int32_t num_partitions = 1;  // of topics for which nobody says how many
+  int32_t num_partitions = 1;  // default partition count for new topics
   Faults* faults = nullptr;
   Brokers* brokers = nullptr;
-  std::function<void(absl::Duration by)> advance = {};  // moves time forward
-  std::function<void()> reset = {};                     // makes everything as at the beginning
+  std::function<void(absl::Duration by)> advance = {};  // advances the clock
+  std::function<void()> reset = {};                     // restores the initial state
 };
 
 std::vector<net::HttpRoute> ControlRoutes(const TestControl& control);

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "absl/strings/numbers.h"
-#include "base/mistakes.h"
+#include "base/validation_errors.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -14,9 +14,10 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-constexpr int kLookMs = 100;  // at what keeps all brokers from answering
-constexpr int kMostLooks = 50;
-// librdkafka tries again, and repeats the error of a connection, at least every ten seconds.
+constexpr int kProbeMs = 100;  // interval for checking why no broker responds
+constexpr int kMaxProbes = 50;
+// A connection error older than this is considered resolved. While an error persists, librdkafka
+// reconnects and reports it again at least every ten seconds.
 constexpr absl::Duration kRecent = absl::Seconds(30);
 
 struct ConfDeleter {
@@ -25,15 +26,16 @@ struct ConfDeleter {
 using Conf = std::unique_ptr<rd_kafka_conf_t, ConfDeleter>;
 
 void Set(rd_kafka_conf_t* conf, const std::string& name, const std::string& value,
-         internal::Mistakes* mistakes) {
+         internal::ValidationErrors* errors) {
   std::array<char, 512> why = {};
   if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), why.data(), why.size()) !=
       RD_KAFKA_CONF_OK) {
-    mistakes->Add(why.data());
+    errors->Add(why.data());
   }
 }
 
-// What follows from the fields. Kafka's own default is no TLS, also for passwords.
+// Derives librdkafka configs from the option fields. Setting `user` also enables TLS, whereas Kafka
+// clients by default send even passwords in plaintext.
 Configs FromFields(const KafkaClientOptions& options) {
   const bool has_login = !options.user.empty();
   const bool has_tls = has_login || !options.tls.ca_file.empty();
@@ -50,31 +52,31 @@ Configs FromFields(const KafkaClientOptions& options) {
   return configs;
 }
 
-// All but the password.
+// Builds the complete configuration, except for the password.
 absl::StatusOr<Conf> MakeConf(rd_kafka_type_t type, const KafkaClientOptions& options,
                               const Configs& own) {
   Conf conf(rd_kafka_conf_new());
-  internal::Mistakes mistakes;
-  mistakes.Require(!options.bootstrap_servers.empty(), "bootstrap_servers must be set");
-  mistakes.Require(options.tls.certificate_file.empty() == options.tls.private_key_file.empty(),
-                   "a certificate_file needs its private_key_file, and the other way round");
-  mistakes.Require(options.user.empty() == options.password_file.empty(),
-                   "a user needs a password_file, and the other way round");
-  for (const auto& [name, value] : FromFields(options)) Set(conf.get(), name, value, &mistakes);
+  internal::ValidationErrors errors;
+  errors.Require(!options.bootstrap_servers.empty(), "bootstrap_servers must be set");
+  errors.Require(options.tls.certificate_file.empty() == options.tls.private_key_file.empty(),
+                 "certificate_file and private_key_file must be set together");
+  errors.Require(options.user.empty() == options.password_file.empty(),
+                 "user and password_file must be set together");
+  for (const auto& [name, value] : FromFields(options)) Set(conf.get(), name, value, &errors);
   for (const auto& [name, value] : options.configs) {
     const auto is_this = [&name = name](const auto& config) { return config.first == name; };
     if (name == "sasl.password") {
-      mistakes.Add("sasl.password belongs into the password_file");
+      errors.Add("sasl.password must not be set; use password_file");
     } else if (std::any_of(own.begin(), own.end(), is_this)) {
-      mistakes.Add(fmt::format("{} is set by eventlog", name));
+      errors.Add(fmt::format("the config {} is set by eventlog and cannot be overridden", name));
     } else {
-      Set(conf.get(), name, value, &mistakes);
+      Set(conf.get(), name, value, &errors);
     }
   }
-  EVENTLOG_RETURN_IF_ERROR(mistakes.Check("KafkaClientOptions"));
-  for (const auto& [name, value] : own) Set(conf.get(), name, value, &mistakes);
+  EVENTLOG_RETURN_IF_ERROR(errors.Check("KafkaClientOptions"));
+  for (const auto& [name, value] : own) Set(conf.get(), name, value, &errors);
   EVENTLOG_RETURN_IF_ERROR(
-      mistakes.Check(type == RD_KAFKA_PRODUCER ? "as a producer" : "as a consumer"));
+      errors.Check(type == RD_KAFKA_PRODUCER ? "as a producer" : "as a consumer"));
   return conf;
 }
 
@@ -85,19 +87,21 @@ std::string TextOf(const rd_kafka_conf_t* conf, const char* name) {
   return text.data();
 }
 
-// Kafka 4 refuses the logins of older ones (its change is in 3.8.1, too), and calls that a wrong
-// password.
+// The first librdkafka version whose SCRAM login works with Kafka 4 and 3.8.1. Those brokers reject
+// the login of older librdkafka versions as if the password were wrong.
 constexpr int kScramWorks = 0x020601ff;
 
-std::string AboutLogin(const rd_kafka_conf_t* conf) {
+std::string LoginHint(const rd_kafka_conf_t* conf) {
   const bool is_scram = TextOf(conf, "sasl.mechanisms").starts_with("SCRAM");
   if (!is_scram || rd_kafka_version() >= kScramWorks) return "";
   return fmt::format(
-      "; librdkafka {} cannot log in to Apache Kafka 4 by SCRAM, whatever the password: 2.6.1 can",
+      "; librdkafka {} cannot log in to Apache Kafka 4 with SCRAM, even with the correct password; "
+      "use 2.6.1 or later",
       rd_kafka_version_str());
 }
 
-// librdkafka names the config of a file that it cannot use, and not the file.
+// Inserts file paths into a librdkafka error message. For an unusable file, librdkafka names only
+// the config, such as ssl.ca.location, and not its value.
 std::string WithFiles(std::string why, const KafkaClientOptions& options) {
   Configs configs = FromFields(options);
   configs.insert(configs.end(), options.configs.begin(), options.configs.end());
@@ -121,7 +125,9 @@ void Client::NoteError(rd_kafka_t* /*client*/, int error, const char* why, void*
   auto* const noted = static_cast<ConnectionError*>(opaque);
   const absl::Duration now = Clock::System()->Monotonic();
   internal::MutexLock lock(&noted->mutex);
-  if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {  // after an error of the last of them
+  // librdkafka reports this after the last broker's own error, which is more informative, so keep
+  // that one.
+  if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
     noted->all_down = now;
     return;
   }
@@ -139,7 +145,7 @@ absl::StatusOr<Client> Client::Open(rd_kafka_type_t type, const KafkaClientOptio
     rd_kafka_conf_set(conf.get(), "sasl.password", password.c_str(), nullptr, 0);
   }
   Client client;
-  client.about_login_ = AboutLogin(conf.get());
+  client.login_hint_ = LoginHint(conf.get());
   client.connection_error_ = std::make_unique<ConnectionError>();
   rd_kafka_conf_set_opaque(conf.get(), client.connection_error_.get());
   rd_kafka_conf_set_error_cb(conf.get(), NoteError);
@@ -151,7 +157,7 @@ absl::StatusOr<Client> Client::Open(rd_kafka_type_t type, const KafkaClientOptio
   if (client.client_ == nullptr) {
     return absl::FailedPreconditionError(WithFiles(why.data(), options));
   }
-  static_cast<void>(conf.release());  // the client has it now
+  static_cast<void>(conf.release());  // the client owns it now
   return client;
 }
 
@@ -162,23 +168,23 @@ int64_t Client::ConfigOf(const char* name) const {
 }
 
 absl::StatusOr<std::string> Client::AwaitClusterId() const {
-  for (int look = 1;; ++look) {
-    const std::unique_ptr<char, decltype(&free)> id(rd_kafka_clusterid(get(), kLookMs), &free);
+  for (int attempt = 1;; ++attempt) {
+    const std::unique_ptr<char, decltype(&free)> id(rd_kafka_clusterid(get(), kProbeMs), &free);
     if (id != nullptr) return std::string(id.get());
-    absl::Status status = StatusOf(RD_KAFKA_RESP_ERR__TIMED_OUT, "opening the cluster");
-    if (!absl::IsUnavailable(status) || look == kMostLooks) return status;
+    absl::Status status = StatusOf(RD_KAFKA_RESP_ERR__TIMED_OUT, "connecting to the cluster");
+    if (!absl::IsUnavailable(status) || attempt == kMaxProbes) return status;
   }
 }
 
 absl::Status Client::StatusOf(rd_kafka_resp_err_t error, std::string_view call) const {
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
-  rd_kafka_poll(get(), 0);  // for NoteError
+  rd_kafka_poll(get(), 0);  // lets NoteError run
   return ErrorOf(error, call);
 }
 
 absl::Status Client::StatusOf(rd_kafka_error_t* error, std::string_view call) const {
   if (error == nullptr) return absl::OkStatus();
-  rd_kafka_poll(get(), 0);  // for NoteError
+  rd_kafka_poll(get(), 0);  // lets NoteError run
   absl::Status status = Explain(rd_kafka_error_code(error), rd_kafka_error_string(error), call);
   rd_kafka_error_destroy(error);
   return status;
@@ -190,7 +196,8 @@ absl::Status Client::ErrorOf(rd_kafka_resp_err_t error, std::string_view call) c
 
 absl::Status Client::Explain(rd_kafka_resp_err_t error, std::string_view why,
                              std::string_view call) const {
-  std::array<char, 512> fatal = {};  // from the first one on all calls fail, and do not say why
+  // After a fatal error, every call fails with a generic error, so report the original cause.
+  std::array<char, 512> fatal = {};
   const rd_kafka_resp_err_t first = rd_kafka_fatal_error(get(), fatal.data(), fatal.size());
   const bool is_fatal = first != RD_KAFKA_RESP_ERR_NO_ERROR;
   absl::StatusCode code = CodeOf(is_fatal ? first : error);
@@ -200,14 +207,14 @@ absl::Status Client::Explain(rd_kafka_resp_err_t error, std::string_view why,
     internal::MutexLock lock(&connection_error_->mutex);
     if (connection_error_->noted >= since) {
       message += fmt::format(" ({})", connection_error_->text);
-      const bool is_refused =
+      const bool is_rejected =
           CodeOf(connection_error_->error) == absl::StatusCode::kUnauthenticated;
-      if (is_refused && connection_error_->all_down >= since) {
+      if (is_rejected && connection_error_->all_down >= since) {
         code = absl::StatusCode::kUnauthenticated;
       }
     }
   }
-  if (code == absl::StatusCode::kUnauthenticated) message += about_login_;
+  if (code == absl::StatusCode::kUnauthenticated) message += login_hint_;
   return {code, message};
 }
 

@@ -1,4 +1,5 @@
-// Which partitions a KafkaConsumer reads: those that its group gives it, or all of its topics.
+// Partition assignment of a KafkaConsumer. A group member gets its partitions from the group; a
+// consumer without a group reads all partitions of its topics.
 #include <algorithm>
 #include <utility>
 
@@ -12,9 +13,9 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-constexpr absl::Duration kBetweenFollows = absl::Seconds(10);
-constexpr absl::Duration kMostToJoin = absl::Seconds(60);  // longer than a member may be missing
-constexpr absl::Duration kMostToLeave = absl::Seconds(5);
+constexpr absl::Duration kSubscriptionInterval = absl::Seconds(10);
+constexpr absl::Duration kJoinTimeout = absl::Seconds(60);  // exceeds the session timeout
+constexpr absl::Duration kLeaveTimeout = absl::Seconds(5);
 
 std::vector<TopicPartition> PartitionsOf(const rd_kafka_topic_partition_list_t* list) {
   std::vector<TopicPartition> partitions;
@@ -35,11 +36,11 @@ PartitionList ListOf(const std::vector<TopicPartition>& partitions) {
 
 }  // namespace
 
-absl::Status KafkaConsumer::Follow(bool is_first) {
-  next_follow_ = absl::InfiniteDuration();
+absl::Status KafkaConsumer::UpdateSubscription(bool is_first) {
+  next_subscription_update_ = absl::InfiniteDuration();
   if (!is_first && (options_.topics.empty() || options_.until.has_value())) return absl::OkStatus();
   if (!is_first && is_member() && !subscription_.has_patterns()) return absl::OkStatus();
-  next_follow_ = Now() + kBetweenFollows;
+  next_subscription_update_ = Now() + kSubscriptionInterval;
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(*client_));
   for (const std::string& name : subscription_.names()) {
     const auto found = counts.find(name);
@@ -53,15 +54,15 @@ absl::Status KafkaConsumer::Follow(bool is_first) {
     if (!subscription_.Includes(topic)) continue;
     topics.push_back(topic);
     for (int32_t i = 0; i < count; ++i) {
-      if (!places_.contains({topic, i})) added.push_back({topic, i});
+      if (!assigned_.contains({topic, i})) added.push_back({topic, i});
     }
   }
   if (!is_member()) {
     const OffsetSpec from = !is_first ? OffsetSpec::Earliest() : StartWithoutGroup();
     return Add(added, &from);
   }
-  if (topics == followed_) return absl::OkStatus();
-  followed_ = topics;
+  if (topics == subscribed_) return absl::OkStatus();
+  subscribed_ = topics;
   const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
   for (const std::string& topic : topics) {
     rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
@@ -76,24 +77,25 @@ OffsetSpec KafkaConsumer::StartWithoutGroup() const {
 }
 
 absl::Status KafkaConsumer::AwaitGroup() {
-  if (followed_.empty()) return absl::OkStatus();
-  const absl::Duration deadline = Now() + kMostToJoin;
+  if (subscribed_.empty()) return absl::OkStatus();
+  const absl::Duration deadline = Now() + kJoinTimeout;
   while (!has_joined_ && failure_.ok() && session_->is_open()) {
     if (Now() >= deadline) {
       return client_->StatusOf(RD_KAFKA_RESP_ERR__TIMED_OUT, "joining the group");
     }
-    TakeEvent(absl::Milliseconds(kMomentMs));
+    TakeEvent(absl::Milliseconds(kPollIntervalMs));
   }
   EVENTLOG_RETURN_IF_ERROR(std::exchange(failure_, absl::OkStatus()));
   if (options_.assignor != Assignor::kExclusive) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(*client_));
   int64_t expected = 0;
-  for (const std::string& topic : followed_)
+  for (const std::string& topic : subscribed_)
     expected += counts.contains(topic) ? counts.at(topic) : 0;
-  if (static_cast<int64_t>(places_.size()) >= expected) return absl::OkStatus();
-  return internal::MakeError(
-      ErrorReason::kGroupActive,
-      fmt::format("group {} has other consumers, which share its partitions", options_.group));
+  if (static_cast<int64_t>(assigned_.size()) >= expected) return absl::OkStatus();
+  return internal::MakeError(ErrorReason::kGroupActive,
+                             fmt::format("cannot get exclusive access to the partitions: group {} "
+                                         "has other consumers, which share its partitions",
+                                         options_.group));
 }
 
 void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
@@ -104,9 +106,10 @@ void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
     return;
   }
   has_joined_ = true;
-  // Asked here, because a member that leaves has none any more.
+  // Query the rebalance protocol now and cache it, because librdkafka no longer reports it while
+  // the consumer is leaving the group.
   is_cooperative_ = std::string_view(rd_kafka_rebalance_protocol(client_->get())) != "EAGER";
-  for (TopicPartition& partition : PartitionsOf(list)) places_[std::move(partition)] = {};
+  for (TopicPartition& partition : PartitionsOf(list)) assigned_[std::move(partition)] = {};
   if (is_cooperative_) {
     rd_kafka_error_destroy(rd_kafka_incremental_assign(client_->get(), list));
   } else {
@@ -115,7 +118,7 @@ void KafkaConsumer::OnRebalance(rd_kafka_event_t* event) {
 }
 
 void KafkaConsumer::Release() {
-  has_named_revoked_ = false;
+  has_reported_revoked_ = false;
   if (is_cooperative_) {
     rd_kafka_error_destroy(rd_kafka_incremental_unassign(client_->get(), ListOf(revoked_).get()));
   } else {
@@ -125,21 +128,21 @@ void KafkaConsumer::Release() {
 }
 
 void KafkaConsumer::Forget(const TopicPartition& partition) {
-  const auto place = places_.find(partition);
-  if (place == places_.end()) return;
-  std::erase_if(arrived_, [place](const Arrived& arrived) { return arrived.place == place; });
-  places_.erase(place);
+  const auto state = assigned_.find(partition);
+  if (state == assigned_.end()) return;
+  std::erase_if(arrived_, [state](const Arrived& arrived) { return arrived.state == state; });
+  assigned_.erase(state);
 }
 
 void KafkaConsumer::LeaveGroup() {
-  const absl::Duration deadline = Now() + kMostToLeave;
+  const absl::Duration deadline = Now() + kLeaveTimeout;
   const auto serve = [&] {
-    TakeEvent(absl::Milliseconds(kMomentMs));
+    TakeEvent(absl::Milliseconds(kPollIntervalMs));
     if (!revoked_.empty()) Release();
     return Now() < deadline;
   };
-  // A member with a group.instance.id keeps its place when it closes, but not when it follows
-  // nothing any more.
+  // A static member (group.instance.id) keeps its assignment when it closes, unless it unsubscribes
+  // first.
   rd_kafka_unsubscribe(client_->get());
   while (serve()) {
     const std::unique_ptr<char, decltype(&free)> member(rd_kafka_memberid(client_->get()), &free);
@@ -151,33 +154,33 @@ void KafkaConsumer::LeaveGroup() {
   AwaitFetches();
 }
 
-// If the cluster answers a fetch while rd_kafka_destroy runs behind rd_kafka_consumer_close, that
-// waits for ever: seen with librdkafka 2.0.2 and 2.8. Its version 2.10 has mended that.
+// Waits for outstanding fetches. If a fetch response arrives during rd_kafka_destroy, after
+// rd_kafka_consumer_close, librdkafka hangs forever. Seen with 2.0.2 and 2.8, and fixed in 2.10.
 void KafkaConsumer::AwaitFetches() {
-  constexpr int kMended = 0x020a0000;
-  if (rd_kafka_version() >= kMended) return;
+  constexpr int kFixedVersion = 0x020a0000;
+  if (rd_kafka_version() >= kFixedVersion) return;
   const absl::Duration end =
-      Now() + absl::Milliseconds(client_->ConfigOf("fetch.wait.max.ms") + kMomentMs);
-  while (Now() < end) static_cast<void>(Event(rd_kafka_queue_poll(queue_.get(), kMomentMs)));
+      Now() + absl::Milliseconds(client_->ConfigOf("fetch.wait.max.ms") + kPollIntervalMs);
+  while (Now() < end) static_cast<void>(Event(rd_kafka_queue_poll(queue_.get(), kPollIntervalMs)));
 }
 
 absl::Status KafkaConsumer::Add(const std::vector<TopicPartition>& partitions,
                                 const OffsetSpec* from) {
   if (partitions.empty()) return absl::OkStatus();
   const PartitionList list = ListOf(partitions);
-  Places added;
+  PartitionStates added;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
-    Place& place = added[partitions[i]];
+    PartitionState& state = added[partitions[i]];
     if (options_.until.has_value()) {
-      EVENTLOG_ASSIGN_OR_RETURN(place.until, Lookup(partitions[i], *options_.until));
+      EVENTLOG_ASSIGN_OR_RETURN(state.until, Lookup(partitions[i], *options_.until));
     }
     if (from == nullptr) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(place.position, Lookup(partitions[i], *from));
-    list->elems[i].offset = *place.position;
+    EVENTLOG_ASSIGN_OR_RETURN(state.position, Lookup(partitions[i], *from));
+    list->elems[i].offset = *state.position;
   }
   rd_kafka_error_t* const error = rd_kafka_incremental_assign(client_->get(), list.get());
   EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "assigning partitions"));
-  places_.merge(added);
+  assigned_.merge(added);
   return absl::OkStatus();
 }
 
@@ -185,7 +188,7 @@ absl::Status KafkaConsumer::Remove(const std::vector<TopicPartition>& partitions
   if (partitions.empty()) return absl::OkStatus();
   rd_kafka_error_t* const error =
       rd_kafka_incremental_unassign(client_->get(), ListOf(partitions).get());
-  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "giving partitions back"));
+  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "unassigning partitions"));
   for (const TopicPartition& partition : partitions) Forget(partition);
   return absl::OkStatus();
 }
@@ -194,13 +197,15 @@ absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   if (!options_.topics.empty()) {
     return internal::MakeError(absl::StatusCode::kFailedPrecondition,
-                               "a consumer that was created with topics cannot be assigned others");
+                               "cannot assign partitions to a consumer that subscribes to topics "
+                               "(ConsumerOptions::topics)");
   }
   std::sort(partitions.begin(), partitions.end());
   if (const auto twice = std::adjacent_find(partitions.begin(), partitions.end());
       twice != partitions.end()) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               fmt::format("{}-{} is given twice", twice->topic, twice->partition));
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        fmt::format("partition {}-{} is listed twice", twice->topic, twice->partition));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(*client_));
   std::vector<TopicPartition> added;
@@ -209,12 +214,12 @@ absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
     if (found == counts.end() || partition.partition < 0 || partition.partition >= found->second) {
       return internal::MakeError(
           found == counts.end() ? ErrorReason::kUnknownTopic : ErrorReason::kUnknownPartition,
-          fmt::format("there is no {}-{}", partition.topic, partition.partition));
+          fmt::format("partition {}-{} does not exist", partition.topic, partition.partition));
     }
-    if (!places_.contains(partition)) added.push_back(partition);
+    if (!assigned_.contains(partition)) added.push_back(partition);
   }
   std::vector<TopicPartition> removed;
-  for (const auto& [partition, place] : places_) {
+  for (const auto& [partition, state] : assigned_) {
     if (!std::binary_search(partitions.begin(), partitions.end(), partition)) {
       removed.push_back(partition);
     }
@@ -229,15 +234,15 @@ absl::Status KafkaConsumer::Assign(std::vector<TopicPartition> partitions) {
 
 std::vector<TopicPartition> KafkaConsumer::Assignment() {
   std::vector<TopicPartition> partitions;
-  for (const auto& [partition, place] : places_) partitions.push_back(partition);
+  for (const auto& [partition, state] : assigned_) partitions.push_back(partition);
   return partitions;
 }
 
-absl::StatusOr<KafkaConsumer::Places::iterator> KafkaConsumer::Find(
+absl::StatusOr<KafkaConsumer::PartitionStates::iterator> KafkaConsumer::Find(
     const TopicPartition& partition) {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
-  const auto place = places_.find(partition);
-  if (place != places_.end()) return place;
+  const auto state = assigned_.find(partition);
+  if (state != assigned_.end()) return state;
   return internal::MakeError(
       ErrorReason::kUnknownPartition,
       fmt::format("{}-{} is not assigned to this consumer", partition.topic, partition.partition));
@@ -253,10 +258,10 @@ absl::Status KafkaConsumer::SetPaused(absl::Span<const TopicPartition> partition
                                : rd_kafka_resume_partitions(client_->get(), list.get()),
                         "pausing partitions"));
   for (const TopicPartition& partition : partitions) {
-    const auto place = places_.find(partition);
-    const bool was_paused = std::exchange(place->second.paused, paused);
-    if (!was_paused || paused || !place->second.position.has_value()) continue;
-    EVENTLOG_RETURN_IF_ERROR(MoveTo(place, *place->second.position));
+    const auto state = assigned_.find(partition);
+    const bool was_paused = std::exchange(state->second.paused, paused);
+    if (!was_paused || paused || !state->second.position.has_value()) continue;
+    EVENTLOG_RETURN_IF_ERROR(MoveTo(state, *state->second.position));
   }
   return absl::OkStatus();
 }

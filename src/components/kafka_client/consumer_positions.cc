@@ -1,4 +1,4 @@
-// Where a KafkaConsumer reads, and what its group has committed.
+// The read positions of a KafkaConsumer, and the committed offsets of its group.
 #include <algorithm>
 #include <utility>
 
@@ -16,7 +16,7 @@ namespace {
 
 using internal::MakeError;
 
-constexpr absl::Duration kMostToMove = absl::Seconds(10);
+constexpr absl::Duration kRetryTimeout = absl::Seconds(10);
 
 absl::Status NoGroup() {
   return MakeError(ErrorReason::kNoGroup, "committed offsets need a consumer with a group");
@@ -28,9 +28,10 @@ absl::StatusOr<int64_t> KafkaConsumer::CommittedOrReset(const TopicPartition& pa
   if (!has_group()) return NoGroup();
   const TopicPartitionOffset asked = {partition.topic, partition.partition};
   const PartitionList list = ListOf({&asked, 1});
-  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(
-      rd_kafka_committed(client_->get(), list.get(), kPatienceMs), "asking where the group is"));
-  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(list->elems[0].err, "asking where the group is"));
+  EVENTLOG_RETURN_IF_ERROR(
+      client_->StatusOf(rd_kafka_committed(client_->get(), list.get(), kRequestTimeoutMs),
+                        "fetching committed offsets"));
+  EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(list->elems[0].err, "fetching committed offsets"));
   if (list->elems[0].offset >= 0) return list->elems[0].offset;
   if (options_.auto_offset_reset == AutoOffsetReset::kNone) {
     return MakeError(ErrorReason::kBelowLogStart,
@@ -50,45 +51,45 @@ absl::StatusOr<int64_t> KafkaConsumer::Lookup(const TopicPartition& partition,
              : Resolve(*client_, partition, spec);
 }
 
-absl::Status KafkaConsumer::MoveTo(Places::iterator place, int64_t offset) {
-  std::erase_if(arrived_, [place](const Arrived& arrived) { return arrived.place == place; });
-  const TopicPartitionOffset to = {place->first.topic, place->first.partition, offset};
-  const absl::Duration deadline = Now() + kMostToMove;
+absl::Status KafkaConsumer::MoveTo(PartitionStates::iterator state, int64_t offset) {
+  std::erase_if(arrived_, [state](const Arrived& arrived) { return arrived.state == state; });
+  const TopicPartitionOffset to = {state->first.topic, state->first.partition, offset};
+  const absl::Duration deadline = Now() + kRetryTimeout;
   while (true) {
     const PartitionList list = ListOf({&to, 1});
     rd_kafka_error_t* const error =
-        rd_kafka_seek_partitions(client_->get(), list.get(), kPatienceMs);
-    EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "moving a position"));
+        rd_kafka_seek_partitions(client_->get(), list.get(), kRequestTimeoutMs);
+    EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(error, "seeking"));
     const rd_kafka_resp_err_t moved = list->elems[0].err;
-    // Right after it was assigned, a partition is not being read yet.
+    // A seek fails right after an assignment, until librdkafka starts fetching the partition.
     if (moved != RD_KAFKA_RESP_ERR__STATE || Now() >= deadline) {
-      EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(moved, "moving a position"));
+      EVENTLOG_RETURN_IF_ERROR(client_->StatusOf(moved, "seeking"));
       break;
     }
-    rd_kafka_poll(client_->get(), kMomentMs);
+    rd_kafka_poll(client_->get(), kPollIntervalMs);
   }
-  place->second.position = offset;
-  place->second.end.reset();
+  state->second.position = offset;
+  state->second.end.reset();
   return absl::OkStatus();
 }
 
 absl::Status KafkaConsumer::SeekAll(const OffsetSpec& to) {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   std::vector<int64_t> offsets;
-  for (const auto& [partition, place] : places_) {
+  for (const auto& [partition, state] : assigned_) {
     EVENTLOG_ASSIGN_OR_RETURN(offsets.emplace_back(), Lookup(partition, to));
   }
   auto offset = offsets.begin();
-  for (auto place = places_.begin(); place != places_.end(); ++place, ++offset) {
-    EVENTLOG_RETURN_IF_ERROR(MoveTo(place, *offset));
+  for (auto state = assigned_.begin(); state != assigned_.end(); ++state, ++offset) {
+    EVENTLOG_RETURN_IF_ERROR(MoveTo(state, *offset));
   }
   return absl::OkStatus();
 }
 
 absl::Status KafkaConsumer::Seek(const TopicPartition& partition, const OffsetSpec& to) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto place, Find(partition));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto state, Find(partition));
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, Lookup(partition, to));
-  return MoveTo(place, offset);
+  return MoveTo(state, offset);
 }
 
 absl::Status KafkaConsumer::SeekTo(absl::Span<const TopicPartitionOffset> offsets) {
@@ -99,14 +100,15 @@ absl::Status KafkaConsumer::SeekTo(absl::Span<const TopicPartitionOffset> offset
     EVENTLOG_RETURN_IF_ERROR(Lookup(partition, OffsetSpec::At(offset.offset)).status());
   }
   for (const TopicPartitionOffset& offset : offsets) {
-    EVENTLOG_RETURN_IF_ERROR(MoveTo(places_.find({offset.topic, offset.partition}), offset.offset));
+    EVENTLOG_RETURN_IF_ERROR(
+        MoveTo(assigned_.find({offset.topic, offset.partition}), offset.offset));
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<int64_t> KafkaConsumer::Position(const TopicPartition& partition) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto place, Find(partition));
-  if (place->second.position.has_value()) return *place->second.position;
+  EVENTLOG_ASSIGN_OR_RETURN(const auto state, Find(partition));
+  if (state->second.position.has_value()) return *state->second.position;
   return CommittedOrReset(partition);
 }
 
@@ -114,7 +116,7 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaConsumer::ListOffsets(
     const OffsetSpec& spec) {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   std::vector<TopicPartitionOffset> offsets;
-  for (const auto& [partition, place] : places_) {
+  for (const auto& [partition, state] : assigned_) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, Lookup(partition, spec));
     offsets.push_back({partition.topic, partition.partition, offset});
   }
@@ -124,26 +126,27 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaConsumer::ListOffsets(
 absl::StatusOr<int64_t> KafkaConsumer::Lag() {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   int64_t lag = 0;
-  for (const auto& [partition, place] : places_) {
+  for (const auto& [partition, state] : assigned_) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, Position(partition));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t latest, Lookup(partition, OffsetSpec::Latest()));
-    lag += std::max<int64_t>(place.until.value_or(latest) - position, 0);
+    lag += std::max<int64_t>(state.until.value_or(latest) - position, 0);
   }
   return lag;
 }
 
 absl::Status KafkaConsumer::CommitWhenDue() {
   if (!uncommitted_ || Now() < next_commit_) return absl::OkStatus();
-  // Also after a commit that fails, so that the next polls can read.
+  // Schedule the next auto-commit even if this one fails. Otherwise every poll would retry the
+  // commit and fail instead of returning records.
   next_commit_ = Now() + options_.auto_commit_interval;
   return CommitPositions();
 }
 
 absl::Status KafkaConsumer::CommitPositions() {
   std::vector<TopicPartitionOffset> offsets;
-  for (const auto& [partition, place] : places_) {
-    if (place.position.has_value()) {
-      offsets.push_back({partition.topic, partition.partition, *place.position});
+  for (const auto& [partition, state] : assigned_) {
+    if (state.position.has_value()) {
+      offsets.push_back({partition.topic, partition.partition, *state.position});
     }
   }
   EVENTLOG_RETURN_IF_ERROR(Commit(offsets));
@@ -159,16 +162,17 @@ absl::Status KafkaConsumer::Commit(absl::Span<const TopicPartitionOffset> offset
     if (offset.offset >= 0) continue;
     return MakeError(ErrorReason::kBelowLogStart, "a committed offset must not be negative");
   }
-  const absl::Duration deadline = Now() + kMostToMove;
+  const absl::Duration deadline = Now() + kRetryTimeout;
   while (true) {
     const PartitionList list = ListOf(offsets);
     rd_kafka_resp_err_t error = rd_kafka_commit(client_->get(), list.get(), /*async=*/0);
     for (int i = 0; i < list->cnt && error == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
       error = list->elems[i].err;
     }
-    // Somebody joins or leaves the group. That ends without a poll.
+    // The group is rebalancing. The rebalance completes even without a call of Poll, so wait and
+    // retry.
     if (error == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS && Now() < deadline) {
-      rd_kafka_poll(client_->get(), kMomentMs);
+      rd_kafka_poll(client_->get(), kPollIntervalMs);
       continue;
     }
     return WithReason(error, client_->StatusOf(error, "committing offsets"));
@@ -178,9 +182,9 @@ absl::Status KafkaConsumer::Commit(absl::Span<const TopicPartitionOffset> offset
 absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaConsumer::Committed() {
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   if (!has_group()) return NoGroup();
-  EVENTLOG_ASSIGN_OR_RETURN(auto committed, CommittedThere(*client_, options_.group));
+  EVENTLOG_ASSIGN_OR_RETURN(auto committed, RemoteCommittedOffsets(*client_, options_.group));
   std::erase_if(committed, [this](const TopicPartitionOffset& offset) {
-    return !places_.contains({offset.topic, offset.partition});
+    return !assigned_.contains({offset.topic, offset.partition});
   });
   return committed;
 }
@@ -193,7 +197,8 @@ ConsumerGroupMetadata KafkaConsumer::GroupMetadata() {
   std::size_t size = 0;
   rd_kafka_error_destroy(rd_kafka_consumer_group_metadata_write(member.get(), &bytes, &size));
   const std::unique_ptr<void, decltype(&free)> owner(bytes, &free);
-  // TransactionalProducer reads it again.
+  // The member ID field carries librdkafka's serialized group metadata, which TransactionalProducer
+  // deserializes.
   return {options_.group, 0, std::string(static_cast<const char*>(bytes), size)};
 }
 

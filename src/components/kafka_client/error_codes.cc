@@ -12,14 +12,14 @@ namespace {
 struct Meaning {
   rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
   absl::StatusCode code = absl::StatusCode::kInternal;
-  ErrorReason reason = ErrorReason::kNone;  // what a log in a directory would say
+  ErrorReason reason = ErrorReason::kNone;  // the reason that a local log would return
 };
 
 using Code = absl::StatusCode;
 using Reason = ErrorReason;
 
 constexpr Meaning kMeanings[] = {
-    // The record.
+    // Invalid records.
     {RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE, Code::kInvalidArgument, Reason::kRecordTooLarge},
     {RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE, Code::kInvalidArgument, Reason::kRecordTooLarge},
     {RD_KAFKA_RESP_ERR_INVALID_MSG_SIZE, Code::kInvalidArgument, Reason::kRecordTooLarge},
@@ -27,7 +27,7 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP, Code::kInvalidArgument, Reason::kInvalidOption},
     {RD_KAFKA_RESP_ERR_INVALID_RECORD, Code::kInvalidArgument, Reason::kInvalidOption},
     {RD_KAFKA_RESP_ERR_INVALID_MSG, Code::kInvalidArgument, Reason::kInvalidOption},
-    // The topic.
+    // Unknown or invalid topics.
     {RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, Code::kNotFound, Reason::kUnknownTopic},
     {RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC, Code::kNotFound, Reason::kUnknownTopic},
     {RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION, Code::kNotFound, Reason::kUnknownPartition},
@@ -38,7 +38,7 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR_INVALID_CONFIG, Code::kInvalidArgument, Reason::kInvalidOption},
     {RD_KAFKA_RESP_ERR_POLICY_VIOLATION, Code::kInvalidArgument, Reason::kInvalidOption},
     {RD_KAFKA_RESP_ERR_INVALID_TRANSACTION_TIMEOUT, Code::kInvalidArgument, Reason::kInvalidOption},
-    // Because of the user.
+    // Authentication and authorization.
     {RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED, Code::kPermissionDenied},
     {RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED, Code::kPermissionDenied},
     {RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED, Code::kPermissionDenied},
@@ -48,7 +48,7 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED, Code::kUnauthenticated},
     {RD_KAFKA_RESP_ERR_ILLEGAL_SASL_STATE, Code::kUnauthenticated},
     {RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM, Code::kUnauthenticated},
-    // Another client has taken the place.
+    // Fenced or replaced by another client.
     {RD_KAFKA_RESP_ERR__FENCED, Code::kAborted},
     {RD_KAFKA_RESP_ERR_PRODUCER_FENCED, Code::kAborted},
     {RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH, Code::kAborted},
@@ -58,12 +58,14 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR__ASSIGNMENT_LOST, Code::kInternal, Reason::kGroupActive},
     {RD_KAFKA_RESP_ERR_INCONSISTENT_GROUP_PROTOCOL, Code::kInternal,
      Reason::kInconsistentGroupProtocol},
-    // Dropped. Kafka forgets a producer that was idle for a week, and ends its next transaction.
+    // Records that were discarded with an aborted transaction. This includes an expired producer
+    // ID: Kafka expires the ID after a week of inactivity, and then aborts the producer's next
+    // transaction.
     {RD_KAFKA_RESP_ERR__PURGE_QUEUE, Code::kCancelled, Reason::kTimedOut},
     {RD_KAFKA_RESP_ERR__PURGE_INFLIGHT, Code::kCancelled, Reason::kTimedOut},
     {RD_KAFKA_RESP_ERR_INVALID_PRODUCER_ID_MAPPING, Code::kCancelled, Reason::kTimedOut},
     {RD_KAFKA_RESP_ERR_UNKNOWN_PRODUCER_ID, Code::kCancelled, Reason::kTimedOut},
-    // No answer.
+    // No response.
     {RD_KAFKA_RESP_ERR__TRANSPORT, Code::kUnavailable},
     {RD_KAFKA_RESP_ERR__RESOLVE, Code::kUnavailable},
     {RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN, Code::kUnavailable},
@@ -72,7 +74,7 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR__MSG_TIMED_OUT, Code::kUnavailable, Reason::kTimedOut},
     {RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT, Code::kUnavailable},
     {RD_KAFKA_RESP_ERR_NETWORK_EXCEPTION, Code::kUnavailable},
-    // Not now.
+    // Transient errors.
     {RD_KAFKA_RESP_ERR__QUEUE_FULL, Code::kUnavailable, Reason::kBufferFull},
     {RD_KAFKA_RESP_ERR__WAIT_COORD, Code::kUnavailable},
     {RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE, Code::kUnavailable},
@@ -95,7 +97,7 @@ constexpr Meaning kMeanings[] = {
     {RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS, Code::kUnavailable, Reason::kNotEnoughReplicas},
     {RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND, Code::kUnavailable,
      Reason::kNotEnoughReplicas},
-    // Never, with these versions.
+    // Not supported by this version of the broker or of librdkafka.
     {RD_KAFKA_RESP_ERR_UNSUPPORTED_VERSION, Code::kUnimplemented},
     {RD_KAFKA_RESP_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT, Code::kUnimplemented},
     {RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE, Code::kUnimplemented},
@@ -114,7 +116,8 @@ absl::StatusCode CodeOf(rd_kafka_resp_err_t error) { return MeaningOf(error).cod
 
 absl::Status WithReason(rd_kafka_resp_err_t error, absl::Status status) {
   const Meaning meaning = MeaningOf(error);
-  // Another code says more than this error does, such as a refused login behind a missing answer.
+  // If `status` has another code than the table, that code is more specific, so keep it. An example
+  // is a timeout that was caused by a rejected login.
   const bool is_more = status.code() != meaning.code;
   if (status.ok() || is_more || meaning.reason == ErrorReason::kNone) return status;
   return internal::MakeError(meaning.reason, internal::ToStd(status.message()));

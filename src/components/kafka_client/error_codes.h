@@ -1,15 +1,15 @@
-// What the error codes of librdkafka and of Kafka mean here. There is one table of them.
+// Maps the error codes of librdkafka and Kafka to status codes, using a single table.
 //
-//   InvalidArgument    the cluster will never take this: a record by its size, time or missing key,
-//                      or a topic by its name or configs
-//   PermissionDenied   rights are missing
-//   Unauthenticated    the login was refused, or one side does not trust the other's certificate
-//   NotFound           there is no such topic or partition
-//   Aborted            a newer client of this name has taken over
-//   Cancelled          the record was dropped with its transaction, whose repetition may succeed
-//   Unavailable        no answer, or not now: the same call may succeed later
-//   Unimplemented      the cluster or librdkafka is too old for this
-//   Internal           all others
+//   InvalidArgument    permanently rejected: a record because of its size, timestamp or missing
+//                      key, or a topic because of its name or configs
+//   PermissionDenied   authorization failed
+//   Unauthenticated    the login was rejected, or one side does not trust the other's certificate
+//   NotFound           the topic or partition does not exist
+//   Aborted            a newer client with the same name has fenced this one
+//   Cancelled          the record was dropped with its transaction, which may succeed if retried
+//   Unavailable        no response, or a transient error: the same call may succeed later
+//   Unimplemented      the cluster or librdkafka is too old
+//   Internal           all other errors
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -20,8 +20,9 @@ namespace eventlog::inline v1::kafka_client {
 
 absl::StatusCode CodeOf(rd_kafka_resp_err_t error);
 
-// `status` is that of `error`. Where eventlog has a reason for it, the result has the code and the
-// reason that a log in a directory would return, and the same message.
+// Adds an ErrorReason to `status`, which must have been created from `error`. If `error` maps to a
+// reason, the result has the same message, and the code and reason that a local log would return.
+// Otherwise `status` is returned unchanged.
 absl::Status WithReason(rd_kafka_resp_err_t error, absl::Status status);
 
 }  // namespace eventlog::inline v1::kafka_client

@@ -18,10 +18,11 @@ namespace {
 using internal::MakeError;
 
 absl::Status UnknownGroup(std::string_view group) {
-  return MakeError(ErrorReason::kUnknownGroup, fmt::format("there is no group {}", group));
+  return MakeError(ErrorReason::kUnknownGroup, fmt::format("group {} does not exist", group));
 }
 
-// What a refused change of a group means.
+// Maps the error of a request that alters or deletes a group to the error that a local log would
+// return.
 absl::Status GroupError(absl::Status answer, const rd_kafka_group_result_t* result,
                         std::string_view group) {
   const rd_kafka_error_t* const error = rd_kafka_group_result_error(result);
@@ -37,11 +38,11 @@ absl::Status GroupError(absl::Status answer, const rd_kafka_group_result_t* resu
   }
 }
 
-GroupDescription::Member MemberOf(const rd_kafka_MemberDescription_t* there) {
+GroupDescription::Member MemberOf(const rd_kafka_MemberDescription_t* remote) {
   GroupDescription::Member member;
-  member.member_id = rd_kafka_MemberDescription_consumer_id(there);
+  member.member_id = rd_kafka_MemberDescription_consumer_id(remote);
   const auto* const partitions =
-      rd_kafka_MemberAssignment_partitions(rd_kafka_MemberDescription_assignment(there));
+      rd_kafka_MemberAssignment_partitions(rd_kafka_MemberDescription_assignment(remote));
   for (int i = 0; partitions != nullptr && i < partitions->cnt; ++i) {
     member.partitions.push_back({partitions->elems[i].topic, partitions->elems[i].partition});
   }
@@ -49,11 +50,12 @@ GroupDescription::Member MemberOf(const rd_kafka_MemberDescription_t* there) {
   return member;
 }
 
-// Unavailable: a transaction with offsets of the group has not ended.
+// Fetches the committed offsets, without retrying. Fails with Unavailable if an open transaction is
+// committing offsets for the group.
 absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedNow(const Client& client,
                                                                const std::string& group) {
-  // Kafka does not mention a first offset that is still in a transaction, unless it is asked by
-  // name.
+  // List all partitions explicitly. Otherwise Kafka omits a partition whose first committed offset
+  // is still in an open transaction.
   EVENTLOG_ASSIGN_OR_RETURN(const auto counts, CountPartitions(client));
   const PartitionList all(rd_kafka_topic_partition_list_new(static_cast<int>(counts.size())));
   for (const auto& [topic, count] : counts) {
@@ -63,15 +65,17 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedNow(const Client& cli
   }
   const Owned<rd_kafka_ListConsumerGroupOffsets_t, rd_kafka_ListConsumerGroupOffsets_destroy>
       wanted(rd_kafka_ListConsumerGroupOffsets_new(group.c_str(), all.get()));
-  const std::string call = fmt::format("asking the cluster where group {} is", group);
+  const std::string call =
+      fmt::format("fetching the committed offsets of group {} from the cluster", group);
   EVENTLOG_ASSIGN_OR_RETURN(
       const Event event,
-      Ask(client, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS, call, false,
-          [&](auto* options, auto* queue) {
-            rd_kafka_error_destroy(rd_kafka_AdminOptions_set_require_stable_offsets(options, 1));
-            rd_kafka_ListConsumerGroupOffsets_t* one = wanted.get();
-            rd_kafka_ListConsumerGroupOffsets(client.get(), &one, 1, options, queue);
-          }));
+      CallAdmin(client, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS, call, false,
+                [&](auto* options, auto* queue) {
+                  rd_kafka_error_destroy(
+                      rd_kafka_AdminOptions_set_require_stable_offsets(options, 1));
+                  rd_kafka_ListConsumerGroupOffsets_t* one = wanted.get();
+                  rd_kafka_ListConsumerGroupOffsets(client.get(), &one, 1, options, queue);
+                }));
   std::size_t count = 0;
   const auto* const results = rd_kafka_ListConsumerGroupOffsets_result_groups(
       rd_kafka_event_ListConsumerGroupOffsets_result(event.get()), &count);
@@ -97,23 +101,23 @@ absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedNow(const Client& cli
 PartitionList ListOf(absl::Span<const TopicPartitionOffset> offsets) {
   PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
   for (const TopicPartitionOffset& offset : offsets) {
-    rd_kafka_topic_partition_t* const there =
+    rd_kafka_topic_partition_t* const remote =
         rd_kafka_topic_partition_list_add(list.get(), offset.topic.c_str(), offset.partition);
-    there->offset = offset.offset;
+    remote->offset = offset.offset;
     if (offset.metadata.empty()) continue;
-    there->metadata = strdup(offset.metadata.c_str());  // the list frees it
-    there->metadata_size = offset.metadata.size();
+    remote->metadata = strdup(offset.metadata.c_str());  // the list frees it
+    remote->metadata_size = offset.metadata.size();
   }
   return list;
 }
 
-absl::StatusOr<std::vector<std::string>> ListGroupsThere(const Client& client) {
-  constexpr char kCall[] = "asking the cluster for its groups";
+absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client) {
+  constexpr char kCall[] = "listing the groups of the cluster";
   EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPS, kCall, false,
-                                [&](const auto* options, auto* queue) {
-                                  rd_kafka_ListConsumerGroups(client.get(), options, queue);
-                                }));
+                            CallAdmin(client, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPS, kCall, false,
+                                      [&](const auto* options, auto* queue) {
+                                        rd_kafka_ListConsumerGroups(client.get(), options, queue);
+                                      }));
   const auto* const result = rd_kafka_event_ListConsumerGroups_result(event.get());
   std::size_t count = 0;
   const rd_kafka_error_t** const errors = rd_kafka_ListConsumerGroups_result_errors(result, &count);
@@ -127,29 +131,31 @@ absl::StatusOr<std::vector<std::string>> ListGroupsThere(const Client& client) {
   return names;
 }
 
-absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedThere(const Client& client,
-                                                                 const std::string& group) {
-  const absl::Duration deadline = Clock::System()->Monotonic() + absl::Milliseconds(kPatienceMs);
+absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(const Client& client,
+                                                                         const std::string& group) {
+  const absl::Duration deadline =
+      Clock::System()->Monotonic() + absl::Milliseconds(kRequestTimeoutMs);
   while (true) {
     auto offsets = CommittedNow(client, group);
-    // A transaction ends a moment after its commit has returned.
+    // Retry on Unavailable. Kafka finishes a transaction shortly after the commit call has
+    // returned, and the offsets are unavailable until then.
     if (!absl::IsUnavailable(offsets.status()) || Clock::System()->Monotonic() >= deadline) {
       return offsets;
     }
-    rd_kafka_poll(client.get(), kMomentMs);
+    rd_kafka_poll(client.get(), kPollIntervalMs);
   }
 }
 
-absl::StatusOr<GroupDescription> DescribeGroupThere(const Client& client,
-                                                    const std::string& group) {
-  const std::string call = fmt::format("asking the cluster for group {}", group);
+absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
+                                                     const std::string& group) {
+  const std::string call = fmt::format("describing group {} in the cluster", group);
   EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_DESCRIBECONSUMERGROUPS, call, false,
-                                [&](const auto* options, auto* queue) {
-                                  const char* name = group.c_str();
-                                  rd_kafka_DescribeConsumerGroups(client.get(), &name, 1, options,
-                                                                  queue);
-                                }));
+                            CallAdmin(client, RD_KAFKA_ADMIN_OP_DESCRIBECONSUMERGROUPS, call, false,
+                                      [&](const auto* options, auto* queue) {
+                                        const char* name = group.c_str();
+                                        rd_kafka_DescribeConsumerGroups(client.get(), &name, 1,
+                                                                        options, queue);
+                                      }));
   std::size_t count = 0;
   const auto* const found = rd_kafka_DescribeConsumerGroups_result_groups(
       rd_kafka_event_DescribeConsumerGroups_result(event.get()), &count)[0];
@@ -157,7 +163,8 @@ absl::StatusOr<GroupDescription> DescribeGroupThere(const Client& client,
   description.name = group;
   if (const auto* const error = rd_kafka_ConsumerGroupDescription_error(found); error != nullptr) {
     const absl::Status failed = client.StatusOf(rd_kafka_error_code(error), call);
-    // Newer brokers say that there is none; older ones describe it as dead.
+    // For an unknown group, newer brokers return GROUP_ID_NOT_FOUND, and older ones return a group
+    // in the state Dead. Both cases are handled below.
     if (rd_kafka_error_code(error) != RD_KAFKA_RESP_ERR_GROUP_ID_NOT_FOUND) return failed;
   } else {
     const std::size_t members = rd_kafka_ConsumerGroupDescription_member_count(found);
@@ -165,7 +172,7 @@ absl::StatusOr<GroupDescription> DescribeGroupThere(const Client& client,
       description.members.push_back(MemberOf(rd_kafka_ConsumerGroupDescription_member(found, i)));
     }
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const auto committed, CommittedThere(client, group));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto committed, RemoteCommittedOffsets(client, group));
   if (committed.empty() && description.members.empty()) return UnknownGroup(group);
   for (const TopicPartitionOffset& offset : committed) {
     const auto now = WatermarksOf(client, {offset.topic, offset.partition});
@@ -175,20 +182,20 @@ absl::StatusOr<GroupDescription> DescribeGroupThere(const Client& client,
   return description;
 }
 
-absl::Status AlterOffsetsThere(const Client& client, const std::string& group,
-                               absl::Span<const TopicPartitionOffset> offsets) {
+absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
+                                absl::Span<const TopicPartitionOffset> offsets) {
   if (offsets.empty()) return absl::OkStatus();
   const PartitionList list = ListOf(offsets);
   const Owned<rd_kafka_AlterConsumerGroupOffsets_t, rd_kafka_AlterConsumerGroupOffsets_destroy>
       wanted(rd_kafka_AlterConsumerGroupOffsets_new(group.c_str(), list.get()));
-  const std::string call = fmt::format("moving group {} in the cluster", group);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_ALTERCONSUMERGROUPOFFSETS, call, false,
-                                [&](const auto* options, auto* queue) {
-                                  rd_kafka_AlterConsumerGroupOffsets_t* one = wanted.get();
-                                  rd_kafka_AlterConsumerGroupOffsets(client.get(), &one, 1, options,
-                                                                     queue);
-                                }));
+  const std::string call = fmt::format("altering the offsets of group {} in the cluster", group);
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_ALTERCONSUMERGROUPOFFSETS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_AlterConsumerGroupOffsets_t* one = wanted.get();
+                                     rd_kafka_AlterConsumerGroupOffsets(client.get(), &one, 1,
+                                                                        options, queue);
+                                   }));
   std::size_t count = 0;
   const auto* const results = rd_kafka_AlterConsumerGroupOffsets_result_groups(
       rd_kafka_event_AlterConsumerGroupOffsets_result(event.get()), &count);
@@ -200,16 +207,16 @@ absl::Status AlterOffsetsThere(const Client& client, const std::string& group,
   return absl::OkStatus();
 }
 
-absl::Status DeleteGroupThere(const Client& client, const std::string& group) {
+absl::Status DeleteRemoteGroup(const Client& client, const std::string& group) {
   const Owned<rd_kafka_DeleteGroup_t, rd_kafka_DeleteGroup_destroy> unwanted(
       rd_kafka_DeleteGroup_new(group.c_str()));
   const std::string call = fmt::format("deleting group {} in the cluster", group);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event, Ask(client, RD_KAFKA_ADMIN_OP_DELETEGROUPS, call,
-                                                   false, [&](const auto* options, auto* queue) {
-                                                     rd_kafka_DeleteGroup_t* one = unwanted.get();
-                                                     rd_kafka_DeleteGroups(client.get(), &one, 1,
-                                                                           options, queue);
-                                                   }));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_DELETEGROUPS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_DeleteGroup_t* one = unwanted.get();
+                                     rd_kafka_DeleteGroups(client.get(), &one, 1, options, queue);
+                                   }));
   std::size_t count = 0;
   const auto* const results =
       rd_kafka_DeleteGroups_result_groups(rd_kafka_event_DeleteGroups_result(event.get()), &count);

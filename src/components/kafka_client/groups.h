@@ -1,4 +1,4 @@
-// What a Log does with the groups of a cluster. Errors as those of Log's methods.
+// Implements the group operations of Log on a Kafka cluster, with the same errors as Log's methods.
 #pragma once
 
 #include <string>
@@ -8,21 +8,22 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "eventlog/log.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 #include "kafka_client/client.h"
 
 namespace eventlog::inline v1::kafka_client {
 
-// The partitions with their offsets and metadata, for librdkafka.
+// Converts offsets and their metadata to a librdkafka partition list.
 PartitionList ListOf(absl::Span<const TopicPartitionOffset> offsets);
 
-absl::StatusOr<std::vector<std::string>> ListGroupsThere(const Client& client);
-// Sorted by topic and partition. Empty for a group that has committed nothing.
-absl::StatusOr<std::vector<TopicPartitionOffset>> CommittedThere(const Client& client,
-                                                                 const std::string& group);
-absl::StatusOr<GroupDescription> DescribeGroupThere(const Client& client, const std::string& group);
-absl::Status AlterOffsetsThere(const Client& client, const std::string& group,
-                               absl::Span<const TopicPartitionOffset> offsets);
-absl::Status DeleteGroupThere(const Client& client, const std::string& group);
+absl::StatusOr<std::vector<std::string>> ListRemoteGroups(const Client& client);
+// Returns the committed offsets, sorted by topic and partition. Empty if the group has none.
+absl::StatusOr<std::vector<TopicPartitionOffset>> RemoteCommittedOffsets(const Client& client,
+                                                                         const std::string& group);
+absl::StatusOr<GroupDescription> DescribeRemoteGroup(const Client& client,
+                                                     const std::string& group);
+absl::Status AlterRemoteOffsets(const Client& client, const std::string& group,
+                                absl::Span<const TopicPartitionOffset> offsets);
+absl::Status DeleteRemoteGroup(const Client& client, const std::string& group);
 
 }  // namespace eventlog::inline v1::kafka_client

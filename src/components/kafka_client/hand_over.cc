@@ -9,15 +9,16 @@
 #include "fmt/format.h"
 #include "io/absolute_path.h"
 #include "kafka_client/client.h"
-#include "kafka_client/kept_times.h"
 #include "kafka_client/mirrored_topic.h"
+#include "kafka_client/remote_retention.h"
 
 namespace eventlog::inline v1 {
 namespace {
 
 using internal::HandOver;
 
-// What the cluster would delete is lost, because the log is at its end.
+// Fails if the Kafka cluster's retention would delete records that the log still keeps. Those
+// records would be lost, because the log is no longer used after the hand-over.
 absl::Status CheckTimes(const std::string& directory, const KafkaMirrorOptions& options) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
                             Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly}));
@@ -27,15 +28,15 @@ absl::Status CheckTimes(const std::string& directory, const KafkaMirrorOptions& 
   EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka_client::TopicsOf(log, options.topics));
   std::string all;
   for (const TopicDescription& topic : topics) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto limits, kafka_client::AskForLimits(client, topic));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto limits, kafka_client::FetchLimits(client, topic));
     EVENTLOG_ASSIGN_OR_RETURN(const std::string deleted,
-                              kafka_client::FindDeletedThere(log, topic.name, limits.retention));
+                              kafka_client::FindRemoteDeletion(log, topic.name, limits.retention));
     if (!deleted.empty()) all += (all.empty() ? "" : "; ") + deleted;
   }
   return all.empty() ? absl::OkStatus() : absl::FailedPreconditionError(all);
 }
 
-// Until the cluster has everything.
+// Mirrors the log until the cluster has all records and group offsets.
 absl::Status Finish(const std::string& directory, const KafkaMirrorOptions& options,
                     absl::Duration timeout) {
   EVENTLOG_ASSIGN_OR_RETURN(Log log,
@@ -43,9 +44,12 @@ absl::Status Finish(const std::string& directory, const KafkaMirrorOptions& opti
   EVENTLOG_ASSIGN_OR_RETURN(KafkaMirror mirror, KafkaMirror::Start(log, options));
   EVENTLOG_RETURN_IF_ERROR(mirror.CatchUp(timeout));
   const KafkaMirrorDescription now = mirror.Describe();
-  EVENTLOG_RETURN_IF_ERROR(now.connector.error);  // a topic without new records may be missing
+  // CatchUp can succeed although the mirror has skipped a topic that has no new records, so check
+  // for that error too.
+  EVENTLOG_RETURN_IF_ERROR(now.connector.error);
   for (const auto& [group, why] : now.groups_left) {
-    return absl::FailedPreconditionError(fmt::format("group {} cannot be moved: {}", group, why));
+    return absl::FailedPreconditionError(
+        fmt::format("cannot move group {} to the cluster: {}", group, why));
   }
   return mirror.Close();
 }
@@ -72,8 +76,9 @@ absl::Status KafkaMirror::CancelHandOver(std::string_view directory) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto before, internal::ReadHandOver(files, path));
   if (before == HandOver::kNone) return absl::OkStatus();
   if (before == HandOver::kBegun) return internal::SetHandOver(files, path, HandOver::kNone);
-  return absl::FailedPreconditionError(path +
-                                       " was handed over, and the cluster may have changed since");
+  return absl::FailedPreconditionError(
+      path +
+      ": cannot cancel a completed hand-over, because the cluster may already have newer data");
 }
 
 }  // namespace eventlog::inline v1

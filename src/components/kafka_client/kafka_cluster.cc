@@ -7,7 +7,7 @@
 
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {
@@ -18,13 +18,14 @@ absl::StatusOr<std::map<std::string, std::string>> DescribeConfigs(const Client&
                                                                    bool only_set = false) {
   const std::unique_ptr<rd_kafka_ConfigResource_t, Destroyer<rd_kafka_ConfigResource_destroy>>
       resource(rd_kafka_ConfigResource_new(type, name.c_str()));
-  const std::string call = fmt::format("asking the cluster for the configs of {}", name);
+  const std::string call = fmt::format("describing the configs of {} in the cluster", name);
   EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, call, false,
-                                [&](const auto* options, auto* queue) {
-                                  rd_kafka_ConfigResource_t* list = resource.get();
-                                  rd_kafka_DescribeConfigs(client.get(), &list, 1, options, queue);
-                                }));
+                            CallAdmin(client, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, call, false,
+                                      [&](const auto* options, auto* queue) {
+                                        rd_kafka_ConfigResource_t* list = resource.get();
+                                        rd_kafka_DescribeConfigs(client.get(), &list, 1, options,
+                                                                 queue);
+                                      }));
   std::size_t count = 0;
   const auto* const results = rd_kafka_DescribeConfigs_result_resources(
       rd_kafka_event_DescribeConfigs_result(event.get()), &count);
@@ -45,8 +46,8 @@ using Metadata = std::unique_ptr<const rd_kafka_metadata_t, Destroyer<rd_kafka_m
 absl::StatusOr<Metadata> GetMetadata(const Client& client) {
   const rd_kafka_metadata_t* metadata = nullptr;
   EVENTLOG_RETURN_IF_ERROR(client.StatusOf(
-      rd_kafka_metadata(client.get(), /*all_topics=*/1, nullptr, &metadata, kPatienceMs),
-      "asking the cluster for its topics"));
+      rd_kafka_metadata(client.get(), /*all_topics=*/1, nullptr, &metadata, kRequestTimeoutMs),
+      "listing the topics of the cluster"));
   return Metadata(metadata);
 }
 
@@ -60,12 +61,12 @@ absl::Status Create(const Client& client, const NewTopic& topic, bool only_check
     rd_kafka_NewTopic_set_config(wanted.get(), name.c_str(), value.c_str());
   }
   const std::string call = fmt::format("creating topic {} in the cluster", topic.name);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_CREATETOPICS, call, only_check,
-                                [&](const auto* options, auto* queue) {
-                                  rd_kafka_NewTopic_t* list = wanted.get();
-                                  rd_kafka_CreateTopics(client.get(), &list, 1, options, queue);
-                                }));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_CREATETOPICS, call, only_check,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_NewTopic_t* list = wanted.get();
+                                     rd_kafka_CreateTopics(client.get(), &list, 1, options, queue);
+                                   }));
   std::size_t count = 0;
   const auto* const results =
       rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(event.get()), &count);
@@ -92,7 +93,8 @@ absl::StatusOr<Configs> CreateTopic(const Client& client, NewTopic topic, bool o
   }
   const absl::Status created = Create(client, any_time, only_check);
   if (created.ok()) return any_time.configs;
-  // Apache Kafka before 3.6 does not know these two, and has no such limits.
+  // Apache Kafka before 3.6 rejects these two configs, and does not limit timestamps this way.
+  // Retry without them.
   if (!absl::IsInvalidArgument(created)) return created;
   EVENTLOG_RETURN_IF_ERROR(Create(client, topic, only_check));
   return topic.configs;
@@ -102,12 +104,13 @@ absl::Status AddPartitions(const Client& client, const std::string& topic, int32
   const std::unique_ptr<rd_kafka_NewPartitions_t, Destroyer<rd_kafka_NewPartitions_destroy>> wanted(
       rd_kafka_NewPartitions_new(topic.c_str(), static_cast<std::size_t>(partitions), nullptr, 0));
   const std::string call = fmt::format("adding partitions to topic {} in the cluster", topic);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event, Ask(client, RD_KAFKA_ADMIN_OP_CREATEPARTITIONS, call,
-                                                   false, [&](const auto* options, auto* queue) {
-                                                     rd_kafka_NewPartitions_t* list = wanted.get();
-                                                     rd_kafka_CreatePartitions(client.get(), &list,
-                                                                               1, options, queue);
-                                                   }));
+  EVENTLOG_ASSIGN_OR_RETURN(const Event event,
+                            CallAdmin(client, RD_KAFKA_ADMIN_OP_CREATEPARTITIONS, call, false,
+                                      [&](const auto* options, auto* queue) {
+                                        rd_kafka_NewPartitions_t* list = wanted.get();
+                                        rd_kafka_CreatePartitions(client.get(), &list, 1, options,
+                                                                  queue);
+                                      }));
   std::size_t count = 0;
   const auto* const results = rd_kafka_CreatePartitions_result_topics(
       rd_kafka_event_CreatePartitions_result(event.get()), &count);

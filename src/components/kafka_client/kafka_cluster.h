@@ -1,4 +1,4 @@
-// Topics and configs of a cluster, as it has them. Every call waits for an answer, up to a few
+// Admin requests for the topics and configs of a cluster. Every call blocks for up to a few
 // seconds. Errors as in error_codes.h.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// The number of partitions of each topic that the client may see.
+// Returns the partition count of each topic that the client is authorized to see.
 absl::StatusOr<std::map<std::string, int32_t>> CountPartitions(const Client& client);
 
 struct NewTopic {
@@ -21,17 +21,19 @@ struct NewTopic {
   int32_t replication_factor = -1;  // −1: the cluster's default
   Configs configs = {};             // by Kafka's names
 };
-// Returns all configs that it gives to the topic. As in a log, records there may have any
-// timestamp, if the cluster lets a topic decide that. AlreadyExists; InvalidArgument: the cluster
-// takes no such name, number or config. `only_check`: creates nothing.
+// Creates a topic and returns all configs that were set on it. If the cluster supports it, the
+// topic is configured to accept any timestamp, like a local topic. With `only_check`, only
+// validates the request. Fails with AlreadyExists, or with InvalidArgument if the cluster rejects
+// the name, the partition count, the replication factor or a config.
 absl::StatusOr<Configs> CreateTopic(const Client& client, NewTopic topic, bool only_check = false);
-// `partitions`: how many there are then.
+// Increases the topic's partition count to `partitions`.
 absl::Status AddPartitions(const Client& client, const std::string& topic, int32_t partitions);
-// `only_set`: without those that the topic has from the cluster.
+// Returns the configs of a topic. With `only_set`, omits the configs that the topic inherits from
+// the cluster.
 absl::StatusOr<std::map<std::string, std::string>> DescribeTopicConfigs(const Client& client,
                                                                         const std::string& topic,
                                                                         bool only_set = false);
-// Those of any broker.
+// Returns the configs of an arbitrary broker.
 absl::StatusOr<std::map<std::string, std::string>> DescribeBrokerConfigs(const Client& client);
 
 }  // namespace eventlog::inline v1::kafka_client

@@ -17,11 +17,12 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-constexpr absl::Duration kTurn = absl::Milliseconds(100);  // to notice that the log was closed
-constexpr absl::Duration kBetweenChecks = absl::Seconds(1);
+// Maximum duration of one blocking wait, so that Poll notices when the log is closed.
+constexpr absl::Duration kMaxWait = absl::Milliseconds(100);
+constexpr absl::Duration kCheckInterval = absl::Seconds(1);
 constexpr int kCheckMs = 1'000;
 
-// The headers as RecordView needs them: their count, then each as Kafka encodes it.
+// Encodes the headers as RecordView expects them: a count, then each header in Kafka's format.
 std::shared_ptr<const std::string> EncodedHeadersOf(const rd_kafka_message_t* message) {
   rd_kafka_headers_t* headers = nullptr;
   if (rd_kafka_message_headers(message, &headers) != RD_KAFKA_RESP_ERR_NO_ERROR) return nullptr;
@@ -64,14 +65,15 @@ Configs KafkaConsumer::OwnConfigs() const {
   const char* reset = "earliest";
   if (options_.auto_offset_reset == AutoOffsetReset::kLatest) reset = "latest";
   if (options_.auto_offset_reset == AutoOffsetReset::kNone) reset = "error";
-  Configs configs = {// librdkafka wants a name even where nothing is committed.
-                     {"group.id", has_group() ? options_.group : "eventlog-" + session_->name()},
-                     {"enable.auto.commit", "false"},
-                     {"enable.auto.offset.store", "false"},
-                     {"enable.partition.eof", "true"},
-                     // A Write is a transaction there, so all or nothing of it must be read.
-                     {"isolation.level", "read_committed"},
-                     {"auto.offset.reset", reset}};
+  Configs configs = {
+      // librdkafka requires a group ID even if the consumer never commits.
+      {"group.id", has_group() ? options_.group : "eventlog-" + session_->name()},
+      {"enable.auto.commit", "false"},
+      {"enable.auto.offset.store", "false"},
+      {"enable.partition.eof", "true"},
+      // Log::Write uses a Kafka transaction, and consumers must see all of it or nothing.
+      {"isolation.level", "read_committed"},
+      {"auto.offset.reset", reset}};
   if (is_member()) configs.emplace_back("group.instance.id", instance_);
   return configs;
 }
@@ -91,7 +93,7 @@ absl::Status KafkaConsumer::Start() {
   KafkaClientOptions with_defaults = session_->options();
   with_defaults.configs.insert(
       with_defaults.configs.begin(),
-      {{"fetch.wait.max.ms", "100"},  // so long it takes to learn that there is nothing more
+      {{"fetch.wait.max.ms", "100"},  // bounds the delay in detecting a partition's end
        {"partition.assignment.strategy", "cooperative-sticky"},
        {"topic.metadata.refresh.interval.ms", "10000"}});
   EVENTLOG_ASSIGN_OR_RETURN(Client client,
@@ -102,7 +104,7 @@ absl::Status KafkaConsumer::Start() {
   next_commit_ = Now() + options_.auto_commit_interval;
   if (!options_.assignment.empty()) return Assign(options_.assignment);
   if (options_.topics.empty()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(Follow(/*is_first=*/true));
+  EVENTLOG_RETURN_IF_ERROR(UpdateSubscription(/*is_first=*/true));
   return is_member() ? AwaitGroup() : absl::OkStatus();
 }
 
@@ -112,12 +114,13 @@ absl::Status KafkaConsumer::CheckOpen() const {
   return session_->is_open() ? absl::OkStatus() : internal::ClosedError("the log");
 }
 
-// fmt throws for a wrong format string alone, and the compiler finds those.
+// fmt throws only for an invalid format string, which is a compile error.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 KafkaConsumer::~KafkaConsumer() {
   if (session_->Forked()) {
     static_cast<void>(queue_.release());
-    new std::shared_ptr<Client>(std::move(client_));  // its threads are in the parent process
+    // Leak the client: its threads exist only in the parent process and cannot be joined.
+    new std::shared_ptr<Client>(std::move(client_));
     return;
   }
   static_cast<void>(Close());
@@ -128,9 +131,10 @@ absl::Status KafkaConsumer::Poll(absl::Duration timeout, ConsumerRecords* record
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  if (has_named_revoked_) Release();
+  if (has_reported_revoked_) Release();
   EVENTLOG_RETURN_IF_ERROR(CommitWhenDue());
-  if (Now() >= next_follow_) EVENTLOG_RETURN_IF_ERROR(Follow(/*is_first=*/false));
+  if (Now() >= next_subscription_update_)
+    EVENTLOG_RETURN_IF_ERROR(UpdateSubscription(/*is_first=*/false));
   Collect(timeout);
   absl::Status status;
   if (arrived_.empty()) {
@@ -145,12 +149,12 @@ absl::Status KafkaConsumer::Poll(absl::Duration timeout, ConsumerRecords* record
         static_cast<void>(CommitPositions());
       }
       internal::ConsumerRecordsAccess::SetRevoked(records, revoked_);
-      has_named_revoked_ = true;
+      has_reported_revoked_ = true;
     } else if (timeout > absl::ZeroDuration() && !caught_up()) {
-      status = CheckIsThere();
+      status = CheckClusterReachable();
     }
   }
-  if (status.ok()) HandOut(records);
+  if (status.ok()) Deliver(records);
   UpdateReadiness();
   return status;
 }
@@ -161,7 +165,7 @@ void KafkaConsumer::Collect(absl::Duration timeout) {
   while (arrived_.size() < most && revoked_.empty() && failure_.ok() && !woken_up_ &&
          session_->is_open()) {
     const absl::Duration left = arrived_.empty() ? deadline - Now() : absl::ZeroDuration();
-    if (TakeEvent(std::clamp(left, absl::ZeroDuration(), kTurn))) continue;
+    if (TakeEvent(std::clamp(left, absl::ZeroDuration(), kMaxWait))) continue;
     if (left <= absl::ZeroDuration() || (options_.until.has_value() && caught_up())) return;
   }
 }
@@ -189,20 +193,21 @@ bool KafkaConsumer::TakeEvent(absl::Duration timeout) {
 void KafkaConsumer::OnRecord(Event event) {
   const rd_kafka_message_t* const message = rd_kafka_event_message_next(event.get());
   const Arrived* const last = arrived_.empty() ? nullptr : &arrived_.back();
-  const bool is_beside = last != nullptr && last->message->rkt == message->rkt &&
-                         last->message->partition == message->partition;
-  const auto place = is_beside
-                         ? last->place
-                         : places_.find({rd_kafka_topic_name(message->rkt), message->partition});
-  // What was on its way when the partition was paused comes again after Resume.
-  if (place == places_.end() || place->second.paused) return;
-  if (place->second.until.has_value() && message->offset >= *place->second.until) {
-    place->second.end = *place->second.until;
+  const bool is_same_partition = last != nullptr && last->message->rkt == message->rkt &&
+                                 last->message->partition == message->partition;
+  const auto state = is_same_partition
+                         ? last->state
+                         : assigned_.find({rd_kafka_topic_name(message->rkt), message->partition});
+  // Discard records that were in flight when the partition was paused. They are fetched again after
+  // Resume.
+  if (state == assigned_.end() || state->second.paused) return;
+  if (state->second.until.has_value() && message->offset >= *state->second.until) {
+    state->second.end = *state->second.until;
     return;
   }
-  place->second.end.reset();
-  // The client must not end before its records.
-  arrived_.push_back({message, place,
+  state->second.end.reset();
+  // Each record keeps the client alive, because the client must outlive its events.
+  arrived_.push_back({message, state,
                       std::shared_ptr<rd_kafka_event_t>(
                           event.release(), [client = client_](rd_kafka_event_t* owner) {
                             rd_kafka_event_destroy(owner);
@@ -218,9 +223,9 @@ void KafkaConsumer::OnError(rd_kafka_event_t* event) {
                                 : fmt::format("{}-{}", partition->topic, partition->partition);
   switch (error) {
     case RD_KAFKA_RESP_ERR__PARTITION_EOF: {
-      const auto place = places_.find({partition->topic, partition->partition});
-      if (place == places_.end()) return;
-      place->second.end = std::min(partition->offset, place->second.until.value_or(INT64_MAX));
+      const auto state = assigned_.find({partition->topic, partition->partition});
+      if (state == assigned_.end()) return;
+      state->second.end = std::min(partition->offset, state->second.until.value_or(INT64_MAX));
       return;
     }
     case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
@@ -231,12 +236,12 @@ void KafkaConsumer::OnError(rd_kafka_event_t* event) {
       return;
     case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
-      // It is no error when a topic of a pattern is deleted.
+      // The deletion of a topic that the consumer reads through a pattern is not an error.
       if (partition != nullptr && subscription_.MatchesPattern(partition->topic)) return;
       break;
-    case RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED:  // polling again is all that it takes
+    case RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED:  // the next poll rejoins the group
     case RD_KAFKA_RESP_ERR__TRANSPORT:
-    case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:  // see CheckIsThere
+    case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:  // see CheckClusterReachable
       return;
     case RD_KAFKA_RESP_ERR__FATAL:
       error = rd_kafka_fatal_error(client_->get(), nullptr, 0);
@@ -247,10 +252,11 @@ void KafkaConsumer::OnError(rd_kafka_event_t* event) {
   failure_ = WithReason(error, client_->ErrorOf(error, where));
 }
 
-// librdkafka goes on trying for ever and says nothing.
-absl::Status KafkaConsumer::CheckIsThere() {
+// Sends a metadata request to check that the cluster is reachable. librdkafka itself retries
+// forever without reporting an error.
+absl::Status KafkaConsumer::CheckClusterReachable() {
   if (Now() < next_check_) return absl::OkStatus();
-  next_check_ = Now() + kBetweenChecks;
+  next_check_ = Now() + kCheckInterval;
   const rd_kafka_metadata_t* metadata = nullptr;
   const rd_kafka_resp_err_t error =
       rd_kafka_metadata(client_->get(), /*all_topics=*/0, nullptr, &metadata, kCheckMs);
@@ -258,23 +264,23 @@ absl::Status KafkaConsumer::CheckIsThere() {
   return client_->StatusOf(error, "reading from the cluster");
 }
 
-void KafkaConsumer::HandOut(ConsumerRecords* records) {
+void KafkaConsumer::Deliver(ConsumerRecords* records) {
   std::stable_sort(arrived_.begin(), arrived_.end(), [](const Arrived& a, const Arrived& b) {
-    return a.place != b.place && a.place->first < b.place->first;
+    return a.state != b.state && a.state->first < b.state->first;
   });
   internal::RecordPins* const pins = internal::ConsumerRecordsAccess::pins(records);
   std::vector<RecordView>* const views = internal::ConsumerRecordsAccess::records(records);
   const internal::BatchSource* source = nullptr;
   const Arrived* last = nullptr;
   for (const Arrived& arrived : arrived_) {
-    if (last == nullptr || last->place != arrived.place) {
-      source = pins->AddSource({std::make_shared<const std::string>(arrived.place->first.topic),
-                                arrived.place->first.partition, /*leader_epoch=*/-1});
+    if (last == nullptr || last->state != arrived.state) {
+      source = pins->AddSource({std::make_shared<const std::string>(arrived.state->first.topic),
+                                arrived.state->first.partition, /*leader_epoch=*/-1});
     }
     last = &arrived;
     const auto headers = EncodedHeadersOf(arrived.message);
     const RecordView view = ViewOf(arrived.message, source, headers.get());
-    arrived.place->second.position = arrived.message->offset + 1;
+    arrived.state->second.position = arrived.message->offset + 1;
     uncommitted_ = true;
     if (options_.filter && !options_.filter(view)) continue;
     views->push_back(view);
@@ -282,18 +288,19 @@ void KafkaConsumer::HandOut(ConsumerRecords* records) {
     if (headers != nullptr) pins->Pin(headers);
   }
   arrived_.clear();
-  // Behind the last record there may be the end of its transaction.
-  for (auto& [partition, place] : places_) {
-    if (place.end.has_value()) place.position = std::max(*place.end, place.position.value_or(0));
+  // In partitions that were read to the end, advance the position past any transaction marker that
+  // follows the last record.
+  for (auto& [partition, state] : assigned_) {
+    if (state.end.has_value()) state.position = std::max(*state.end, state.position.value_or(0));
   }
   internal::ConsumerRecordsAccess::Finish(records, caught_up());
 }
 
 bool KafkaConsumer::caught_up() const {
-  return std::all_of(places_.begin(), places_.end(), [](const auto& entry) {
-    const Place& place = entry.second;
-    return place.paused || place.end.has_value() ||
-           (place.until.has_value() && place.position >= place.until);
+  return std::all_of(assigned_.begin(), assigned_.end(), [](const auto& entry) {
+    const PartitionState& state = entry.second;
+    return state.paused || state.end.has_value() ||
+           (state.until.has_value() && state.position >= state.until);
   });
 }
 
@@ -304,7 +311,7 @@ void KafkaConsumer::Wakeup() {
 }
 
 absl::StatusOr<int> KafkaConsumer::ReadyFd() {
-  static constexpr uint64_t kOne = 1;  // what an eventfd takes
+  static constexpr uint64_t kOne = 1;  // the value to write to an eventfd
   EVENTLOG_RETURN_IF_ERROR(CheckOpen());
   if (!ready_.has_value()) {
     EVENTLOG_ASSIGN_OR_RETURN(internal::EventFd fd, internal::EventFd::Create());
@@ -335,7 +342,7 @@ absl::Status KafkaConsumer::Close() {
   if (is_member()) session_->LeaveGroup(options_.group, instance_);
   if (ready_.has_value()) rd_kafka_queue_io_event_enable(queue_.get(), -1, nullptr, 0);
   arrived_.clear();
-  places_.clear();
+  assigned_.clear();
   queue_.reset();
   client_.reset();
   return status;

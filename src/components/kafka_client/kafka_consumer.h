@@ -1,5 +1,5 @@
-// The Consumer of a cluster. librdkafka reads ahead on threads of its own and puts what it has, and
-// what the group decides, into one queue. A poll takes events from there.
+// Implements Consumer on a Kafka cluster. librdkafka prefetches on its own threads, and puts
+// records and rebalance events into one queue, which Poll reads.
 #pragma once
 
 #include <atomic>
@@ -18,17 +18,18 @@
 #include "eventlog/clock.h"
 #include "group/subscription.h"
 #include "io/event_fd.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 #include "kafka_client/session.h"
 
 namespace eventlog::inline v1::kafka_client {
 
 class KafkaConsumer final : public internal::ClusterConsumer {
  public:
-  // Returns when the group has given it its partitions, or has others to ask first.
+  // Creates the consumer and blocks until it gets its first partition assignment. That assignment
+  // may be incomplete if other group members must revoke partitions first.
   static absl::StatusOr<std::unique_ptr<KafkaConsumer>> Create(std::shared_ptr<Session> session,
                                                                ConsumerOptions options);
-  ~KafkaConsumer() override;  // NOLINT(bugprone-exception-escape): see there
+  ~KafkaConsumer() override;  // NOLINT(bugprone-exception-escape): see the definition
 
   absl::Status Poll(absl::Duration timeout, ConsumerRecords* records) override;
   void Wakeup() override;
@@ -49,18 +50,18 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   absl::Status Close() override;
 
  private:
-  // What it knows of a partition that it reads.
-  struct Place {
-    std::optional<int64_t> position = {};  // not set: where the group is, which nobody asked yet
+  // State of an assigned partition.
+  struct PartitionState {
+    std::optional<int64_t> position = {};  // unset: the group's committed offset, not fetched yet
     std::optional<int64_t> until = {};
-    std::optional<int64_t> end = {};  // where there was nothing more to read
+    std::optional<int64_t> end = {};  // set when the end of the partition was reached
     bool paused = false;
   };
-  using Places = std::map<TopicPartition, Place>;
+  using PartitionStates = std::map<TopicPartition, PartitionState>;
   // A record, and the event that owns its bytes.
   struct Arrived {
     const rd_kafka_message_t* message = nullptr;
-    Places::iterator place;
+    PartitionStates::iterator state;
     std::shared_ptr<rd_kafka_event_t> event;
   };
 
@@ -72,60 +73,65 @@ class KafkaConsumer final : public internal::ClusterConsumer {
   Configs OwnConfigs() const;
   absl::Status Start();
 
-  // --- what it reads (consumer_partitions.cc)
-  // Follows the topics that are there now. Without a group it also chooses where to begin.
-  absl::Status Follow(bool is_first);
+  // --- assignment (consumer_partitions.cc)
+  // Updates the subscription to the topics that exist now. If the consumer has no group, also
+  // assigns new partitions and chooses their start offsets.
+  absl::Status UpdateSubscription(bool is_first);
   absl::Status AwaitGroup();
-  // So that others get its partitions now, and not when the cluster misses it.
+  // Leaves the group, so that its partitions are reassigned without waiting for the session
+  // timeout.
   void LeaveGroup();
   void AwaitFetches();
   void OnRebalance(rd_kafka_event_t* event);
-  // Gives revoked_ back.
+  // Unassigns the partitions in revoked_.
   void Release();
   OffsetSpec StartWithoutGroup() const;
-  // `from`: null for a group, which goes on where it is.
+  // Assigns `partitions` and starts reading them at `*from`. `from` is null if the consumer has a
+  // group; it then resumes at the group's committed offsets.
   absl::Status Add(const std::vector<TopicPartition>& partitions, const OffsetSpec* from);
   absl::Status Remove(const std::vector<TopicPartition>& partitions);
   void Forget(const TopicPartition& partition);
-  absl::StatusOr<Places::iterator> Find(const TopicPartition& partition);
+  absl::StatusOr<PartitionStates::iterator> Find(const TopicPartition& partition);
 
   // --- polling (kafka_consumer.cc)
-  // Takes one event, and waits for it up to `timeout`. False: there was none.
+  // Handles one event, waiting for it up to `timeout`. Returns false if there was none.
   bool TakeEvent(absl::Duration timeout);
   void OnRecord(Event event);
   void OnError(rd_kafka_event_t* event);
-  // Fills arrived_ until there is something to return.
+  // Handles events, adding records to arrived_, until Poll has something to return or `timeout`
+  // expires.
   void Collect(absl::Duration timeout);
-  void HandOut(ConsumerRecords* records);
-  absl::Status CheckIsThere();
+  void Deliver(ConsumerRecords* records);
+  absl::Status CheckClusterReachable();
   bool caught_up() const;
   void UpdateReadiness();
 
   // --- positions (consumer_positions.cc)
-  absl::Status MoveTo(Places::iterator place, int64_t offset);
+  absl::Status MoveTo(PartitionStates::iterator state, int64_t offset);
   absl::StatusOr<int64_t> Lookup(const TopicPartition& partition, const OffsetSpec& spec);
-  // Where the group is, else what auto_offset_reset says.
+  // Returns the committed offset, or else the offset that auto_offset_reset selects.
   absl::StatusOr<int64_t> CommittedOrReset(const TopicPartition& partition);
   absl::Status CommitWhenDue();
 
   const std::shared_ptr<Session> session_;
   const ConsumerOptions options_;
   const internal::Subscription subscription_;
-  std::string instance_;            // of a member of a group: its successor takes the place at once
-  std::shared_ptr<Client> client_;  // also held by records that were handed out
+  // The group.instance.id, which lets a restarted consumer replace this group member immediately.
+  std::string instance_;
+  std::shared_ptr<Client> client_;  // also held by records that Poll has returned
   Queue queue_;
-  Places places_;
-  std::vector<std::string> followed_;
-  std::vector<Arrived> arrived_;         // not handed out yet
-  absl::Status failure_;                 // for the next poll that has no records
-  std::vector<TopicPartition> revoked_;  // that the next poll has to release
-  bool has_named_revoked_ = false;       // the last poll has returned them
+  PartitionStates assigned_;
+  std::vector<std::string> subscribed_;
+  std::vector<Arrived> arrived_;         // received, but not yet returned by Poll
+  absl::Status failure_;                 // returned by the next poll that has no records
+  std::vector<TopicPartition> revoked_;  // revoked partitions that the next Poll unassigns
+  bool has_reported_revoked_ = false;    // Poll has told the caller about revoked_
   bool is_cooperative_ = true;
   bool has_joined_ = false;
   bool closed_ = false;
   bool uncommitted_ = false;
   absl::Duration next_commit_ = absl::InfiniteDuration();
-  absl::Duration next_follow_ = absl::ZeroDuration();
+  absl::Duration next_subscription_update_ = absl::ZeroDuration();
   absl::Duration next_check_ = absl::ZeroDuration();
   std::atomic<bool> woken_up_{false};
   std::optional<internal::EventFd> ready_;

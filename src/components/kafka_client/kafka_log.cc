@@ -5,7 +5,7 @@
 
 #include "base/callback_scope.h"
 #include "base/error.h"
-#include "base/mistakes.h"
+#include "base/validation_errors.h"
 #include "client/consumer_state.h"
 #include "client/handle_access.h"
 #include "client/producer_state.h"
@@ -22,9 +22,9 @@
 namespace eventlog::inline v1 {
 
 absl::StatusOr<Log> OpenKafka(const KafkaClientOptions& options, std::string_view name) {
-  internal::Mistakes mistakes;
-  mistakes.Require(!name.empty(), "name must not be empty");
-  EVENTLOG_RETURN_IF_ERROR(mistakes.Check("OpenKafka"));
+  internal::ValidationErrors errors;
+  errors.Require(!name.empty(), "name must not be empty");
+  EVENTLOG_RETURN_IF_ERROR(errors.Check("OpenKafka"));
   EVENTLOG_ASSIGN_OR_RETURN(auto session, kafka_client::Session::Open(options, name));
   return internal::HandleAccess::MakeOfCluster<Log>(
       std::make_unique<kafka_client::KafkaLog>(std::move(session)));
@@ -43,25 +43,25 @@ absl::StatusOr<Topic> KafkaLog::OpenTopic(std::string_view name, const TopicOpti
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
   const std::string topic(name);
-  EVENTLOG_ASSIGN_OR_RETURN(const TopicThere there,
-                            OpenTopicThere(session_->client(), topic, options, must_be_new));
-  EVENTLOG_ASSIGN_OR_RETURN(Sender* const sender, session_->SenderFor(there.max_message_bytes));
+  EVENTLOG_ASSIGN_OR_RETURN(const RemoteTopic remote,
+                            OpenRemoteTopic(session_->client(), topic, options, must_be_new));
+  EVENTLOG_ASSIGN_OR_RETURN(Sender* const sender, session_->SenderFor(remote.max_message_bytes));
   return HandleAccess::Make<Topic>(std::make_shared<internal::TopicState>(
-      topic, std::make_shared<KafkaTopic>(session_, sender, topic, there)));
+      topic, std::make_shared<KafkaTopic>(session_, sender, topic, remote)));
 }
 
 absl::Status KafkaLog::AlterTopic(std::string_view name, const TopicOptions& options) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
-  return AlterTopicThere(session_->client(), std::string(name), options);
+  return AlterRemoteTopic(session_->client(), std::string(name), options);
 }
 
 absl::Status KafkaLog::DeleteTopic(std::string_view name) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
-  return DeleteTopicThere(session_->client(), std::string(name));
+  return DeleteRemoteTopic(session_->client(), std::string(name));
 }
 
 absl::StatusOr<TopicDescription> KafkaLog::DescribeTopic(std::string_view name) {
@@ -70,10 +70,10 @@ absl::StatusOr<TopicDescription> KafkaLog::DescribeTopic(std::string_view name) 
   EVENTLOG_RETURN_IF_ERROR(internal::CheckTopicName(name));
   TopicDescription description;
   description.name = name;
-  EVENTLOG_ASSIGN_OR_RETURN(const TopicThere there,
-                            DescribeTopicThere(session_->client(), description.name));
-  description.options = internal::ToOptions(there.config);
-  for (int32_t i = 0; i < there.config.partitions; ++i) {
+  EVENTLOG_ASSIGN_OR_RETURN(const RemoteTopic remote,
+                            DescribeRemoteTopic(session_->client(), description.name));
+  description.options = internal::ToOptions(remote.config);
+  for (int32_t i = 0; i < remote.config.partitions; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(description.partitions.emplace_back().watermarks,
                               WatermarksOf(session_->client(), {description.name, i}));
   }
@@ -108,7 +108,7 @@ absl::StatusOr<Consumer> KafkaLog::NewConsumer(ConsumerOptions options) {
 }
 
 absl::StatusOr<ShareConsumer> KafkaLog::NewShareConsumer() {
-  return absl::UnimplementedError("Log::NewShareConsumer: librdkafka has no work queues");
+  return absl::UnimplementedError("Log::NewShareConsumer: librdkafka does not support work queues");
 }
 
 absl::Status KafkaLog::CheckElements(const internal::WriteBatchState& batch) const {
@@ -119,7 +119,7 @@ absl::Status KafkaLog::CheckElements(const internal::WriteBatchState& batch) con
   }
   if (!batch.accepts().empty()) {
     return internal::WithFailedIndex(
-        absl::UnimplementedError("WriteBatch::Accept: librdkafka has no work queues"),
+        absl::UnimplementedError("WriteBatch::Accept: librdkafka does not support work queues"),
         batch.accepts()[0].element);
   }
   for (const auto& entry : batch.records()) {
@@ -136,13 +136,13 @@ absl::Status KafkaLog::CheckElements(const internal::WriteBatchState& batch) con
     absl::Status checked;
     const auto found = counts.find(entry.offset.topic);
     if (entry.group.group.empty()) {
-      checked = MakeError(ErrorReason::kInvalidOption, "a group without a name");
+      checked = MakeError(ErrorReason::kInvalidOption, "the group name must not be empty");
     } else if (entry.offset.offset < 0) {
       checked = MakeError(ErrorReason::kBelowLogStart, "a committed offset must not be negative");
     } else if (found == counts.end() || entry.offset.partition >= found->second) {
       checked = absl::UnimplementedError(
-          fmt::format("WriteBatch::CommitOffsets: Kafka keeps no offset of {}-{}, which it does "
-                      "not have",
+          fmt::format("WriteBatch::CommitOffsets: Kafka cannot store an offset for {}-{}, which "
+                      "does not exist in the cluster",
                       entry.offset.topic, entry.offset.partition));
     }
     if (!checked.ok()) return internal::WithFailedIndex(checked, entry.element);
@@ -162,41 +162,42 @@ absl::Status KafkaLog::Write(const WriteBatch& batch, std::vector<RecordMetadata
 absl::StatusOr<std::vector<std::string>> KafkaLog::ListGroups() {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return ListGroupsThere(session_->client());
+  return ListRemoteGroups(session_->client());
 }
 
 absl::StatusOr<std::vector<TopicPartitionOffset>> KafkaLog::CommittedOffsets(
     std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return CommittedThere(session_->client(), std::string(group));
+  return RemoteCommittedOffsets(session_->client(), std::string(group));
 }
 
 absl::StatusOr<GroupDescription> KafkaLog::DescribeGroup(std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return DescribeGroupThere(session_->client(), std::string(group));
+  return DescribeRemoteGroup(session_->client(), std::string(group));
 }
 
 absl::Status KafkaLog::AlterOffsets(std::string_view group,
                                     absl::Span<const TopicPartitionOffset> offsets) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return AlterOffsetsThere(session_->client(), std::string(group), offsets);
+  return AlterRemoteOffsets(session_->client(), std::string(group), offsets);
 }
 
 absl::Status KafkaLog::DeleteGroup(std::string_view group) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  return DeleteGroupThere(session_->client(), std::string(group));
+  return DeleteRemoteGroup(session_->client(), std::string(group));
 }
 
-absl::Status KafkaLog::RunMaintenance() {  // a cluster looks after itself
+absl::Status KafkaLog::RunMaintenance() {  // a cluster runs its own maintenance
   return SessionCall(session_.get()).status();
 }
 
 absl::Status KafkaLog::Backup() {
-  return absl::UnimplementedError("Log::Backup: a cluster has replicas instead");
+  return absl::UnimplementedError(
+      "Log::Backup: not supported on a Kafka cluster, which relies on replication");
 }
 
 std::string KafkaLog::cluster_id() { return session_->cluster_id(); }

@@ -1,4 +1,4 @@
-// The Log of a cluster.
+// Implements Log on a Kafka cluster.
 #pragma once
 
 #include <memory>
@@ -41,7 +41,7 @@ class KafkaLog final : public internal::ClusterLog {
   absl::Status Close(absl::Duration timeout) override;
 
  private:
-  // What a Write must not have, before any of it is sent.
+  // Validates all elements of a Write before any of them is sent.
   absl::Status CheckElements(const internal::WriteBatchState& batch) const;
 
   const std::shared_ptr<Session> session_;

@@ -16,7 +16,8 @@ using internal::MakeError;
 using internal::MutexLock;
 
 KafkaProducer::~KafkaProducer() {
-  // In a callback it must not wait. The other callbacks run later.
+  // Close blocks, which is not allowed inside a callback, so skip it in that case. The callbacks of
+  // in-flight records then run after the producer is destroyed.
   if (!internal::CallbackScope::Active()) static_cast<void>(Close(absl::InfiniteDuration()));
 }
 
@@ -36,7 +37,7 @@ absl::StatusOr<uint64_t> KafkaProducer::Reserve(int64_t bytes) {
   MutexLock lock(&buffer_->mutex);
   while (!buffer_->closed && buffer_->bytes + bytes > options_.buffer_bytes) {
     if (options_.max_block == absl::ZeroDuration() || internal::CallbackScope::Active()) {
-      return MakeError(ErrorReason::kBufferFull, "the producer's buffer has no space");
+      return MakeError(ErrorReason::kBufferFull, "the producer's buffer is full");
     }
     const absl::Duration left = deadline - Clock::System()->Monotonic();
     if (left <= absl::ZeroDuration()) {
@@ -47,15 +48,15 @@ absl::StatusOr<uint64_t> KafkaProducer::Reserve(int64_t bytes) {
   }
   if (buffer_->closed) return internal::ClosedError("the producer");
   buffer_->bytes += bytes;
-  ++buffer_->under_way[buffer_->flushes];
+  ++buffer_->in_flight[buffer_->flushes];
   return buffer_->flushes;
 }
 
 void KafkaProducer::Release(Buffer* buffer, int64_t bytes, uint64_t flush) {
   MutexLock lock(&buffer->mutex);
   buffer->bytes -= bytes;
-  const auto found = buffer->under_way.find(flush);
-  if (--found->second == 0) buffer->under_way.erase(found);
+  const auto found = buffer->in_flight.find(flush);
+  if (--found->second == 0) buffer->in_flight.erase(found);
   buffer->changed.NotifyAll();
 }
 
@@ -71,7 +72,7 @@ absl::Status KafkaProducer::Send(const Topic& topic, const ProducerRecord& recor
   const auto bytes = static_cast<int64_t>(internal::MaxEncodedRecordBytes(record));
   if (bytes > options_.buffer_bytes) {
     return MakeError(ErrorReason::kRecordTooLarge,
-                     fmt::format("the record takes up to {} bytes, buffer_bytes is {}", bytes,
+                     fmt::format("the record needs up to {} bytes, but buffer_bytes is {}", bytes,
                                  options_.buffer_bytes));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const uint64_t flush, Reserve(bytes));
@@ -95,10 +96,10 @@ absl::Status KafkaProducer::Await(absl::Duration timeout) {
   const absl::Duration deadline = Clock::System()->Monotonic() + timeout;
   MutexLock lock(&buffer_->mutex);
   const uint64_t flush = buffer_->flushes++;
-  while (!buffer_->under_way.empty() && buffer_->under_way.begin()->first <= flush) {
+  while (!buffer_->in_flight.empty() && buffer_->in_flight.begin()->first <= flush) {
     const absl::Duration left = deadline - Clock::System()->Monotonic();
     if (left <= absl::ZeroDuration()) {
-      return MakeError(ErrorReason::kTimedOut, "some records are not completed yet");
+      return MakeError(ErrorReason::kTimedOut, "timed out waiting for records to be acknowledged");
     }
     buffer_->changed.WaitFor(&buffer_->mutex, left);
   }

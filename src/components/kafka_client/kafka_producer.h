@@ -1,4 +1,4 @@
-// The Producer of a cluster.
+// Implements Producer on a Kafka cluster.
 #pragma once
 
 #include <cstdint>
@@ -24,20 +24,22 @@ class KafkaProducer final : public internal::ClusterProducer {
   absl::Status Close(absl::Duration timeout) override;
 
  private:
-  // Outlives the producer until the last result has come.
+  // State shared with the delivery callbacks. It stays alive until the last callback has run, even
+  // if the producer is destroyed first.
   struct Buffer {
     internal::Mutex mutex;
     internal::CondVar changed;
     bool closed ABSL_GUARDED_BY(mutex) = false;
     int64_t bytes ABSL_GUARDED_BY(mutex) = 0;
-    // How many records are under way that were sent before the flush with this number.
-    std::map<uint64_t, int64_t> under_way ABSL_GUARDED_BY(mutex);
+    // Number of in-flight records, keyed by the value of `flushes` when they were sent. A Flush
+    // waits only for the records that were sent before it began.
+    std::map<uint64_t, int64_t> in_flight ABSL_GUARDED_BY(mutex);
     uint64_t flushes ABSL_GUARDED_BY(mutex) = 0;
-    absl::Status failure ABSL_GUARDED_BY(mutex);  // the first of a record without a callback
+    absl::Status failure ABSL_GUARDED_BY(mutex);  // first send error that no callback received
   };
 
   absl::StatusOr<ProducerRecord> Route(const KafkaTopic& topic, const ProducerRecord& record) const;
-  // Waits for space and takes it. Returns the flush that waits for the record.
+  // Waits for buffer space and reserves it. Returns the record's key in Buffer::in_flight.
   absl::StatusOr<uint64_t> Reserve(int64_t bytes);
   static void Release(Buffer* buffer, int64_t bytes, uint64_t flush);
   absl::Status Await(absl::Duration timeout);

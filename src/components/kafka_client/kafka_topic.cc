@@ -22,22 +22,23 @@ KafkaTopic* KafkaTopicOf(const std::shared_ptr<internal::TopicState>& topic,
 }
 
 KafkaTopic::KafkaTopic(std::shared_ptr<Session> session, Sender* sender, std::string name,
-                       const TopicThere& there)
+                       const RemoteTopic& remote)
     : session_(std::move(session)),
       sender_(sender),
       name_(std::move(name)),
-      max_message_bytes_(there.max_message_bytes),
-      key_rules_(there.config.cleanup_policy == CleanupPolicy::kDelete ? 0 : internal::kNeedsKey),
-      partitions_(there.config.partitions) {}
+      max_message_bytes_(remote.max_message_bytes),
+      key_rules_(remote.config.cleanup_policy == CleanupPolicy::kDelete ? 0 : internal::kNeedsKey),
+      partitions_(remote.config.partitions) {}
 
 absl::Status KafkaTopic::Check(const ProducerRecord& record) const {
   if (internal::HasExpectation(record)) {
     return absl::UnimplementedError(
-        "expected_version, expected_offset: Kafka appends whatever the topic has");
+        "expected_version, expected_offset: Kafka does not support conditional appends");
   }
   if (record.timestamp.has_value() && absl::ToUnixMillis(*record.timestamp) == 0) {
     return absl::UnimplementedError(
-        "timestamp: to librdkafka the first millisecond of 1970 is now");
+        "cannot send a record with timestamp 0 (1970-01-01): librdkafka would replace it with the "
+        "current time");
   }
   return internal::CheckRecord(record,
                                {partitions_, max_message_bytes_ - kBatchHeaderBytes, key_rules_});
@@ -49,7 +50,7 @@ absl::StatusOr<RecordMetadata> KafkaTopic::Append(const ProducerRecord& record) 
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(Check(record));
   SentRecords sent(1);
-  EVENTLOG_RETURN_IF_ERROR(sender_->Send(name_, record, sent.Taker(0)));
+  EVENTLOG_RETURN_IF_ERROR(sender_->Send(name_, record, sent.CallbackFor(0)));
   return std::move(sent.Await()[0]);
 }
 
@@ -59,14 +60,14 @@ absl::Status KafkaTopic::AppendAll(absl::Span<const ProducerRecord> records,
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   for (std::size_t i = 0; i < records.size(); ++i) {
-    if (absl::Status refused = Check(records[i]); !refused.ok()) {
-      return internal::WithFailedIndex(refused, i);
+    if (absl::Status rejected = Check(records[i]); !rejected.ok()) {
+      return internal::WithFailedIndex(rejected, i);
     }
   }
   SentRecords sent(records.size());
   for (std::size_t i = 0; i < records.size(); ++i) {
-    const absl::Status started = sender_->Send(name_, records[i], sent.Taker(i));
-    if (!started.ok()) sent.Refuse(i, started);
+    const absl::Status started = sender_->Send(name_, records[i], sent.CallbackFor(i));
+    if (!started.ok()) sent.Fail(i, started);
   }
   const auto results = sent.Await();
   for (std::size_t i = 0; i < results.size(); ++i) {
@@ -89,7 +90,7 @@ absl::Status KafkaTopic::History(BytesView /*key*/, int64_t /*from*/,
 }
 
 absl::Status KafkaTopic::Compact() {
-  return absl::UnimplementedError("Topic::Compact: Kafka decides when it compacts");
+  return absl::UnimplementedError("Topic::Compact: Kafka does not support compaction on demand");
 }
 
 absl::Status KafkaTopic::CheckPartition(int32_t partition) const {
@@ -121,7 +122,7 @@ absl::Status KafkaTopic::DeleteRecords(int32_t partition, int64_t offset) {
   const SessionCall call(session_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(CheckPartition(partition));
-  return DeleteRecordsThere(session_->client(), {name_, partition}, offset);
+  return DeleteRemoteRecords(session_->client(), {name_, partition}, offset);
 }
 
 }  // namespace eventlog::inline v1::kafka_client

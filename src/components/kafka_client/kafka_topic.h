@@ -1,4 +1,4 @@
-// The Topic of a cluster.
+// Implements Topic on a Kafka cluster.
 #pragma once
 
 #include <atomic>
@@ -16,15 +16,16 @@ namespace eventlog::inline v1::kafka_client {
 
 class KafkaTopic final : public internal::ClusterTopic {
  public:
-  // `sender` is that of the session for this topic.
+  // `sender` is the session's sender for this topic.
   KafkaTopic(std::shared_ptr<Session> session, Sender* sender, std::string name,
-             const TopicThere& there);
+             const RemoteTopic& remote);
 
   const Session* session() const { return session_.get(); }
   Sender* sender() const { return sender_; }
   const std::string& name() const { return name_; }
-  int64_t max_message_bytes() const { return max_message_bytes_; }  // of a batch
-  // Unimplemented: it expects something. Otherwise as internal::CheckRecord.
+  int64_t max_message_bytes() const { return max_message_bytes_; }  // per batch
+  // Validates a record. Fails with Unimplemented for a conditional append, and otherwise like
+  // internal::CheckRecord.
   absl::Status Check(const ProducerRecord& record) const;
 
   int32_t partitions() const override { return partitions_; }
@@ -49,7 +50,7 @@ class KafkaTopic final : public internal::ClusterTopic {
   std::atomic<int32_t> partitions_;
 };
 
-// The cluster's topic behind a handle. Null: the handle has another one, or none.
+// Returns the KafkaTopic of a handle, or null if the handle is empty or belongs to another log.
 KafkaTopic* KafkaTopicOf(const std::shared_ptr<internal::TopicState>& topic,
                          const Session& session);
 

@@ -9,8 +9,9 @@
 namespace eventlog::inline v1 {
 namespace {
 
-// A transaction takes some 50 ms, whatever its size.
-constexpr int32_t kMostRecords = 20'000;
+// Maximum number of records per Kafka transaction. It is large because each transaction takes about
+// 50 ms regardless of its size.
+constexpr int32_t kMaxRecords = 20'000;
 
 }  // namespace
 
@@ -21,21 +22,21 @@ struct KafkaMirror::State {
 };
 
 absl::StatusOr<KafkaMirror> KafkaMirror::Start(Log& log, const KafkaMirrorOptions& options) {
-  EVENTLOG_RETURN_IF_ERROR(log.ListTopics().status());  // it may be closed
+  EVENTLOG_RETURN_IF_ERROR(log.ListTopics().status());  // fails if the log is closed
   auto state = std::make_unique<State>();
   state->groups = std::make_shared<kafka_client::MirroredGroups>(log, options.name, options.groups);
   state->retention = std::make_shared<kafka_client::RetentionWatch>(log);
-  const auto left = std::make_shared<kafka_client::LeftTopics>(log.options().clock);
+  const auto skipped = std::make_shared<kafka_client::SkippedTopics>(log.options().clock);
   EVENTLOG_ASSIGN_OR_RETURN(
       state->connector,
       Connector::Start(
           log,
           std::make_unique<kafka_client::MirrorTask>(log, options, state->groups, state->retention,
-                                                     left),
+                                                     skipped),
           {.name = options.name,
            .topics = options.topics,
-           .transform = [left](Record& record) { return !left->Contains(record.topic); },
-           .max_poll_records = kMostRecords}));
+           .transform = [skipped](Record& record) { return !skipped->Contains(record.topic); },
+           .max_poll_records = kMaxRecords}));
   KafkaMirror mirror;
   mirror.state_ = std::move(state);
   return mirror;
@@ -46,14 +47,14 @@ absl::StatusOr<std::vector<std::string>> KafkaMirror::FindObstacles(
   EVENTLOG_ASSIGN_OR_RETURN(const auto client,
                             kafka_client::Client::Open(RD_KAFKA_PRODUCER, options.kafka, {}));
   EVENTLOG_RETURN_IF_ERROR(client.AwaitClusterId().status());
-  EVENTLOG_ASSIGN_OR_RETURN(auto there, kafka_client::CountPartitions(client));
+  EVENTLOG_ASSIGN_OR_RETURN(auto remote, kafka_client::CountPartitions(client));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka_client::TopicsOf(log, options.topics));
   std::vector<std::string> missing;
   for (const TopicDescription& topic : topics) {
-    if (there[topic.name] == 0) missing.push_back(topic.name);
+    if (remote[topic.name] == 0) missing.push_back(topic.name);
   }
   std::vector<std::string> all = kafka_client::FindCollisions(missing);
-  if (there[kafka_client::PositionsTopicName(options.name)] == 0) {
+  if (remote[kafka_client::PositionsTopicName(options.name)] == 0) {
     const auto creates = kafka_client::CreateTopic(
         client, kafka_client::PositionsTopic(options.name, options.replication_factor),
         /*only_check=*/true);
@@ -61,7 +62,7 @@ absl::StatusOr<std::vector<std::string>> KafkaMirror::FindObstacles(
   }
   for (const TopicDescription& topic : topics) {
     EVENTLOG_ASSIGN_OR_RETURN(const auto some,
-                              kafka_client::FindObstacles(client, log, topic, there[topic.name],
+                              kafka_client::FindObstacles(client, log, topic, remote[topic.name],
                                                           options.replication_factor));
     all.insert(all.end(), some.begin(), some.end());
   }
@@ -76,9 +77,9 @@ KafkaMirror& KafkaMirror::operator=(KafkaMirror&&) noexcept = default;
 KafkaMirrorDescription KafkaMirror::Describe() const {
   if (state_ == nullptr) return {};
   return {.connector = state_->connector.Describe(),
-          .groups_left = state_->groups->Left(),
+          .groups_left = state_->groups->Skipped(),
           .expiring = state_->retention->Expiring(),
-          .deleted_there = state_->retention->DeletedThere()};
+          .deleted_there = state_->retention->RemoteDeletions()};
 }
 
 absl::Status KafkaMirror::CatchUp(absl::Duration timeout) {

@@ -1,9 +1,11 @@
-// The sink behind KafkaMirror. Each Put is one transaction of Kafka's: offsets of groups, records,
-// and the mirror's positions.
+// The sink that implements KafkaMirror. Each Put is one Kafka transaction. It contains the records,
+// the translated consumer group offsets, and the mirror's progress, which is stored in its
+// positions topic (see positions.h).
 //
-// A mirror that starts ends the transaction of its predecessor, writes a record of its own, and
-// reads the positions up to that. The transactional id shuts out the older of two mirrors, which
-// goes on when the positions have not grown for a minute.
+// On startup, a mirror ends any transaction that the previous mirror with its name left open. It
+// then writes a record to the positions topic, and reads that topic up to this record. If two
+// mirrors have the same name, they share a transactional ID, so Kafka fences the older one. The
+// fenced mirror resumes once the positions topic has not grown for a minute.
 #pragma once
 
 #include <atomic>
@@ -24,21 +26,21 @@
 #include "eventlog/clock.h"
 #include "eventlog/connector.h"
 #include "eventlog/kafka_mirror.h"
-#include "kafka_client/left_topics.h"
 #include "kafka_client/mirrored_groups.h"
 #include "kafka_client/mirrored_topic.h"
 #include "kafka_client/positions.h"
 #include "kafka_client/retention_watch.h"
+#include "kafka_client/skipped_topics.h"
 #include "kafka_client/transactional_producer.h"
 
 namespace eventlog::inline v1::kafka_client {
 
 class MirrorTask final : public SinkTask {
  public:
-  // The KafkaMirror asks `groups` and `retention` how they stand, and keeps the records of topics
-  // that are `left` from Put.
+  // These objects are shared with KafkaMirror. It reads the status of `groups` and `retention`, and
+  // filters out the records of `skipped` topics before they reach Put.
   MirrorTask(Log& log, KafkaMirrorOptions options, std::shared_ptr<MirroredGroups> groups,
-             std::shared_ptr<RetentionWatch> retention, std::shared_ptr<LeftTopics> left);
+             std::shared_ptr<RetentionWatch> retention, std::shared_ptr<SkippedTopics> skipped);
 
   absl::Status CheckOptions() const override;
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override;
@@ -47,65 +49,72 @@ class MirrorTask final : public SinkTask {
   absl::Status PreCommit(std::vector<TopicPartitionOffset>* offsets) override;
   absl::Status Flush() override;
   absl::Status Idle() override;
-  absl::Status Trouble() const override { return left_->status(); }
+  absl::Status Trouble() const override { return skipped_->status(); }
   void Stop() override;
   void Wakeup() override { is_ending_ = true; }
 
  private:
   absl::Status Connect();
-  // Aborted, while a newer mirror of this name works. `end`: of the positions.
-  absl::Status CheckAlone(int64_t end);
-  // Whether both sides have what the mirror needs to go on in this partition. Moves the reader.
-  absl::Status PreparePlace(const TopicPartition& partition, Consumer* reader);
-  // Where it goes on in one that it has copied from.
-  TopicPartitionOffset PlaceOf(const TopicPartition& partition) const;
-  // Creates the topic there, or lets it grow, if it has to.
+  // Returns Aborted while a newer mirror with this name is active. `end` is the end offset of the
+  // positions topic.
+  absl::Status CheckNoNewerMirror(int64_t end);
+  // Checks that mirroring of this partition can resume: the cluster still has the records that were
+  // copied, and the log still has the next offset. Seeks `reader` to that offset.
+  absl::Status PreparePartition(const TopicPartition& partition, Consumer* reader);
+  // Returns the offset at which to resume a partition that was mirrored before.
+  TopicPartitionOffset ResumeOffset(const TopicPartition& partition) const;
+  // Creates the topic in the cluster, or adds partitions to it, if necessary.
   absl::Status Prepare(const std::string& topic);
-  absl::Status AskForLimits(const TopicDescription& here);
-  // Whether it keeps only this topic from being copied. Else it is about the cluster.
-  bool IsOfTopic(const absl::Status& error) const;
-  // An error when it is time to try the topics again that were left.
-  absl::Status CheckLeft() const;
-  // DataLoss: the cluster has less than the mirror has written.
+  absl::Status FetchLimits(const TopicDescription& local);
+  // Whether the error affects only one topic, rather than the whole cluster.
+  bool IsTopicError(const absl::Status& error) const;
+  // Returns an error when it is time to retry the skipped topics. The error makes the connector
+  // reopen this task, which performs the retry.
+  absl::Status CheckRetryDue() const;
+  // Fails with DataLoss if the cluster has lost records that the mirror has written to this
+  // partition.
   absl::Status CheckEnd(const TopicPartition& partition) const;
   absl::Status LostError(const TopicPartition& partition, int64_t end) const;
 
   std::vector<MirroredGroups::Move> FindMoves(bool now);
-  // Leaves out the moves that the cluster refuses.
+  // Begins a transaction and adds the consumer group offsets in `moves` to it. Groups whose offsets
+  // the cluster rejects are removed from `moves`.
   absl::Status BeginWith(std::vector<MirroredGroups::Move>* moves);
-  // Begins a transaction, and waits until the cluster has the records.
+  // Begins a transaction, sends the records, and waits until the cluster has acknowledged them.
   absl::Status Send(absl::Span<const Record> records, std::vector<MirroredGroups::Move>* moves);
-  // After an error of Send: leaves topics whose partitions do not answer, while others do.
-  void LeaveSilent(absl::Span<const Record> records, const absl::Status& why);
+  // Called after Send has failed. If the cluster has acknowledged the heartbeat but not the records
+  // of some topics, marks those topics as skipped.
+  void SkipUnresponsiveTopics(absl::Span<const Record> records, const absl::Status& why);
   absl::Status Transact(absl::Span<const Record> records,
                         absl::Span<const TopicPartitionOffset> next,
                         std::vector<MirroredGroups::Move> moves);
   absl::Status SendPositions();
-  // The same status, after a look whether it says that this mirror was shut out.
-  absl::Status Noted(absl::Status status);
+  // Returns `status` unchanged. Sets is_fenced_ if the status means that this mirror was fenced.
+  absl::Status TrackFencing(absl::Status status);
   absl::Duration Now() const { return log_->options().clock->Monotonic(); }
 
   mutable internal::SharedLog log_;
   const KafkaMirrorOptions options_;
-  const std::string id_;  // of its transactions, and the name of the topic with its positions
+  const std::string id_;  // the transactional ID, and the name of the positions topic
   const std::shared_ptr<MirroredGroups> groups_;
   const std::shared_ptr<RetentionWatch> retention_;
-  const std::shared_ptr<LeftTopics> left_;
+  const std::shared_ptr<SkippedTopics> skipped_;
   std::atomic<bool> is_ending_ = false;
 
-  // Since Open.
+  // Reset by Open.
   std::unique_ptr<TransactionalProducer> producer_;
   Positions positions_;
-  std::map<std::string, int32_t> partitions_there_;  // by topic
-  std::map<std::string, LimitsThere> limits_there_;
+  std::map<std::string, int32_t> remote_partitions_;  // partition count in the cluster, by topic
+  std::map<std::string, RemoteTopicLimits> remote_limits_;
 
-  std::size_t first_record_ = 0;  // of what the transaction has sent: behind the positions
+  std::size_t first_record_ = 0;  // index of the first data record in the transaction
   absl::Duration last_commit_ = -absl::InfiniteDuration();
-  absl::Duration last_look_ = -absl::InfiniteDuration();    // at groups and retention
-  absl::Duration last_repeat_ = -absl::InfiniteDuration();  // of their offsets
+  absl::Duration last_check_ = -absl::InfiniteDuration();  // last check of groups and retention
+  // when all group offsets were last recommitted
+  absl::Duration last_refresh_ = -absl::InfiniteDuration();
 
-  bool is_shut_out_ = false;  // by a newer mirror of this name
-  int64_t newest_end_ = -1;   // of the positions, since then
+  bool is_fenced_ = false;   // fenced by a newer mirror with this name
+  int64_t newest_end_ = -1;  // end of the positions topic, as last seen while fenced
   absl::Duration grown_at_ = absl::ZeroDuration();
 };
 

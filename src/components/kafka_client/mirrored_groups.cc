@@ -13,7 +13,9 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-// The first offset that the group may ask for. `is_named`: it may begin at any time.
+// Returns the lowest offset in `partition` that a group with these committed offsets may commit
+// later. `is_named` means that the mirror's options list the group explicitly. Such a group may
+// start reading from offset 0 even if it has no committed offsets yet.
 int64_t FirstOf(const std::vector<TopicPartitionOffset>& committed, bool is_named,
                 const TopicPartition& partition) {
   bool may_begin = committed.empty() && is_named;
@@ -40,17 +42,17 @@ std::vector<std::string> MirroredGroups::Names() const {
 std::vector<MirroredGroups::Move> MirroredGroups::FindMoves(const Client& client,
                                                             const Positions& positions, bool all) {
   std::vector<Move> moves;
-  std::map<std::string, std::string> left;
+  std::map<std::string, std::string> skipped;
   for (const std::string& group : Names()) {
     auto move = FindMove(client, positions, all, group);
     if (!move.ok()) {
-      left[group] = std::string(move.status().message());
+      skipped[group] = std::string(move.status().message());
     } else if (!move->offsets.empty()) {
       moves.push_back(*std::move(move));
     }
   }
   internal::MutexLock lock(&mutex_);
-  left_ = std::move(left);
+  skipped_ = std::move(skipped);
   return moves;
 }
 
@@ -62,39 +64,40 @@ absl::StatusOr<MirroredGroups::Move> MirroredGroups::FindMove(const Client& clie
   std::vector<TopicPartition> partitions;
   for (TopicPartitionOffset& offset : committed) {
     const TopicPartition partition = {offset.topic, offset.partition};
-    const auto place = positions.places().find(partition);
-    if (place == positions.places().end()) continue;  // not mirrored, or nothing is there yet
-    const std::optional<int64_t> there = place->second.Find(offset.offset);
-    if (!there.has_value()) {
-      return absl::OutOfRangeError(
-          fmt::format("it has gone back to {}-{} offset {}, and the mirror knows where records are "
-                      "from offset {} on",
-                      offset.topic, offset.partition, offset.offset, place->second.first));
+    const auto mapping = positions.mappings().find(partition);
+    if (mapping == positions.mappings().end()) continue;  // not mirrored, or nothing was copied yet
+    const std::optional<int64_t> remote = mapping->second.Find(offset.offset);
+    if (!remote.has_value()) {
+      return absl::OutOfRangeError(fmt::format(
+          "cannot translate the group's committed offset to the cluster: the group was rewound to "
+          "{}-{} offset {}, but the mirror has kept its offset mapping only from offset {} on",
+          offset.topic, offset.partition, offset.offset, mapping->second.first));
     }
     partitions.push_back(partition);
     const int64_t* const given = positions.FindGroup(group, partition);
-    if (!all && given != nullptr && *given == *there) continue;
-    offset.offset = *there;
+    if (!all && given != nullptr && *given == *remote) continue;
+    offset.offset = *remote;
     offset.leader_epoch = -1;
     move.offsets.push_back(std::move(offset));
   }
   if (move.offsets.empty()) return move;
-  EVENTLOG_ASSIGN_OR_RETURN(const auto used, CommittedThere(client, group));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto used, RemoteCommittedOffsets(client, group));
   for (const TopicPartitionOffset& offset : used) {
     const TopicPartition partition = {offset.topic, offset.partition};
     if (std::find(partitions.begin(), partitions.end(), partition) == partitions.end()) continue;
     const int64_t* const given = positions.FindGroup(group, partition);
     if (given != nullptr && *given == offset.offset) continue;
     return absl::FailedPreconditionError(
-        fmt::format("somebody uses it in the cluster, where it is at {}-{} offset {}", offset.topic,
-                    offset.partition, offset.offset));
+        fmt::format("cannot overwrite the group's offsets: the group is in use in the cluster, "
+                    "where it has committed {}-{} offset {}",
+                    offset.topic, offset.partition, offset.offset));
   }
   return move;
 }
 
-void MirroredGroups::Leave(const std::string& group, std::string_view why) {
+void MirroredGroups::Skip(const std::string& group, std::string_view why) {
   internal::MutexLock lock(&mutex_);
-  left_[group] = why;
+  skipped_[group] = why;
 }
 
 int64_t MirroredGroups::NeededFrom(const TopicPartition& partition) const {
@@ -107,9 +110,9 @@ int64_t MirroredGroups::NeededFrom(const TopicPartition& partition) const {
   return first;
 }
 
-std::map<std::string, std::string> MirroredGroups::Left() const {
+std::map<std::string, std::string> MirroredGroups::Skipped() const {
   internal::MutexLock lock(&mutex_);
-  return left_;
+  return skipped_;
 }
 
 }  // namespace eventlog::inline v1::kafka_client

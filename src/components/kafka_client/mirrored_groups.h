@@ -1,4 +1,5 @@
-// Finds out where in the cluster the groups of a log have to go on.
+// Translates the committed offsets of a log's consumer groups to the corresponding offsets in the
+// Kafka cluster.
 #pragma once
 
 #include <cstdint>
@@ -17,28 +18,30 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// One thread at a time, but for Left.
+// One thread at a time may call the methods, except for Skipped.
 class MirroredGroups {
  public:
-  // A group's new offsets there.
+  // The offsets to commit to the cluster for one consumer group.
   struct Move {
     std::string group = {};
     std::vector<TopicPartitionOffset> offsets = {};
   };
 
-  // `mirror` is the name of the mirror. See KafkaMirrorOptions::groups.
+  // `mirror` is the name of the mirror. `names` selects the groups to mirror; see
+  // KafkaMirrorOptions::groups.
   MirroredGroups(Log& log, std::string mirror, std::vector<std::string> names);
 
-  // The moves that the cluster needs. `all`: also where a group is already, because Kafka forgets
-  // the offsets of groups that nobody uses.
+  // Returns the group offsets that must be committed to the cluster. With `all`, also returns
+  // unchanged offsets. Recommitting them keeps Kafka from expiring the offsets of inactive groups.
   std::vector<Move> FindMoves(const Client& client, const Positions& positions, bool all);
-  // A group cannot be moved now.
-  void Leave(const std::string& group, std::string_view why);
-  // The first offset that a group may have to be moved to. Infinite: there is none.
+  // Records that the offsets of `group` cannot be committed to the cluster now, and why.
+  void Skip(const std::string& group, std::string_view why);
+  // Returns the lowest offset in `partition` that the mirror may still have to translate for any
+  // group, or the maximum int64_t if no group reads the partition.
   int64_t NeededFrom(const TopicPartition& partition) const;
 
-  // The groups that were left since the last FindMoves, and why. Thread-safe.
-  std::map<std::string, std::string> Left() const;
+  // Returns the groups skipped since the last FindMoves, with the reasons. Thread-safe.
+  std::map<std::string, std::string> Skipped() const;
 
  private:
   std::vector<std::string> Names() const;
@@ -49,7 +52,7 @@ class MirroredGroups {
   const std::string mirror_;
   const std::vector<std::string> names_;
   mutable internal::Mutex mutex_;
-  std::map<std::string, std::string> left_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, std::string> skipped_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka_client

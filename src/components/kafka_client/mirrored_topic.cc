@@ -7,8 +7,8 @@
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
-#include "kafka_client/kept_times.h"
 #include "kafka_client/produce.h"
+#include "kafka_client/remote_retention.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {
@@ -38,57 +38,59 @@ absl::Duration TimeIn(const std::map<std::string, std::string>& configs, const s
                                                    : absl::Milliseconds(ms);
 }
 
-// The first records that the cluster would refuse, one for each reason.
-absl::StatusOr<std::vector<std::string>> FindRefused(Log& log, const std::string& topic,
-                                                     const LimitsThere& limits) {
+// Scans the local topic for records that violate `limits`. Returns one message per violated limit,
+// which describes the first such record.
+absl::StatusOr<std::vector<std::string>> FindRejected(Log& log, const std::string& topic,
+                                                      const RemoteTopicLimits& limits) {
   const absl::Time now = log.options().clock->Now();
-  std::map<std::string_view, std::string> refused;  // by the config that refuses them
+  std::map<std::string_view, std::string> rejected;  // by the config that rejects the record
   const auto note = [&](std::string_view config, const RecordView& record, std::string_view what) {
-    if (refused.contains(config)) return;
-    refused[config] = fmt::format(
-        "{}-{} offset {} has {}, and {} of the topic in the cluster does not allow that", topic,
-        record.partition(), record.offset(), what, config);
+    if (rejected.contains(config)) return;
+    rejected[config] =
+        fmt::format("{}-{} offset {} has {}, which violates the topic's {} in the cluster", topic,
+                    record.partition(), record.offset(), what, config);
   };
-  const auto look = [&](const RecordView& record) {
+  const auto inspect = [&](const RecordView& record) {
     const int64_t bytes = BatchBytesOf(record);
     if (bytes > limits.max_message_bytes) {
       note("max.message.bytes", record, fmt::format("about {} bytes", bytes));
     }
     const absl::Duration ahead = record.timestamp() - now;
     const auto date = [&] { return "the timestamp " + absl::FormatTime(record.timestamp()); };
-    if (ahead > limits.most_ahead) note("message.timestamp.after.max.ms", record, date());
-    if (-ahead > limits.most_behind) note("message.timestamp.before.max.ms", record, date());
+    if (ahead > limits.max_ahead) note("message.timestamp.after.max.ms", record, date());
+    if (-ahead > limits.max_behind) note("message.timestamp.before.max.ms", record, date());
     return false;
   };
   EVENTLOG_ASSIGN_OR_RETURN(
       auto reader,
-      log.NewConsumer({.topics = {topic}, .until = OffsetSpec::Latest(), .filter = look}));
+      log.NewConsumer({.topics = {topic}, .until = OffsetSpec::Latest(), .filter = inspect}));
   ConsumerRecords records;
   do EVENTLOG_RETURN_IF_ERROR(reader.Poll(absl::ZeroDuration(), &records));
   while (!records.caught_up());
   std::vector<std::string> texts;
-  texts.reserve(refused.size());
-  for (auto& [config, text] : refused) texts.push_back(std::move(text));
+  texts.reserve(rejected.size());
+  for (auto& [config, text] : rejected) texts.push_back(std::move(text));
   return texts;
 }
 
-// By which the cluster would delete what is kept here.
-std::vector<std::string> CompareConfigs(const TopicDescription& here,
-                                        const std::map<std::string, std::string>& there) {
+// Returns a message for each config of the cluster topic that would make the cluster delete records
+// that the local topic keeps.
+std::vector<std::string> CompareConfigs(const TopicDescription& local,
+                                        const std::map<std::string, std::string>& remote) {
   std::vector<std::string> obstacles;
   const auto differs = [&](std::string_view name, std::string_view wanted) {
-    const auto found = there.find(std::string(name));
-    if (found == there.end() || found->second == wanted) return;
-    obstacles.push_back(fmt::format("topic {} has {}={} in the cluster, and needs {}", here.name,
+    const auto found = remote.find(std::string(name));
+    if (found == remote.end() || found->second == wanted) return;
+    obstacles.push_back(fmt::format("topic {} has {}={} in the cluster, but needs {}", local.name,
                                     name, found->second, wanted));
   };
-  differs("cleanup.policy", PolicyName(*here.options.cleanup_policy));
+  differs("cleanup.policy", PolicyName(*local.options.cleanup_policy));
   differs("message.timestamp.type", "CreateTime");
-  const NewTopic wanted = TopicLike(here, -1);
+  const NewTopic wanted = TopicLike(local, -1);
   const std::map<std::string, std::string> configs(wanted.configs.begin(), wanted.configs.end());
-  if (*here.options.cleanup_policy == CleanupPolicy::kCompact) return obstacles;
+  if (*local.options.cleanup_policy == CleanupPolicy::kCompact) return obstacles;
   for (const std::string name : {"retention.ms", "retention.bytes"}) {
-    if (NumberIn(there, name) < NumberIn(configs, name)) differs(name, configs.at(name));
+    if (NumberIn(remote, name) < NumberIn(configs, name)) differs(name, configs.at(name));
   }
   return obstacles;
 }
@@ -105,10 +107,10 @@ NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor) {
           .configs = {{"cleanup.policy", "compact"}}};
 }
 
-NewTopic TopicLike(const TopicDescription& here, int32_t replication_factor) {
-  const TopicOptions& options = here.options;
-  NewTopic topic = {.name = here.name,
-                    .partitions = static_cast<int32_t>(here.partitions.size()),
+NewTopic TopicLike(const TopicDescription& local, int32_t replication_factor) {
+  const TopicOptions& options = local.options;
+  NewTopic topic = {.name = local.name,
+                    .partitions = static_cast<int32_t>(local.partitions.size()),
                     .replication_factor = replication_factor};
   const absl::Duration retention = options.retention.value_or(absl::InfiniteDuration());
   const int64_t retention_ms =
@@ -116,7 +118,8 @@ NewTopic TopicLike(const TopicDescription& here, int32_t replication_factor) {
   topic.configs = {{"cleanup.policy", std::string(PolicyName(*options.cleanup_policy))},
                    {"retention.ms", fmt::format("{}", retention_ms)},
                    {"retention.bytes", fmt::format("{}", options.retention_bytes)}};
-  // retention.bytes counts what is stored.
+  // If the local topic is compressed, compress the cluster topic too. retention.bytes counts
+  // compressed bytes, so the cluster would otherwise retain fewer records.
   if (options.compression_type == CompressionType::kLz4) {
     topic.configs.emplace_back("compression.type", "lz4");
   }
@@ -141,24 +144,24 @@ absl::StatusOr<std::vector<TopicDescription>> TopicsOf(Log& log,
   return topics;
 }
 
-LimitsThere LimitsOf(const std::map<std::string, std::string>& configs) {
-  // The last one is that of Apache Kafka before 4.0, in both directions.
+RemoteTopicLimits LimitsOf(const std::map<std::string, std::string>& configs) {
+  // Before 4.0, Apache Kafka also has this config, which limits both past and future timestamps.
   const absl::Duration most = TimeIn(configs, "message.timestamp.difference.max.ms");
   const auto policy = configs.find("cleanup.policy");
   const bool expires = policy == configs.end() || policy->second != "compact";
   return {.max_message_bytes = NumberIn(configs, "max.message.bytes"),
-          .most_ahead = std::min(most, TimeIn(configs, "message.timestamp.after.max.ms")),
-          .most_behind = std::min(most, TimeIn(configs, "message.timestamp.before.max.ms")),
+          .max_ahead = std::min(most, TimeIn(configs, "message.timestamp.after.max.ms")),
+          .max_behind = std::min(most, TimeIn(configs, "message.timestamp.before.max.ms")),
           .retention = expires ? TimeIn(configs, "retention.ms") : absl::InfiniteDuration()};
 }
 
-absl::StatusOr<LimitsThere> AskForLimits(const Client& client, const TopicDescription& here) {
-  const auto there = DescribeTopicConfigs(client, here.name);
-  if (there.ok()) return LimitsOf(*there);
-  if (!absl::IsPermissionDenied(there.status()) && !absl::IsNotFound(there.status())) {
-    return there.status();
+absl::StatusOr<RemoteTopicLimits> FetchLimits(const Client& client, const TopicDescription& local) {
+  const auto remote = DescribeTopicConfigs(client, local.name);
+  if (remote.ok()) return LimitsOf(*remote);
+  if (!absl::IsPermissionDenied(remote.status()) && !absl::IsNotFound(remote.status())) {
+    return remote.status();
   }
-  const NewTopic like = TopicLike(here, -1);
+  const NewTopic like = TopicLike(local, -1);
   return LimitsOf({like.configs.begin(), like.configs.end()});
 }
 
@@ -170,22 +173,23 @@ std::vector<std::string> FindCollisions(const std::vector<std::string>& topics) 
     std::replace(unified.begin(), unified.end(), '.', '_');
     const auto [other, is_new] = first.emplace(std::move(unified), topic);
     if (is_new) continue;
-    collisions.push_back(fmt::format(
-        "the cluster takes one of the topics {} and {} only: to Kafka '.' and '_' are the same",
-        other->second, topic));
+    collisions.push_back(
+        fmt::format("the topic names {} and {} collide in the cluster, because Kafka treats '.' "
+                    "and '_' as the same",
+                    other->second, topic));
   }
   return collisions;
 }
 
 absl::StatusOr<std::vector<std::string>> FindObstacles(const Client& client, Log& log,
-                                                       const TopicDescription& here,
-                                                       int32_t partitions_there,
+                                                       const TopicDescription& local,
+                                                       int32_t remote_partitions,
                                                        int32_t replication_factor) {
   std::vector<std::string> obstacles;
   std::map<std::string, std::string> configs;
-  if (partitions_there == 0) {
+  if (remote_partitions == 0) {
     const auto creates =
-        CreateTopic(client, TopicLike(here, replication_factor), /*only_check=*/true);
+        CreateTopic(client, TopicLike(local, replication_factor), /*only_check=*/true);
     if (absl::IsUnavailable(creates.status())) return creates.status();
     if (!creates.ok()) return std::vector<std::string>{std::string(creates.status().message())};
     EVENTLOG_ASSIGN_OR_RETURN(auto broker, DescribeBrokerConfigs(client));
@@ -196,21 +200,22 @@ absl::StatusOr<std::vector<std::string>> FindObstacles(const Client& client, Log
     }
     for (const auto& [name, value] : *creates) configs[name] = value;
   } else {
-    const auto partitions = static_cast<int32_t>(here.partitions.size());
-    if (partitions_there != partitions) {
-      obstacles.push_back(fmt::format("topic {} has {} partitions in the cluster, and {} here",
-                                      here.name, partitions_there, partitions));
+    const auto partitions = static_cast<int32_t>(local.partitions.size());
+    if (remote_partitions != partitions) {
+      obstacles.push_back(
+          fmt::format("topic {} has {} partitions in the cluster, but {} in the log", local.name,
+                      remote_partitions, partitions));
     }
-    EVENTLOG_ASSIGN_OR_RETURN(configs, DescribeTopicConfigs(client, here.name));
-    for (std::string& obstacle : CompareConfigs(here, configs)) {
+    EVENTLOG_ASSIGN_OR_RETURN(configs, DescribeTopicConfigs(client, local.name));
+    for (std::string& obstacle : CompareConfigs(local, configs)) {
       obstacles.push_back(std::move(obstacle));
     }
   }
-  const LimitsThere limits = LimitsOf(configs);
-  EVENTLOG_ASSIGN_OR_RETURN(const auto refused, FindRefused(log, here.name, limits));
-  obstacles.insert(obstacles.end(), refused.begin(), refused.end());
+  const RemoteTopicLimits limits = LimitsOf(configs);
+  EVENTLOG_ASSIGN_OR_RETURN(const auto rejected, FindRejected(log, local.name, limits));
+  obstacles.insert(obstacles.end(), rejected.begin(), rejected.end());
   EVENTLOG_ASSIGN_OR_RETURN(std::string deleted,
-                            FindDeletedThere(log, here.name, limits.retention));
+                            FindRemoteDeletion(log, local.name, limits.retention));
   if (!deleted.empty()) obstacles.push_back(std::move(deleted));
   return obstacles;
 }

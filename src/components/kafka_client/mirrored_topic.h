@@ -1,4 +1,4 @@
-// Topics of a log in a cluster.
+// Maps the topics of a log to topics in a cluster.
 #pragma once
 
 #include <cstdint>
@@ -15,36 +15,39 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// The topic in which the mirror of this name keeps its positions. Its transactions have the same
-// id.
+// Returns the name of the cluster topic in which this mirror stores its positions. The same name is
+// used as the mirror's transactional ID.
 std::string PositionsTopicName(std::string_view mirror);
 NewTopic PositionsTopic(std::string_view mirror, int32_t replication_factor);
-// The topics of the log that ConsumerOptions::topics names, as they are now.
+// Returns descriptions of the local topics that `names` currently selects. `names` may contain
+// patterns, as in ConsumerOptions::topics.
 absl::StatusOr<std::vector<TopicDescription>> TopicsOf(Log& log,
                                                        const std::vector<std::string>& names);
-// What the cluster has to create for this topic.
-NewTopic TopicLike(const TopicDescription& here, int32_t replication_factor);
+// Returns the definition of the cluster topic that mirrors this local topic.
+NewTopic TopicLike(const TopicDescription& local, int32_t replication_factor);
 
-// What a topic of the cluster says about the records that it takes and keeps.
-struct LimitsThere {
-  int64_t max_message_bytes = std::numeric_limits<int64_t>::max();  // of a batch
-  absl::Duration most_ahead = absl::InfiniteDuration();             // of a timestamp
-  absl::Duration most_behind = absl::InfiniteDuration();
+// The limits of a cluster topic on the records that it accepts and retains.
+struct RemoteTopicLimits {
+  int64_t max_message_bytes = std::numeric_limits<int64_t>::max();  // per batch
+  absl::Duration max_ahead = absl::InfiniteDuration();  // how far timestamps may be in the future
+  absl::Duration max_behind = absl::InfiniteDuration();
   absl::Duration retention = absl::InfiniteDuration();
 };
-// `configs` are those of the topic there.
-LimitsThere LimitsOf(const std::map<std::string, std::string>& configs);
-// Asks for them. Who may not see them gets those of TopicLike, and so does who asks for a topic
-// that is not there yet.
-absl::StatusOr<LimitsThere> AskForLimits(const Client& client, const TopicDescription& here);
+// Extracts the limits from the configs of a cluster topic.
+RemoteTopicLimits LimitsOf(const std::map<std::string, std::string>& configs);
+// Fetches a topic's limits from the cluster. If the topic does not exist there yet, or the client
+// may not describe it, returns the limits of the topic that TopicLike defines.
+absl::StatusOr<RemoteTopicLimits> FetchLimits(const Client& client, const TopicDescription& local);
 
-// What is in the way of a mirror of this topic, for people. Creates nothing. Reads all its records.
-// `partitions_there`: 0 if the cluster does not have the topic.
+// Returns a message for each problem that prevents mirroring this topic. Reads all records of the
+// local topic, and creates nothing in the cluster. `remote_partitions` is the topic's partition
+// count in the cluster, or 0 if it does not exist there.
 absl::StatusOr<std::vector<std::string>> FindObstacles(const Client& client, Log& log,
-                                                       const TopicDescription& here,
-                                                       int32_t partitions_there,
+                                                       const TopicDescription& local,
+                                                       int32_t remote_partitions,
                                                        int32_t replication_factor);
-// Names of which the cluster takes one only, for people.
+// Returns a message for each pair of topic names that collide in Kafka, which treats '.' and '_' as
+// the same character.
 std::vector<std::string> FindCollisions(const std::vector<std::string>& topics);
 
 }  // namespace eventlog::inline v1::kafka_client

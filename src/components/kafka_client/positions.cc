@@ -19,45 +19,47 @@ std::string KeyOf(std::string_view kind, const TopicPartition& partition) {
   return fmt::format("{} {} {}", kind, partition.topic, partition.partition);
 }
 
-// No more than half of what there is, so that the sum of two is a number, too.
+// Parses a non-negative number. Accepts at most half of the type's maximum, so that the sum of two
+// parsed numbers cannot overflow.
 template <typename Number>
 bool Parse(absl::string_view text, Number* number) {
   return absl::SimpleAtoi(text, number) && *number >= 0 &&
          *number <= std::numeric_limits<Number>::max() / 2;
 }
 
-bool ParsePlace(std::string_view text, Place* place) {
+bool ParseMapping(std::string_view text, OffsetMapping* mapping) {
   const std::vector<absl::string_view> parts = absl::StrSplit(ToAbsl(text), ' ');
-  if (parts.size() != 5 || !absl::SimpleAtoi(parts[1], &place->leader_epoch)) return false;
-  place->topic_id = std::string(parts[4]);
-  return Parse(parts[0], &place->next) && Parse(parts[2], &place->next_there) &&
-         Parse(parts[3], &place->first);
+  if (parts.size() != 5 || !absl::SimpleAtoi(parts[1], &mapping->leader_epoch)) return false;
+  mapping->topic_id = std::string(parts[4]);
+  return Parse(parts[0], &mapping->next) && Parse(parts[2], &mapping->remote_next) &&
+         Parse(parts[3], &mapping->first);
 }
 
-bool ParseStretch(std::string_view text, Place::Stretch* stretch) {
+bool ParseRange(std::string_view text, OffsetMapping::OffsetRange* range) {
   const std::vector<absl::string_view> parts = absl::StrSplit(ToAbsl(text), ' ');
-  return parts.size() == 2 && Parse(parts[0], &stretch->there) && Parse(parts[1], &stretch->count);
+  return parts.size() == 2 && Parse(parts[0], &range->remote) && Parse(parts[1], &range->count);
 }
 
 }  // namespace
 
-std::optional<int64_t> Place::Find(int64_t offset) const {
-  if (next_there == 0) return std::nullopt;  // a person has moved the mirror
-  if (offset >= next) return next_there;
+std::optional<int64_t> OffsetMapping::Find(int64_t offset) const {
+  // An operator has set the mirror's position manually, so there is no offset mapping yet.
+  if (remote_next == 0) return std::nullopt;
+  if (offset >= next) return remote_next;
   if (offset < first) return std::nullopt;
-  const auto above = stretches.upper_bound(offset);
-  if (above != stretches.begin()) {
-    const auto& [from, stretch] = *std::prev(above);
-    if (offset < from + stretch.count) return stretch.there + offset - from;
+  const auto above = ranges.upper_bound(offset);
+  if (above != ranges.begin()) {
+    const auto& [from, range] = *std::prev(above);
+    if (offset < from + range.count) return range.remote + offset - from;
   }
-  return above == stretches.end() ? next_there : above->second.there;
+  return above == ranges.end() ? remote_next : above->second.remote;
 }
 
 absl::Status Positions::Read(std::string_view key, std::optional<std::string_view> value) {
-  const absl::Status bad =
-      internal::Corrupt("the mirror's positions", fmt::format("no mirror wrote \"{}\"", key));
+  const absl::Status bad = internal::Corrupt(
+      "the mirror's positions", fmt::format("unrecognized record with key \"{}\"", key));
   const std::vector<std::string> words =
-      absl::StrSplit(ToAbsl(key), absl::MaxSplits(' ', 3));  // the name of a group may have blanks
+      absl::StrSplit(ToAbsl(key), absl::MaxSplits(' ', 3));  // a group name may contain spaces
   const std::string_view text = value.value_or("");
   if (key == "log") {
     log_ = text;
@@ -67,16 +69,16 @@ absl::Status Positions::Read(std::string_view key, std::optional<std::string_vie
   TopicPartition partition = {.topic = words[1]};
   if (!Parse(words[2], &partition.partition)) return bad;
   if (words[0] == "next" && words.size() == 3) {
-    return ParsePlace(text, &places_[partition]) ? absl::OkStatus() : bad;
+    return ParseMapping(text, &mappings_[partition]) ? absl::OkStatus() : bad;
   }
   int64_t number = 0;
   if (words[0] == "stretch" && words.size() == 4 && Parse(words[3], &number)) {
-    auto& stretches = places_[partition].stretches;
+    auto& ranges = mappings_[partition].ranges;
     if (!value.has_value()) {
-      stretches.erase(number);
+      ranges.erase(number);
       return absl::OkStatus();
     }
-    return ParseStretch(text, &stretches[number]) ? absl::OkStatus() : bad;
+    return ParseRange(text, &ranges[number]) ? absl::OkStatus() : bad;
   }
   if (words[0] != "group" || words.size() != 4 || !Parse(ToAbsl(text), &number)) return bad;
   groups_[{words[3], std::move(partition)}] = number;
@@ -88,48 +90,49 @@ void Positions::SetLog(std::string_view id) {
   changes_.emplace_back("log", log_);
 }
 
-void Positions::Add(const TopicPartition& partition, int64_t offset, int64_t there) {
-  Place& place = places_[partition];
-  place.next_there = there + 1;
-  if (!place.stretches.empty()) {
-    auto& [from, last] = *place.stretches.rbegin();
-    const bool is_new = from >= place.next;  // the cluster does not have it yet
-    if (is_new && from + last.count == offset && last.there + last.count == there) {
+void Positions::Add(const TopicPartition& partition, int64_t offset, int64_t remote) {
+  OffsetMapping& mapping = mappings_[partition];
+  mapping.remote_next = remote + 1;
+  if (!mapping.ranges.empty()) {
+    auto& [from, last] = *mapping.ranges.rbegin();
+    const bool is_new = from >= mapping.next;  // the range is not in the positions topic yet
+    if (is_new && from + last.count == offset && last.remote + last.count == remote) {
       ++last.count;
       return;
     }
   }
-  place.stretches[offset] = {there, 1};
+  mapping.ranges[offset] = {remote, 1};
 }
 
 void Positions::SetNext(const TopicPartitionOffset& next, int64_t needed) {
   const TopicPartition partition = {next.topic, next.partition};
-  Place& place = places_[partition];
+  OffsetMapping& mapping = mappings_[partition];
   const auto key_of = [&](int64_t from) {
     return fmt::format("{} {}", KeyOf("stretch", partition), from);
   };
-  while (!place.stretches.empty()) {
-    const auto& [from, stretch] = *place.stretches.begin();
-    if (from + stretch.count > needed) break;
-    if (from < place.next) changes_.emplace_back(key_of(from), std::nullopt);
-    place.first = from + stretch.count;
-    place.stretches.erase(place.stretches.begin());
+  while (!mapping.ranges.empty()) {
+    const auto& [from, range] = *mapping.ranges.begin();
+    if (from + range.count > needed) break;
+    if (from < mapping.next) changes_.emplace_back(key_of(from), std::nullopt);
+    mapping.first = from + range.count;
+    mapping.ranges.erase(mapping.ranges.begin());
   }
-  for (auto each = place.stretches.lower_bound(place.next); each != place.stretches.end(); ++each) {
-    const Place::Stretch& stretch = each->second;
-    changes_.emplace_back(key_of(each->first), fmt::format("{} {}", stretch.there, stretch.count));
+  for (auto each = mapping.ranges.lower_bound(mapping.next); each != mapping.ranges.end(); ++each) {
+    const OffsetMapping::OffsetRange& range = each->second;
+    changes_.emplace_back(key_of(each->first), fmt::format("{} {}", range.remote, range.count));
   }
-  place.next = next.offset;
-  place.leader_epoch = next.leader_epoch;
-  place.topic_id = next.metadata;
+  mapping.next = next.offset;
+  mapping.leader_epoch = next.leader_epoch;
+  mapping.topic_id = next.metadata;
   changes_.emplace_back(KeyOf("next", partition),
-                        fmt::format("{} {} {} {} {}", place.next, place.leader_epoch,
-                                    place.next_there, place.first, place.topic_id));
+                        fmt::format("{} {} {} {} {}", mapping.next, mapping.leader_epoch,
+                                    mapping.remote_next, mapping.first, mapping.topic_id));
 }
 
-void Positions::SetGroup(const std::string& group, const TopicPartition& partition, int64_t there) {
-  groups_[{group, partition}] = there;
-  changes_.emplace_back(KeyOf("group", partition) + " " + group, fmt::format("{}", there));
+void Positions::SetGroup(const std::string& group, const TopicPartition& partition,
+                         int64_t remote) {
+  groups_[{group, partition}] = remote;
+  changes_.emplace_back(KeyOf("group", partition) + " " + group, fmt::format("{}", remote));
 }
 
 const int64_t* Positions::FindGroup(const std::string& group,

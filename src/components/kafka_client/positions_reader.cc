@@ -5,14 +5,14 @@
 #include <string_view>
 
 #include "eventlog/status_macros.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 #include "kafka_client/kafka_cluster.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
 constexpr int kPollMs = 200;
-constexpr int kMostIdlePolls = 50;
+constexpr int kMaxIdlePolls = 50;
 constexpr char kReading[] = "reading the mirror's positions";
 
 struct MessageDeleter {
@@ -37,7 +37,8 @@ absl::StatusOr<PositionsReader> PositionsReader::Open(const KafkaClientOptions& 
   PositionsReader reader;
   reader.is_ending_ = is_ending;
   EVENTLOG_ASSIGN_OR_RETURN(reader.client_, Client::Open(RD_KAFKA_CONSUMER, options,
-                                                         {{"group.id", topic},  // joins none
+                                                         // required, but the group is never joined
+                                                         {{"group.id", topic},
                                                           {"enable.auto.commit", "false"},
                                                           {"enable.partition.eof", "true"},
                                                           {"isolation.level", "read_committed"}}));
@@ -51,7 +52,7 @@ absl::StatusOr<PositionsReader> PositionsReader::Open(const KafkaClientOptions& 
 }
 
 absl::Status PositionsReader::Read(int64_t last, Positions* positions) {
-  for (int idle = 0; idle < kMostIdlePolls && !*is_ending_; ++idle) {
+  for (int idle = 0; idle < kMaxIdlePolls && !*is_ending_; ++idle) {
     const Message message(rd_kafka_consumer_poll(client_.get(), kPollMs));
     if (message == nullptr) continue;
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
@@ -61,7 +62,8 @@ absl::Status PositionsReader::Read(int64_t last, Positions* positions) {
       }
       continue;
     }
-    if (message->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) continue;  // it is too new
+    // The topic was just created, and this broker does not know it yet.
+    if (message->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) continue;
     if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) return client_.ErrorOf(message->err, kReading);
     EVENTLOG_RETURN_IF_ERROR(Take(*message, positions));
     idle = 0;

@@ -1,4 +1,4 @@
-// Reads the topic in which a mirror keeps its positions.
+// Reads the topic in which a mirror stores its positions.
 #pragma once
 
 #include <atomic>
@@ -14,15 +14,16 @@ namespace eventlog::inline v1::kafka_client {
 
 class PositionsReader {
  public:
-  // `topic` has one partition. `is_ending` ends a wait.
+  // `topic` must have one partition. Setting `*is_ending` from another thread interrupts Read.
   static absl::StatusOr<PositionsReader> Open(const KafkaClientOptions& options,
                                               const std::string& topic,
                                               const std::atomic<bool>* is_ending);
 
-  // Reads on to the end, which is behind `last` at least. A broker that has only just taken over
-  // the topic may show less than it has, so the reader has to know a record that it must meet.
+  // Reads to the end of the topic, and at least past offset `last`. A newly elected partition
+  // leader may report an end offset that is too low, so the caller passes the offset of a record
+  // that is known to exist.
   absl::Status Read(int64_t last, Positions* positions);
-  // The offset behind what was read.
+  // The offset after the last record that was read.
   int64_t end() const { return end_; }
 
  private:

@@ -12,10 +12,10 @@ namespace {
 struct HeadersDeleter {
   void operator()(rd_kafka_headers_t* headers) const { rd_kafka_headers_destroy(headers); }
 };
-using HeadersThere = std::unique_ptr<rd_kafka_headers_t, HeadersDeleter>;
+using KafkaHeaders = std::unique_ptr<rd_kafka_headers_t, HeadersDeleter>;
 
-HeadersThere Copy(HeadersView headers) {
-  HeadersThere copy(rd_kafka_headers_new(headers.size()));
+KafkaHeaders Copy(HeadersView headers) {
+  KafkaHeaders copy(rd_kafka_headers_new(headers.size()));
   for (const Header& header : headers) {
     const std::string_view value = header.value.view();
     rd_kafka_header_add(copy.get(), header.key.data(), static_cast<ssize_t>(header.key.size()),
@@ -47,7 +47,7 @@ int64_t BatchBytesOf(const ProducerRecord& record) {
 
 rd_kafka_error_t* Produce(rd_kafka_t* client, const std::string& topic,
                           const ProducerRecord& record, void* opaque) {
-  HeadersThere headers = Copy(record.headers);
+  KafkaHeaders headers = Copy(record.headers);
   std::array fields = {
       Field(RD_KAFKA_VTYPE_TOPIC),           Field(RD_KAFKA_VTYPE_PARTITION),
       Field(RD_KAFKA_VTYPE_TIMESTAMP),       Field(RD_KAFKA_VTYPE_MSGFLAGS),
@@ -60,7 +60,7 @@ rd_kafka_error_t* Produce(rd_kafka_t* client, const std::string& topic,
   fields[4].u.ptr = opaque;
   fields[5].u.headers = headers.get();
   rd_kafka_error_t* const error = rd_kafka_produceva(client, fields.data(), fields.size());
-  if (error == nullptr) static_cast<void>(headers.release());  // the client has them now
+  if (error == nullptr) static_cast<void>(headers.release());  // the client owns them now
   return error;
 }
 

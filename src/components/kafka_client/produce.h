@@ -1,4 +1,4 @@
-// Hands a record to librdkafka.
+// Passes a record to librdkafka for sending.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -10,17 +10,17 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// The cluster limits the size of each batch, and so that of a record in a batch of its own.
+// The cluster limits the size of a batch, so a record must fit together with the batch header.
 inline constexpr int64_t kBatchHeaderBytes = 61;
-// What such a batch takes at the most.
+// Returns the maximum size of a batch that contains only this record.
 int64_t BatchBytesOf(const ProducerRecord& record);
 
-// Copies the record. `opaque` comes back with what became of it. Null: it is on its way; the caller
-// owns any other result.
+// Copies and enqueues the record. `opaque` is passed to its delivery report. Returns null on
+// success, or an error that the caller owns.
 rd_kafka_error_t* Produce(rd_kafka_t* client, const std::string& topic,
                           const ProducerRecord& record, void* opaque);
 
-// Of a message that the cluster has taken.
+// Returns the metadata of a message that the cluster has acknowledged.
 RecordMetadata MetadataOf(const rd_kafka_message_t* message);
 
 }  // namespace eventlog::inline v1::kafka_client

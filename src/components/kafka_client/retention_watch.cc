@@ -5,20 +5,21 @@
 
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
-#include "kafka_client/kept_times.h"
+#include "kafka_client/remote_retention.h"
 
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-// When so much of a limit is used up, there is still time to do something.
-constexpr double kMuch = 0.75;
+// Warn when the records that are not mirrored yet reach this fraction of the topic's retention time
+// or size, so that there is still time to react.
+constexpr double kWarningThreshold = 0.75;
 
 }  // namespace
 
-void RetentionWatch::Look(const Positions& positions) {
+void RetentionWatch::Refresh(const Positions& positions) {
   std::vector<TopicPartition> expiring;
-  for (const auto& [partition, place] : positions.places()) {
-    if (IsExpiring(partition, place.next)) expiring.push_back(partition);
+  for (const auto& [partition, mapping] : positions.mappings()) {
+    if (IsExpiring(partition, mapping.next)) expiring.push_back(partition);
   }
   internal::MutexLock lock(&mutex_);
   expiring_ = std::move(expiring);
@@ -33,11 +34,11 @@ bool RetentionWatch::IsExpiring(const TopicPartition& partition, int64_t next) {
   if (next >= end) return false;
   const double missing = static_cast<double>(end - next) / static_cast<double>(end - begin);
   const auto most = static_cast<double>(topic->options.retention_bytes);
-  if (most > 0 && missing * static_cast<double>(now.bytes) > kMuch * most) return true;
+  if (most > 0 && missing * static_cast<double>(now.bytes) > kWarningThreshold * most) return true;
   const absl::Duration retention = topic->options.retention.value_or(absl::InfiniteDuration());
   if (retention == absl::InfiniteDuration()) return false;
   const auto age = AgeOf(partition, next);
-  return age.ok() && *age > kMuch * retention;
+  return age.ok() && *age > kWarningThreshold * retention;
 }
 
 absl::StatusOr<absl::Duration> RetentionWatch::AgeOf(const TopicPartition& partition,
@@ -51,18 +52,18 @@ absl::StatusOr<absl::Duration> RetentionWatch::AgeOf(const TopicPartition& parti
                          : log_->options().clock->Now() - records[0].timestamp();
 }
 
-void RetentionWatch::Note(const Record& record, absl::Duration retention_there) {
-  if (record.timestamp >= log_->options().clock->Now() - retention_there) return;
-  if (!looked_at_.insert(record.topic).second) return;
-  const auto deleted = FindDeletedThere(*log_.operator->(), record.topic, retention_there);
+void RetentionWatch::CheckRemoteRetention(const Record& record, absl::Duration remote_retention) {
+  if (record.timestamp >= log_->options().clock->Now() - remote_retention) return;
+  if (!checked_topics_.insert(record.topic).second) return;
+  const auto deleted = FindRemoteDeletion(*log_.operator->(), record.topic, remote_retention);
   if (!deleted.ok() || deleted->empty()) return;
   internal::MutexLock lock(&mutex_);
-  deleted_there_[record.topic] = *deleted;
+  remote_deletions_[record.topic] = *deleted;
 }
 
-std::map<std::string, std::string> RetentionWatch::DeletedThere() const {
+std::map<std::string, std::string> RetentionWatch::RemoteDeletions() const {
   internal::MutexLock lock(&mutex_);
-  return deleted_there_;
+  return remote_deletions_;
 }
 
 std::vector<TopicPartition> RetentionWatch::Expiring() const {

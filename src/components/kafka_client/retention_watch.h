@@ -1,5 +1,6 @@
-// Sees that retention deletes too early: here what a mirror has not copied yet, and in the cluster
-// what the log keeps.
+// Detects two ways in which retention can delete mirrored records too early. The log may delete
+// records before the mirror has copied them, and the cluster may delete records that the log still
+// keeps.
 #pragma once
 
 #include <map>
@@ -15,18 +16,21 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// One thread at a time, but for Expiring and DeletedThere.
+// One thread at a time may call the methods, except for Expiring and RemoteDeletions.
 class RetentionWatch {
  public:
   explicit RetentionWatch(Log& log) : log_(log) {}
 
-  void Look(const Positions& positions);
-  // The record is copied to a topic that has this retention in the cluster.
-  void Note(const Record& record, absl::Duration retention_there);
-  // As Look has found them last. Thread-safe.
+  void Refresh(const Positions& positions);
+  // Called for each record that is being copied. Checks whether the cluster topic, whose retention
+  // is `remote_retention`, would delete it while the log still keeps it.
+  void CheckRemoteRetention(const Record& record, absl::Duration remote_retention);
+  // Returns the partitions in which the log's retention may soon delete records that are not
+  // mirrored yet, as of the last Refresh. Thread-safe.
   std::vector<TopicPartition> Expiring() const;
-  // What Note has found, by topic: see FindDeletedThere. Thread-safe.
-  std::map<std::string, std::string> DeletedThere() const;
+  // Returns, by topic, the warnings that CheckRemoteRetention has produced; see FindRemoteDeletion.
+  // Thread-safe.
+  std::map<std::string, std::string> RemoteDeletions() const;
 
  private:
   bool IsExpiring(const TopicPartition& partition, int64_t next);
@@ -35,8 +39,8 @@ class RetentionWatch {
   internal::SharedLog log_;
   mutable internal::Mutex mutex_;
   std::vector<TopicPartition> expiring_ ABSL_GUARDED_BY(mutex_);
-  std::set<std::string> looked_at_;  // topics that have got an expired record
-  std::map<std::string, std::string> deleted_there_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> checked_topics_;  // topics that were already passed to FindRemoteDeletion
+  std::map<std::string, std::string> remote_deletions_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka_client

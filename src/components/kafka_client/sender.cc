@@ -13,10 +13,10 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-constexpr int kNoticeMs = 100;  // how late its thread may notice that it ends
+constexpr int kNoticeMs = 100;  // maximum delay until the thread notices Stop
 constexpr absl::Duration kFull = absl::Milliseconds(100);
 
-// Comes back with what became of the record.
+// Per-record state that librdkafka passes back in the record's delivery report.
 struct Sent {
   Sender* sender = nullptr;
   SendCallback done;
@@ -27,7 +27,7 @@ struct Sent {
 absl::StatusOr<std::unique_ptr<Sender>> Sender::Open(const KafkaClientOptions& options,
                                                      int64_t batch_bytes) {
   KafkaClientOptions with_defaults = options;
-  // Each Append waits for its record, so nothing is won by waiting for others first.
+  // Each Append waits for its own record, so lingering for more records only adds latency.
   with_defaults.configs.insert(with_defaults.configs.begin(), {"linger.ms", "0"});
   with_defaults.configs.emplace_back("batch.size", fmt::format("{}", batch_bytes));
   std::unique_ptr<Sender> sender(new Sender(std::move(with_defaults)));
@@ -61,7 +61,7 @@ absl::Status Sender::Reopen() {
   internal::MutexLock one_at_a_time(&reopen_mutex_);
   {
     internal::MutexLock lock(&mutex_);
-    if (closed_.ok()) closed_ = CheckWorks();
+    if (closed_.ok()) closed_ = CheckNoFatalError();
     if (closed_.ok()) return absl::OkStatus();
   }
   Stop();
@@ -71,7 +71,7 @@ absl::Status Sender::Reopen() {
   return absl::OkStatus();
 }
 
-absl::Status Sender::CheckWorks() const {
+absl::Status Sender::CheckNoFatalError() const {
   std::array<char, 512> why = {};
   if (rd_kafka_fatal_error(client_.get(), why.data(), why.size()) == RD_KAFKA_RESP_ERR_NO_ERROR) {
     return absl::OkStatus();
@@ -82,7 +82,7 @@ absl::Status Sender::CheckWorks() const {
 }
 
 absl::Status Sender::StatusOf(rd_kafka_resp_err_t error) const {
-  EVENTLOG_RETURN_IF_ERROR(CheckWorks());
+  EVENTLOG_RETURN_IF_ERROR(CheckNoFatalError());
   return WithReason(error, client_.ErrorOf(error, "sending a record to the cluster"));
 }
 
@@ -100,10 +100,10 @@ void Sender::OnDelivery(rd_kafka_t* /*client*/, const rd_kafka_message_t* messag
   {
     const internal::CallbackScope scope;
     std::move(sent->done)(result);
-    sent->done = nullptr;  // destroys what it holds inside the scope too
+    sent->done = nullptr;  // destructors of its captures also count as a callback
   }
   internal::MutexLock lock(&sent->sender->mutex_);
-  --sent->sender->under_way_;
+  --sent->sender->in_flight_;
   sent->sender->changed_.NotifyAll();
 }
 
@@ -113,41 +113,43 @@ absl::Status Sender::Send(const std::string& topic, const ProducerRecord& record
   {
     internal::MutexLock lock(&mutex_);
     EVENTLOG_RETURN_IF_ERROR(closed_);
-    ++under_way_;
+    ++in_flight_;
   }
   while (true) {
     rd_kafka_error_t* const error = Produce(client_.get(), topic, record, sent.get());
     if (error == nullptr) {
-      static_cast<void>(sent.release());  // OnDelivery has it now
+      static_cast<void>(sent.release());  // OnDelivery owns it now
       return absl::OkStatus();
     }
     const rd_kafka_resp_err_t code = rd_kafka_error_code(error);
     rd_kafka_error_destroy(error);
     internal::MutexLock lock(&mutex_);
-    // A callback is on the thread that makes room.
+    // Do not wait for queue space inside a callback. Callbacks run on the thread that frees the
+    // space, so waiting would deadlock.
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || internal::CallbackScope::Active()) {
-      --under_way_;
+      --in_flight_;
       changed_.NotifyAll();
       return StatusOf(code);
     }
-    changed_.WaitFor(&mutex_, kFull);  // others make room
+    changed_.WaitFor(&mutex_, kFull);  // deliveries free queue space
   }
 }
 
 absl::Status Sender::Flush(absl::Duration timeout) {
   const absl::Duration deadline = Clock::System()->Monotonic() + timeout;
   internal::MutexLock lock(&mutex_);
-  while (under_way_ > 0) {
+  while (in_flight_ > 0) {
     const absl::Duration left = deadline - Clock::System()->Monotonic();
     if (left <= absl::ZeroDuration()) {
-      return internal::MakeError(ErrorReason::kTimedOut, "some records are not completed yet");
+      return internal::MakeError(ErrorReason::kTimedOut,
+                                 "timed out waiting for records to be acknowledged");
     }
     changed_.WaitFor(&mutex_, left);
   }
   return absl::OkStatus();
 }
 
-SendCallback SentRecords::Taker(std::size_t i) {
+SendCallback SentRecords::CallbackFor(std::size_t i) {
   return [this, i](const absl::StatusOr<RecordMetadata>& result) { Take(i, result); };
 }
 

@@ -1,4 +1,4 @@
-// Sends records outside of transactions. A thread of its own tells what became of them.
+// Sends records outside of transactions. A dedicated thread runs the delivery callbacks.
 #pragma once
 
 #include <atomic>
@@ -20,22 +20,23 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// Thread-safe. Records of one thread for one partition keep their order.
+// Thread-safe. Records that one thread sends to one partition remain in order.
 class Sender {
  public:
-  // `batch_bytes`: no more in one batch, unless a single record has more.
+  // `batch_bytes` limits the size of a batch, unless a single record is larger.
   static absl::StatusOr<std::unique_ptr<Sender>> Open(const KafkaClientOptions& options,
                                                       int64_t batch_bytes);
-  // The records that are under way get their results first.
+  // Blocks until the callbacks of all in-flight records have run.
   ~Sender();
 
-  // Copies the record. After OK `done` runs exactly once, on the thread of this object, with the
-  // errors of SendCallback. Waits while very much is under way. FailedPrecondition (kPoisoned):
-  // librdkafka has given up, until Reopen.
+  // Copies the record and queues it for sending. Blocks while librdkafka's queue is full. If Send
+  // returns OK, `done` runs exactly once on this object's thread; see SendCallback for its errors.
+  // After a fatal librdkafka error, fails with FailedPrecondition (kPoisoned) until Reopen.
   absl::Status Send(const std::string& topic, const ProducerRecord& record, SendCallback done);
-  // Waits until nothing is under way. DeadlineExceeded (kTimedOut).
+  // Waits until no record is in flight. Fails with DeadlineExceeded (kTimedOut) after `timeout`.
   absl::Status Flush(absl::Duration timeout);
-  // After kPoisoned: begins with a new connection. Does nothing when it works. Not in a callback.
+  // Replaces the librdkafka client if it had a fatal error (kPoisoned), and otherwise does nothing.
+  // Must not be called from a callback.
   absl::Status Reopen();
 
  private:
@@ -44,29 +45,30 @@ class Sender {
   absl::Status Start();
   void Stop();
   void Run();
-  // kPoisoned if all calls fail from now on.
-  absl::Status CheckWorks() const;
+  // Returns kPoisoned after a fatal librdkafka error.
+  absl::Status CheckNoFatalError() const;
   absl::Status StatusOf(rd_kafka_resp_err_t error) const;
 
   const KafkaClientOptions options_;
   internal::Mutex reopen_mutex_;
-  Client client_;  // replaced while nothing is under way
+  Client client_;  // replaced only while no record is in flight
   std::atomic<bool> ends_{false};
   internal::Thread thread_;
   internal::Mutex mutex_;
   internal::CondVar changed_;
-  int64_t under_way_ ABSL_GUARDED_BY(mutex_) = 0;
-  absl::Status closed_ ABSL_GUARDED_BY(mutex_);  // why nothing more can be sent
+  int64_t in_flight_ ABSL_GUARDED_BY(mutex_) = 0;
+  absl::Status closed_ ABSL_GUARDED_BY(mutex_);  // the error that blocks further sends
 };
 
-// The results of records that one call waits for.
+// Collects the send results of a fixed number of records, so that a synchronous append can wait for
+// them.
 class SentRecords {
  public:
   explicit SentRecords(std::size_t count) : results_(count) {}
-  // For record `i`. This object must outlive it.
-  SendCallback Taker(std::size_t i);
-  // Record `i` was not sent.
-  void Refuse(std::size_t i, const absl::Status& why) { Take(i, why); }
+  // Returns the callback for record `i`. This object must outlive it.
+  SendCallback CallbackFor(std::size_t i);
+  // Sets the result of record `i`, which could not be sent.
+  void Fail(std::size_t i, const absl::Status& why) { Take(i, why); }
   // Waits for all results.
   std::vector<absl::StatusOr<RecordMetadata>> Await();
 

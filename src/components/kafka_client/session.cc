@@ -16,19 +16,20 @@ absl::StatusOr<std::shared_ptr<Session>> Session::Open(const KafkaClientOptions&
                                                        std::string_view name) {
   const std::pair<std::string, std::string> by_cluster = {"group.protocol", "consumer"};
   if (std::count(options.configs.begin(), options.configs.end(), by_cluster) > 0) {
-    return internal::MakeError(
-        ErrorReason::kInvalidOption,
-        "group.protocol=consumer: there a process that comes back has to wait for the members that "
-        "it has left");
+    return internal::MakeError(ErrorReason::kInvalidOption,
+                               "group.protocol=consumer is not supported: a restarted process "
+                               "would have to wait for its previous group members to time out");
   }
   std::shared_ptr<Session> session(new Session());
   session->options_ = options;
   session->name_ = name;
-  // A consumer that joins no group: unlike a producer it never creates a topic by asking for it.
+  // Send admin and metadata requests through a consumer without a group, because a producer's
+  // metadata requests can create topics automatically.
   EVENTLOG_ASSIGN_OR_RETURN(session->client_, Client::Open(RD_KAFKA_CONSUMER, options, {}));
   EVENTLOG_ASSIGN_OR_RETURN(session->cluster_id_, session->client_.AwaitClusterId());
-  // Now, not at the first Write: what a killed predecessor has left open would hide the offsets of
-  // groups for a minute.
+  // Open the transactional writer now rather than at the first Write, because opening it ends any
+  // transaction that a killed process with the same name left open. Such a transaction would
+  // otherwise make group offsets unreadable for a minute.
   EVENTLOG_ASSIGN_OR_RETURN(session->writer_, Writer::Open(options, session->name_));
   return session;
 }
@@ -38,7 +39,7 @@ Session::~Session() {
     static_cast<void>(Close(absl::InfiniteDuration()));
     return;
   }
-  // Their threads are in the parent process, so nothing can be joined here.
+  // Leak the clients: their threads belong to the parent process and cannot be joined.
   new auto(std::move(senders_));
   static_cast<void>(writer_.release());
   new Client(std::move(client_));
@@ -46,14 +47,16 @@ Session::~Session() {
 
 absl::Status Session::Enter() {
   if (Forked()) {
-    return internal::MakeError(ErrorReason::kForked,
-                               "the cluster was opened by the parent of this process");
+    return internal::MakeError(
+        ErrorReason::kForked,
+        "the Kafka connection was opened by the parent process and cannot be used after fork");
   }
   return gate_.Enter();
 }
 
 absl::StatusOr<Sender*> Session::SenderFor(int64_t max_message_bytes) {
-  // Few sizes, because each has threads and connections.
+  // Round the limit down to a power of two, so that topics share a few senders. Each sender has its
+  // own threads and connections.
   const auto floor = static_cast<int64_t>(
       std::bit_floor(static_cast<uint64_t>(std::max<int64_t>(max_message_bytes, 1))));
   const int64_t usual = client_.ConfigOf("batch.size");
@@ -81,7 +84,7 @@ std::vector<Sender*> Session::Senders() {
 absl::StatusOr<std::string> Session::Join(const std::string& group, Assignor assignor) {
   internal::MutexLock lock(&members_mutex_);
   if (assignor == Assignor::kExclusive) {
-    // The same one in every process: the cluster then lets one of them read, the newest.
+    // Every process uses the same instance ID, so the cluster fences all but the newest consumer.
     const std::string instance = "eventlog";
     if (members_.emplace(group, instance).second) return instance;
     return internal::MakeError(ErrorReason::kGroupActive,
@@ -101,7 +104,7 @@ void Session::LeaveGroup(const std::string& group, const std::string& instance) 
 absl::Status Session::Close(absl::Duration timeout) {
   if (Forked()) return Enter();
   if (!gate_.Shut(internal::ClosedError("the log"), timeout)) {
-    return internal::MakeError(ErrorReason::kTimedOut, "some calls are still running");
+    return internal::MakeError(ErrorReason::kTimedOut, "timed out waiting for calls in progress");
   }
   const absl::Duration deadline = Clock::System()->Monotonic() + timeout;
   for (Sender* const sender : Senders()) {

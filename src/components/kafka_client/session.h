@@ -1,4 +1,4 @@
-// What the handles of one OpenKafka share.
+// The state shared by all handles from one OpenKafka call.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ namespace eventlog::inline v1::kafka_client {
 // Thread-safe.
 class Session {
  public:
-  // Errors as OpenKafka.
+  // Connects to the cluster. Fails with the same errors as OpenKafka.
   static absl::StatusOr<std::shared_ptr<Session>> Open(const KafkaClientOptions& options,
                                                        std::string_view name);
   ~Session();
@@ -35,29 +35,32 @@ class Session {
   const KafkaClientOptions& options() const { return options_; }
   const std::string& name() const { return name_; }
   const std::string& cluster_id() const { return cluster_id_; }
-  const Client& client() const { return client_; }  // for questions
-  // For a topic that takes batches up to this size. Lives as long as this.
+  const Client& client() const { return client_; }  // for admin and metadata requests
+  // Returns the sender for topics with this batch size limit. It lives as long as the session.
   absl::StatusOr<Sender*> SenderFor(int64_t max_message_bytes);
   Writer* writer() { return writer_.get(); }
   bool is_open() const { return gate_.is_open(); }
   bool Forked() const { return fork_guard_.Forked(); }
-  // FailedPrecondition (kClosed, kForked). After OK the caller must call Leave.
+  // Marks a call as in progress, so that Close waits for it. If it returns OK, the caller must call
+  // Leave. Fails with FailedPrecondition (kClosed, kForked).
   absl::Status Enter();
   void Leave() { gate_.Leave(); }
-  // As Log::Reopen.
+  // Implements Log::Reopen.
   absl::Status Reopen();
-  // As Log::Close.
+  // Implements Log::Close.
   absl::Status Close(absl::Duration timeout);
 
-  // The group.instance.id of a new member. A process that was killed and comes back gets the same
-  // ones, so its group does not wait for the members that it has left. FailedPrecondition
-  // (kGroupActive).
+  // Returns the group.instance.id for a new member of `group`. A restarted process gets the same
+  // IDs as before, so the group need not wait for the old members to time out. Fails with
+  // FailedPrecondition (kGroupActive) if an exclusive consumer is already open.
   absl::StatusOr<std::string> Join(const std::string& group, Assignor assignor);
   void LeaveGroup(const std::string& group, const std::string& instance);
 
  private:
   Session() = default;
-  // Those that there are. Their callbacks may open topics, so nobody waits for them with the lock.
+  // Returns a copy of the list of senders, so that the caller can wait for them without holding
+  // senders_mutex_. Waiting under that lock could deadlock, because a delivery callback may open a
+  // topic.
   std::vector<Sender*> Senders();
 
   const internal::ForkGuard fork_guard_;
@@ -68,13 +71,15 @@ class Session {
   Client client_;
   std::unique_ptr<Writer> writer_;
   internal::Mutex senders_mutex_;
-  // By the size of their batches: librdkafka has one for all topics, and Kafka a limit for each.
+  // One sender per batch size limit. Kafka has a limit for each topic, but a librdkafka client has
+  // a single batch size for all topics.
   std::map<int64_t, std::unique_ptr<Sender>> senders_ ABSL_GUARDED_BY(senders_mutex_);
   internal::Mutex members_mutex_;
   std::set<std::pair<std::string, std::string>> members_ ABSL_GUARDED_BY(members_mutex_);
 };
 
-// One call of a handle, which Close waits for.
+// Marks an API call as in progress for the lifetime of this object, so that Close waits for the
+// call.
 class SessionCall {
  public:
   explicit SessionCall(Session* session) : session_(session), status_(session->Enter()) {}

@@ -11,7 +11,7 @@
 #include "client/offset_spec.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
-#include "kafka_client/ask.h"
+#include "kafka_client/admin_request.h"
 #include "kafka_client/kafka_cluster.h"
 
 namespace eventlog::inline v1::kafka_client {
@@ -20,8 +20,8 @@ namespace {
 using internal::MakeError;
 using internal::TopicConfig;
 
-// The configs that mean the same in Kafka. The others say how a log uses its own disk, which is the
-// cluster's matter here.
+// The topic configs that eventlog and Kafka have in common. All other eventlog configs control
+// local storage and do not apply to a cluster.
 constexpr std::string_view kShared[] = {"cleanup.policy",           "retention.ms",
                                         "retention.bytes",          "delete.retention.ms",
                                         "min.compaction.lag.ms",    "max.compaction.lag.ms",
@@ -35,18 +35,20 @@ absl::Status UnknownTopic(std::string_view name) {
   return MakeError(ErrorReason::kUnknownTopic, fmt::format("there is no topic {}", name));
 }
 
-absl::Status CheckHasKafka(const TopicOptions& options) {
+absl::Status CheckKafkaSupports(const TopicOptions& options) {
   EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig config, internal::ConfigFromOptions(options));
   if (config.key_index) {
     return absl::UnimplementedError("key_index: Kafka does not index keys");
   }
   if (!config.retain_for_groups.empty()) {
-    return absl::UnimplementedError("retain_for_groups: Kafka deletes records that a group lacks");
+    return absl::UnimplementedError(
+        "retain_for_groups: Kafka cannot retain records until a group has read them");
   }
   return absl::OkStatus();
 }
 
-// The shared configs by Kafka's names. max.compaction.lag.ms has no word for "unlimited" there.
+// Returns the configs listed in kShared, by their Kafka names. Omits an unlimited
+// max.compaction.lag.ms, because Kafka does not accept -1 for it.
 Configs SharedConfigs(const TopicConfig& config) {
   Configs configs;
   for (auto& [name, value] : internal::ToConfigPairs(config)) {
@@ -56,14 +58,14 @@ Configs SharedConfigs(const TopicConfig& config) {
   return configs;
 }
 
-// `config` with what the cluster says of the shared ones.
-absl::StatusOr<TopicConfig> WithConfigsThere(const TopicConfig& config,
-                                             const std::map<std::string, std::string>& there) {
+// Returns a copy of `config` in which the configs listed in kShared have the cluster's values.
+absl::StatusOr<TopicConfig> WithRemoteConfigs(const TopicConfig& config,
+                                              const std::map<std::string, std::string>& remote) {
   internal::ConfigPairs pairs = internal::ToConfigPairs(config);
   std::erase_if(pairs, [](const auto& pair) { return IsShared(pair.first); });
-  const auto policy = there.find("cleanup.policy");
-  const bool expires = policy == there.end() || policy->second != "compact";
-  for (const auto& [name, value] : there) {
+  const auto policy = remote.find("cleanup.policy");
+  const bool expires = policy == remote.end() || policy->second != "compact";
+  for (const auto& [name, value] : remote) {
     const bool is_unlimited = name == "max.compaction.lag.ms" && value == "9223372036854775807";
     if (!IsShared(name) || is_unlimited || (!expires && name.starts_with("retention."))) continue;
     pairs.emplace_back(name, value == "delete,compact" ? "compact,delete" : value);
@@ -71,7 +73,8 @@ absl::StatusOr<TopicConfig> WithConfigsThere(const TopicConfig& config,
   return internal::FromConfigPairs(config.partitions, pairs);
 }
 
-// Kafka replaces all configs of a topic at once, so this repeats those that it has.
+// Sets `configs` on a topic. Kafka's AlterConfigs replaces all configs of the topic, so the request
+// must also include the existing ones.
 absl::Status SetConfigs(const Client& client, const std::string& name, const Configs& configs) {
   EVENTLOG_ASSIGN_OR_RETURN(auto all, DescribeTopicConfigs(client, name, /*only_set=*/true));
   for (const auto& [key, value] : configs) all[key] = value;
@@ -81,27 +84,28 @@ absl::Status SetConfigs(const Client& client, const std::string& name, const Con
     rd_kafka_ConfigResource_set_config(resource.get(), key.c_str(), value.c_str());
   }
   const std::string call = fmt::format("changing topic {} in the cluster", name);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event,
-                            Ask(client, RD_KAFKA_ADMIN_OP_ALTERCONFIGS, call, false,
-                                [&](const auto* options, auto* queue) {
-                                  rd_kafka_ConfigResource_t* list = resource.get();
-                                  rd_kafka_AlterConfigs(client.get(), &list, 1, options, queue);
-                                }));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_ALTERCONFIGS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_ConfigResource_t* list = resource.get();
+                                     rd_kafka_AlterConfigs(client.get(), &list, 1, options, queue);
+                                   }));
   std::size_t count = 0;
   const auto* const results = rd_kafka_AlterConfigs_result_resources(
       rd_kafka_event_AlterConfigs_result(event.get()), &count);
   return client.StatusOf(rd_kafka_ConfigResource_error(results[0]), call);
 }
 
-// `base` has the configs that are not shared.
-absl::StatusOr<TopicThere> Describe(const Client& client, const std::string& name,
-                                    TopicConfig base) {
+// Describes a topic in the cluster. Configs that are not listed in kShared are taken from `base`.
+absl::StatusOr<RemoteTopic> Describe(const Client& client, const std::string& name,
+                                     TopicConfig base) {
   const Owned<rd_kafka_topic_t, rd_kafka_topic_destroy> topic(
       rd_kafka_topic_new(client.get(), name.c_str(), nullptr));
   const rd_kafka_metadata_t* answer = nullptr;
-  const std::string call = fmt::format("asking the cluster for topic {}", name);
+  const std::string call = fmt::format("describing topic {} in the cluster", name);
   EVENTLOG_RETURN_IF_ERROR(client.StatusOf(
-      rd_kafka_metadata(client.get(), /*all_topics=*/0, topic.get(), &answer, kPatienceMs), call));
+      rd_kafka_metadata(client.get(), /*all_topics=*/0, topic.get(), &answer, kRequestTimeoutMs),
+      call));
   const Owned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy> metadata(answer);
   if (metadata->topic_cnt == 0) return UnknownTopic(name);
   const absl::Status found = client.StatusOf(metadata->topics[0].err, call);
@@ -109,40 +113,41 @@ absl::StatusOr<TopicThere> Describe(const Client& client, const std::string& nam
   EVENTLOG_RETURN_IF_ERROR(found);
   base.partitions = metadata->topics[0].partition_cnt;
   EVENTLOG_ASSIGN_OR_RETURN(const auto configs, DescribeTopicConfigs(client, name));
-  TopicThere there;
-  EVENTLOG_ASSIGN_OR_RETURN(there.config, WithConfigsThere(base, configs));
+  RemoteTopic remote;
+  EVENTLOG_ASSIGN_OR_RETURN(remote.config, WithRemoteConfigs(base, configs));
   const auto largest = configs.find("max.message.bytes");
-  if (largest == configs.end() || !absl::SimpleAtoi(largest->second, &there.max_message_bytes)) {
-    there.max_message_bytes = int64_t{1} << 30;  // the cluster says when one is too large
+  if (largest == configs.end() || !absl::SimpleAtoi(largest->second, &remote.max_message_bytes)) {
+    remote.max_message_bytes = int64_t{1} << 30;  // leave the size check to the cluster
   }
-  return there;
+  return remote;
 }
 
 }  // namespace
 
-absl::StatusOr<TopicThere> DescribeTopicThere(const Client& client, const std::string& name) {
+absl::StatusOr<RemoteTopic> DescribeRemoteTopic(const Client& client, const std::string& name) {
   return Describe(client, name, TopicConfig());
 }
 
-absl::StatusOr<TopicThere> OpenTopicThere(const Client& client, const std::string& name,
-                                          const TopicOptions& options, bool must_be_new) {
-  EVENTLOG_RETURN_IF_ERROR(CheckHasKafka(options));
+absl::StatusOr<RemoteTopic> OpenRemoteTopic(const Client& client, const std::string& name,
+                                            const TopicOptions& options, bool must_be_new) {
+  EVENTLOG_RETURN_IF_ERROR(CheckKafkaSupports(options));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig asked, internal::ConfigFromOptions(options));
-  const absl::Duration deadline = Clock::System()->Monotonic() + absl::Milliseconds(kPatienceMs);
+  const absl::Duration deadline =
+      Clock::System()->Monotonic() + absl::Milliseconds(kRequestTimeoutMs);
   while (true) {
-    absl::StatusOr<TopicThere> there = Describe(client, name, asked);
-    if (there.ok() && must_be_new) {
-      return MakeError(ErrorReason::kTopicExists, fmt::format("topic {} exists", name));
+    absl::StatusOr<RemoteTopic> remote = Describe(client, name, asked);
+    if (remote.ok() && must_be_new) {
+      return MakeError(ErrorReason::kTopicExists, fmt::format("topic {} already exists", name));
     }
-    if (there.ok()) EVENTLOG_RETURN_IF_ERROR(CheckCompatible(there->config, options));
-    if (!absl::IsNotFound(there.status())) return there;
+    if (remote.ok()) EVENTLOG_RETURN_IF_ERROR(CheckCompatible(remote->config, options));
+    if (!absl::IsNotFound(remote.status())) return remote;
     const absl::Status created =
         CreateTopic(client,
                     {name, asked.partitions, /*replication_factor=*/-1, SharedConfigs(asked)})
             .status();
-    // It may take a moment until all brokers know it.
+    // The topic exists, but the broker that answered Describe does not know it yet. Wait and retry.
     if (absl::IsAlreadyExists(created) && Clock::System()->Monotonic() < deadline) {
-      rd_kafka_poll(client.get(), kMomentMs);
+      rd_kafka_poll(client.get(), kPollIntervalMs);
       continue;
     }
     EVENTLOG_RETURN_IF_ERROR(created);
@@ -150,30 +155,30 @@ absl::StatusOr<TopicThere> OpenTopicThere(const Client& client, const std::strin
   }
 }
 
-absl::Status AlterTopicThere(const Client& client, const std::string& name,
-                             const TopicOptions& options) {
-  EVENTLOG_RETURN_IF_ERROR(CheckHasKafka(options));
-  EVENTLOG_ASSIGN_OR_RETURN(const TopicThere there, DescribeTopicThere(client, name));
+absl::Status AlterRemoteTopic(const Client& client, const std::string& name,
+                              const TopicOptions& options) {
+  EVENTLOG_RETURN_IF_ERROR(CheckKafkaSupports(options));
+  EVENTLOG_ASSIGN_OR_RETURN(const RemoteTopic remote, DescribeRemoteTopic(client, name));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig altered,
-                            internal::AlteredConfig(there.config, options));
-  if (altered.partitions != there.config.partitions) {
+                            internal::AlteredConfig(remote.config, options));
+  if (altered.partitions != remote.config.partitions) {
     EVENTLOG_RETURN_IF_ERROR(AddPartitions(client, name, altered.partitions));
   }
   const Configs configs = SharedConfigs(altered);
-  if (configs == SharedConfigs(there.config)) return absl::OkStatus();
+  if (configs == SharedConfigs(remote.config)) return absl::OkStatus();
   return SetConfigs(client, name, configs);
 }
 
-absl::Status DeleteTopicThere(const Client& client, const std::string& name) {
+absl::Status DeleteRemoteTopic(const Client& client, const std::string& name) {
   const Owned<rd_kafka_DeleteTopic_t, rd_kafka_DeleteTopic_destroy> unwanted(
       rd_kafka_DeleteTopic_new(name.c_str()));
   const std::string call = fmt::format("deleting topic {} in the cluster", name);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event, Ask(client, RD_KAFKA_ADMIN_OP_DELETETOPICS, call,
-                                                   false, [&](const auto* options, auto* queue) {
-                                                     rd_kafka_DeleteTopic_t* list = unwanted.get();
-                                                     rd_kafka_DeleteTopics(client.get(), &list, 1,
-                                                                           options, queue);
-                                                   }));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_DELETETOPICS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_DeleteTopic_t* list = unwanted.get();
+                                     rd_kafka_DeleteTopics(client.get(), &list, 1, options, queue);
+                                   }));
   std::size_t count = 0;
   const auto* const results =
       rd_kafka_DeleteTopics_result_topics(rd_kafka_event_DeleteTopics_result(event.get()), &count);
@@ -181,8 +186,8 @@ absl::Status DeleteTopicThere(const Client& client, const std::string& name) {
   return absl::IsNotFound(deleted) ? UnknownTopic(name) : deleted;
 }
 
-absl::Status DeleteRecordsThere(const Client& client, const TopicPartition& partition,
-                                int64_t offset) {
+absl::Status DeleteRemoteRecords(const Client& client, const TopicPartition& partition,
+                                 int64_t offset) {
   EVENTLOG_RETURN_IF_ERROR(Resolve(client, partition, OffsetSpec::At(offset)).status());
   const PartitionList list(rd_kafka_topic_partition_list_new(1));
   rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition)
@@ -191,12 +196,12 @@ absl::Status DeleteRecordsThere(const Client& client, const TopicPartition& part
       rd_kafka_DeleteRecords_new(list.get()));
   const std::string call =
       fmt::format("deleting records of {}-{}", partition.topic, partition.partition);
-  EVENTLOG_ASSIGN_OR_RETURN(const Event event, Ask(client, RD_KAFKA_ADMIN_OP_DELETERECORDS, call,
-                                                   false, [&](const auto* options, auto* queue) {
-                                                     rd_kafka_DeleteRecords_t* one = unwanted.get();
-                                                     rd_kafka_DeleteRecords(client.get(), &one, 1,
-                                                                            options, queue);
-                                                   }));
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const Event event, CallAdmin(client, RD_KAFKA_ADMIN_OP_DELETERECORDS, call, false,
+                                   [&](const auto* options, auto* queue) {
+                                     rd_kafka_DeleteRecords_t* one = unwanted.get();
+                                     rd_kafka_DeleteRecords(client.get(), &one, 1, options, queue);
+                                   }));
   const auto* const results =
       rd_kafka_DeleteRecords_result_offsets(rd_kafka_event_DeleteRecords_result(event.get()));
   return client.StatusOf(results->elems[0].err, call);
@@ -204,10 +209,12 @@ absl::Status DeleteRecordsThere(const Client& client, const TopicPartition& part
 
 absl::StatusOr<Watermarks> WatermarksOf(const Client& client, const TopicPartition& partition) {
   Watermarks found;
-  EVENTLOG_RETURN_IF_ERROR(client.StatusOf(
-      rd_kafka_query_watermark_offsets(client.get(), partition.topic.c_str(), partition.partition,
-                                       &found.log_start_offset, &found.high_watermark, kPatienceMs),
-      fmt::format("asking the cluster where {}-{} ends", partition.topic, partition.partition)));
+  EVENTLOG_RETURN_IF_ERROR(
+      client.StatusOf(rd_kafka_query_watermark_offsets(client.get(), partition.topic.c_str(),
+                                                       partition.partition, &found.log_start_offset,
+                                                       &found.high_watermark, kRequestTimeoutMs),
+                      fmt::format("fetching the watermarks of {}-{} from the cluster",
+                                  partition.topic, partition.partition)));
   found.last_stable_offset = found.high_watermark;
   found.log_end_offset = found.high_watermark;
   return found;
@@ -227,10 +234,11 @@ absl::StatusOr<int64_t> Resolve(const Client& client, const TopicPartition& part
       if (value >= now.log_start_offset && value <= now.high_watermark) return value;
       const bool is_below = value < now.log_start_offset;
       return internal::WithActualOffset(
-          MakeError(
-              is_below ? ErrorReason::kBelowLogStart : ErrorReason::kBeyondHighWatermark,
-              fmt::format("{}-{}: offset {} is not between {} and {}", partition.topic,
-                          partition.partition, value, now.log_start_offset, now.high_watermark)),
+          MakeError(is_below ? ErrorReason::kBelowLogStart : ErrorReason::kBeyondHighWatermark,
+                    fmt::format("{}-{}: offset {} is not between the log start offset {} and the "
+                                "high watermark {}",
+                                partition.topic, partition.partition, value, now.log_start_offset,
+                                now.high_watermark)),
           is_below ? now.log_start_offset : now.high_watermark);
     }
     case Kind::kForTimestamp: {
@@ -239,9 +247,9 @@ absl::StatusOr<int64_t> Resolve(const Client& client, const TopicPartition& part
           list.get(), partition.topic.c_str(), partition.partition);
       asked->offset = value;
       EVENTLOG_RETURN_IF_ERROR(
-          client.StatusOf(rd_kafka_offsets_for_times(client.get(), list.get(), kPatienceMs),
-                          fmt::format("asking the cluster for a time in {}-{}", partition.topic,
-                                      partition.partition)));
+          client.StatusOf(rd_kafka_offsets_for_times(client.get(), list.get(), kRequestTimeoutMs),
+                          fmt::format("looking up a timestamp in {}-{} in the cluster",
+                                      partition.topic, partition.partition)));
       return asked->offset >= 0 ? asked->offset : now.high_watermark;
     }
     case Kind::kLatest:

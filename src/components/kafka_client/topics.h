@@ -1,4 +1,5 @@
-// What a Log does with the topics of a cluster. Errors as those of Log's and Topic's methods.
+// Implements the topic operations of Log and Topic on a Kafka cluster, with the same errors as
+// their methods.
 #pragma once
 
 #include <cstdint>
@@ -16,26 +17,27 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// A topic as the cluster has it.
-struct TopicThere {
-  internal::TopicConfig config = {};  // with our defaults for what Kafka does not have
-  int64_t max_message_bytes = 0;      // of a batch
+// The configuration of a topic in the cluster.
+struct RemoteTopic {
+  internal::TopicConfig config = {};  // settings that Kafka lacks have eventlog's defaults
+  int64_t max_message_bytes = 0;      // per batch
 };
 
-// Creates the topic if there is none, unless it `must_be_new`.
-absl::StatusOr<TopicThere> OpenTopicThere(const Client& client, const std::string& name,
-                                          const TopicOptions& options, bool must_be_new);
-// NotFound (kUnknownTopic).
-absl::StatusOr<TopicThere> DescribeTopicThere(const Client& client, const std::string& name);
-absl::Status AlterTopicThere(const Client& client, const std::string& name,
-                             const TopicOptions& options);
-absl::Status DeleteTopicThere(const Client& client, const std::string& name);
-absl::Status DeleteRecordsThere(const Client& client, const TopicPartition& partition,
-                                int64_t offset);
+// Creates the topic if it does not exist. With `must_be_new`, fails if it exists.
+absl::StatusOr<RemoteTopic> OpenRemoteTopic(const Client& client, const std::string& name,
+                                            const TopicOptions& options, bool must_be_new);
+// Fails with NotFound (kUnknownTopic) if the topic does not exist.
+absl::StatusOr<RemoteTopic> DescribeRemoteTopic(const Client& client, const std::string& name);
+absl::Status AlterRemoteTopic(const Client& client, const std::string& name,
+                              const TopicOptions& options);
+absl::Status DeleteRemoteTopic(const Client& client, const std::string& name);
+absl::Status DeleteRemoteRecords(const Client& client, const TopicPartition& partition,
+                                 int64_t offset);
 
-// What consumers can read of a partition now: they see committed records only.
+// Returns the range of offsets that consumers can read now. It excludes open transactions, because
+// consumers read only committed records.
 absl::StatusOr<Watermarks> WatermarksOf(const Client& client, const TopicPartition& partition);
-// The offset that `spec`, which is not Committed, refers to now.
+// Returns the offset that `spec` currently refers to. `spec` must not be Committed.
 absl::StatusOr<int64_t> Resolve(const Client& client, const TopicPartition& partition,
                                 const OffsetSpec& spec);
 

@@ -12,14 +12,14 @@
 namespace eventlog::inline v1::kafka_client {
 namespace {
 
-constexpr int kTurnMs = 200;
-constexpr int kMostTurns = 150;  // half a minute, in which a broker can fail over
+constexpr int kWaitMs = 200;
+constexpr int kMaxWaits = 150;  // 30 s in total, enough for a broker failover
 constexpr char kSending[] = "sending records to the cluster";
 
 }  // namespace
 
 Configs TransactionalProducer::OwnConfigs(const std::string& id) {
-  // The cluster decides which records are too large for it.
+  // Leave the record size check to the cluster.
   return {{"transactional.id", id},
           {"message.max.bytes", "1000000000"},
           {"partitioner", "murmur2_random"}};
@@ -36,19 +36,18 @@ absl::StatusOr<std::unique_ptr<TransactionalProducer>> TransactionalProducer::Op
   return producer;
 }
 
-// Kafka shuts out a producer whose transaction takes too long in the same way as one that has a
-// successor. A machine that slept has lost no time by its monotonic clock.
+// Kafka reports the same fencing error whether the transaction has timed out or a newer producer
+// has taken over the transactional ID. Use the age of the transaction to distinguish the two cases.
 absl::Status TransactionalProducer::Explain(absl::Status status) const {
   const internal::ClockReading now = internal::ReadClock(Clock::System());
-  // A machine that slept has lost no time by its monotonic clock.
+  // Check both clocks, because the monotonic clock stops while the machine is suspended.
   const int64_t open_ms =
       std::max(now.wall_ms - begun_.wall_ms, now.monotonic_ms - begun_.monotonic_ms);
   if (!absl::IsAborted(status) || begun_.wall_ms == 0 || open_ms < timeout_ms_) return status;
-  return internal::MakeError(
-      ErrorReason::kTimedOut,
-      fmt::format("a transaction was open for {} ms, and the cluster has ended it, because that is "
-                  "longer than transaction.timeout.ms={}",
-                  open_ms, timeout_ms_));
+  return internal::MakeError(ErrorReason::kTimedOut,
+                             fmt::format("the cluster aborted a transaction that was open for {} "
+                                         "ms, longer than transaction.timeout.ms={}",
+                                         open_ms, timeout_ms_));
 }
 
 void TransactionalProducer::NoteDelivery(rd_kafka_t* /*client*/, const rd_kafka_message_t* message,
@@ -59,17 +58,17 @@ void TransactionalProducer::NoteDelivery(rd_kafka_t* /*client*/, const rd_kafka_
 absl::Status TransactionalProducer::Await(std::string_view call,
                                           absl::FunctionRef<rd_kafka_error_t*(int ms)> wait) {
   for (int i = 1;; ++i) {
-    rd_kafka_error_t* const error = wait(kTurnMs);
+    rd_kafka_error_t* const error = wait(kWaitMs);
     if (error == nullptr) return absl::OkStatus();
     const bool may_help = rd_kafka_error_is_retriable(error) != 0 ||
                           rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR__TIMED_OUT;
-    if (!may_help || i == kMostTurns || *is_ending_) return Explain(client_.StatusOf(error, call));
+    if (!may_help || i == kMaxWaits || *is_ending_) return Explain(client_.StatusOf(error, call));
     rd_kafka_error_destroy(error);
   }
 }
 
 absl::Status TransactionalProducer::Init() {
-  return Await("opening the cluster for transactions",
+  return Await("initializing transactions in the cluster",
                [this](int ms) { return rd_kafka_init_transactions(client_.get(), ms); });
 }
 
@@ -99,12 +98,13 @@ absl::Status TransactionalProducer::Send(const std::string& topic, const Produce
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || *is_ending_) {
       deliveries_.pop_back();
       const absl::Status failed = Explain(client_.StatusOf(error, kSending));
-      // The transaction takes no more, because a record before this one was refused.
+      // The transaction accepts no more records if an earlier record was rejected. Report the error
+      // of that earlier record.
       const absl::Status cause = code == RD_KAFKA_RESP_ERR__STATE ? Flush() : absl::OkStatus();
       return cause.ok() ? failed : cause;
     }
     rd_kafka_error_destroy(error);
-    rd_kafka_poll(client_.get(), kTurnMs);
+    rd_kafka_poll(client_.get(), kWaitMs);
   }
 }
 
@@ -119,14 +119,15 @@ absl::Status TransactionalProducer::AwaitDeliveries() {
 
 absl::Status TransactionalProducer::Flush() {
   EVENTLOG_RETURN_IF_ERROR(AwaitDeliveries());
-  // Of one refusal all other records are victims.
+  // When one record is rejected, librdkafka fails all other records with a purge error. Find the
+  // error of the rejected record.
   const auto is_cause = [](const Delivery& delivery) {
     return delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR &&
            delivery.error != RD_KAFKA_RESP_ERR__PURGE_QUEUE &&
            delivery.error != RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
   };
-  const auto refused = std::find_if(deliveries_.begin(), deliveries_.end(), is_cause);
-  if (refused != deliveries_.end()) return Explain(client_.StatusOf(refused->error, kSending));
+  const auto rejected = std::find_if(deliveries_.begin(), deliveries_.end(), is_cause);
+  if (rejected != deliveries_.end()) return Explain(client_.StatusOf(rejected->error, kSending));
   const auto is_lost = [](const Delivery& delivery) { return delivery.metadata.offset < 0; };
   const bool has_all = std::none_of(deliveries_.begin(), deliveries_.end(), is_lost);
   return has_all ? absl::OkStatus() : client_.StatusOf(RD_KAFKA_RESP_ERR__PURGE_QUEUE, kSending);
@@ -142,17 +143,18 @@ absl::Status TransactionalProducer::SendOffsets(const ConsumerGroupMetadata& gro
     EVENTLOG_RETURN_IF_ERROR(
         client_.StatusOf(rd_kafka_consumer_group_metadata_read(&metadata, group.member_id.data(),
                                                                group.member_id.size()),
-                         "the member of the group"));
+                         "decoding the consumer group metadata"));
   }
-  const absl::Status sent =
-      Explain(client_.StatusOf(rd_kafka_send_offsets_to_transaction(client_.get(), list.get(),
-                                                                    metadata, kMostTurns * kTurnMs),
-                               fmt::format("moving group {} in the cluster", group.group)));
+  const absl::Status sent = Explain(client_.StatusOf(
+      rd_kafka_send_offsets_to_transaction(client_.get(), list.get(), metadata,
+                                           kMaxWaits * kWaitMs),
+      fmt::format("committing the offsets of group {} in the cluster", group.group)));
   rd_kafka_consumer_group_metadata_destroy(metadata);
   return sent;
 }
 
-// librdkafka wants no shorter time than the transaction has left.
+// A timeout of -1 means the remaining time of the transaction. librdkafka expects callers not to
+// pass a shorter timeout.
 absl::Status TransactionalProducer::Commit() {
   return Explain(
       client_.StatusOf(rd_kafka_commit_transaction(client_.get(), -1), "committing a transaction"));

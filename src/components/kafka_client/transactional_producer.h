@@ -1,4 +1,4 @@
-// Sends records and offsets of groups in transactions of Kafka's.
+// Sends records and group offsets in Kafka transactions.
 #pragma once
 
 #include <atomic>
@@ -18,32 +18,36 @@
 
 namespace eventlog::inline v1::kafka_client {
 
-// After an error of any method use only Abort or the destructor, which leaves the transaction to be
-// aborted by the next producer of this id. One thread at a time. Errors as in error_codes.h; also
-// DeadlineExceeded (kTimedOut): the cluster has ended the transaction, because it took too long.
+// After any method has failed, call only Abort or the destructor. The destructor does not abort an
+// open transaction; the next producer with this transactional ID does. Not thread-safe.
+//
+// Methods fail with the errors in error_codes.h, or with DeadlineExceeded (kTimedOut) if the
+// cluster aborted the transaction because it timed out.
 class TransactionalProducer {
  public:
-  // What users cannot set.
+  // Returns the configs that users cannot override.
   static Configs OwnConfigs(const std::string& id);
-  // Connects in the background. `is_ending` ends the wait for a cluster that is away.
+  // Connects in the background. Setting `*is_ending` interrupts the wait for an unreachable
+  // cluster.
   static absl::StatusOr<std::unique_ptr<TransactionalProducer>> Open(
       const KafkaClientOptions& options, const std::string& id, const std::atomic<bool>* is_ending);
 
   const Client& client() const { return client_; }
 
-  // Shuts out all older producers of this id, and ends what they have left. Call it once.
+  // Fences all older producers with this ID and ends their open transaction. Call it once.
   absl::Status Init();
   absl::Status Begin();
-  // Copies the record. The topic takes batches of up to `max_message_bytes`.
+  // Copies the record. `max_message_bytes` is the topic's batch size limit.
   absl::Status Send(const std::string& topic, const ProducerRecord& record,
                     int64_t max_message_bytes);
-  // How many were sent since Begin.
+  // Number of records sent since Begin.
   std::size_t sent() const { return deliveries_.size(); }
-  // Waits until the cluster has all of them. Returns the first refusal.
+  // Waits until all sent records are acknowledged. If the cluster has rejected any, returns the
+  // error of the first one.
   absl::Status Flush();
-  // Whether the cluster has record `i` of them.
+  // Whether the cluster has acknowledged sent record `i`.
   bool IsDelivered(std::size_t i) const { return deliveries_[i].metadata.offset >= 0; }
-  // Where record `i` of them is. After Flush.
+  // Returns the metadata of sent record `i`. Valid after Flush.
   const RecordMetadata& MetadataOf(std::size_t i) const { return deliveries_[i].metadata; }
   absl::Status SendOffsets(const ConsumerGroupMetadata& group,
                            absl::Span<const TopicPartitionOffset> next);
@@ -51,27 +55,32 @@ class TransactionalProducer {
   absl::Status Abort();
 
  private:
-  // What became of a record.
+  // The delivery report of a record.
   struct Delivery {
     rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
-    RecordMetadata metadata = {.offset = -1};  // −1: the cluster does not have it
+    RecordMetadata metadata = {.offset = -1};  // −1: not acknowledged
   };
 
   TransactionalProducer() = default;
   static void NoteDelivery(rd_kafka_t* client, const rd_kafka_message_t* message, void* opaque);
-  // Waits until no record is under way.
+  // Waits until no record is in flight.
   absl::Status AwaitDeliveries();
-  // The same status, unless it is an Aborted because of the time that the transaction took.
+  // If `status` is Aborted because the transaction timed out, returns kTimedOut. Otherwise returns
+  // `status` unchanged.
   absl::Status Explain(absl::Status status) const;
-  // Repeats a call that waits for a moment, as long as that may help.
+  // Calls `wait` with a short timeout, and repeats it as long as its error is retriable, up to a
+  // limit.
   absl::Status Await(std::string_view call, absl::FunctionRef<rd_kafka_error_t*(int ms)> wait);
 
   const std::atomic<bool>* is_ending_ = nullptr;
-  int64_t batch_bytes_ = 0;          // what librdkafka puts into one batch
-  int64_t limited_bytes_ = 0;        // on their way to topics that do not take such a batch
-  int64_t timeout_ms_ = 0;           // of a transaction
-  internal::ClockReading begun_;     // the transaction
-  std::deque<Delivery> deliveries_;  // outlives the client, which fills it, and moves nothing
+  int64_t batch_bytes_ = 0;  // librdkafka's batch.size
+  // Bytes in flight to topics whose batch size limit is below batch_bytes_.
+  int64_t limited_bytes_ = 0;
+  int64_t timeout_ms_ = 0;        // transaction.timeout.ms
+  internal::ClockReading begun_;  // when the transaction began
+  // One entry per sent record. A deque keeps their addresses stable for librdkafka, which fills
+  // them in. Must outlive client_.
+  std::deque<Delivery> deliveries_;
   Client client_;
 };
 

@@ -15,15 +15,19 @@ using internal::MakeError;
 using internal::ToStd;
 using internal::WriteBatchState;
 
-constexpr int kMostCommits = 5;  // of one transaction, each of which waits for a minute at most
+constexpr int kMaxCommitAttempts = 5;  // attempts per transaction, each waiting up to a minute
 
-constexpr int kMostRepeats = 2;  // librdkafka 2.0 also drops the first record after a refused one
+// Maximum number of retries of a discarded transaction. More than one is needed because, after a
+// rejected record, librdkafka 2.0 also discards the next record.
+constexpr int kMaxRetries = 2;
 
-// Why the producer can do nothing more.
+// Returns the error for a producer that can no longer be used.
 absl::Status Broken(const absl::Status& error, const std::string& id) {
   if (absl::IsAborted(error)) {
-    return MakeError(ErrorReason::kLocked,
-                     fmt::format("another process has opened the cluster as {}", id));
+    return MakeError(
+        ErrorReason::kLocked,
+        fmt::format("another process has opened the cluster with the same transactional ID {}",
+                    id));
   }
   return MakeError(ErrorReason::kPoisoned,
                    fmt::format("{}; call Log::Reopen", ToStd(error.message())));
@@ -74,10 +78,11 @@ absl::Status Writer::Fill(const WriteBatchState& batch) {
   return absl::OkStatus();
 }
 
-// Whether a commit without an answer has happened is only known after a further one.
+// Commits the transaction. Retries if the cluster does not respond, because it would otherwise be
+// unknown whether the commit took effect.
 absl::Status Writer::Commit() {
   absl::Status committed;
-  for (int i = 0; i < kMostCommits; ++i) {
+  for (int i = 0; i < kMaxCommitAttempts; ++i) {
     committed = producer_->Commit();
     if (!absl::IsUnavailable(committed)) break;
   }
@@ -89,12 +94,14 @@ absl::Status Writer::WriteOnce(const WriteBatchState& batch) {
   if (written.ok()) written = Commit();
   if (written.ok()) return absl::OkStatus();
   absl::Status aborted = producer_->Abort();
-  // A cluster that has forgotten the producer does not know its transaction either.
+  // If the producer ID has expired, the cluster cannot abort the transaction, so start a new
+  // producer instead.
   if (absl::IsCancelled(written) && absl::IsInternal(aborted)) aborted = Start();
   if (aborted.ok()) return written;
-  // Until the end a client may not know that it was shut out.
-  const bool was_shut_out = absl::IsAborted(aborted) || ReasonOf(aborted) == ErrorReason::kTimedOut;
-  broken_ = Broken(was_shut_out ? aborted : written, id_);
+  // The producer may have been fenced although the write failed with another error. Only the abort
+  // reveals the fencing in that case.
+  const bool was_fenced = absl::IsAborted(aborted) || ReasonOf(aborted) == ErrorReason::kTimedOut;
+  broken_ = Broken(was_fenced ? aborted : written, id_);
   return broken_;
 }
 
@@ -102,8 +109,9 @@ absl::Status Writer::Write(const WriteBatchState& batch, std::vector<RecordMetad
   internal::MutexLock lock(&mutex_);
   EVENTLOG_RETURN_IF_ERROR(broken_);
   absl::Status written = WriteOnce(batch);
-  // Such as the first one after a week: the cluster had forgotten the producer.
-  for (int i = 0; i < kMostRepeats && absl::IsCancelled(written); ++i) written = WriteOnce(batch);
+  // Retry a transaction that was discarded. This happens, for example, when Kafka has expired the
+  // producer ID after a week of inactivity.
+  for (int i = 0; i < kMaxRetries && absl::IsCancelled(written); ++i) written = WriteOnce(batch);
   EVENTLOG_RETURN_IF_ERROR(written);
   for (std::size_t i = 0; metadata != nullptr && i < batch.records().size(); ++i) {
     metadata->push_back(producer_->MetadataOf(i));

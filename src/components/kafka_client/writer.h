@@ -1,4 +1,5 @@
-// Log::Write on a cluster: each batch is a transaction of Kafka's, one at a time.
+// Implements Log::Write on a Kafka cluster. Each WriteBatch is one Kafka transaction, and
+// transactions run one at a time.
 #pragma once
 
 #include <atomic>
@@ -19,23 +20,24 @@ namespace eventlog::inline v1::kafka_client {
 // Thread-safe.
 class Writer {
  public:
-  // Shuts out an older writer of this name, and ends the transaction that it has left.
+  // Fences any older writer with this name, and ends its open transaction.
   static absl::StatusOr<std::unique_ptr<Writer>> Open(const KafkaClientOptions& options,
                                                       const std::string& name);
 
-  // The elements must have been checked. Errors as Log::Write. FailedPrecondition (kLocked):
-  // another process has opened the cluster with this name.
+  // Writes a batch whose elements are already validated. Fails like Log::Write, or with
+  // FailedPrecondition (kLocked) if another process has called OpenKafka with the same name.
   absl::Status Write(const internal::WriteBatchState& batch, std::vector<RecordMetadata>* metadata);
-  // After kPoisoned or kLocked: opens it again. Does nothing when it works.
+  // Creates a new producer after kPoisoned or kLocked, and otherwise does nothing.
   absl::Status Reopen();
 
  private:
   Writer(const KafkaClientOptions& options, const std::string& name)
       : options_(options), id_("eventlog-" + name) {}
   absl::Status Start() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Everything up to the commit.
+  // Begins the transaction and sends all elements, but does not commit.
   absl::Status Fill(const internal::WriteBatchState& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // All or none of it. What fails is not in the cluster.
+  // Makes one attempt to write the batch in a transaction. After a failure, the cluster has stored
+  // no part of the batch.
   absl::Status WriteOnce(const internal::WriteBatchState& batch)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Commit() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -45,7 +47,7 @@ class Writer {
   std::atomic<bool> is_ending_{false};
   internal::Mutex mutex_;
   std::unique_ptr<TransactionalProducer> producer_ ABSL_GUARDED_BY(mutex_);
-  absl::Status broken_ ABSL_GUARDED_BY(mutex_);  // why no transaction can begin
+  absl::Status broken_ ABSL_GUARDED_BY(mutex_);  // the error that blocks new transactions
 };
 
 }  // namespace eventlog::inline v1::kafka_client

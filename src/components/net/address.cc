@@ -13,7 +13,7 @@
 namespace eventlog::inline v1::net {
 namespace {
 
-// The 4 or 16 bytes of a numeric address. Empty: it is a name.
+// Returns the 4 or 16 bytes of a numeric IP address, or an empty string for a host name.
 std::string BytesOfHost(const std::string& host) {
   std::array<char, 16> bytes = {};
   if (inet_pton(AF_INET, host.c_str(), bytes.data()) == 1) return {bytes.data(), 4};
@@ -42,7 +42,7 @@ absl::StatusOr<Address> ParseAddress(std::string_view text) {
   if (colon == std::string_view::npos || colon == 0 || parsed.ec != std::errc() ||
       parsed.ptr != port.data() + port.size()) {
     return internal::MakeError(ErrorReason::kInvalidOption,
-                               fmt::format("'{}' is not address:port", text));
+                               fmt::format("invalid address '{}': expected host:port", text));
   }
   std::string_view host = text.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -56,20 +56,20 @@ absl::Status CheckReachable(const Address& address) {
   if (!is_any && address.port != 0) return absl::OkStatus();
   return internal::MakeError(
       ErrorReason::kInvalidOption,
-      fmt::format("nobody can connect to {}: set advertised_address to where others reach this "
-                  "machine",
+      fmt::format("clients cannot connect to {}: set the option advertised_address to an address "
+                  "at which they can reach this machine",
                   address.ToString()));
 }
 
 absl::Status CheckProtected(const Address& address, const TlsOptions& tls, bool insecure_plaintext,
                             std::string_view what) {
-  // Another name may lead anywhere.
+  // Any host name other than localhost may resolve to a public address.
   const bool is_local = address.host == kLocalhost || IsLoopback(address.host);
   if (is_local || !tls.certificate_file.empty() || insecure_plaintext) return absl::OkStatus();
   return internal::MakeError(
       ErrorReason::kInvalidOption,
-      fmt::format("other machines may reach {}: set tls, or insecure_plaintext if whoever reaches "
-                  "it may {}",
+      fmt::format("other machines may reach {}, and TLS is off: set the option tls, or set the "
+                  "option insecure_plaintext to allow anyone with network access to {}",
                   address.ToString(), what));
 }
 

@@ -1,4 +1,4 @@
-// Where to listen or connect, as users write it.
+// Parsing and validation of user-supplied host:port addresses.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace eventlog::inline v1::net {
 
-// The one name that leads to no other machine. Its addresses are 127.0.0.1 and often ::1.
+// The only host name that is treated as local. It resolves to 127.0.0.1 and often to ::1.
 inline constexpr std::string_view kLocalhost = "localhost";
 
 struct Address {
@@ -20,13 +20,16 @@ struct Address {
   std::string ToString() const;  // "127.0.0.1:9092" or "[::1]:9092"
 };
 
-// Takes what ToString returns, and names. InvalidArgument (kInvalidOption).
+// Parses the format of ToString; the host may also be a name. Fails with InvalidArgument
+// (kInvalidOption).
 absl::StatusOr<Address> ParseAddress(std::string_view text);
-// InvalidArgument (kInvalidOption) for an address to listen on that nobody can connect to: 0.0.0.0,
-// [::] or port 0. For those that are told to others.
+// Validates an address that is advertised to peers. Fails with InvalidArgument (kInvalidOption) if
+// it has a wildcard host (0.0.0.0 or [::]) or port 0. A server can listen on such an address, but a
+// peer cannot connect to it.
 absl::Status CheckReachable(const Address& address);
-// InvalidArgument (kInvalidOption) when other machines may reach the address and nothing says that
-// they may. `what` they could do there completes the message.
+// Fails with InvalidArgument (kInvalidOption) if other machines may reach the address and neither
+// TLS nor `insecure_plaintext` is set. `what` completes the error message, and states what anyone
+// on the network would be able to do.
 absl::Status CheckProtected(const Address& address, const TlsOptions& tls, bool insecure_plaintext,
                             std::string_view what);
 

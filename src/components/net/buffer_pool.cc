@@ -10,7 +10,7 @@
 namespace eventlog::inline v1::net {
 namespace {
 
-// The C library keeps smaller buffers itself.
+// Smaller buffers are not pooled, because malloc already caches them.
 constexpr std::size_t kLargeBytes = 64 << 10;
 
 struct Buffer {
@@ -21,7 +21,8 @@ struct Buffer {
 }  // namespace
 
 struct BufferPool::State {
-  // An idle buffer with room for `bytes`, but not for much more. Null: there is none.
+  // Removes and returns an idle buffer of at least `bytes` and at most about twice that size. If
+  // there is none, the `memory` of the result is null.
   Buffer Find(std::size_t bytes) {
     internal::MutexLock lock(&mutex);
     const auto fits = [bytes](const Buffer& each) {
@@ -36,12 +37,12 @@ struct BufferPool::State {
     return buffer;
   }
   void Keep(Buffer buffer) {
-    std::vector<Buffer> dropped;  // is destroyed without the lock
+    std::vector<Buffer> dropped;  // destroyed after the lock is released
     internal::MutexLock lock(&mutex);
     idle_bytes += buffer.size;
     idle.push_back(std::move(buffer));
     std::size_t too_many = 0;
-    for (; idle_bytes > kMostIdleBytes; ++too_many) idle_bytes -= idle[too_many].size;
+    for (; idle_bytes > kMaxIdleBytes; ++too_many) idle_bytes -= idle[too_many].size;
     Drop(too_many, &dropped);
   }
   void FreeUnused() {
@@ -59,9 +60,11 @@ struct BufferPool::State {
   }
 
   internal::Mutex mutex;
-  std::vector<Buffer> idle ABSL_GUARDED_BY(mutex);  // the last used last
+  std::vector<Buffer> idle ABSL_GUARDED_BY(mutex);  // most recently used last
   std::size_t idle_bytes ABSL_GUARDED_BY(mutex) = 0;
-  std::size_t unused ABSL_GUARDED_BY(mutex) = 0;  // the fewest since FreeUnused
+  // Number of buffers that have been idle ever since the last FreeUnused. They are the first
+  // elements of `idle`.
+  std::size_t unused ABSL_GUARDED_BY(mutex) = 0;
 };
 
 BufferPool::BufferPool() : state_(std::make_shared<State>()) {}

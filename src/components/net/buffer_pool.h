@@ -1,5 +1,6 @@
-// Memory for what a server receives and sends. Large buffers are used again: the C library would
-// give them back to the kernel, and to fill new pages takes longer than all else that a fetch does.
+// Pool of a server's send and receive buffers. Large buffers are reused because free() would return
+// their memory to the kernel. The page faults of a new allocation would then cost more than all
+// other work of a Kafka fetch request.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +11,14 @@ namespace eventlog::inline v1::net {
 // Thread-safe.
 class BufferPool {
  public:
-  // The idle buffers take at most this much.
-  static constexpr std::size_t kMostIdleBytes = 8 << 20;
+  // Maximum total size of the idle buffers.
+  static constexpr std::size_t kMaxIdleBytes = 8 << 20;
 
   BufferPool();
 
-  // Memory for `bytes`, which may contain anything. It may outlive the pool.
+  // Returns an uninitialized buffer of at least `bytes`. The buffer may outlive the pool.
   std::shared_ptr<char[]> Take(std::size_t bytes);
-  // Frees the buffers that nobody has needed since the last call.
+  // Frees the buffers that have been idle since the previous call.
   void FreeUnused();
   std::size_t idle_bytes() const;
 

@@ -31,7 +31,7 @@ class ClientConnection;
 struct FrameClient::State {
   Loop* loop = nullptr;
   std::size_t max_frame_bytes = 0;
-  absl::Duration patience;
+  absl::Duration timeout;
   uint64_t calls = 0;
   std::shared_ptr<asio::ssl::context> tls = {};
   std::set<std::shared_ptr<ClientConnection>> connections = {};
@@ -40,11 +40,12 @@ struct FrameClient::State {
 
 namespace {
 
-// More calls than this wait for one address only when it does not answer: whoever calls again has
-// given up the oldest.
-constexpr std::ptrdiff_t kMostWaiting = 64;
+// Maximum number of pending calls per address. At the limit, a new call makes the oldest one fail.
+// This happens only if the peer is unresponsive and the caller keeps retrying, in which case the
+// caller no longer waits for the oldest call.
+constexpr std::ptrdiff_t kMaxPendingCalls = 64;
 
-// Has one call at a time.
+// A connection that carries one call at a time.
 class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  public:
   ClientConnection(const std::shared_ptr<FrameClient::State>& client, const Address& address)
@@ -58,17 +59,17 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
     done_ = std::move(done);
     const auto client = client_.lock();
     number_ = ++client->calls;
-    timer_ = client->loop->After(client->patience, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->End("it does not answer");
+    timer_ = client->loop->After(client->timeout, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->End("timed out waiting for a response");
     });
     is_connected_ ? Send() : Connect();
   }
-  // Whether it waits for an answer from there.
+  // Returns whether a call to `address` is pending.
   bool WaitsFor(const Address& address) const {
     return done_ != nullptr && address_.ToString() == address.ToString();
   }
   uint64_t number() const { return number_; }
-  void GiveUp() { End("it does not answer"); }
+  void GiveUp() { End("timed out waiting for a response"); }
   void Close() {
     resolver_.cancel();
     stream_.Close();
@@ -78,7 +79,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void Connect() {
     try {
       LookUp();
-    } catch (const std::system_error& error) {  // of Asio, which needs a thread for that
+    } catch (const std::system_error& error) {  // Asio could not start its resolver thread
       End(error.what());
     }
   }
@@ -86,7 +87,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
     resolver_.async_resolve(
         address_.host, std::to_string(address_.port),
         [self = shared_from_this()](const std::error_code& error, const auto& found) {
-          // The call may have been given up while the name was looked up, which cannot be stopped.
+          // The call may have been abandoned during name resolution, which cannot be cancelled.
           if (error || self->done_ == nullptr) return self->End(error.message());
           ConnectSocket(&self->stream_.tcp(), found, [self](const std::error_code& refused) {
             refused ? self->End(refused.message()) : self->Begin();
@@ -117,12 +118,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
                    if (error) return self->End(error.message());
                    uint32_t length = 0;
                    std::memcpy(&length, self->length_.data(), sizeof length);
-                   self->ReadAnswer(__builtin_bswap32(length));
+                   self->ReadResponse(__builtin_bswap32(length));
                  });
   }
-  void ReadAnswer(std::size_t bytes) {
+  void ReadResponse(std::size_t bytes) {
     const auto client = client_.lock();
-    if (client == nullptr || bytes > client->max_frame_bytes) return End("its answer is too long");
+    if (client == nullptr || bytes > client->max_frame_bytes)
+      return End("the response exceeds the maximum frame size");
     frame_.resize(bytes);
     stream_.Read(asio::buffer(frame_),
                  [self = shared_from_this()](const std::error_code& error, std::size_t) {
@@ -130,7 +132,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
                  });
   }
   void Finish() {
-    if (done_ == nullptr) return;  // it was given up when the answer was there already
+    if (done_ == nullptr) return;  // the call timed out just after its response arrived
     timer_.reset();
     const auto client = client_.lock();
     if (client == nullptr) return;
@@ -155,7 +157,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::array<char, 4> length_ = {};
   std::string frame_;
   FrameClient::Done done_;
-  uint64_t number_ = 0;  // of its call
+  uint64_t number_ = 0;  // sequence number of the current call
   std::unique_ptr<Loop::Planned> timer_;
 };
 
@@ -163,8 +165,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
 absl::StatusOr<std::unique_ptr<FrameClient>> FrameClient::Create(Loop* loop, const TlsOptions& tls,
                                                                  std::size_t max_frame_bytes,
-                                                                 absl::Duration patience) {
-  auto state = std::make_shared<State>(State{loop, max_frame_bytes, patience});
+                                                                 absl::Duration timeout) {
+  auto state = std::make_shared<State>(State{loop, max_frame_bytes, timeout});
   EVENTLOG_ASSIGN_OR_RETURN(state->tls, ReplicaTls(tls));
   return std::unique_ptr<FrameClient>(new FrameClient(std::move(state)));
 }
@@ -178,7 +180,7 @@ void FrameClient::GiveUpOldest(const Address& address) {
   std::vector<std::shared_ptr<ClientConnection>> waiting;
   std::copy_if(state_->connections.begin(), state_->connections.end(), std::back_inserter(waiting),
                [&address](const auto& connection) { return connection->WaitsFor(address); });
-  if (std::ssize(waiting) < kMostWaiting) return;
+  if (std::ssize(waiting) < kMaxPendingCalls) return;
   (*std::min_element(waiting.begin(), waiting.end(), [](const auto& a, const auto& b) {
     return a->number() < b->number();
   }))->GiveUp();

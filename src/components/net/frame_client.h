@@ -1,4 +1,4 @@
-// Sends frames to servers and takes their answers: the other side of FrameServer.
+// Client for FrameServer: sends request frames and receives the responses.
 #pragma once
 
 #include <memory>
@@ -12,24 +12,26 @@
 
 namespace eventlog::inline v1::net {
 
-// All of its functions are for the loop's thread.
+// All methods must be called on the loop thread.
 class FrameClient {
  public:
-  // Called once, on the loop's thread. Unavailable: there is no connection, or it ended.
-  using Done = absl::AnyInvocable<void(absl::StatusOr<std::string> answer)>;
+  // Called once, on the loop thread. The status is Unavailable if the connection failed or closed.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<std::string> response)>;
 
-  // InvalidArgument (kInvalidOption): `tls`. `loop` must outlive it. A longer answer, and one that
-  // takes longer than `patience`, ends its connection.
+  // Fails with InvalidArgument (kInvalidOption) if `tls` is invalid. `loop` must outlive the
+  // client. If a response is larger than `max_frame_bytes` or takes longer than `timeout`, the call
+  // fails and its connection is closed.
   static absl::StatusOr<std::unique_ptr<FrameClient>> Create(Loop* loop, const TlsOptions& tls,
                                                              std::size_t max_frame_bytes,
-                                                             absl::Duration patience);
-  // Closes all connections. Their calls are not done any more.
+                                                             absl::Duration timeout);
+  // Closes all connections. The callbacks of pending calls are never invoked.
   ~FrameClient();
 
-  // Connects if there is no connection to the address that is free.
+  // Sends a request. Reuses an idle connection to the address if there is one, and otherwise opens
+  // a new connection.
   void Call(const Address& address, std::string frame, Done done);
 
-  struct State;  // of the connections too
+  struct State;  // shared with the connections
 
  private:
   void GiveUpOldest(const Address& address);

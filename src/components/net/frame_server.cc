@@ -19,11 +19,12 @@ namespace eventlog::inline v1::net {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
-// Of a frame of a client without a login.
-constexpr std::size_t kMaxStrangersBytes = RequestMemory::kFreeBytes;
+// Maximum frame size for an unauthenticated client.
+constexpr std::size_t kMaxUnauthenticatedBytes = RequestMemory::kFreeBytes;
 // How long a client may pause in the middle of a frame.
 constexpr absl::Duration kMaxPause = absl::Seconds(30);
-// And in the middle of an answer, when unread answers take too much memory.
+// While unread responses exceed the memory limit, a client that has not read from its response for
+// this long is disconnected.
 constexpr absl::Duration kMaxReadPause = absl::Seconds(5);
 
 absl::Duration Now() { return Clock::System()->Monotonic(); }
@@ -39,7 +40,7 @@ uint64_t NextConnection() {
   return ++last;
 }
 
-// "POST", "GET " and all other methods.
+// Returns whether the bytes can start an HTTP method, such as "POST" or "GET ".
 bool IsHttp(const std::array<char, kLengthBytes>& bytes) {
   return std::all_of(bytes.begin(), bytes.end(),
                      [](char each) { return each == ' ' || ('A' <= each && each <= 'Z'); });
@@ -57,8 +58,8 @@ struct FrameServer::State {
         memory(std::make_shared<RequestMemory>(with.max_memory_bytes)) {}
 
   void CloseStale(const std::shared_ptr<State>& self);
-  // Ends the connections of clients that do not read their answers, the longest pause first, as
-  // long as these take too much memory.
+  // While unread responses exceed the memory limit, closes the connections of clients that are not
+  // reading, starting with the one that has stalled the longest.
   void BoundUnsent();
 
   Loop* const loop;
@@ -67,7 +68,7 @@ struct FrameServer::State {
   std::vector<std::unique_ptr<Listener>> listeners = {};
   std::set<std::shared_ptr<Connection>> connections;
   const std::shared_ptr<RequestMemory> memory;
-  std::size_t unsent = 0;  // the answers that clients have not read yet
+  std::size_t unsent = 0;  // bytes of responses that clients have not read yet
   std::unique_ptr<Loop::Planned> stale_check;
 };
 
@@ -91,63 +92,64 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool in_frame = admitted_ > 0 || is_new_;
     return waits_for_client_ && now - last_progress_ > (in_frame ? kMaxPause : max_idle);
   }
-  // Reads the frame if there is memory for it now.
+  // Reads the next request frame as soon as memory is available for it.
   void ReadFrame();
-  // Since when the client has read nothing of its answer.
+  // Returns the monotonic time at which the client last read part of its response, or
+  // InfiniteDuration if no response is being sent.
   absl::Duration unread_since() const {
     return unsent_ == 0 ? absl::InfiniteDuration() : last_progress_;
   }
   void End();
 
  private:
-  // The answer that a handler owes. Without one the client would wait for ever, so the connection
-  // ends with this object.
-  class Owed {
+  // A response that the handler has not sent yet. If the handler destroys it without sending, the
+  // connection is closed, because the client would otherwise wait forever.
+  class PendingReply {
    public:
-    explicit Owed(std::shared_ptr<Connection> to) : to_(std::move(to)) {}
-    ~Owed() {
+    explicit PendingReply(std::shared_ptr<Connection> to) : to_(std::move(to)) {}
+    ~PendingReply() {
       const auto server = to_ == nullptr ? nullptr : to_->server_.lock();
       if (server != nullptr) server->loop->Post([to = std::move(to_)] { to->End(); });
     }
-    Owed(Owed&&) = default;
-    Owed& operator=(Owed&&) = delete;
-    void Pay(std::optional<Answer> answer) {
-      std::exchange(to_, nullptr)->Reply(std::move(answer));
+    PendingReply(PendingReply&&) = default;
+    PendingReply& operator=(PendingReply&&) = delete;
+    void Complete(std::optional<Answer> response) {
+      std::exchange(to_, nullptr)->Reply(std::move(response));
     }
 
    private:
     std::shared_ptr<Connection> to_;
   };
 
-  // Gives the client a session, if there are any, and some time to log in.
+  // Creates the session, if sessions are enabled, and starts the authentication timeout.
   void LimitLogin();
   Session::Trust trust() const {
     return peer_.session == nullptr ? Session::Trust::kTrusted : peer_.session->trust();
   }
-  bool is_stranger() const { return trust() == Session::Trust::kStranger; }
+  bool is_unauthenticated() const { return trust() == Session::Trust::kUnauthenticated; }
   void ReadLength();
   void Handle();
   void HandOver();
-  void Reply(std::optional<Answer> answer);
+  void Reply(std::optional<Answer> response);
   void Write();
-  void GoOn();  // the answer is sent
+  void OnResponseSent();  // called once the response is sent
   void GiveBackUnsent();
   Link::Progress NotingProgress() {
-    return [this] { last_progress_ = Now(); };  // for the link, whose handler keeps this object
+    return [this] { last_progress_ = Now(); };  // the pending I/O callback keeps `this` alive
   }
 
-  std::unique_ptr<Link> link_;  // null: it speaks HTTP, and another server has it
+  std::unique_ptr<Link> link_;  // null once passed to the HTTP server
   const std::weak_ptr<FrameServer::State> server_;
   Peer peer_;
   std::array<char, kLengthBytes> length_ = {};
   std::size_t frame_bytes_ = 0;
   std::shared_ptr<char[]> frame_;
-  std::optional<Answer> answer_;
-  std::size_t admitted_ = 0;  // what the server counts for the frame
-  std::size_t unsent_ = 0;    // and for its answer, until all of it is sent
+  std::optional<Answer> response_;
+  std::size_t admitted_ = 0;  // memory reserved for the request frame
+  std::size_t unsent_ = 0;    // size of the response, until it is fully sent
   bool waits_for_client_ = true;
-  bool is_new_ = true;             // its TLS handshake is not over yet
-  bool is_from_stranger_ = false;  // the frame
+  bool is_new_ = true;                     // the TLS handshake is still in progress
+  bool is_unauthenticated_frame_ = false;  // frame was read before authentication
   std::unique_ptr<Loop::Planned> login_end_;
   absl::Duration last_progress_ = Now();
 };
@@ -158,25 +160,26 @@ void Connection::LimitLogin() {
   peer_.session = server->options.new_session();
   login_end_ = server->loop->After(server->options.max_login, [weak = weak_from_this()] {
     const auto late = weak.lock();
-    if (late != nullptr && late->is_stranger()) late->Close();  // its read then ends it
+    // Closing the connection fails its pending read, whose callback then calls End.
+    if (late != nullptr && late->is_unauthenticated()) late->Close();
   });
 }
 
 void Connection::ReadLength() {
   waits_for_client_ = true;
   last_progress_ = Now();
-  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t) {
+  const auto on_done = [self = shared_from_this()](bool is_open, std::size_t) {
     const auto server = self->server_.lock();
     if (server == nullptr || !is_open) return self->End();
     if (server->options.http != nullptr && IsHttp(self->length_)) return self->HandOver();
     self->frame_bytes_ = LoadLength(self->length_);
-    self->is_from_stranger_ = self->is_stranger();
-    const std::size_t most =
-        self->is_from_stranger_ ? kMaxStrangersBytes : server->options.max_frame_bytes;
+    self->is_unauthenticated_frame_ = self->is_unauthenticated();
+    const std::size_t most = self->is_unauthenticated_frame_ ? kMaxUnauthenticatedBytes
+                                                             : server->options.max_frame_bytes;
     if (self->frame_bytes_ > most) return self->End();
     self->ReadFrame();
   };
-  link_->Read(absl::MakeSpan(length_), go_on, nullptr);
+  link_->Read(absl::MakeSpan(length_), on_done, nullptr);
 }
 
 void Connection::ReadFrame() {
@@ -187,7 +190,8 @@ void Connection::ReadFrame() {
   admitted_ = frame_bytes_;
   last_progress_ = Now();
   frame_ = server->loop->buffers()->Take(frame_bytes_);
-  // Most frames have come as a whole. That saves the loop a round for each.
+  // Usually the whole frame is already in the socket buffer. Reading it synchronously saves one
+  // iteration of the event loop.
   const absl::Span<char> buffer(frame_.get(), frame_bytes_);
   const std::size_t read = link_->TryRead(buffer);
   if (read == frame_bytes_) return Handle();
@@ -202,27 +206,30 @@ void Connection::Handle() {
   const auto server = server_.lock();
   if (server == nullptr) return End();
   const std::string_view bytes(frame_.get(), frame_bytes_);
-  server->handler(peer_, {bytes, std::move(frame_)},
-                  [owed = Owed(shared_from_this())](std::optional<Answer> answer) mutable {
-                    owed.Pay(std::move(answer));
-                  });
+  server->handler(
+      peer_, {bytes, std::move(frame_)},
+      [pending = PendingReply(shared_from_this())](std::optional<Answer> response) mutable {
+        pending.Complete(std::move(response));
+      });
 }
 
 void Connection::HandOver() {
   const auto server = server_.lock();
   std::unique_ptr<Link> link = std::move(link_);
-  End();  // for whoever has got frames from it
+  // Remove this connection from the frame server. That calls on_close, because the handler may have
+  // state from earlier frames.
+  End();
   server->options.http->Serve(std::move(link), peer_.host, {length_.data(), length_.size()},
                               server->memory);
 }
 
-void Connection::Reply(std::optional<Answer> answer) {
+void Connection::Reply(std::optional<Answer> response) {
   const auto server = server_.lock();
-  if (server == nullptr || !answer.has_value()) return End();
+  if (server == nullptr || !response.has_value()) return End();
   server->memory->GiveBack(std::exchange(admitted_, 0));
-  if (answer->size() == 0 && !is_from_stranger_) return ReadLength();
-  answer_ = std::move(answer);
-  unsent_ = answer_->size();
+  if (response->size() == 0 && !is_unauthenticated_frame_) return ReadLength();
+  response_ = std::move(response);
+  unsent_ = response_->size();
   server->unsent += unsent_;
   waits_for_client_ = true;
   last_progress_ = Now();
@@ -234,29 +241,29 @@ void Connection::Reply(std::optional<Answer> answer) {
 
 void Connection::Write() {
   std::vector<std::string_view> pieces = {{length_.data(), length_.size()}};
-  const std::string_view own = answer_->own;
+  const std::string_view own = response_->own;
   std::size_t at = 0;
-  for (const Answer::Insert& insert : answer_->inserts) {
+  for (const Answer::Insert& insert : response_->inserts) {
     pieces.push_back(own.substr(at, insert.at - at));
     pieces.push_back(insert.what.bytes);
     at = insert.at;
   }
   pieces.push_back(own.substr(at));
   std::size_t sent = link_->TryWrite(pieces);
-  if (sent == length_.size() + unsent_) return GoOn();
+  if (sent == length_.size() + unsent_) return OnResponseSent();
   for (std::string_view& piece : pieces) {
     const std::size_t gone = std::min(sent, piece.size());
     piece.remove_prefix(gone);
     sent -= gone;
   }
-  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t) {
-    is_open ? self->GoOn() : self->End();
+  const auto on_done = [self = shared_from_this()](bool is_open, std::size_t) {
+    is_open ? self->OnResponseSent() : self->End();
   };
-  link_->Write(pieces, go_on, NotingProgress());
+  link_->Write(pieces, on_done, NotingProgress());
 }
 
-void Connection::GoOn() {
-  answer_.reset();
+void Connection::OnResponseSent() {
+  response_.reset();
   GiveBackUnsent();
   trust() == Session::Trust::kRefused ? End() : ReadLength();
 }
@@ -280,7 +287,8 @@ void FrameServer::State::CloseStale(const std::shared_ptr<State>& self) {
   loop->buffers()->FreeUnused();
   const absl::Duration now = Now();
   for (const auto& connection : connections) {
-    if (connection->IsStale(now, options.max_idle)) connection->Close();  // its read then ends it
+    // Closing the connection fails its pending read, whose callback then calls End.
+    if (connection->IsStale(now, options.max_idle)) connection->Close();
   }
   stale_check = loop->After(kMaxPause, [weak = std::weak_ptr<State>(self)] {
     if (const auto server = weak.lock()) server->CloseStale(server);
@@ -293,7 +301,7 @@ void FrameServer::State::BoundUnsent() {
         connections.begin(), connections.end(),
         [](const auto& a, const auto& b) { return a->unread_since() < b->unread_since(); });
     if (oldest == connections.end() || Now() - (*oldest)->unread_since() < kMaxReadPause) return;
-    std::shared_ptr<Connection>(*oldest)->End();  // which erases its place in the list
+    std::shared_ptr<Connection>(*oldest)->End();  // copied, because End erases the set element
   }
 }
 

@@ -1,5 +1,5 @@
-// Serves TCP connections that carry frames: a length of 32 bits, big-endian, then as many bytes.
-// Each frame gets an answer, one after another, before the next one of its connection is read.
+// TCP server for length-prefixed frames: a 32-bit big-endian length, followed by that many bytes.
+// Each connection is served sequentially: the response is sent before the next frame is read.
 #pragma once
 
 #include <cstddef>
@@ -19,70 +19,76 @@
 
 namespace eventlog::inline v1::net {
 
-// What the handler knows of a client as long as its connection lives.
+// Per-connection state that the handler keeps for a client.
 class Session {
  public:
   enum class Trust {
-    kStranger,  // has not proven yet who it is, and may send only little
+    kUnauthenticated,  // not authenticated yet; limited to small frames
     kTrusted,
-    kRefused,  // is disconnected after the next answer
+    kRefused,  // authentication failed; disconnect after the next response
   };
   virtual ~Session() = default;
   virtual Trust trust() const = 0;
 };
 
-// The two ends of a connection: numeric addresses.
+// The numeric addresses of both ends of a connection.
 struct Peer {
   std::string host = {};
   std::string local_host = {};
   uint16_t local_port = 0;
-  std::size_t listener = 0;               // 0: the address of Listen, 1: of the first AlsoListen
-  uint64_t connection = 0;                // a number that no other one gets
-  std::shared_ptr<Session> session = {};  // null: whoever connects is trusted
+  // The address that accepted the connection: 0 for that of Listen, 1 for the first AlsoListen, and
+  // so on.
+  std::size_t listener = 0;
+  uint64_t connection = 0;                // unique connection ID
+  std::shared_ptr<Session> session = {};  // null if all clients are trusted
 };
 
 struct FrameServerOptions {
-  std::string host = {};            // a name: all its addresses
-  uint16_t port = 0;                // 0: any that is free
+  std::string host = {};            // a host name listens on all its IP addresses
+  uint16_t port = 0;                // 0 picks a free port
   std::size_t max_frame_bytes = 0;  // a longer frame closes its connection
-  // Of the frames of all connections together, which wait for each other, and as much again for
-  // answers that clients have not read yet.
+  // Memory limit for the request frames of all connections. A frame that would exceed it is not
+  // read until memory is free. The same limit applies separately to responses that clients have not
+  // read yet.
   std::size_t max_memory_bytes = 0;
-  absl::Duration max_idle = absl::InfiniteDuration();  // closes connections that send nothing
+  absl::Duration max_idle = absl::InfiniteDuration();  // a connection idle for this long is closed
   TlsOptions tls = {};
-  // Called for each connection. With it clients prove who they are by what they send, so they need
-  // no certificate unless `tls` has a ca_file. Null: there are no sessions.
+  // Creates the Session of each connection. If set, clients authenticate through the protocol, and
+  // need a TLS client certificate only if `tls` has a ca_file. If null, connections have no
+  // session.
   std::function<std::shared_ptr<Session>()> new_session = {};
-  absl::Duration max_login = absl::InfiniteDuration();  // closes connections of strangers
-  // Serves clients that speak HTTP, whose first letters are the length of a gigabyte. It must
-  // outlive the server. Null: there are only frames.
+  absl::Duration max_login = absl::InfiniteDuration();  // authentication timeout
+  // If set, HTTP connections to the same port are passed to this server. They are recognized by
+  // their first four bytes: an HTTP method, read as a frame length, would be about a gigabyte. Must
+  // outlive the FrameServer. If null, only frames are served.
   HttpServer* http = nullptr;
-  // Called when a connection has closed. Null: nobody wants to know.
+  // Called when a connection has closed. May be null.
   std::function<void(uint64_t connection)> on_close = {};
 };
 
-// All of its functions are for the loop's thread.
+// All methods must be called on the loop thread.
 class FrameServer {
  public:
-  // Sends a frame with these bytes, or nothing when there are none; a stranger gets an empty frame
-  // then. nullopt: closes the connection. Call it once, on the loop's thread.
-  using Reply = absl::AnyInvocable<void(std::optional<Answer> answer)>;
-  // Called with each frame. It may reply later.
+  // Sends the response as a frame. If the response is empty, nothing is sent, unless the client is
+  // unauthenticated: then an empty frame is sent. Passing nullopt closes the connection. Call once,
+  // on the loop thread.
+  using Reply = absl::AnyInvocable<void(std::optional<Answer> response)>;
+  // Called for each frame. May reply asynchronously.
   using Handler = std::function<void(const Peer& peer, PinnedBytes frame, Reply reply)>;
 
-  // FailedPrecondition: the address is taken or not one of this machine. InvalidArgument: `tls`.
-  // `loop` must outlive it.
+  // Fails with FailedPrecondition if the address is in use or not local, and with InvalidArgument
+  // if `tls` is invalid. `loop` must outlive the server.
   static absl::StatusOr<std::unique_ptr<FrameServer>> Listen(Loop* loop,
                                                              const FrameServerOptions& options,
                                                              Handler handler);
-  // Closes all connections. Later replies do nothing.
+  // Closes all connections. Reply callbacks that are called afterwards do nothing.
   ~FrameServer();
 
-  // Serves another address, too. Errors as Listen. Sets *port to the one that was found.
+  // Listens on an additional address and sets *port to the bound port. Fails like Listen.
   absl::Status AlsoListen(const std::string& host, uint16_t* port);
-  uint16_t port() const;  // of the first address
+  uint16_t port() const;  // port of the first address
 
-  struct State;  // of the connections too, which may outlive this object
+  struct State;  // shared with the connections, which may outlive this object
 
  private:
   explicit FrameServer(std::shared_ptr<State> state) : state_(std::move(state)) {}

@@ -12,7 +12,7 @@
 namespace eventlog::inline v1::net {
 namespace {
 
-// Sets the request's names to what its path has in place of each *.
+// Matches the path against the route, and stores the segment for each * in the request's `names`.
 bool Matches(std::string_view route, HttpRequest* request) {
   std::string_view path = request->path;
   request->names.clear();
@@ -37,7 +37,7 @@ const std::string* HttpRequest::Header(std::string_view header) const {
   return found == headers.end() ? nullptr : &found->second;
 }
 
-HttpAnswer HttpError(int status, std::string_view why) {
+HttpResponse HttpError(int status, std::string_view why) {
   return {status, absl::StrCat(R"({"error":")", internal::ToAbsl(why), R"("})")};
 }
 
@@ -54,9 +54,9 @@ std::optional<std::pair<std::string, std::string>> ParseBasic(std::string_view a
 }
 
 const HttpRoute* FindRoute(const std::vector<HttpRoute>& routes, HttpRequest* request,
-                           HttpAnswer* refusal) {
+                           HttpResponse* refusal) {
   const std::string method = request->method == "HEAD" ? "GET" : request->method;
-  std::vector<std::string> methods;  // of this path
+  std::vector<std::string> methods;  // methods allowed for this path
   std::vector<std::string> all;
   for (const HttpRoute& route : routes) {
     all.push_back(route.method + " " + route.path);
@@ -66,11 +66,11 @@ const HttpRoute* FindRoute(const std::vector<HttpRoute>& routes, HttpRequest* re
     if (route.method == "GET") methods.emplace_back("HEAD");
   }
   if (methods.empty()) {
-    *refusal = HttpError(404, "there are " + absl::StrJoin(all, ", "));
+    *refusal = HttpError(404, "no such path; the available routes are " + absl::StrJoin(all, ", "));
     return nullptr;
   }
   const std::string allowed = absl::StrJoin(methods, ", ");
-  *refusal = HttpError(405, "this path takes " + allowed);
+  *refusal = HttpError(405, "method not allowed; this path accepts " + allowed);
   refusal->headers = {{"Allow", allowed}};
   return nullptr;
 }

@@ -1,4 +1,4 @@
-// Requests and answers of HTTP 1.1, and who answers which.
+// HTTP/1.1 requests, responses and routes.
 #pragma once
 
 #include <cstddef>
@@ -18,57 +18,62 @@ struct HttpRequest {
   using Fields = std::vector<std::pair<std::string, std::string>>;
 
   std::string method = {};              // "POST"
-  std::string path = {};                // "/topics/orders", without what follows a question mark
-  std::vector<std::string> names = {};  // "orders", where the route is "/topics/*"
-  Fields parameters = {};               // what follows the question mark, decoded
-  Fields headers = {};                  // their names in lower case
+  std::string path = {};                // "/topics/orders", without the query string
+  std::vector<std::string> names = {};  // wildcard values: "orders" for the route "/topics/*"
+  Fields parameters = {};               // decoded query parameters
+  Fields headers = {};                  // names are in lower case
   std::string body = {};
-  std::string user = {};  // who has logged in. Empty: nobody has to
+  std::string user = {};  // authenticated user; empty if authentication is disabled
   std::string host = {};  // the numeric address of the client
 
-  // The first header of this name, which is in lower case. Null: there is none.
+  // Returns the first header with this lower-case name, or null.
   const std::string* Header(std::string_view header) const;
 };
 
-// Sends a piece of a long answer. An empty one is its end. Call it once, from any thread.
+// Sends one chunk of a streamed response. An empty chunk ends the response. Call once, from any
+// thread.
 using HttpSendPiece = absl::AnyInvocable<void(std::string piece)>;
 
-struct HttpAnswer {
+struct HttpResponse {
   int status = 200;
   std::string body = {};
   std::string content_type = "application/json";
-  HttpRequest::Fields headers = {};  // more of them
-  // For an answer that goes on for long: called on the loop's thread when the client has taken all
-  // that was sent, so a slow one takes no memory. It has to call `send` now or later. When the
-  // client has gone it is destroyed. Null: the body is all.
+  HttpRequest::Fields headers = {};  // additional headers
+  // Produces the next chunk of a streamed response, and must pass it to `send`, now or later.
+  // Called on the loop thread each time all previous chunks have been written, so chunks do not
+  // pile up for a slow client. Destroyed if the client disconnects. If null, `body` is the whole
+  // response.
   absl::AnyInvocable<void(HttpSendPiece send)> more = {};
 };
 
-// An answer that says what is wrong, as JSON. `why` has nothing that JSON would have to escape.
-HttpAnswer HttpError(int status, std::string_view why);
+// Returns a JSON error response. `why` must not contain characters that JSON has to escape.
+HttpResponse HttpError(int status, std::string_view why);
 
-// The name and the password of "Basic bmFtZTpwYXNzd29yZA==". nullopt: it is something else.
+// Returns the user and password of a header such as "Basic bmFtZTpwYXNzd29yZA==", or nullopt if it
+// is not valid Basic authentication.
 std::optional<std::pair<std::string, std::string>> ParseBasic(std::string_view authorization);
 
-// Takes the answer to a request. Call it once, from any thread.
-using HttpReply = absl::AnyInvocable<void(HttpAnswer answer)>;
+// Sends the response to a request. Call once, from any thread.
+using HttpReply = absl::AnyInvocable<void(HttpResponse response)>;
 
 struct HttpRoute {
-  std::string method = {};  // "GET" is for HEAD too
-  std::string path = {};    // "/faults", or "/topics/*", where each * stands for one name
-  // Called on the loop's thread, where it must not block. It may reply later.
+  std::string method = {};  // "GET" also matches HEAD
+  std::string path = {};    // "/faults", or "/topics/*", where * matches one path segment
+  // Called on the loop thread, so it must not block. May reply asynchronously.
   std::function<void(HttpRequest request, HttpReply reply)> handler = {};
-  // Longer bodies are refused, and those that the port has no memory for.
+  // A request with a longer body is rejected. So is one whose body exceeds the server's memory
+  // limit.
   std::size_t max_body_bytes = std::numeric_limits<std::size_t>::max();
-  // Says by the head alone what is wrong with who asks; nullopt: nothing. Called on the loop's
-  // thread. Who may ask is then up to this: nobody logs in, and web pages of all servers may ask.
-  std::function<std::optional<HttpAnswer>(const HttpRequest& head)> refuse = {};
-  HttpRequest::Fields headers = {};  // of all answers, also of those that refuse a request
+  // Authorizes a request from its request line and headers, before the body is read. Returns an
+  // error response, or nullopt to accept the request. Called on the loop thread. If set, the server
+  // skips its own authentication and cross-origin checks for this route.
+  std::function<std::optional<HttpResponse>(const HttpRequest& head)> refuse = {};
+  HttpRequest::Fields headers = {};  // added to every response, including errors
 };
 
-// Finds who answers the request, and sets its `names`. Otherwise null, and `*refusal` is the
-// answer.
+// Returns the route that matches the request, and sets the request's `names`. If none matches,
+// returns null and stores the error response in `*refusal`.
 const HttpRoute* FindRoute(const std::vector<HttpRoute>& routes, HttpRequest* request,
-                           HttpAnswer* refusal);
+                           HttpResponse* refusal);
 
 }  // namespace eventlog::inline v1::net

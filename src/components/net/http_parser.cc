@@ -15,7 +15,7 @@ constexpr int kBadRequest = 400;
 constexpr std::size_t kMaxChunkLineBytes = 1 << 10;
 constexpr std::size_t kMaxTrailerBytes = 8 << 10;
 
-// Of a method and of the name of a header.
+// Returns whether `text` is a valid method or header name.
 bool IsToken(std::string_view text) {
   constexpr std::string_view kMarks = "!#$%&'*+-.^_`|~";
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](char each) {
@@ -37,15 +37,15 @@ std::string_view Trim(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
 }
 
-// Of a header. In old times a line that began with a space went on with the one before it; now that
-// is no name.
+// Returns the name of a header line. Rejects obsolete line folding, in which a line that starts
+// with a space continues the previous one.
 std::optional<std::string_view> NameOf(std::string_view line) {
   const std::size_t colon = line.find(':');
   if (colon == std::string_view::npos || !IsToken(line.substr(0, colon))) return std::nullopt;
   return line.substr(0, colon);
 }
 
-// All digits of `text`, and nothing else.
+// Parses `text`, which must consist only of digits.
 std::optional<uint64_t> ParseNumber(std::string_view text, int base) {
   uint64_t number = 0;
   const char* const end = text.data() + text.size();
@@ -58,7 +58,7 @@ bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
   return absl::EqualsIgnoreCase(internal::ToAbsl(a), internal::ToAbsl(b));
 }
 
-// Reads "a=1&b=2".
+// Parses a query string such as "a=1&b=2".
 std::optional<HttpRequest::Fields> ParseParameters(std::string_view text) {
   HttpRequest::Fields parameters;
   while (!text.empty()) {
@@ -97,7 +97,8 @@ int ParseFirstLine(std::string_view line, HttpHead* to) {
   return kOk;
 }
 
-// How long the body is. Each of these headers comes once or not at all.
+// Determines the body length from the headers. Rejects a request that repeats Host, Content-Length
+// or Transfer-Encoding.
 int ReadLength(HttpHead* head) {
   const HttpRequest& request = head->request;
   for (const std::string_view once : {"host", "content-length", "transfer-encoding"}) {
@@ -120,7 +121,7 @@ int ReadLength(HttpHead* head) {
   return kOk;
 }
 
-int ReadWishes(HttpHead* head) {
+int ReadConnectionOptions(HttpHead* head) {
   constexpr int kExpectationFailed = 417;
   const std::string* const expected = head->request.Header("expect");
   if (expected != nullptr && !EqualsIgnoringCase(*expected, "100-continue")) {
@@ -131,9 +132,9 @@ int ReadWishes(HttpHead* head) {
   for (const auto& [name, value] : head->request.headers) {
     if (name != "connection") continue;
     for (std::string_view left = value; !left.empty();) {
-      const std::string_view wish = left.substr(0, left.find(','));
-      left.remove_prefix(std::min(wish.size() + 1, left.size()));
-      if (EqualsIgnoringCase(Trim(wish), "close")) head->keeps_connection = false;
+      const std::string_view option = left.substr(0, left.find(','));
+      left.remove_prefix(std::min(option.size() + 1, left.size()));
+      if (EqualsIgnoringCase(Trim(option), "close")) head->keeps_connection = false;
     }
   }
   return kOk;
@@ -185,7 +186,7 @@ int ParseHttpHead(std::string_view head, HttpHead* to) {
     absl::AsciiStrToLower(&to->request.headers.back().first);
   }
   const int of_length = ReadLength(to);
-  return of_length == kOk ? ReadWishes(to) : of_length;
+  return of_length == kOk ? ReadConnectionOptions(to) : of_length;
 }
 
 HttpChunks::State HttpChunks::Read(std::string_view* bytes, std::string* body) {
@@ -203,10 +204,10 @@ HttpChunks::State HttpChunks::Read(std::string_view* bytes, std::string* body) {
     if (line_.size() > kMaxChunkLineBytes) return State::kDamaged;
     if (line_.back() != '\n') continue;
     const State state = EndLine();
-    if (state != State::kGoesOn) return state;
+    if (state != State::kIncomplete) return state;
     line_.clear();
   }
-  return State::kGoesOn;
+  return State::kIncomplete;
 }
 
 HttpChunks::State HttpChunks::EndLine() {
@@ -216,19 +217,19 @@ HttpChunks::State HttpChunks::EndLine() {
   if (!IsText(line)) return State::kDamaged;
   if (part_ == Part::kDataEnd) {
     part_ = Part::kSize;
-    return line.empty() ? State::kGoesOn : State::kDamaged;
+    return line.empty() ? State::kIncomplete : State::kDamaged;
   }
-  if (part_ == Part::kSize) {  // and what follows a semicolon, which has no meaning here
+  if (part_ == Part::kSize) {  // chunk extensions, after a semicolon, are ignored
     const std::optional<uint64_t> size = ParseNumber(line.substr(0, line.find(';')), 16);
     if (!size.has_value()) return State::kDamaged;
     left_ = *size;
     part_ = left_ > 0 ? Part::kData : Part::kTrailer;
-    return State::kGoesOn;
+    return State::kIncomplete;
   }
   if (line.empty()) return State::kDone;
   trailer_bytes_ += line.size();
   const bool is_good = NameOf(line).has_value() && trailer_bytes_ <= kMaxTrailerBytes;
-  return is_good ? State::kGoesOn : State::kDamaged;
+  return is_good ? State::kIncomplete : State::kDamaged;
 }
 
 }  // namespace eventlog::inline v1::net

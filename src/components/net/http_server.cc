@@ -16,14 +16,17 @@ namespace eventlog::inline v1::net {
 namespace {
 
 constexpr std::size_t kReadBytes = 16 << 10;
-constexpr std::size_t kWriteBytes = 256 << 10;  // a slow client makes progress with each
-constexpr absl::Duration kMaxHttpPause = absl::Seconds(30);  // in the middle of a message
-constexpr std::size_t kLeastPiece = 64 << 10;                // of a body, in that time
-constexpr std::size_t kMostPiece = 1 << 20;
-constexpr absl::Duration kMaxFarewell = absl::Seconds(2);
-// A program that writes its requests by hand may read until the connection ends, although it has
-// not asked for that. It says nothing of itself or of what it takes, as all libraries do that keep
-// connections for long.
+constexpr std::size_t kWriteBytes = 256 << 10;  // the stall timeout restarts after each write
+// How long a client may stall in the middle of a request or response.
+constexpr absl::Duration kMaxHttpPause = absl::Seconds(30);
+// An upload must deliver at least this many bytes in each kMaxHttpPause.
+constexpr std::size_t kMinPiece = 64 << 10;
+constexpr std::size_t kMaxPiece = 1 << 20;
+constexpr absl::Duration kLingerTimeout = absl::Seconds(2);
+// Idle timeout for minimal clients. A hand-written client may wait for the server to close the
+// connection, even though it did not send "Connection: close". A client counts as minimal if it
+// sends no optional headers such as User-Agent or Accept. All HTTP libraries that support
+// keep-alive send those.
 constexpr absl::Duration kMaxIdleUnnamed = absl::Seconds(1);
 
 std::string_view ReasonPhrase(int status) {
@@ -54,37 +57,39 @@ std::string_view ReasonPhrase(int status) {
   return found == std::end(kPhrases) ? "Other" : found->second;
 }
 
-// Whether only this network can have given the name to a host. A page of evil.example can get that
-// name to lead here; it cannot do that with a number, or with a name without a dot.
+// Returns whether `host` is an IP address or a name that only the local network can assign, such as
+// a name without a dot. Such a host is safe from DNS rebinding, in which an attacker makes a public
+// name such as evil.example resolve to this server.
 bool IsPrivateName(std::string_view host) {
   return host.starts_with('[') || host.find('.') == host.npos || host.ends_with(".localhost") ||
          host.find_first_not_of("0123456789.") == host.npos;
 }
 
-// Whether a web page of another server has sent it: a browser says where the page is from.
+// Returns whether the request is cross-origin, according to the browser's Origin header.
 bool IsForeign(const HttpRequest& request, const HttpServerOptions& options) {
   const std::string* const origin = request.Header("origin");
   if (origin == nullptr) return false;
-  constexpr std::string_view kBehindScheme = "://";
-  const std::size_t scheme = origin->find(kBehindScheme);
+  constexpr std::string_view kSchemeSeparator = "://";
+  const std::size_t scheme = origin->find(kSchemeSeparator);
   if (scheme == std::string::npos) return true;
   const auto equal = [](std::string_view one, std::string_view other) {
     return absl::EqualsIgnoreCase(internal::ToAbsl(one), internal::ToAbsl(other));
   };
   if (equal(*origin, options.proxy_origin)) return false;
-  // A proxy may have replaced the host. Where nobody else can take over a server's name, with TLS
-  // and on this machine, browsers also say whether the page is of the server that they ask.
+  // Trust Sec-Fetch-Site if it is "same-origin", because a proxy may have rewritten the Host header
+  // that is compared below. Browsers send Sec-Fetch-Site only over TLS or to localhost, where an
+  // attacker cannot hijack the server's name.
   const std::string* const site = request.Header("sec-fetch-site");
   if (site != nullptr && *site == "same-origin") return false;
   const std::string* const host = request.Header("host");
   if (host == nullptr) return true;
-  // Either may leave out the standard port.
+  // Both the origin and the host may omit the default port.
   const std::string_view standard = origin->starts_with("https") ? ":443" : ":80";
   const auto without_port = [standard](std::string_view address) {
     if (address.ends_with(standard)) address.remove_suffix(standard.size());
     return address;
   };
-  const std::string_view page = std::string_view(*origin).substr(scheme + kBehindScheme.size());
+  const std::string_view page = std::string_view(*origin).substr(scheme + kSchemeSeparator.size());
   if (!equal(without_port(page), without_port(*host))) return true;
   const std::string_view name = std::string_view(*host).substr(0, host->rfind(':'));
   return !IsPrivateName(name) && !equal(name, options.host_name);
@@ -98,12 +103,12 @@ struct HttpServer::State {
   Loop* const loop;
   const HttpServerOptions options;
   std::set<std::shared_ptr<HttpConnection>> connections = {};
-  std::size_t unsent = 0;  // bytes of answers that clients have not read yet
+  std::size_t unsent = 0;  // bytes of responses that clients have not read yet
 };
 
 namespace {
 
-// Reads a request, has it answered, and goes on with the next one.
+// Serves the requests of one connection sequentially.
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
   HttpConnection(std::unique_ptr<Link> link, std::string host, std::string_view begin,
@@ -127,30 +132,32 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  private:
   using Step = void (HttpConnection::*)();
 
-  // The answer that a handler owes.
-  class Owed {
+  // A response that the handler has yet to send.
+  class PendingReply {
    public:
-    explicit Owed(std::shared_ptr<HttpConnection> to) : to_(std::move(to)) {}
-    ~Owed() {
-      if (to_ != nullptr) Pay(HttpError(500, "the request was given up"));
+    explicit PendingReply(std::shared_ptr<HttpConnection> to) : to_(std::move(to)) {}
+    ~PendingReply() {
+      if (to_ != nullptr)
+        Complete(HttpError(500, "internal error: the request handler did not send a response"));
     }
-    Owed(Owed&&) = default;
-    Owed& operator=(Owed&&) = delete;
-    void Pay(HttpAnswer answer) {
+    PendingReply(PendingReply&&) = default;
+    PendingReply& operator=(PendingReply&&) = delete;
+    void Complete(HttpResponse response) {
       const auto server = to_->server_.lock();
       const std::shared_ptr<HttpConnection> to = std::exchange(to_, nullptr);
       if (server == nullptr) return;
       server->loop->Post(
-          [to, answer = std::move(answer)]() mutable { to->Answer(std::move(answer)); });
+          [to, response = std::move(response)]() mutable { to->Respond(std::move(response)); });
     }
 
    private:
     std::shared_ptr<HttpConnection> to_;
   };
 
-  // Reads what comes next, then takes the step. Null: only looks whether the client is still there.
+  // Reads more input, then runs `next`. If `next` is null, the read serves only to detect that the
+  // client has disconnected.
   void Fill(Step next);
-  // Ends the connection unless this is called again within this time.
+  // Sets the timeout after which the connection is closed. Each call replaces the previous one.
   void Expect(absl::Duration most);
   void WatchTime();
 
@@ -165,30 +172,30 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   void Refuse(int status, std::string_view why) {
     head_.keeps_connection = false;
-    Answer(HttpError(status, why));
+    Respond(HttpError(status, why));
   }
-  void RefuseHead(HttpAnswer answer);
-  void RefuseStranger();
-  void Answer(HttpAnswer answer);
-  std::string HeadOf(const HttpAnswer& answer) const;
+  void RefuseHead(HttpResponse response);
+  void RequireLogin();
+  void Respond(HttpResponse response);
+  std::string HeadOf(const HttpResponse& response) const;
   void Write(std::string bytes, Step next);
   void WritePiece();
   void AskForMore();
   void SendMore(const std::string& piece);
   void Finish();
-  void SayFarewell();
+  void LingeringClose();
   void DropRest();
   void End();
 
   absl::Duration MaxIdle() const;
-  std::size_t MostOfBody() const { return std::min(memory_->most(), route_->max_body_bytes); }
+  std::size_t MaxBodyBytes() const { return std::min(memory_->most(), route_->max_body_bytes); }
 
   const std::unique_ptr<Link> link_;
   const std::string host_;
   const std::shared_ptr<RequestMemory> memory_;
   const std::weak_ptr<HttpServer::State> server_;
   std::array<char, kReadBytes> buffer_ = {};
-  std::string in_;  // what has come and was not understood yet
+  std::string in_;  // received bytes that are not parsed yet
   bool is_reading_ = false;
   Step after_reading_ = nullptr;
 
@@ -196,20 +203,20 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   HttpHead head_;
   HttpChunks chunks_;
   const HttpRoute* route_ = nullptr;
-  HttpAnswer no_route_;        // what is said then
-  std::size_t admitted_ = 0;   // of the memory
-  std::size_t due_ = 0;        // how much of the body has to be there in time
-  std::string authorization_;  // that was right
+  HttpResponse no_route_;      // the response if route_ is null
+  std::size_t admitted_ = 0;   // bytes reserved in memory_
+  std::size_t due_ = 0;        // body size that restarts the stall timeout
+  std::string authorization_;  // last accepted Authorization header
   std::string user_;
-  bool is_named_ = false;  // the program that sends the requests
+  bool is_named_ = false;  // the client sends optional headers, see kMaxIdleUnnamed
 
   std::string out_;
   std::size_t sent_ = 0;
   Step after_writing_ = nullptr;
   absl::AnyInvocable<void(HttpSendPiece)> more_;
 
-  absl::Duration ends_ = absl::InfiniteDuration();   // unless something happens before
-  absl::Duration looks_ = absl::InfiniteDuration();  // at that
+  absl::Duration ends_ = absl::InfiniteDuration();       // deadline of the connection
+  absl::Duration timer_due_ = absl::InfiniteDuration();  // when timer_ fires
   std::unique_ptr<Loop::Planned> timer_;
 };
 
@@ -228,17 +235,17 @@ void HttpConnection::Fill(Step next) {
 
 void HttpConnection::Expect(absl::Duration most) {
   ends_ = Clock::System()->Monotonic() + most;
-  if (ends_ < looks_) WatchTime();
+  if (ends_ < timer_due_) WatchTime();
 }
 
 void HttpConnection::WatchTime() {
   const auto server = server_.lock();
   if (server == nullptr || ends_ == absl::InfiniteDuration()) return;
-  looks_ = ends_;
+  timer_due_ = ends_;
   timer_ = server->loop->After(ends_ - Clock::System()->Monotonic(), [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    self->looks_ = absl::InfiniteDuration();
+    self->timer_due_ = absl::InfiniteDuration();
     Clock::System()->Monotonic() < self->ends_ ? self->WatchTime() : self->End();
   });
 }
@@ -251,17 +258,19 @@ absl::Duration HttpConnection::MaxIdle() const {
 }
 
 void HttpConnection::ReadHead() {
-  if (in_.starts_with("\r\n")) in_.erase(0, 2);  // some clients end a body so
+  if (in_.starts_with("\r\n")) in_.erase(0, 2);  // some clients send CR LF after a body
   const std::optional<std::size_t> end = head_end_.Find(in_);
   if (!end.has_value())
-    return Refuse(400, "the head has lines without CR LF, or control characters");
+    return Refuse(
+        400,
+        "the request line or headers contain control characters, or a line does not end in CR LF");
   if (*end > kMaxHttpHeadBytes || (*end == 0 && in_.size() > kMaxHttpHeadBytes)) {
-    return Refuse(431, "the head is longer than 64 KiB");
+    return Refuse(431, "the request line and headers are longer than 64 KiB");
   }
   if (*end == 0) return Fill(&HttpConnection::ReadHead);
   const int status = ParseHttpHead(std::string_view(in_).substr(0, *end), &head_);
   in_.erase(0, *end);
-  if (status != 200) return Refuse(status, "this is no request of HTTP 1.1 that can be understood");
+  if (status != 200) return Refuse(status, "malformed or unsupported HTTP/1.1 request");
   CheckHead();
 }
 
@@ -274,13 +283,13 @@ void HttpConnection::CheckHead() {
   });
   route_ = FindRoute(server->options.routes, &request, &no_route_);
   if (route_ != nullptr && route_->refuse) {
-    std::optional<HttpAnswer> refusal = route_->refuse(request);
+    std::optional<HttpResponse> refusal = route_->refuse(request);
     return refusal.has_value() ? RefuseHead(*std::move(refusal)) : TakeRoute();
   }
   if (IsForeign(request, server->options)) {
     return Refuse(403,
-                  "a web page of another server has sent this; if that is a proxy in front of this "
-                  "one, name its address in console_url");
+                  "cross-origin request rejected; if the origin is a proxy in front of this "
+                  "server, set the option 'console_url' to the URL of the proxy");
   }
   CheckLogin();
 }
@@ -290,16 +299,16 @@ void HttpConnection::CheckLogin() {
   if (server == nullptr) return End();
   if (!server->options.check_password) return TakeRoute();
   const std::string* const authorization = head_.request.Header("authorization");
-  if (authorization == nullptr) return RefuseStranger();
+  if (authorization == nullptr) return RequireLogin();
   if (!authorization_.empty() && *authorization == authorization_) return TakeRoute();
   const auto login = ParseBasic(*authorization);
-  if (!login.has_value()) return RefuseStranger();
+  if (!login.has_value()) return RequireLogin();
   server->options.check_password(
       login->first, login->second,
       [self = shared_from_this(), user = login->first, given = *authorization](bool is_right) {
         if (!is_right) {
           self->head_.keeps_connection = false;
-          return self->RefuseStranger();
+          return self->RequireLogin();
         }
         self->authorization_ = given;
         self->user_ = user;
@@ -307,16 +316,17 @@ void HttpConnection::CheckLogin() {
       });
 }
 
-// The body that comes is not read.
-void HttpConnection::RefuseHead(HttpAnswer answer) {
+// Rejects a request without reading its body.
+void HttpConnection::RefuseHead(HttpResponse response) {
   if (head_.has_body()) head_.keeps_connection = false;
-  Answer(std::move(answer));
+  Respond(std::move(response));
 }
 
-void HttpConnection::RefuseStranger() {
-  HttpAnswer answer = HttpError(401, "log in as one of the users that Kafka's clients have");
-  answer.headers = {{"WWW-Authenticate", R"(Basic realm="eventlog", charset="UTF-8")"}};
-  RefuseHead(std::move(answer));
+void HttpConnection::RequireLogin() {
+  HttpResponse response = HttpError(
+      401, "authentication required: log in with the user name and password of a Kafka client");
+  response.headers = {{"WWW-Authenticate", R"(Basic realm="eventlog", charset="UTF-8")"}};
+  RefuseHead(std::move(response));
 }
 
 void HttpConnection::TakeRoute() {
@@ -324,7 +334,7 @@ void HttpConnection::TakeRoute() {
   head_.request.user = user_;
   head_.request.host = host_;
   if (route_ == nullptr) return RefuseHead(std::move(no_route_));
-  if (head_.body_bytes > MostOfBody()) return Refuse(413, "the body is too long");
+  if (head_.body_bytes > MaxBodyBytes()) return Refuse(413, "the request body is too long");
   AdmitBody();
 }
 
@@ -343,20 +353,21 @@ void HttpConnection::AdmitBody() {
 
 void HttpConnection::ReadBody() {
   std::string* const body = &head_.request.body;
-  if (body->size() >= due_) {  // others may wait for its memory, so one byte now and then is no use
-    due_ = body->size() + std::clamp(body->size(), kLeastPiece, kMostPiece);
+  if (body->size() >= due_) {  // enforce a minimum upload rate: the body holds reserved memory
+    due_ = body->size() + std::clamp(body->size(), kMinPiece, kMaxPiece);
     Expect(kMaxHttpPause);
   }
   if (head_.is_chunked) {
     std::string_view left = in_;
     const HttpChunks::State state = chunks_.Read(&left, body);
     in_.erase(0, in_.size() - left.size());
-    if (state == HttpChunks::State::kDamaged) return Refuse(400, "the body has damaged chunks");
+    if (state == HttpChunks::State::kDamaged)
+      return Refuse(400, "the request body has malformed chunks");
     if (!AdmitChunks()) return;
     return state == HttpChunks::State::kDone ? Handle() : Fill(&HttpConnection::ReadBody);
   }
   const std::size_t piece = std::min<uint64_t>(in_.size(), head_.body_bytes - body->size());
-  // Memory is allocated as bytes arrive, not as a client claims.
+  // Allocate memory as the bytes arrive, not according to the declared Content-Length.
   if (body->capacity() < body->size() + piece) {
     body->reserve(std::min<uint64_t>(head_.body_bytes, 2 * (body->size() + piece)));
   }
@@ -365,18 +376,18 @@ void HttpConnection::ReadBody() {
   body->size() == head_.body_bytes ? Handle() : Fill(&HttpConnection::ReadBody);
 }
 
-// Nobody knows how long the body will be, so it cannot wait for memory: two such could wait for
-// each other.
+// Reserves memory for a chunked body as it grows. If no memory is free, rejects the request instead
+// of waiting, because two partly read requests could each wait for the memory that the other holds.
 bool HttpConnection::AdmitChunks() {
   const std::size_t size = head_.request.body.size();
   while (admitted_ < size) {
     const std::size_t more = std::max(admitted_, 2 * RequestMemory::kFreeBytes);
-    if (size > MostOfBody()) {
-      Refuse(413, "the body is too long");
+    if (size > MaxBodyBytes()) {
+      Refuse(413, "the request body is too long");
       return false;
     }
     if (!memory_->Take(more, nullptr)) {
-      Refuse(503, "too many requests are being received");
+      Refuse(503, "too many concurrent requests; retry later");
       return false;
     }
     admitted_ += more;
@@ -386,25 +397,25 @@ bool HttpConnection::AdmitChunks() {
 
 void HttpConnection::Handle() {
   Expect(absl::InfiniteDuration());
-  HttpReply reply = [owed = Owed(shared_from_this())](HttpAnswer answer) mutable {
-    owed.Pay(std::move(answer));
+  HttpReply reply = [pending = PendingReply(shared_from_this())](HttpResponse response) mutable {
+    pending.Complete(std::move(response));
   };
   HttpRequest request = std::move(head_.request);
   head_.request.method = request.method;
   route_->handler(std::move(request), std::move(reply));
 }
 
-std::string HttpConnection::HeadOf(const HttpAnswer& answer) const {
-  std::string head =
-      absl::StrCat("HTTP/1.1 ", answer.status, " ", internal::ToAbsl(ReasonPhrase(answer.status)),
-                   "\r\nContent-Type: ", answer.content_type, "\r\n");
+std::string HttpConnection::HeadOf(const HttpResponse& response) const {
+  std::string head = absl::StrCat("HTTP/1.1 ", response.status, " ",
+                                  internal::ToAbsl(ReasonPhrase(response.status)),
+                                  "\r\nContent-Type: ", response.content_type, "\r\n");
   const auto add = [&head](const HttpRequest::Fields& headers) {
     for (const auto& [name, value] : headers) absl::StrAppend(&head, name, ": ", value, "\r\n");
   };
-  add(answer.headers);
+  add(response.headers);
   if (route_ != nullptr) add(route_->headers);
-  if (!answer.more) {
-    absl::StrAppend(&head, "Content-Length: ", answer.body.size(), "\r\n");
+  if (!response.more) {
+    absl::StrAppend(&head, "Content-Length: ", response.body.size(), "\r\n");
   } else if (!head_.is_old) {
     absl::StrAppend(&head, "Transfer-Encoding: chunked\r\n");
   }
@@ -412,20 +423,21 @@ std::string HttpConnection::HeadOf(const HttpAnswer& answer) const {
   return absl::StrCat(head, "Keep-Alive: timeout=", absl::ToInt64Seconds(MaxIdle()), "\r\n\r\n");
 }
 
-void HttpConnection::Answer(HttpAnswer answer) {
+void HttpConnection::Respond(HttpResponse response) {
   const auto server = server_.lock();
   if (server == nullptr || !link_->is_open()) return;
   memory_->GiveBack(std::exchange(admitted_, 0));
-  if (server->unsent + answer.body.size() > memory_->most() && server->unsent > 0) {
-    answer = HttpError(503, "too many answers were not read yet");
+  if (server->unsent + response.body.size() > memory_->most() && server->unsent > 0) {
+    response = HttpError(
+        503, "the server is buffering too many responses that clients have not read; retry later");
   }
-  std::string bytes = HeadOf(answer);
+  std::string bytes = HeadOf(response);
   if (head_.request.method == "HEAD") return Write(std::move(bytes), &HttpConnection::Finish);
-  if (answer.more) {
-    more_ = std::move(answer.more);
+  if (response.more) {
+    more_ = std::move(response.more);
     return Write(std::move(bytes), &HttpConnection::AskForMore);
   }
-  Write(bytes + answer.body, &HttpConnection::Finish);
+  Write(bytes + response.body, &HttpConnection::Finish);
 }
 
 void HttpConnection::Write(std::string bytes, Step next) {
@@ -438,7 +450,7 @@ void HttpConnection::Write(std::string bytes, Step next) {
 
 void HttpConnection::WritePiece() {
   Expect(kMaxHttpPause);
-  const auto go_on = [self = shared_from_this()](bool is_open, std::size_t bytes) {
+  const auto on_done = [self = shared_from_this()](bool is_open, std::size_t bytes) {
     if (!is_open) return self->End();
     self->sent_ += bytes;
     if (self->sent_ < self->out_.size()) return self->WritePiece();
@@ -446,7 +458,7 @@ void HttpConnection::WritePiece() {
     if (const auto server = self->server_.lock()) server->unsent -= size;
     (self.get()->*self->after_writing_)();
   };
-  link_->Write({std::string_view(out_).substr(sent_, kWriteBytes)}, go_on, nullptr);
+  link_->Write({std::string_view(out_).substr(sent_, kWriteBytes)}, on_done, nullptr);
 }
 
 void HttpConnection::AskForMore() {
@@ -472,7 +484,7 @@ void HttpConnection::SendMore(const std::string& piece) {
 }
 
 void HttpConnection::Finish() {
-  if (!head_.keeps_connection) return SayFarewell();
+  if (!head_.keeps_connection) return LingeringClose();
   Expect(in_.empty() ? MaxIdle() : kMaxHttpPause);
   head_end_ = {};
   head_ = {};
@@ -482,9 +494,10 @@ void HttpConnection::Finish() {
   ReadHead();
 }
 
-// A connection that is closed while bytes arrive loses its last answer. So the client ends it.
-void HttpConnection::SayFarewell() {
-  Expect(kMaxFarewell);
+// Closes the connection gracefully: stops sending, and discards input until the client closes its
+// end. Closing a socket while data is still arriving could make the client lose the last response.
+void HttpConnection::LingeringClose() {
+  Expect(kLingerTimeout);
   link_->EndWriting();
   DropRest();
 }

@@ -1,5 +1,5 @@
-// Serves the connections of a port whose clients speak HTTP 1.1. Whoever listens there hands them
-// over (net/frame_server.h).
+// Serves HTTP/1.1 connections. It has no listening socket: a FrameServer (net/frame_server.h)
+// accepts the connections and passes them to it.
 #pragma once
 
 #include <functional>
@@ -19,35 +19,37 @@ namespace eventlog::inline v1::net {
 
 struct HttpServerOptions {
   std::vector<HttpRoute> routes = {};
-  absl::Duration max_idle = absl::InfiniteDuration();  // closes connections without a request
-  // Called on the loop's thread with what a client sends to log in. It calls `then` there too, now
-  // or later. Null: nobody has to log in.
+  absl::Duration max_idle = absl::InfiniteDuration();  // a connection idle for this long is closed
+  // Verifies a client's credentials. Called on the loop thread, and must call `then` on that
+  // thread, now or later. If null, authentication is disabled.
   std::function<void(std::string user, std::string password,
                      absl::AnyInvocable<void(bool is_right)> then)>
       check_password = {};
-  absl::Duration max_login = absl::InfiniteDuration();  // closes connections of strangers
-  // The name by which others know this host. Pages of other names may not send anything.
+  absl::Duration max_login = absl::InfiniteDuration();  // authentication timeout
+  // The public DNS name of this host. Browser requests from a page that was loaded under any other
+  // public name are rejected.
   std::string host_name = {};
-  // What browsers call the origin of its pages where a proxy changes that: "https://log.example".
+  // If a proxy is in front of the server, the Origin header that browsers send for the proxy's
+  // pages, such as "https://log.example".
   std::string proxy_origin = {};
 };
 
-// All of its functions are for the loop's thread.
+// All methods must be called on the loop thread.
 class HttpServer {
  public:
-  // `loop` must outlive it, and all replies.
+  // `loop` must outlive the server and all its replies.
   HttpServer(Loop* loop, HttpServerOptions options);
-  // Closes all connections. Later replies do nothing.
+  // Closes all connections. HttpReply callbacks that are called afterwards do nothing.
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  // Takes over a client at this address that has sent these first bytes. Its requests take part of
-  // `memory`.
+  // Takes over the connection of a client at `host`. `begin` holds the bytes that were already read
+  // from the connection. The memory for its request bodies is reserved from `memory`.
   void Serve(std::unique_ptr<Link> link, std::string host, std::string_view begin,
              const std::shared_ptr<RequestMemory>& memory);
 
-  struct State;  // of the connections too, which may outlive this object
+  struct State;  // shared with the connections, which may outlive this object
 
  private:
   const std::shared_ptr<State> state_;

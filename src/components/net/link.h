@@ -1,5 +1,5 @@
-// A server's end of one connection. The servers know no more of sockets than this, so they also run
-// where another program has these (../wasm).
+// The server side of one connection. The servers use sockets only through this interface, so they
+// also run in WebAssembly, where the host program owns the sockets (../wasm).
 #pragma once
 
 #include <cstddef>
@@ -11,34 +11,36 @@
 
 namespace eventlog::inline v1::net {
 
-// For the loop's thread. There is at most one read and one write at a time. Their bytes and this
-// object have to stay until `done` is called, which is never before the function returns.
+// Use only on the loop thread. At most one read and one write may be pending. Their buffers and
+// this object must remain valid until `done` is called. `done` is always called asynchronously,
+// after the method has returned.
 class Link {
  public:
-  // `is_open`: false if the connection has ended before all was done.
+  // `is_open` is false if the connection closed before the operation completed.
   using Done = absl::AnyInvocable<void(bool is_open, std::size_t bytes)>;
-  // Called whenever some of the bytes have moved. May be null.
+  // Called whenever some bytes have been transferred. May be null.
   using Progress = std::function<void()>;
   using Pieces = absl::Span<const std::string_view>;
 
   virtual ~Link() = default;
 
-  // False after Close.
+  // Returns false after Close.
   virtual bool is_open() const = 0;
-  // Before all else: shakes hands, where there is TLS.
+  // Performs the TLS handshake, if TLS is enabled. Must be called before any other I/O.
   virtual void Greet(Done done) = 0;
-  // Fills `to`.
+  // Reads until `to` is full.
   virtual void Read(absl::Span<char> to, Done done, Progress progress) = 0;
-  // Reads what there is, at least one byte. After EndWriting the bytes mean nothing any more.
+  // Waits for input, and reads the bytes that are available. After EndWriting, the bytes that it
+  // reads are meaningless and must be discarded.
   virtual void ReadSome(absl::Span<char> to, Done done) = 0;
   virtual void Write(Pieces pieces, Done done, Progress progress) = 0;
-  // These two move what they can without waiting, and return how much that was. An error is left to
-  // the next Read or Write.
+  // TryRead and TryWrite transfer as much as possible without blocking, and return the byte count.
+  // Errors are reported by the next Read or Write.
   virtual std::size_t TryRead(absl::Span<char> to) = 0;
   virtual std::size_t TryWrite(Pieces pieces) = 0;
-  // Tells the client that nothing more comes.
+  // Shuts down the sending direction, so that the client sees the end of the stream.
   virtual void EndWriting() = 0;
-  // Also ends a read or write that is under way.
+  // Closes the connection and cancels any pending read or write.
   virtual void Close() = 0;
 };
 

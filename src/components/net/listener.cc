@@ -20,14 +20,14 @@ namespace {
 
 using asio::ip::tcp;
 
-// A client with an IPv4 address has this one, also if it has come by a socket for IPv6.
+// Formats an address. An IPv4 client is reported as IPv4 even if it connected to an IPv6 socket.
 std::string HostOf(const asio::ip::address& address) {
   const bool is_mapped = address.is_v6() && address.to_v6().is_v4_mapped();
   return is_mapped ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string()
                    : address.to_string();
 }
 
-// Those of IPv4 first.
+// Resolves the host. IPv4 endpoints sort first.
 absl::StatusOr<std::set<tcp::endpoint>> EndpointsOf(Loop* loop, const std::string& host,
                                                     uint16_t port) {
   std::error_code error;
@@ -36,7 +36,8 @@ absl::StatusOr<std::set<tcp::endpoint>> EndpointsOf(Loop* loop, const std::strin
   if (error) return absl::InvalidArgumentError(host + ": " + error.message());
   std::set<tcp::endpoint> endpoints;
   for (const auto& each : found) endpoints.insert(each.endpoint());
-  // Many machines give their own name an address that is only for themselves.
+  // Reject a host name other than localhost that resolves only to loopback addresses, as the own
+  // name of many machines does. Also reject localhost if it resolves to a non-loopback address.
   std::error_code is_name;
   asio::ip::make_address(host, is_name);
   const auto reachable = std::find_if(endpoints.begin(), endpoints.end(), [](const auto& endpoint) {
@@ -45,17 +46,17 @@ absl::StatusOr<std::set<tcp::endpoint>> EndpointsOf(Loop* loop, const std::strin
   const bool is_local = reachable == endpoints.end();
   if (is_name && is_local != (host == kLocalhost)) {
     const tcp::endpoint& wrong = is_local ? *endpoints.begin() : *reachable;
-    return absl::InvalidArgumentError(host + " is " + wrong.address().to_string() +
-                                      " here, which other machines " +
-                                      (is_local ? "do not reach" : "may reach"));
+    return absl::InvalidArgumentError(host + " resolves to " + wrong.address().to_string() +
+                                      ", which other machines " +
+                                      (is_local ? "cannot reach" : "may reach"));
   }
   return endpoints;
 }
 
-// A socket that waits for clients.
-class Door : public std::enable_shared_from_this<Door> {
+// A listening socket.
+class ListenSocket : public std::enable_shared_from_this<ListenSocket> {
  public:
-  Door(Loop* loop, std::shared_ptr<asio::ssl::context> tls, Listener::Accept accept)
+  ListenSocket(Loop* loop, std::shared_ptr<asio::ssl::context> tls, Listener::Accept accept)
       : loop_(loop), tls_(std::move(tls)), accept_(std::move(accept)), acceptor_(loop->context()) {}
 
   std::error_code Open(const tcp::endpoint& endpoint) {
@@ -69,20 +70,21 @@ class Door : public std::enable_shared_from_this<Door> {
   uint16_t port() const { return acceptor_.local_endpoint().port(); }
   void Wait() {
     acceptor_.async_wait(tcp::acceptor::wait_read, [weak = weak_from_this()](std::error_code) {
-      if (const auto door = weak.lock()) door->AcceptAll();
+      if (const auto listen_socket = weak.lock()) listen_socket->AcceptAll();
     });
   }
 
  private:
   void AcceptAll() {
     std::error_code error;
-    while (!error || error == asio::error::connection_aborted) {  // by the client
+    while (!error || error == asio::error::connection_aborted) {  // aborted by the client
       tcp::socket client(loop_->context());
       error = AcceptSocket(&acceptor_, &client);
       if (!error) Admit(std::move(client));
     }
     if (error == asio::error::would_block) return Wait();
-    // Without a free descriptor the connection stays in the queue.
+    // Accepting failed, for example because the process is out of file descriptors. The connection
+    // remains in the listen backlog, so retry after a pause.
     constexpr absl::Duration kPause = absl::Milliseconds(50);
     again_ = loop_->After(kPause, [this] { Wait(); });
   }
@@ -90,7 +92,7 @@ class Door : public std::enable_shared_from_this<Door> {
     std::error_code error;
     const tcp::endpoint remote = client.remote_endpoint(error);
     const tcp::endpoint local = error ? tcp::endpoint() : client.local_endpoint(error);
-    if (error) return;  // it has gone
+    if (error) return;  // the client has disconnected
     client.set_option(tcp::no_delay(true), error);
     client.non_blocking(true, error);
     accept_(MakeTcpLink(std::move(client), tls_),
@@ -105,29 +107,29 @@ class Door : public std::enable_shared_from_this<Door> {
 };
 
 struct TcpListener final : Listener {
-  uint16_t port() const override { return doors.front()->port(); }
+  uint16_t port() const override { return listen_sockets.front()->port(); }
 
-  // Opens a door for each of the endpoints that this machine has.
+  // Opens a listening socket for each endpoint that exists on this machine.
   std::error_code Open(const std::set<tcp::endpoint>& endpoints,
-                       absl::FunctionRef<std::shared_ptr<Door>()> make_door) {
-    doors.clear();
+                       absl::FunctionRef<std::shared_ptr<ListenSocket>()> make_socket) {
+    listen_sockets.clear();
     std::error_code missing;
     for (tcp::endpoint endpoint : endpoints) {
-      if (endpoint.port() == 0 && !doors.empty()) endpoint.port(port());
-      std::shared_ptr<Door> door = make_door();
-      const std::error_code error = door->Open(endpoint);
+      if (endpoint.port() == 0 && !listen_sockets.empty()) endpoint.port(port());
+      std::shared_ptr<ListenSocket> listen_socket = make_socket();
+      const std::error_code error = listen_socket->Open(endpoint);
       if (!error) {
-        doors.push_back(std::move(door));
+        listen_sockets.push_back(std::move(listen_socket));
       } else if (error.value() == EADDRNOTAVAIL || error.value() == EAFNOSUPPORT) {
         missing = error;
       } else {
         return error;
       }
     }
-    return doors.empty() ? missing : std::error_code();
+    return listen_sockets.empty() ? missing : std::error_code();
   }
 
-  std::vector<std::shared_ptr<Door>> doors;
+  std::vector<std::shared_ptr<ListenSocket>> listen_sockets;
 };
 
 }  // namespace
@@ -137,17 +139,19 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Listen(Loop* loop, const Opt
   EVENTLOG_ASSIGN_OR_RETURN(const auto tls, ServerTls(options.tls, options.clients_log_in));
   EVENTLOG_ASSIGN_OR_RETURN(const auto endpoints, EndpointsOf(loop, options.host, options.port));
   auto listener = std::make_unique<TcpListener>();
-  // A port that was free at the first address may be taken at the next.
+  // If the port is 0, retry: the port that the kernel picked for the host's first address may be in
+  // use on its other addresses.
   int tries = options.port == 0 ? 10 : 1;
   std::error_code error;
   do {
-    error = listener->Open(endpoints, [&] { return std::make_shared<Door>(loop, tls, accept); });
+    error = listener->Open(endpoints,
+                           [&] { return std::make_shared<ListenSocket>(loop, tls, accept); });
   } while (error == asio::error::address_in_use && --tries > 0);
   if (error) {
     return absl::FailedPreconditionError("cannot listen on " + options.host + ":" +
                                          std::to_string(options.port) + ": " + error.message());
   }
-  for (const auto& door : listener->doors) door->Wait();
+  for (const auto& listen_socket : listener->listen_sockets) listen_socket->Wait();
   return listener;
 }
 

@@ -1,4 +1,4 @@
-// Accepts the connections of one address.
+// Accepts connections on one address.
 #pragma once
 
 #include <cstdint>
@@ -13,16 +13,16 @@
 
 namespace eventlog::inline v1::net {
 
-// For the loop's thread.
+// Loop thread only.
 class Listener {
  public:
   struct Options {
-    std::string host = {};  // a name: all its addresses
-    uint16_t port = 0;      // 0: any that is free
+    std::string host = {};  // a host name listens on all its IP addresses
+    uint16_t port = 0;      // 0 picks a free port
     TlsOptions tls = {};
-    bool clients_log_in = false;  // and need no certificate then, unless `tls` has a ca_file
+    bool clients_log_in = false;  // if true, client certificates are needed only with a ca_file
   };
-  // The two ends of a connection: numeric addresses.
+  // The numeric addresses of both ends of a connection.
   struct Ends {
     std::string host = {};
     std::string local_host = {};
@@ -30,11 +30,11 @@ class Listener {
   };
   using Accept = std::function<void(std::unique_ptr<Link> link, Ends ends)>;
 
-  // FailedPrecondition: the address is taken or not one of this machine. InvalidArgument: `tls`.
-  // `loop` must outlive it.
+  // Fails with FailedPrecondition if the address is in use or not local, and with InvalidArgument
+  // if `tls` is invalid. `loop` must outlive the listener.
   static absl::StatusOr<std::unique_ptr<Listener>> Listen(Loop* loop, const Options& options,
                                                           Accept accept);
-  // Accepts nothing more.
+  // Stops accepting connections.
   virtual ~Listener() = default;
 
   virtual uint16_t port() const = 0;

@@ -21,7 +21,8 @@
 namespace eventlog::inline v1::net {
 namespace {
 
-// Enough for requests that wait for a disk at the same time to share their syncs.
+// Number of threads for RunBlocking. With several threads, concurrent requests that wait for the
+// disk can share one fsync (group commit).
 constexpr std::size_t kBlockingThreads = 8;
 
 class Timer : public Loop::Planned {
@@ -29,7 +30,8 @@ class Timer : public Loop::Planned {
   Timer(asio::io_context& context, absl::Duration delay, Loop::Task task)
       : timer_(context), task_(std::make_shared<Loop::Task>(std::move(task))) {
     timer_.expires_after(absl::ToChronoNanoseconds(delay));
-    // When the time has come the call is queued, and this object may be destroyed before it.
+    // The handler holds only a weak reference to the task, because this object may be destroyed
+    // after the timer has expired but before the queued handler runs.
     timer_.async_wait([weak = std::weak_ptr<Loop::Task>(task_)](const std::error_code& error) {
       const auto due = weak.lock();
       if (!error && due != nullptr) (*due)();
@@ -41,7 +43,7 @@ class Timer : public Loop::Planned {
   const std::shared_ptr<Loop::Task> task_;
 };
 
-// Watches a descriptor that belongs to somebody else.
+// Watches a file descriptor without owning it.
 class Watch : public Loop::Planned {
  public:
   Watch(asio::io_context& context, int fd, Loop::Task task)
@@ -66,11 +68,12 @@ class Watch : public Loop::Planned {
   Loop::Task task_;
 };
 
-// Runs tasks on threads of its own, which it starts when there is a first task. The thread that has
-// ended its task last gets the next one: its memory is still close to the processor. Thread-safe.
+// Thread pool for RunBlocking. Its threads are started when the first task is submitted. Each task
+// goes to the thread that became idle most recently, because that thread's CPU cache is still warm.
+// Thread-safe.
 class BlockingTasks {
  public:
-  // False: there can be no thread. The task is untouched.
+  // Queues the task. Returns false, without moving from `task`, if no thread can be started.
   bool Run(Loop::Task& task) {
     internal::WakeWord* idle = nullptr;
     {
@@ -86,7 +89,7 @@ class BlockingTasks {
         idle_.pop_back();
       }
     }
-    if (idle != nullptr) idle->Leave(kGoOn);
+    if (idle != nullptr) idle->Leave(kWake);
     return true;
   }
   void Finish() {
@@ -96,14 +99,14 @@ class BlockingTasks {
       is_over_ = true;
       idle.swap(idle_);
     }
-    for (internal::WakeWord* const each : idle) each->Leave(kGoOn);
+    for (internal::WakeWord* const each : idle) each->Leave(kWake);
     for (Worker& worker : workers_) {
       if (worker.thread.joinable()) worker.thread.Join();
     }
   }
 
  private:
-  static constexpr uint32_t kGoOn = 2;
+  static constexpr uint32_t kWake = 2;
   struct Worker {
     internal::WakeWord wake;
     internal::Thread thread;
@@ -153,7 +156,7 @@ absl::Status Loop::Make(absl::FunctionRef<void()> make) {
   try {
     make();
     return absl::OkStatus();
-  } catch (const std::system_error& error) {  // of Asio
+  } catch (const std::system_error& error) {  // thrown by Asio
     return absl::ResourceExhaustedError(error.what());
   }
 }

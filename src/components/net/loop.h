@@ -1,4 +1,4 @@
-// An event loop on one thread, for code that serves many sockets.
+// A single-threaded event loop for code that serves many sockets.
 #pragma once
 
 #include <memory>
@@ -24,43 +24,46 @@ class Loop {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  // False where a program has one thread only, as in WebAssembly.
+  // Returns false on single-threaded platforms such as WebAssembly.
   static bool HasThreads();
-  // Calls `make`, which first uses a loop. ResourceExhausted: no descriptor is left for that.
+  // Calls `make`, a function that uses a Loop for the first time. That first use creates the loop's
+  // file descriptors. Fails with ResourceExhausted if they cannot be created.
   static absl::Status Make(absl::FunctionRef<void()> make);
 
   // Runs tasks on this thread until Stop is called.
   void Run();
-  // Runs them on a thread of its own. ResourceExhausted: there can be no further thread.
+  // Runs tasks on a new thread. Fails with ResourceExhausted if the thread cannot be started.
   absl::Status Start();
-  // Runs the task there, and waits for it. For any other thread.
+  // Runs the task on the loop thread and waits for it. Must be called from another thread.
   void Do(absl::FunctionRef<void()> task);
-  // Stops, and waits for that thread and for the tasks of RunBlocking.
+  // Stops the loop, and waits for its thread and for the tasks of RunBlocking.
   void Close();
 
-  // The next four may be called from any thread.
+  // Stop, Post, RunBlocking and FinishBlocking may be called from any thread.
   void Stop();
-  // Runs the task on the loop's thread, soon.
+  // Queues the task to run on the loop thread.
   void Post(Task task);
-  // Runs the task on another thread, where it may block. Where the system refuses another thread,
-  // the loop's has to wait for it.
+  // Runs the task on a worker thread, where it may block. If no thread can be started, the task
+  // runs on the loop thread and blocks it.
   void RunBlocking(Task task);
-  // Waits for these tasks. There may be no more afterwards.
+  // Waits until all tasks that were passed to RunBlocking have finished. RunBlocking must not be
+  // called afterwards.
   void FinishBlocking();
 
-  // A task that runs later. Destroying this object cancels it.
+  // Handle of a scheduled task. Destroying it cancels the task.
   class Planned {
    public:
     virtual ~Planned() = default;
   };
-  // Call these two on the loop's thread, or before Run. The task runs there too.
+  // Runs the task on the loop thread after `delay`. Call After and WhenReadable on the loop thread,
+  // or before Run.
   [[nodiscard]] std::unique_ptr<Planned> After(absl::Duration delay, Task task);
-  // Runs the task each time that the descriptor becomes readable. The task has to make it
-  // unreadable. The descriptor must outlive the result.
+  // Runs the task whenever `fd` becomes readable. The task must read all available data from `fd`,
+  // which must stay open until the returned handle is destroyed.
   [[nodiscard]] std::unique_ptr<Planned> WhenReadable(int fd, Task task);
 
   asio::io_context& context();
-  // For what the loop's servers receive and send.
+  // Returns the send and receive buffers for the servers on this loop.
   BufferPool* buffers() { return &buffers_; }
 
  private:

@@ -1,4 +1,4 @@
-// Bytes that are passed on without copying them.
+// Byte ranges with shared ownership, which are passed on without copying.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@ namespace eventlog::inline v1::net {
 
 struct PinnedBytes {
   std::string_view bytes = {};
-  std::shared_ptr<const void> pin = {};  // owns them
+  std::shared_ptr<const void> pin = {};  // keeps the bytes alive
 };
 
 inline PinnedBytes Pinned(std::string text) {
@@ -20,10 +20,11 @@ inline PinnedBytes Pinned(std::string text) {
   return {*owner, owner};
 }
 
-// What is sent to a client: bytes of its own, and between them others.
+// A response to a client. It consists of the bytes of `own`, with the `inserts` spliced in at their
+// offsets, so that those need not be copied.
 struct Answer {
   struct Insert {
-    std::size_t at = 0;  // how many of its own bytes come before it
+    std::size_t at = 0;  // offset in `own` at which the bytes are inserted
     PinnedBytes what = {};
   };
 
@@ -35,7 +36,7 @@ struct Answer {
   }
 
   std::string own;
-  std::vector<Insert> inserts = {};  // in their order
+  std::vector<Insert> inserts = {};  // ordered by offset
 };
 
 }  // namespace eventlog::inline v1::net

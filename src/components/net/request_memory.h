@@ -1,4 +1,4 @@
-// The memory that the requests of all clients of a port take together.
+// Memory budget shared by the requests of all clients of a port.
 #pragma once
 
 #include <cstddef>
@@ -9,17 +9,17 @@
 
 namespace eventlog::inline v1::net {
 
-// For the loop's thread.
+// Loop thread only.
 class RequestMemory {
  public:
-  // A request up to this size never waits for that of others.
+  // Requests up to this size never wait for memory.
   static constexpr std::size_t kFreeBytes = 64 << 10;
 
   explicit RequestMemory(std::size_t most) : most_(most) {}
 
   std::size_t most() const { return most_; }
-  // False: it does not fit beside the others, and `again` is called when something was given back.
-  // Null: then nobody waits.
+  // Reserves `bytes` of the budget. Returns false if too little remains. In that case `again`,
+  // unless it is null, is called when memory is released, so that the caller can retry.
   bool Take(std::size_t bytes, absl::AnyInvocable<void()> again) {
     const bool fits = taken_ == 0 || taken_ + bytes <= most_;
     if (!fits && bytes > kFreeBytes) {

@@ -1,5 +1,6 @@
-// TCP sockets that no program inherits which this process starts. So its port and its connections
-// end with it, whatever it has left behind. Those that Asio opens by itself are inherited.
+// Creates TCP sockets with close-on-exec set; Asio does not set it on the sockets that it opens.
+// Child processes therefore do not inherit them, and the ports and connections close when this
+// process exits, even if its children keep running.
 #pragma once
 
 #include <unistd.h>
@@ -14,7 +15,8 @@
 
 namespace eventlog::inline v1::net {
 
-// Gives a new descriptor, or the error that errno has, to a closed socket or acceptor.
+// Assigns `fd`, the result of a system call, to a closed Asio socket or acceptor. If `fd` is
+// negative, the call has failed, and its errno is returned.
 template <typename Socket>
 std::error_code TakeDescriptor(const asio::ip::tcp& protocol, int fd, Socket* socket) {
   std::error_code error;
@@ -29,8 +31,8 @@ std::error_code OpenSocket(const asio::ip::tcp& protocol, Socket* socket) {
   return TakeDescriptor(protocol, internal::NewSocketDescriptor(protocol.family()), socket);
 }
 
-// Takes the next client that waits. The acceptor must not block: asio::error::would_block when
-// there is none.
+// Accepts the next pending connection. The acceptor must be non-blocking. Returns
+// asio::error::would_block if no connection is pending.
 inline std::error_code AcceptSocket(asio::ip::tcp::acceptor* acceptor,
                                     asio::ip::tcp::socket* socket) {
   std::error_code error;
@@ -40,16 +42,18 @@ inline std::error_code AcceptSocket(asio::ip::tcp::acceptor* acceptor,
   return TakeDescriptor(endpoint.protocol(), fd, socket);
 }
 
-// Connects a socket to one address after another until one answers.
+// Tries to connect a socket to each address in turn until one succeeds.
 template <typename Handler>
 class Connecting {
  public:
-  using Address = asio::ip::tcp::resolver::results_type::const_iterator;  // owns all of them
+  // The iterator keeps the resolver's results alive.
+  using Address = asio::ip::tcp::resolver::results_type::const_iterator;
 
   Connecting(asio::ip::tcp::socket* socket, Address first, Handler handler)
       : socket_(socket), next_(std::move(first)), handler_(std::move(handler)) {}
 
-  // `error`: of the last address.
+  // Tries the next address, or calls the handler. `error` is the result of the attempt on the
+  // previous address.
   void operator()(std::error_code error) {
     while (error && error != asio::error::operation_aborted && next_ != Address()) {
       const asio::ip::tcp::endpoint endpoint = (next_++)->endpoint();
@@ -67,8 +71,10 @@ class Connecting {
   Handler handler_;
 };
 
-// Calls the handler with the error of the last address, at once if none could even be tried. The
-// socket must exist until then. Closing it ends the attempt.
+// Connects the socket to the first of `addresses` that accepts the connection. Calls the handler
+// with the result for the last address tried. If no attempt could be started, the handler is called
+// before this function returns. The socket must stay alive until the handler is called. Closing the
+// socket cancels the attempt.
 template <typename Handler>
 void ConnectSocket(asio::ip::tcp::socket* socket,
                    const asio::ip::tcp::resolver::results_type& addresses, Handler handler) {

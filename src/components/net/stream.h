@@ -1,4 +1,4 @@
-// A connection over TCP, with TLS if there is a context for it.
+// A TCP connection, optionally with TLS.
 #pragma once
 
 #include <asio/ip/address.hpp>
@@ -17,19 +17,19 @@
 
 namespace eventlog::inline v1::net {
 
-// Not thread-safe. The handlers are those of Asio.
+// Not thread-safe. Handlers are Asio completion handlers.
 class Stream {
  public:
   struct NoProgress {
     void operator()() const {}
   };
 
-  // `tls`: null for none.
+  // `tls` is null for a plaintext connection.
   Stream(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls)
       : context_(std::move(tls)), socket_(std::move(socket)) {
     if (context_ != nullptr) tls_.emplace(socket_, *context_);
   }
-  // One that is to be connected.
+  // Creates a stream that is not connected yet.
   Stream(asio::io_context& context, std::shared_ptr<asio::ssl::context> tls)
       : context_(std::move(tls)), socket_(context) {
     if (context_ != nullptr) tls_.emplace(socket_, *context_);
@@ -37,12 +37,12 @@ class Stream {
 
   asio::ip::tcp::socket& tcp() { return socket_; }
   bool has_tls() const { return tls_.has_value(); }
-  // For the client's side of TLS, before the handshake: the server's certificate must be for this
-  // host, and one that has several is told which.
+  // Requires the server's certificate to match `host`. If `host` is a name and not an IP address,
+  // also sends it in the TLS SNI extension. Only for TLS clients; call it before the handshake.
   void ExpectHost(const std::string& host) {
     std::error_code is_name;
     asio::ip::make_address(host, is_name);
-    if (is_name) {  // SSL_set_tlsext_host_name, whose cast our compilers do not like
+    if (is_name) {  // SSL_set_tlsext_host_name, expanded to avoid a cast warning
       SSL_ctrl(tls_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
                const_cast<char*>(host.c_str()));
     }
@@ -52,14 +52,15 @@ class Stream {
   void Handshake(asio::ssl::stream_base::handshake_type side, Handler handler) {
     tls_->async_handshake(side, std::move(handler));
   }
-  // Fills the buffers. Calls `progress` whenever some of the bytes have come.
+  // Reads until the buffers are full. Calls `progress` whenever some bytes have been received.
   template <typename Buffers, typename Handler, typename Progress = NoProgress>
   void Read(const Buffers& buffers, Handler handler, Progress progress = {}) {
     tls_.has_value() ? asio::async_read(*tls_, buffers, Noting(progress), std::move(handler))
                      : asio::async_read(socket_, buffers, Noting(progress), std::move(handler));
   }
-  // These two move what they can without waiting, and return how much that was. With TLS it is
-  // nothing. An error is left to the next Read or Write. The socket must not block.
+  // TryRead and TryWrite transfer as much as possible without blocking, and return the byte count,
+  // which is always 0 with TLS. Errors are reported by the next Read or Write. The socket must be
+  // non-blocking.
   template <typename Buffers>
   std::size_t TryRead(const Buffers& buffers) {
     std::error_code ignored;
@@ -70,23 +71,24 @@ class Stream {
     std::error_code ignored;
     return tls_.has_value() ? 0 : socket_.write_some(buffers, ignored);
   }
-  // Reads what there is, at least one byte.
+  // Waits until at least one byte can be read, and reads the bytes that are available.
   template <typename Buffers, typename Handler>
   void ReadSome(const Buffers& buffers, Handler handler) {
     tls_.has_value() ? tls_->async_read_some(buffers, std::move(handler))
                      : socket_.async_read_some(buffers, std::move(handler));
   }
-  // Sends the buffers. Calls `progress` whenever some of the bytes have gone.
+  // Sends the buffers. Calls `progress` whenever some bytes have been sent.
   template <typename Buffers, typename Handler, typename Progress = NoProgress>
   void Write(const Buffers& buffers, Handler handler, Progress progress = {}) {
     tls_.has_value() ? asio::async_write(*tls_, buffers, Noting(progress), std::move(handler))
                      : asio::async_write(socket_, buffers, Noting(progress), std::move(handler));
   }
-  // Tells the other side that nothing more comes. Without that, TLS takes the end for an attack.
+  // Shuts down the sending direction. With TLS, first sends close_notify; otherwise the peer would
+  // treat the end of the stream as a truncation attack.
   void EndWriting() {
     std::error_code ignored;
     if (tls_.has_value()) {
-      socket_.non_blocking(true, ignored);  // it would wait for the other side's farewell
+      socket_.non_blocking(true, ignored);  // do not wait for the peer's close_notify
       tls_->shutdown(ignored);
     }
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
@@ -99,8 +101,8 @@ class Stream {
   }
 
  private:
-  // Says how much the next system call may move. Asio's own condition allows 64 KiB, and looks at
-  // all sockets after each call.
+  // Returns an Asio completion condition that calls `progress`, and allows 1 MiB per system call.
+  // Asio's default of 64 KiB is slower, because Asio polls all sockets after each system call.
   template <typename Progress>
   static auto Noting(Progress progress) {
     return [progress](const std::error_code& error, std::size_t moved) -> std::size_t {

@@ -82,7 +82,8 @@ class TcpLink final : public Link {
     return buffers;
   }
 
-  // Receives several small pipelined requests, with their lengths, in one system call.
+  // Reads the available input into read_ahead_. One system call can then receive several small
+  // pipelined requests and their length prefixes.
   void ReadAhead() {
     std::array<char, kReadAheadBytes> bytes;
     read_ahead_.assign(bytes.data(), stream_.TryRead(asio::buffer(bytes)));
@@ -101,7 +102,7 @@ class TcpLink final : public Link {
   Stream stream_;
   std::string read_ahead_;  // received, but not yet returned by a read
   bool is_open_ = true;
-  bool has_ended_ = false;  // TLS reads nothing behind its end
+  bool has_ended_ = false;  // after the TLS shutdown, reads bypass TLS
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// A link that is a socket of this process.
+// Link implementation for a TCP socket of this process.
 #pragma once
 
 #include <asio/ip/tcp.hpp>
@@ -9,7 +9,7 @@
 
 namespace eventlog::inline v1::net {
 
-// `socket` must not block. `tls`: null for none.
+// `socket` must be non-blocking. `tls` is null for a plaintext connection.
 std::unique_ptr<Link> MakeTcpLink(asio::ip::tcp::socket socket,
                                   std::shared_ptr<asio::ssl::context> tls);
 

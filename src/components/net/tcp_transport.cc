@@ -16,9 +16,9 @@ namespace {
 
 constexpr std::size_t kMaxFrameBytes = 1 << 20;
 constexpr std::size_t kMaxMemoryBytes = 32 << 20;
-constexpr absl::Duration kMaxIdle = absl::Hours(2);  // more than replicas may be silent
+constexpr absl::Duration kMaxIdle = absl::Hours(2);  // longer than any replica timeout
 
-// Closes the connection when nobody answers.
+// Wraps a reply callback, and closes the connection if destroyed without a response.
 class ReplyOnce {
  public:
   ReplyOnce(net::Loop* loop, net::FrameServer::Reply reply)
@@ -29,10 +29,10 @@ class ReplyOnce {
   ReplyOnce(const ReplyOnce&) = delete;
   ReplyOnce& operator=(const ReplyOnce&) = delete;
 
-  // Once, on any thread.
-  void Answer(std::optional<std::string> answer) {
-    loop_->Post([reply = std::exchange(reply_, nullptr), answer = std::move(answer)]() mutable {
-      reply(std::move(answer));
+  // Call once, from any thread.
+  void Answer(std::optional<std::string> response) {
+    loop_->Post([reply = std::exchange(reply_, nullptr), response = std::move(response)]() mutable {
+      reply(std::move(response));
     });
   }
 
@@ -72,22 +72,22 @@ class TcpTransport final : public Transport {
     return net::CheckReachable(parsed);
   }
 
-  void Call(const std::string& address, std::string request, Answer answer) override {
+  void Call(const std::string& address, std::string request, Answer response) override {
     const absl::StatusOr<net::Address> parsed = net::ParseAddress(address);
     absl::Status status = parsed.status();
     if (status.ok()) {
       status = net::CheckProtected(*parsed, options_.tls, options_.insecure_plaintext,
-                                   "read the log on its way");
+                                   "read the log in transit");
     }
-    if (!status.ok()) return answer(std::move(status));
-    loop_.Post(
-        [this, to = *parsed, request = std::move(request), answer = std::move(answer)]() mutable {
-          client_->Call(to, std::move(request), std::move(answer));
-        });
+    if (!status.ok()) return response(std::move(status));
+    loop_.Post([this, to = *parsed, request = std::move(request),
+                response = std::move(response)]() mutable {
+      client_->Call(to, std::move(request), std::move(response));
+    });
   }
 
  private:
-  // Those who serve an address, until somebody else does.
+  // The server of one address. A later Serve call for that address replaces its handler.
   struct Server {
     std::shared_ptr<Handler> handler;
     std::unique_ptr<net::FrameServer> frames;
@@ -110,9 +110,10 @@ class TcpTransport final : public Transport {
     const auto serve = [this, current](const net::Peer& /*peer*/, const net::PinnedBytes& frame,
                                        net::FrameServer::Reply reply) {
       const auto once = std::make_shared<ReplyOnce>(&loop_, std::move(reply));
-      const Handler serving = *current;  // it may be replaced meanwhile
-      serving(std::string(frame.bytes), [once](absl::StatusOr<std::string> answer) {
-        once->Answer(answer.ok() ? std::optional<std::string>(*std::move(answer)) : std::nullopt);
+      const Handler serving = *current;  // copied, because it may be replaced during the call
+      serving(std::string(frame.bytes), [once](absl::StatusOr<std::string> response) {
+        once->Answer(response.ok() ? std::optional<std::string>(*std::move(response))
+                                   : std::nullopt);
       });
     };
     EVENTLOG_ASSIGN_OR_RETURN(auto server, net::FrameServer::Listen(&loop_, options, serve));
@@ -122,7 +123,7 @@ class TcpTransport final : public Transport {
 
   const TcpTransportOptions options_;
   net::Loop loop_;
-  // Used on the loop's thread.
+  // Accessed only on the loop thread.
   std::map<std::string, Server> servers_;  // by address
   std::unique_ptr<net::FrameClient> client_;
 };

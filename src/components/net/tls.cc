@@ -17,7 +17,7 @@ absl::Status Check(std::string_view what, const std::string& file, const std::er
                              fmt::format("{} '{}': {}", what, file, error.message()));
 }
 
-// Without this OpenSSL asks for the password on the terminal.
+// Password callback that stops OpenSSL from prompting on the terminal.
 int RefuseToAsk(char* /*password*/, int /*size*/, int /*writes*/, void* is_locked) {
   *static_cast<bool*>(is_locked) = true;
   return -1;
@@ -30,11 +30,13 @@ absl::Status UseKey(const std::string& file, asio::ssl::context* context) {
   std::error_code error;
   context->use_private_key_file(file, asio::ssl::context::pem, error);
   SSL_CTX_set_default_passwd_cb(context->native_handle(), nullptr);
-  SSL_CTX_set_default_passwd_cb_userdata(context->native_handle(), nullptr);  // Asio deletes it
+  // Reset the user data; otherwise Asio's context destructor would try to delete it.
+  SSL_CTX_set_default_passwd_cb_userdata(context->native_handle(), nullptr);
   if (!is_locked) return Check("private_key_file", file, error);
   return internal::MakeError(
       ErrorReason::kInvalidOption,
-      fmt::format("private_key_file '{}' is locked by a password: give the key without one", file));
+      fmt::format("private_key_file '{}' is protected by a password: provide an unencrypted key",
+                  file));
 }
 
 std::shared_ptr<asio::ssl::context> NewContext(asio::ssl::context::method method) {
@@ -51,7 +53,8 @@ absl::Status UseCertificate(const TlsOptions& options, asio::ssl::context* conte
   return UseKey(options.private_key_file, context);
 }
 
-// By the same rules as the other side's OpenSSL.
+// Checks that the certificate is valid for both server and client authentication. The peer would
+// make the same check during the handshake.
 absl::Status CheckPurposes(const std::string& file, asio::ssl::context* context) {
   X509* const certificate = SSL_CTX_get0_certificate(context->native_handle());
   for (const auto& [purpose, name] : {std::pair(X509_PURPOSE_SSL_SERVER, "serverAuth"),
@@ -59,9 +62,10 @@ absl::Status CheckPurposes(const std::string& file, asio::ssl::context* context)
     if (X509_check_purpose(certificate, purpose, /*ca=*/0) == 1) continue;
     return internal::MakeError(
         ErrorReason::kInvalidOption,
-        fmt::format("certificate_file '{}' lacks the purpose {}: a replica needs serverAuth and "
-                    "clientAuth, because it answers others and calls them",
-                    file, name));
+        fmt::format(
+            "certificate_file '{}' lacks the purpose {} (extended key usage): a replica needs both "
+            "serverAuth and clientAuth, because it accepts connections and also opens them",
+            file, name));
   }
   return absl::OkStatus();
 }
@@ -73,14 +77,15 @@ absl::StatusOr<std::shared_ptr<asio::ssl::context>> MakeContext(const TlsOptions
   if (options.certificate_file.empty() && !has_others) return nullptr;
   if (options.certificate_file.empty() || options.private_key_file.empty() ||
       (needs_ca && options.ca_file.empty())) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               needs_ca ? "TLS needs certificate_file, private_key_file and ca_file"
-                                        : "TLS needs certificate_file and private_key_file");
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        needs_ca ? "TLS needs the options certificate_file, private_key_file and ca_file"
+                 : "TLS needs the options certificate_file and private_key_file");
   }
   auto context = NewContext(method);
   EVENTLOG_RETURN_IF_ERROR(UseCertificate(options, context.get()));
   if (options.ca_file.empty()) return context;
-  // Without a name, OpenSSL refuses clients that resume a session.
+  // Without a session ID context, OpenSSL rejects clients that resume a session.
   constexpr std::string_view kSessions = "eventlog";
   SSL_CTX_set_session_id_context(context->native_handle(),
                                  reinterpret_cast<const unsigned char*>(kSessions.data()),
@@ -98,7 +103,7 @@ absl::StatusOr<std::shared_ptr<asio::ssl::context>> ServerTls(const TlsOptions& 
                                                               bool clients_log_in) {
   EVENTLOG_ASSIGN_OR_RETURN(auto context, MakeContext(options, asio::ssl::context::tls_server,
                                                       /*needs_ca=*/!clients_log_in));
-  // A client with several certificates sends the one that is signed by one of these.
+  // Advertise the accepted CAs, so that a client with several certificates picks the right one.
   if (!options.ca_file.empty()) {
     SSL_CTX_set_client_CA_list(context->native_handle(),
                                SSL_load_client_CA_file(options.ca_file.c_str()));

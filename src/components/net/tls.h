@@ -1,4 +1,5 @@
-// TLS by OpenSSL, where both sides prove who they are, unless clients do that in another way.
+// Creates OpenSSL contexts. Clients must present a certificate (mutual TLS), unless they
+// authenticate by other means.
 #pragma once
 
 #include <asio/ssl/context.hpp>
@@ -9,18 +10,18 @@
 
 namespace eventlog::inline v1::net {
 
-// What a server needs for its connections. Null when the options name no certificate.
-// InvalidArgument (kInvalidOption): a file is missing, cannot be read, is locked by a password or
-// does not fit the others. With `clients_log_in` it takes clients without a certificate, unless
-// `options` names a ca_file.
+// Returns the context for a server, or null if the options have no certificate. Fails with
+// InvalidArgument (kInvalidOption) if a certificate, key or CA file is missing, unreadable or
+// password-protected, or if the files do not match each other. If `clients_log_in` is true, clients
+// need a certificate only if `options` has a ca_file.
 absl::StatusOr<std::shared_ptr<asio::ssl::context>> ServerTls(const TlsOptions& options,
                                                               bool clients_log_in);
-// For a replica that calls others. They call it too, so its certificate must be good for
-// both sides.
+// Returns the context for a replica's outgoing connections. A replica also accepts connections, so
+// its certificate must be valid for both client and server use.
 absl::StatusOr<std::shared_ptr<asio::ssl::context>> ReplicaTls(const TlsOptions& options);
-// For a client of a server that is not ours, which proves who it is. Never null: where `options`
-// names no ca_file, those count that the system trusts, and a certificate is only for a server that
-// wants one. InvalidArgument (kInvalidOption): as ServerTls.
+// Returns the context for connecting to a third-party server, whose certificate is verified. Never
+// null. Without a ca_file, the system's trusted CAs are used. A client certificate is needed only
+// if the server requires one. Fails with InvalidArgument (kInvalidOption) like ServerTls.
 absl::StatusOr<std::shared_ptr<asio::ssl::context>> ClientTls(const TlsOptions& options);
 
 }  // namespace eventlog::inline v1::net

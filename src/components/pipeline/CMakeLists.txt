@@ -1,6 +1,6 @@
-# What `eventlog serve --connect` needs: all connectors, and toml++ for the file. Where one of them
-# is missing, the tool says so.
-find_path(TOMLPLUSPLUS toml++/toml.h)  # no library is needed
+# Implements `eventlog serve --connect`, which needs all connectors and toml++. If one of them is
+# missing, the CLI reports that the feature was not built.
+find_path(TOMLPLUSPLUS toml++/toml.h)  # header-only
 set(connectors http_sinks mqtt mysql postgres sqlite)
 foreach(connector IN LISTS connectors)
   if(NOT TARGET eventlog::${connector} OR NOT TOMLPLUSPLUS)

@@ -1,4 +1,4 @@
-// The kinds of connectors that a pipeline file knows.
+// The kinds of connectors that a pipeline file can configure.
 #pragma once
 
 #include <functional>
@@ -17,10 +17,10 @@
 
 namespace eventlog::inline v1::pipeline {
 
-// Reads the table of one connector. Mistakes that its options have only together are found when it
-// starts.
+// One kind of connector: its URL scheme, and the function that parses its TOML table. Invalid
+// combinations of options are detected only when the connector starts.
 struct Kind {
-  std::string_view scheme;  // before the colon of `from` or `to`
+  std::string_view scheme;  // URL scheme in `from` or `to`
   Plan (*read)(const std::string& url, Settings* settings);
 };
 const std::vector<Kind>& SourceKinds();
@@ -38,10 +38,11 @@ class RunningConnector final : public Running {
 inline absl::Status Connect(SourceTask* task) { return task->Start(""); }
 inline absl::Status Connect(SinkTask* task) { return task->Open().status(); }
 
-// Starts the connector where it does nothing, because time stands: that checks all options.
+// Validates all options by starting the connector on a temporary memory log. That log has a manual
+// clock, so the connector does no work.
 absl::Status CheckOptions(const StartFunction& start);
 
-// `make` returns a new task each time.
+// Builds the Plan for a connector. `make` must return a new source or sink task on each call.
 template <typename Make>
 Plan PlanOf(ConnectorOptions options, Make make) {
   Plan plan = {.name = options.name};
@@ -59,10 +60,10 @@ Plan PlanOf(ConnectorOptions options, Make make) {
   return plan;
 }
 
-// Refuses names that no topic can have.
+// Adds an error for each invalid topic name.
 void CheckTopics(std::string_view key, const std::vector<std::string>& names, Settings* settings);
 
-// What all connectors have.
+// Reads the options that all connectors share.
 ConnectorOptions ReadConnector(Settings* settings);
 void ReadTls(Settings* settings, TlsOptions* tls);
 

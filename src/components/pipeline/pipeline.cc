@@ -20,7 +20,7 @@ std::string SchemesOf(const std::vector<Kind>& kinds) {
   });
 }
 
-// "scheme://USER:PASSWORD@HOST/..."
+// Whether the URL has the form "scheme://USER:PASSWORD@HOST/...".
 bool HasPassword(std::string_view url) {
   const std::size_t begin = url.find("//");
   if (begin == std::string_view::npos) return false;
@@ -37,11 +37,11 @@ void ReadUrl(std::string_view key, const std::string& url, const std::vector<Kin
   const auto kind = std::find_if(kinds.begin(), kinds.end(),
                                  [&](const Kind& known) { return known.scheme == scheme; });
   if (kind == kinds.end()) {
-    return settings->Refuse(key, fmt::format("must begin with one of {}{}", SchemesOf(kinds),
-                                             key == "from" ? ", or be http" : ""));
+    return settings->Reject(key, fmt::format("must begin with one of {}{}", SchemesOf(kinds),
+                                             key == "from" ? ", or be \"http\"" : ""));
   }
-  if (HasPassword(url)) {  // which messages would show
-    return settings->Refuse(key, "has a password, which belongs into a file of its own");
+  if (HasPassword(url)) {  // error messages include the URL and would reveal the password
+    return settings->Reject(key, "contains a password; put it in a password file instead");
   }
   pipeline->connectors.push_back(kind->read(url, settings));
 }
@@ -51,12 +51,12 @@ void ReadHttp(Settings* settings, Pipeline* pipeline) {
   std::string token_file;
   settings->Read("topics", &topics);
   settings->Read("token_file", &token_file);
-  if (topics.empty()) settings->Refuse("topics", "must name what takes events");
+  if (topics.empty()) settings->Reject("topics", "must list the topics that accept events");
   CheckTopics("topics", topics, settings);
   for (const std::string& topic : topics) {
     const auto [known, is_new] = pipeline->http_topics.emplace(topic, token_file);
     if (!is_new && known->second != token_file) {
-      settings->Refuse("token_file", "is another one than elsewhere for the topic " + topic);
+      settings->Reject("token_file", "conflicts with an earlier table for the topic " + topic);
     }
   }
   pipeline->connectors.push_back({.name = settings->name(), .check = absl::OkStatus});
@@ -68,7 +68,7 @@ void ReadTable(Settings* settings, Pipeline* pipeline) {
   settings->Read("from", &from);
   settings->Read("to", &to);
   if (from.empty() == to.empty()) {
-    settings->Refuse("from", "or to must say where the other end is, and not both");
+    settings->Reject("from", "or 'to' must be set, but not both");
   } else if (from == "http") {
     ReadHttp(settings, pipeline);
   } else if (!from.empty()) {
@@ -90,7 +90,7 @@ void CheckTopics(std::string_view key, const std::vector<std::string>& names, Se
   auto log = Log::Open({.memory = true});
   for (const std::string& name : names) {
     const absl::Status opened = log.ok() ? log->OpenTopic(name).status() : log.status();
-    if (!opened.ok()) settings->Refuse(key, "cannot be used: " + std::string(opened.message()));
+    if (!opened.ok()) settings->Reject(key, "cannot be used: " + std::string(opened.message()));
   }
 }
 
@@ -117,21 +117,22 @@ absl::StatusOr<Pipeline> ReadPipeline(const std::string& file) {
         fmt::format("{}: line {}: {}", file, error.source().begin.line, why));
   }
   Pipeline pipeline;
-  std::vector<std::string> mistakes;
+  std::vector<std::string> errors;
   for (const auto& [name, node] : parsed.table()) {
     const toml::table* const table = node.as_table();
     if (table == nullptr) {
-      mistakes.push_back(fmt::format("line {}: {} stands before the first [table]",
-                                     node.source().begin.line, name.str()));
+      errors.push_back(fmt::format("line {}: the key '{}' is outside of any [table]",
+                                   node.source().begin.line, name.str()));
       continue;
     }
     Settings settings(std::string(name.str()), *table);
     ReadTable(&settings, &pipeline);
-    for (std::string& mistake : settings.Finish()) mistakes.push_back(std::move(mistake));
+    for (std::string& error_text : settings.Finish()) errors.push_back(std::move(error_text));
   }
-  if (parsed.table().empty()) mistakes.emplace_back("there is no [table], and so no connector");
-  if (mistakes.empty()) return pipeline;
-  return absl::InvalidArgumentError(file + ": " + absl::StrJoin(mistakes, "\n"));
+  if (parsed.table().empty())
+    errors.emplace_back("the file has no [table], so it defines no connector");
+  if (errors.empty()) return pipeline;
+  return absl::InvalidArgumentError(file + ": " + absl::StrJoin(errors, "\n"));
 }
 
 }  // namespace eventlog::inline v1::pipeline

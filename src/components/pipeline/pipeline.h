@@ -1,10 +1,10 @@
-// Connectors that a file describes, for `eventlog serve --connect`. Each of its tables is one:
+// Reads the pipeline file of `eventlog serve --connect`. Each TOML table defines one connector:
 //
 //   [search]
 //   topics = ["clicks"]
 //   to = "elasticsearch://127.0.0.1:9200"
 //
-// Its name is that of the connector, and so of the group that has its position.
+// The table's name is the name of the connector, and of the group that stores its position.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,7 @@
 
 namespace eventlog::inline v1::pipeline {
 
-// A connector that runs, as long as this.
+// A running connector. It stops when this object is destroyed.
 class Running {
  public:
   virtual ~Running() = default;
@@ -29,22 +29,24 @@ class Running {
 
 using StartFunction = std::function<absl::StatusOr<std::unique_ptr<Running>>(Log&)>;
 
-// One table of the file.
+// How to start and check one connector, as parsed from one TOML table of the pipeline file.
 struct Plan {
   std::string name = {};
-  StartFunction start = {};  // not set: it is one of http_topics
-  // Connects to the other end and moves nothing.
+  StartFunction start = {};  // unset for a table with from = "http"
+  // Connects to the external system without transferring records.
   std::function<absl::Status()> check = {};
 };
 
 struct Pipeline {
   std::vector<Plan> connectors = {};
-  // Of tables with from = "http": topics and the files with their tokens, as `serve --http-topic`.
+  // Maps each topic of a table with from = "http" to its token file, like `serve --http-topic`.
   std::map<std::string, std::string> http_topics = {};
 };
 
-// NotFound: there is no such file; InvalidArgument: lists all mistakes, with their lines;
-// Unimplemented: this program was built without connectors.
+// Parses a pipeline file. Errors:
+// - NotFound: the file does not exist.
+// - InvalidArgument: the message lists all errors in the file, with their line numbers.
+// - Unimplemented: this executable was built without connectors.
 absl::StatusOr<Pipeline> ReadPipeline(const std::string& file);
 
 }  // namespace eventlog::inline v1::pipeline

@@ -1,4 +1,4 @@
-// What one table of a pipeline file says. Collects what is wrong with it.
+// Reads the settings in one table of a pipeline file, and collects validation errors.
 #pragma once
 
 #include <toml++/toml.h>
@@ -19,17 +19,18 @@ class Settings {
   Settings(std::string name, const toml::table& table) : name_(std::move(name)), table_(table) {}
 
   const std::string& name() const { return name_; }
-  // Sets *to if the key is there.
+  // These overloads set `*to` if the table has the key.
   void Read(std::string_view key, std::string* to);
   void Read(std::string_view key, bool* to);
   void Read(std::string_view key, int32_t* to);
   void Read(std::string_view key, int64_t* to);
   void Read(std::string_view key, std::vector<std::string>* to);
-  void Read(std::string_view key, absl::Duration* to);  // a text such as "10s"
-  // Adds a mistake of this key, or of the whole table. What follows from the first one of a key is
-  // none.
-  void Refuse(std::string_view key, std::string_view why);
-  // All mistakes. Without others, those are keys that nobody has read.
+  void Read(std::string_view key, absl::Duration* to);  // a string such as "10s"
+  // Adds an error for this key, or for the whole table if the key is absent. Only the first error
+  // of each key is kept.
+  void Reject(std::string_view key, std::string_view why);
+  // Returns all errors. If no error has occurred so far, first adds one for each unknown key, that
+  // is, each key in the table that was never passed to Read.
   std::vector<std::string> Finish();
 
  private:
@@ -37,9 +38,9 @@ class Settings {
 
   const std::string name_;
   const toml::table& table_;
-  std::set<std::string, std::less<>> known_;  // keys that were asked for
-  std::set<std::string, std::less<>> refused_;
-  std::vector<std::string> mistakes_;
+  std::set<std::string, std::less<>> known_;  // keys passed to Read
+  std::set<std::string, std::less<>> rejected_;
+  std::vector<std::string> errors_;
 };
 
 }  // namespace eventlog::inline v1::pipeline

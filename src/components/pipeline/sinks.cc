@@ -13,7 +13,7 @@ ConnectorOptions ReadSink(Settings* settings) {
   settings->Read("topics", &options.topics);
   settings->Read("dead_letter_topic", &options.dead_letter_topic);
   settings->Read("max_poll_records", &options.max_poll_records);
-  if (options.topics.empty()) settings->Refuse("topics", "must name what the connector reads");
+  if (options.topics.empty()) settings->Reject("topics", "must list the topics to read");
   return options;
 }
 
@@ -35,12 +35,12 @@ Plan ReadElasticsearch(const std::string& url, Settings* settings) {
   return PlanOf(ReadSink(settings), [options] { return ElasticsearchSink(options); });
 }
 
-// "s3://BUCKET/FOLDER"
+// Reads a sink whose URL is "s3://BUCKET/FOLDER".
 Plan ReadS3(const std::string& url, Settings* settings) {
   S3SinkOptions options;
   constexpr std::string_view kScheme = "s3://";
   if (!url.starts_with(kScheme))
-    settings->Refuse("to", "must be s3://BUCKET or s3://BUCKET/FOLDER");
+    settings->Reject("to", "must be s3://BUCKET or s3://BUCKET/FOLDER");
   const std::string place = url.substr(std::min(url.size(), kScheme.size()));
   const std::size_t slash = place.find('/');
   options.bucket = place.substr(0, slash);

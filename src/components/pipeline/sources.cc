@@ -27,11 +27,13 @@ Plan ReadPostgresOutbox(const std::string& url, Settings* settings) {
   return PlanOf(ReadConnector(settings), [options] { return PostgresOutbox(options); });
 }
 
-// Under this name the broker keeps messages. Two logs must not share one, also where their pipeline
-// files are copies. But connectors that have begun with that of their table alone have messages
-// waiting there.
+// Returns the default MQTT client ID, under which the broker queues messages. The ID consists of
+// the connector name and the log's ID, so that two logs with the same pipeline file get different
+// IDs. If the connector has already connected with only its name as the ID, it keeps that ID,
+// because the broker has queued messages under it.
 absl::StatusOr<std::string> DefaultClientId(const Log& log, const std::string& connector) {
-  constexpr std::size_t kLogLetters = 8;  // enough to tell logs apart, and brokers may have a limit
+  // Number of characters to take from the log's ID. Brokers may limit the length of a client ID.
+  constexpr std::size_t kLogLetters = 8;
   EVENTLOG_ASSIGN_OR_RETURN(const auto committed, log.CommittedOffsets(connector));
   for (const TopicPartitionOffset& offset : committed) {
     const std::vector<std::string> position = absl::StrSplit(offset.metadata, '\n');
@@ -65,7 +67,7 @@ Plan ReadMqtt(const std::string& url, Settings* settings) {
   return plan;
 }
 
-// "mysql://USER@HOST:PORT/DATABASE": all but the host may be missing.
+// Reads a source whose URL is "mysql://USER@HOST:PORT/DATABASE". Only the host is required.
 Plan ReadMysql(const std::string& url, Settings* settings) {
   MysqlSourceOptions options;
   std::string_view place = std::string_view(url).substr(url.find(':') + 1);
@@ -83,7 +85,7 @@ Plan ReadMysql(const std::string& url, Settings* settings) {
     int32_t port = 0;
     if (!absl::SimpleAtoi(std::string(place.substr(colon + 1)), &port) || port < 1 ||
         port > 65535) {
-      settings->Refuse("from", "has no port behind its last colon");
+      settings->Reject("from", "has no valid port after its last colon");
     }
     options.port = static_cast<uint16_t>(port);
   }
@@ -101,7 +103,7 @@ Plan ReadMysql(const std::string& url, Settings* settings) {
   return PlanOf(ReadConnector(settings), [options] { return MysqlSource(options); });
 }
 
-// "sqlite:shop.db"
+// Reads a source with a URL such as "sqlite:shop.db".
 Plan ReadSqlite(const std::string& url, Settings* settings) {
   SqliteOutboxOptions options = {.name = settings->name()};
   options.database = url.substr(url.find(':') + 1);

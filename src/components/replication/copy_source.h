@@ -1,4 +1,5 @@
-// Serves copies of a leader's log.
+// Leader side of a full copy. Sends the whole log to a follower that cannot catch up by fetching
+// replicated entries.
 #pragma once
 
 #include <cstddef>
@@ -15,31 +16,34 @@ namespace eventlog::inline v1::internal {
 // Not thread-safe.
 class CopySource {
  public:
-  static constexpr std::size_t kMaxBytes = 900 << 10;  // in one answer
-  // What the log may have by now.
+  static constexpr std::size_t kMaxBytes = 900 << 10;  // maximum data per response
+  // The newest replicated entries whose changes may already be applied to the log.
   struct Newest {
-    CutName cut;
-    CutName queues;  // the newest change of work queues
+    EntryId entry;
+    EntryId queues;  // the newest entry that changed work queues
   };
 
-  // `made`: all changes up to this cut are in the log. Blocks on the disk. Errors of the log.
-  absl::StatusOr<CopyAnswer> Answer(Engine* engine, const CopyRequest& request, const CutName& made,
-                                    absl::FunctionRef<Newest()> newest);
+  // Serves one request of a follower. All entries up to `applied` must already be applied to the
+  // log. Blocks on disk I/O, and returns any error from reading the log.
+  absl::StatusOr<CopyResponse> Answer(Engine* engine, const CopyRequest& request,
+                                      const EntryId& applied, absl::FunctionRef<Newest()> newest);
 
  private:
-  absl::StatusOr<CopyAnswer> Describe(Engine* engine, const CopyRequest& request,
-                                      const CutName& made, absl::FunctionRef<Newest()> newest);
+  absl::StatusOr<CopyResponse> Describe(Engine* engine, const CopyRequest& request,
+                                        const EntryId& applied, absl::FunctionRef<Newest()> newest);
 
-  // Of several replicas that copy the log, each gets the rest of what it has begun to read.
-  static constexpr std::size_t kMostDescriptions = 4;
+  // A description (the log's catalog and checkpoint) may take several requests to transfer. This
+  // many are cached, so that followers that copy concurrently can each finish reading the one that
+  // they started.
+  static constexpr std::size_t kMaxDescriptions = 4;
 
   struct Description {
-    CutName copy;
-    CutName upto;
+    EntryId copy;
+    EntryId upto;
     std::string bytes;
   };
 
-  std::deque<Description> descriptions_;  // the newest first
+  std::deque<Description> descriptions_;  // newest first
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -19,17 +19,17 @@ std::optional<CopyRequest> CopyTarget::Next() const {
   return next;
 }
 
-absl::Status CopyTarget::Take(CopyAnswer answer) {
-  if (!has_description_ && answer.copy != copy_) {
+absl::Status CopyTarget::Take(CopyResponse response) {
+  if (!has_description_ && response.copy != copy_) {
     part_.clear();
-    copy_ = answer.copy;
+    copy_ = response.copy;
   }
   if (part_.empty()) {
-    part_ = std::move(answer.bytes);
+    part_ = std::move(response.bytes);
   } else {
-    part_ += answer.bytes;
+    part_ += response.bytes;
   }
-  if (part_.size() < answer.size) return absl::OkStatus();
+  if (part_.size() < response.size) return absl::OkStatus();
   std::string whole = std::exchange(part_, std::string());
   if (!has_description_) return Begin(whole);
   if (whole.empty()) {
@@ -39,10 +39,13 @@ absl::Status CopyTarget::Take(CopyAnswer answer) {
   Wanted& wanted = wanted_.back();
   partition_ = wanted.records.partition;
   taken_ = std::move(whole);
-  // What is newer than the description comes as changes.
+  // Keep only the records below the end offset in the leader's description of its log. The follower
+  // receives later records as replicated entries, after the copy.
   EVENTLOG_ASSIGN_OR_RETURN(wanted.next_offset,
                             partition_->KeepStoredBelow(wanted.records.end_offset, &taken_));
-  if (taken_.empty()) return absl::UnavailableError("the records were deleted: begin anew");
+  if (taken_.empty())
+    return absl::UnavailableError(
+        "the leader deleted records during the copy; the copy must restart");
   SkipComplete();
   return absl::OkStatus();
 }
@@ -66,7 +69,9 @@ absl::Status CopyTarget::Begin(std::string_view description) {
   ByteReader reader(description);
   const std::string_view catalog = reader.ReadString();
   const std::string_view checkpoint = reader.ReadString();
-  if (!reader.ok() || reader.remaining() != 0) return Corrupt("copy of a log", "impossible length");
+  if (!reader.ok() || reader.remaining() != 0)
+    return Corrupt("log metadata from the leader",
+                   "its length does not match the sizes of the catalog and checkpoint in it");
   EVENTLOG_ASSIGN_OR_RETURN(description_.catalog, DecodeCatalog(catalog));
   EVENTLOG_ASSIGN_OR_RETURN(description_.checkpoint, DecodeCheckpoint(checkpoint));
   EVENTLOG_ASSIGN_OR_RETURN(std::vector<MissingRecords> missing, engine_->BeginCopy(description_));

@@ -1,5 +1,5 @@
-// Copies the leader's log, part by part. What the follower has already is not sent again, whichever
-// leader it came from.
+// Follower side of a full copy: fetches the leader's log in parts. Skips the records that the
+// follower already has, even if it received them from a different leader.
 #pragma once
 
 #include <memory>
@@ -18,32 +18,38 @@ class CopyTarget {
  public:
   explicit CopyTarget(Engine* engine) : engine_(engine) {}
 
-  // What to ask for next. nullopt: Store completes the copy.
+  // Returns the next request to send to the leader. Returns nullopt if all data has been received,
+  // in which case the next Store call completes the copy.
   std::optional<CopyRequest> Next() const;
-  // Takes the answer to Next(). Store then writes it, while the leader works on the next one.
-  absl::Status Take(CopyAnswer answer);
-  // Returns whether the copy is complete: the log then has the changes up to copy(), and perhaps
-  // some that were made until the leader described it. After an error begin another copy.
+  // Accepts the leader's response to the request that Next() returned, without writing it. The
+  // caller can then send the next request, and call Store while the leader serves it.
+  absl::Status Take(CopyResponse response);
+  // Writes the data that Take accepted to the log, and returns whether the copy is complete. A
+  // complete copy contains the changes of all entries up to copy(). It may also contain those of
+  // later entries that the leader applied before it described its log. After an error, start a new
+  // copy.
   absl::StatusOr<bool> Store();
-  const CutName& copy() const { return copy_; }
+  const EntryId& copy() const { return copy_; }
 
  private:
-  // Records that are on their way to a partition.
+  // Records of one partition that remain to be copied.
   struct Wanted {
     MissingRecords records;
-    int64_t next_offset = 0;  // of the next request
+    int64_t next_offset = 0;  // offset for the next request
   };
 
   absl::Status Begin(std::string_view description);
   void SkipComplete();
 
   Engine* const engine_;
-  CutName copy_;
-  std::string part_;  // what has come of the description or of some records
+  EntryId copy_;
+  // The bytes received so far of the log's description, or of a range of records, if that needs
+  // several responses.
+  std::string part_;
   LogCopy description_;
   bool has_description_ = false;
   std::vector<Wanted> wanted_;
-  std::shared_ptr<Partition> partition_;  // to which `taken_` belongs
+  std::shared_ptr<Partition> partition_;  // destination of `taken_`
   std::string taken_;
 };
 

@@ -23,7 +23,8 @@ constexpr int kLatestMs = 200;
 
 }  // namespace
 
-// Keeps messages until they are due, and delivers them without a lock.
+// The simulated network. It queues each message until its delivery time, and delivers it without
+// holding the lock.
 struct FaultNetwork::State {
   using Delivery = std::function<void()>;
 
@@ -37,7 +38,7 @@ struct FaultNetwork::State {
   }
   ~State() { scheduler->Stop(); }
 
-  bool IsCut(const std::string& from, const std::string& to) {
+  bool IsIsolated(const std::string& from, const std::string& to) {
     internal::MutexLock lock(&mutex);
     return isolated.contains(from) || isolated.contains(to);
   }
@@ -46,13 +47,13 @@ struct FaultNetwork::State {
     {
       internal::MutexLock lock(&mutex);
       const auto chance = [this](int percent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-        return static_cast<int>(dice() % 100) < percent;
+        return static_cast<int>(rng() % 100) < percent;
       };
       if (is_disturbed && chance(kLostPercent)) return;
       const int copies = is_disturbed && chance(kRepeatedPercent) ? 2 : 1;
       for (int i = 0; i < copies; ++i) {
         const bool is_late = is_disturbed && chance(kLatePercent);
-        const auto delay = absl::Milliseconds(is_late ? dice() % kLatestMs : 0);
+        const auto delay = absl::Milliseconds(is_late ? rng() % kLatestMs : 0);
         due.emplace(clock->Monotonic() + delay, delivery);
       }
     }
@@ -87,10 +88,10 @@ struct FaultNetwork::State {
   std::set<std::string> isolated ABSL_GUARDED_BY(mutex);
   std::multimap<absl::Duration, Delivery> due ABSL_GUARDED_BY(mutex);
   bool is_disturbed ABSL_GUARDED_BY(mutex) = false;
-  std::mt19937_64 dice ABSL_GUARDED_BY(mutex);
+  std::mt19937_64 rng ABSL_GUARDED_BY(mutex);
 };
 
-// The network as one replica sees it.
+// One replica's view of the network.
 class FaultNetwork::State::Node final : public Transport, public Coordinator {
  public:
   Node(State* network, std::string name) : network_(network), name_(std::move(name)) {}
@@ -101,9 +102,9 @@ class FaultNetwork::State::Node final : public Transport, public Coordinator {
     return absl::OkStatus();
   }
 
-  void Call(const std::string& address, std::string request, Answer answer) override {
-    if (network_->IsCut(name_, address)) return;
-    network_->Send([this, address, request = std::move(request), answer = std::move(answer)] {
+  void Call(const std::string& address, std::string request, Answer response) override {
+    if (network_->IsIsolated(name_, address)) return;
+    network_->Send([this, address, request = std::move(request), response = std::move(response)] {
       Handler handler;
       {
         internal::MutexLock lock(&network_->mutex);
@@ -111,10 +112,10 @@ class FaultNetwork::State::Node final : public Transport, public Coordinator {
         if (found == network_->handlers.end()) return;
         handler = found->second;
       }
-      if (network_->IsCut(name_, address)) return;
-      handler(request, [this, address, answer](absl::StatusOr<std::string> bytes) {
-        if (network_->IsCut(name_, address)) return;
-        network_->Send([answer, bytes = std::move(bytes)] { answer(bytes); });
+      if (network_->IsIsolated(name_, address)) return;
+      handler(request, [this, address, response](absl::StatusOr<std::string> bytes) {
+        if (network_->IsIsolated(name_, address)) return;
+        network_->Send([response, bytes = std::move(bytes)] { response(bytes); });
       });
     });
   }
@@ -122,12 +123,16 @@ class FaultNetwork::State::Node final : public Transport, public Coordinator {
   std::shared_ptr<internal::Turns> turns() override { return network_->turns; }
 
   absl::StatusOr<Entry> Read() override {
-    if (network_->IsCut(name_, name_)) return absl::UnavailableError("the node is isolated");
+    if (network_->IsIsolated(name_, name_))
+      return absl::UnavailableError(
+          "cannot reach the coordinator: the node is isolated by FaultNetwork::Isolate");
     return network_->coordinator.Read();
   }
 
   absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
-    if (network_->IsCut(name_, name_)) return absl::UnavailableError("the node is isolated");
+    if (network_->IsIsolated(name_, name_))
+      return absl::UnavailableError(
+          "cannot reach the coordinator: the node is isolated by FaultNetwork::Isolate");
     return network_->coordinator.CompareAndSet(version, value);
   }
 
@@ -154,7 +159,7 @@ void FaultNetwork::Isolate(const std::string& name) {
 void FaultNetwork::Disturb(uint64_t seed) {
   internal::MutexLock lock(&state_->mutex);
   state_->is_disturbed = true;
-  state_->dice.seed(seed);
+  state_->rng.seed(seed);
 }
 
 void FaultNetwork::Heal() {

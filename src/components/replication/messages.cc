@@ -11,20 +11,20 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Each message: version u16, kind u8, fields, and the hash of all that.
+// Message format: version u16, kind u8, the fields, and a checksum of all preceding bytes.
 constexpr uint16_t kVersion = 1;
 enum class Kind : uint8_t {
   kLeadership = 1,
   kPull = 2,
-  kAnswer = 3,
+  kPullResponse = 3,
   kCopyRequest = 4,
-  kCopyAnswer = 5
+  kCopyResponse = 5
 };
 constexpr std::string_view kWhat = "replication message";
 
 class Writer {
  public:
-  // `bytes`: about how many will follow.
+  // Starts a message. `bytes` is the estimated size of its fields, and is used to reserve memory.
   explicit Writer(Kind kind, std::size_t bytes = 0) {
     bytes_.reserve(bytes + 100);
     Number(kVersion);
@@ -34,7 +34,7 @@ class Writer {
   void Number(T value) {
     AppendLe(&bytes_, value);
   }
-  void Name(const CutName& name) {
+  void Name(const EntryId& name) {
     Number(name.epoch);
     Number(name.number);
   }
@@ -54,7 +54,7 @@ class Writer {
   std::string bytes_;
 };
 
-CutName ReadName(ByteReader* reader) {
+EntryId ReadName(ByteReader* reader) {
   const auto epoch = reader->Read<int64_t>();
   return {epoch, reader->Read<int64_t>()};
 }
@@ -72,37 +72,40 @@ Lineage ReadLineage(ByteReader* reader) {
   return {log, parent, ReadName(reader)};
 }
 
-bool IsName(const CutName& name) { return name.epoch >= 0 && name.number >= 0; }
+bool IsName(const EntryId& name) { return name.epoch >= 0 && name.number >= 0; }
 
-bool Rise(const std::vector<CutName>& names) {
+bool Rise(const std::vector<EntryId>& names) {
   return std::all_of(names.begin(), names.end(), IsName) &&
          std::adjacent_find(names.begin(), names.end(), std::greater_equal<>()) == names.end();
 }
 
-// Opens a message and leaves *reader at its fields.
+// Verifies the checksum, version and kind of a message, and positions *reader at its fields.
 absl::Status Open(std::string_view bytes, Kind kind, ByteReader* reader) {
   const std::size_t hashed = bytes.size() < sizeof(uint64_t) ? 0 : bytes.size() - sizeof(uint64_t);
   ByteReader hash(bytes.substr(hashed));
   if (hashed == 0 || hash.Read<uint64_t>() != Hash64(bytes.substr(0, hashed))) {
-    return Corrupt(kWhat, "the hash does not match");
+    return Corrupt(kWhat, "checksum mismatch");
   }
   *reader = ByteReader(bytes.substr(0, hashed));
   EVENTLOG_RETURN_IF_ERROR(ReadVersion(reader, kWhat, kVersion));
-  if (reader->Read<uint8_t>() != static_cast<uint8_t>(kind)) return Corrupt(kWhat, "another kind");
+  if (reader->Read<uint8_t>() != static_cast<uint8_t>(kind))
+    return Corrupt(kWhat, "the message has a different type than expected");
   return absl::OkStatus();
 }
 
-// How many elements of at least `least_bytes` each follow; 0 when there cannot be so many.
+// Reads the number of elements of a list, each of which occupies at least `least_bytes`. If the
+// remaining input is too short for that many elements, fails the reader and returns 0.
 std::size_t ReadCount(ByteReader* reader, std::size_t least_bytes) {
   const auto count = reader->Read<uint32_t>();
   if (count <= reader->remaining() / least_bytes) return count;
-  reader->ReadBytes(reader->remaining() + 1);  // fails, so that the message does
+  reader->ReadBytes(reader->remaining() + 1);  // fail the reader, so that decoding fails
   return 0;
 }
 
 absl::Status Close(const ByteReader& reader, bool is_possible) {
-  if (!reader.ok() || reader.remaining() != 0) return Corrupt(kWhat, "impossible lengths");
-  return is_possible ? absl::OkStatus() : Corrupt(kWhat, "impossible values");
+  if (!reader.ok() || reader.remaining() != 0)
+    return Corrupt(kWhat, "the sizes of its fields do not add up to the size of the message");
+  return is_possible ? absl::OkStatus() : Corrupt(kWhat, "a field has an invalid value");
 }
 
 }  // namespace
@@ -124,7 +127,7 @@ std::string Encode(const Pull& pull) {
   writer.Name(pull.synced);
   writer.Name(pull.committed);
   writer.Number(static_cast<uint32_t>(pull.ends.size()));
-  for (const CutName& end : pull.ends) writer.Name(end);
+  for (const EntryId& end : pull.ends) writer.Name(end);
   writer.Name(pull.part);
   writer.Number(pull.part_bytes);
   writer.Id(pull.log);
@@ -132,20 +135,20 @@ std::string Encode(const Pull& pull) {
   return writer.Finish();
 }
 
-std::string Encode(const Answer& answer) {
-  Writer writer(Kind::kAnswer);
-  writer.Number(answer.epoch);
-  writer.Name(answer.committed);
-  writer.Name(answer.after);
-  writer.Number(static_cast<uint32_t>(answer.cuts.size()));
-  for (const Cut& cut : answer.cuts) {
-    writer.Name(cut.name);
-    writer.Text(cut.body);
+std::string Encode(const PullResponse& response) {
+  Writer writer(Kind::kPullResponse);
+  writer.Number(response.epoch);
+  writer.Name(response.committed);
+  writer.Name(response.after);
+  writer.Number(static_cast<uint32_t>(response.entries.size()));
+  for (const ReplicatedEntry& entry : response.entries) {
+    writer.Name(entry.name);
+    writer.Text(entry.body);
   }
-  writer.Number(answer.part_begin);
-  writer.Number(answer.part_left);
-  writer.Number(static_cast<uint8_t>(answer.verdict));
-  writer.Write(answer.lineage);
+  writer.Number(response.part_begin);
+  writer.Number(response.part_left);
+  writer.Number(static_cast<uint8_t>(response.verdict));
+  writer.Write(response.lineage);
   return writer.Finish();
 }
 
@@ -159,12 +162,12 @@ std::string Encode(const CopyRequest& request) {
   return writer.Finish();
 }
 
-std::string Encode(const CopyAnswer& answer) {
-  Writer writer(Kind::kCopyAnswer, answer.bytes.size());
-  writer.Name(answer.copy);
-  writer.Name(answer.upto);
-  writer.Number(answer.size);
-  writer.Text(answer.bytes);
+std::string Encode(const CopyResponse& response) {
+  Writer writer(Kind::kCopyResponse, response.bytes.size());
+  writer.Name(response.copy);
+  writer.Name(response.upto);
+  writer.Number(response.size);
+  writer.Text(response.bytes);
   return writer.Finish();
 }
 
@@ -181,16 +184,16 @@ absl::StatusOr<CopyRequest> DecodeCopyRequest(std::string_view bytes) {
   return request;
 }
 
-absl::StatusOr<CopyAnswer> DecodeCopyAnswer(std::string_view bytes) {
+absl::StatusOr<CopyResponse> DecodeCopyResponse(std::string_view bytes) {
   ByteReader reader(bytes);
-  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kCopyAnswer, &reader));
-  CopyAnswer answer;
-  answer.copy = ReadName(&reader);
-  answer.upto = ReadName(&reader);
-  answer.size = reader.Read<uint64_t>();
-  answer.bytes = reader.ReadString();
-  EVENTLOG_RETURN_IF_ERROR(Close(reader, IsName(answer.copy) && IsName(answer.upto)));
-  return answer;
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kCopyResponse, &reader));
+  CopyResponse response;
+  response.copy = ReadName(&reader);
+  response.upto = ReadName(&reader);
+  response.size = reader.Read<uint64_t>();
+  response.bytes = reader.ReadString();
+  EVENTLOG_RETURN_IF_ERROR(Close(reader, IsName(response.copy) && IsName(response.upto)));
+  return response;
 }
 
 absl::StatusOr<Leadership> DecodeLeadership(std::string_view bytes) {
@@ -218,8 +221,8 @@ absl::StatusOr<Pull> DecodePull(std::string_view bytes) {
   pull.replica = reader.Read<ReplicaId>();
   pull.synced = ReadName(&reader);
   pull.committed = ReadName(&reader);
-  pull.ends.resize(ReadCount(&reader, sizeof(CutName)));
-  for (CutName& end : pull.ends) end = ReadName(&reader);
+  pull.ends.resize(ReadCount(&reader, sizeof(EntryId)));
+  for (EntryId& end : pull.ends) end = ReadName(&reader);
   pull.part = ReadName(&reader);
   pull.part_bytes = reader.Read<uint64_t>();
   pull.log = ReadId(&reader);
@@ -230,35 +233,35 @@ absl::StatusOr<Pull> DecodePull(std::string_view bytes) {
   return pull;
 }
 
-absl::StatusOr<Answer> DecodeAnswer(std::string_view bytes) {
-  constexpr std::size_t kLeastCutBytes = sizeof(CutName) + sizeof(uint32_t);
+absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes) {
+  constexpr std::size_t kMinEntryBytes = sizeof(EntryId) + sizeof(uint32_t);
   ByteReader reader(bytes);
-  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kAnswer, &reader));
-  Answer answer;
-  answer.epoch = reader.Read<int64_t>();
-  answer.committed = ReadName(&reader);
-  answer.after = ReadName(&reader);
-  std::vector<CutName> names = {answer.after};
-  answer.cuts.resize(ReadCount(&reader, kLeastCutBytes));
-  for (Cut& cut : answer.cuts) {
-    cut.name = ReadName(&reader);
-    cut.body = reader.ReadString();
-    names.push_back(cut.name);
+  EVENTLOG_RETURN_IF_ERROR(Open(bytes, Kind::kPullResponse, &reader));
+  PullResponse response;
+  response.epoch = reader.Read<int64_t>();
+  response.committed = ReadName(&reader);
+  response.after = ReadName(&reader);
+  std::vector<EntryId> names = {response.after};
+  response.entries.resize(ReadCount(&reader, kMinEntryBytes));
+  for (ReplicatedEntry& entry : response.entries) {
+    entry.name = ReadName(&reader);
+    entry.body = reader.ReadString();
+    names.push_back(entry.name);
   }
-  answer.part_begin = reader.Read<uint64_t>();
-  answer.part_left = reader.Read<uint64_t>();
+  response.part_begin = reader.Read<uint64_t>();
+  response.part_left = reader.Read<uint64_t>();
   const auto verdict = reader.Read<uint8_t>();
-  answer.verdict = static_cast<Verdict>(verdict);
-  answer.lineage = ReadLineage(&reader);
-  constexpr uint64_t kMaxCutBytes = 1 << 30;
-  const bool is_part = answer.part_begin > 0 || answer.part_left > 0;
-  const bool is_possible = Rise(names) && IsName(answer.committed) &&
-                           names.back().epoch <= answer.epoch &&
-                           verdict <= static_cast<uint8_t>(Verdict::kOtherLog) &&
-                           (!is_part || answer.cuts.size() == 1) &&
-                           answer.part_begin <= kMaxCutBytes && answer.part_left <= kMaxCutBytes;
+  response.verdict = static_cast<Verdict>(verdict);
+  response.lineage = ReadLineage(&reader);
+  constexpr uint64_t kMaxEntryBytes = 1 << 30;
+  const bool is_part = response.part_begin > 0 || response.part_left > 0;
+  const bool is_possible =
+      Rise(names) && IsName(response.committed) && names.back().epoch <= response.epoch &&
+      verdict <= static_cast<uint8_t>(Verdict::kOtherLog) &&
+      (!is_part || response.entries.size() == 1) && response.part_begin <= kMaxEntryBytes &&
+      response.part_left <= kMaxEntryBytes;
   EVENTLOG_RETURN_IF_ERROR(Close(reader, is_possible));
-  return answer;
+  return response;
 }
 
 }  // namespace eventlog::inline v1::internal

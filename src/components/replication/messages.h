@@ -1,5 +1,5 @@
-// What replicas say to each other and to the coordinator, and its encoding. Whoever decodes it
-// checks every byte: it may come from anybody.
+// The messages between replicas and the leadership record in the coordinator, with their encoders
+// and decoders. The decoders validate every byte, because the input is untrusted.
 #pragma once
 
 #include <cstddef>
@@ -10,94 +10,106 @@
 
 #include "absl/status/statusor.h"
 #include "base/uuid.h"
-#include "replication/cut.h"
+#include "replication/entry.h"
 
 namespace eventlog::inline v1::internal {
 
-// Drawn at random with the directory of a replica. One that has lost its disk, or was restored, is
-// another replica (P1).
+// Identifies a replica. Generated randomly when the replica's directory is created, so a replica
+// that has lost its disk or was restored from a backup gets a new ID (P1).
 using ReplicaId = uint64_t;
 
-// Which log the replicas have. A promotion by hand begins a new one.
+// Identifies a replicated log. A manual promotion gives the log a new UUID, and records the
+// previous one as its parent.
 struct Lineage {
-  Uuid log = {};            // zeros: none yet
-  Uuid parent = {};         // the one before
-  CutName parent_end = {};  // the last cut that both have
+  Uuid log = {};            // the log's UUID; all zeros if not assigned yet
+  Uuid parent = {};         // the log's UUID before the promotion
+  EntryId parent_end = {};  // last entry in common with the parent log
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };
 
-// The leader, and those that may take over. The coordinator stores it.
+// The leadership record, stored in the coordinator: the leader and the replicas eligible to lead.
 struct Leadership {
-  int64_t version = 0;  // the coordinator's, not encoded; 0: nothing was stored yet
+  // The coordinator's compare-and-set version of the record, or 0 if no record exists. It is not
+  // part of the encoding.
+  int64_t version = 0;
   int64_t epoch = 0;
   ReplicaId leader = 0;
-  std::vector<ReplicaId> members = {};  // those that have everything that is committed; sorted
+  // The in-sync replicas (ISR), sorted by ID. Each has all committed entries.
+  std::vector<ReplicaId> members = {};
   Lineage lineage = {};
-  std::string address = {};  // where others reach the leader
+  std::string address = {};  // the leader's advertised address
   friend bool operator==(const Leadership&, const Leadership&) = default;
 };
 
-// A follower asks for what comes next, and so confirms what it has.
+// A follower's fetch request for the next entries. It also acknowledges the entries that the
+// follower has fsynced.
 struct Pull {
   ReplicaId replica = 0;
-  CutName synced = {};             // on its disk, with all before it
-  CutName committed = {};          // the newest that it knows to be committed
-  std::vector<CutName> ends = {};  // of the epochs behind that
-  CutName part = {};               // a large cut of which it has the first bytes ...
-  uint64_t part_bytes = 0;         // ... this many
-  Uuid log = {};                   // Lineage::log
-  bool leaves = false;             // it closes: nobody should wait for it
+  EntryId synced = {};     // the follower has fsynced all entries up to this one
+  EntryId committed = {};  // newest entry that the follower knows is committed
+  // For each epoch, the follower's last entry. Covers only the entries after `committed`.
+  std::vector<EntryId> ends = {};
+  EntryId part = {};        // a large entry that the follower has received in part
+  uint64_t part_bytes = 0;  // bytes of `part` received so far
+  Uuid log = {};            // UUID of the follower's log (Lineage::log)
+  bool leaves = false;      // the follower is closing; commits must not wait for it
   friend bool operator==(const Pull&, const Pull&) = default;
 };
 
-// What a follower can do.
+// The leader's instruction to a follower.
 enum class Verdict : uint8_t {
-  kFollow,    // take these cuts
-  kCopy,      // copy the log: the leader has no cut any more that the follower has
-  kOtherLog,  // nothing: it has committed cuts that the leader's log does not have
+  kFollow,  // append the entries in the response
+  // Make a full copy of the log: the leader no longer has any of the follower's entries, so it
+  // cannot continue from one.
+  kCopy,
+  kOtherLog,  // stop: the follower has committed entries that the leader's log lacks
 };
 
-// A cut that is too large for one answer comes alone and in parts.
-struct Answer {
-  int64_t epoch = 0;       // of the leader
-  CutName committed = {};  // the newest that the leader knows to be committed
-  CutName after = {};      // the cuts follow this one
-  std::vector<Cut> cuts = {};
-  uint64_t part_begin = 0;  // how many bytes of the first cut came earlier
-  uint64_t part_left = 0;   // how many are still to come
+// The leader's response to a fetch. An entry too large for one response is sent alone, in parts.
+struct PullResponse {
+  int64_t epoch = 0;       // the leader's epoch
+  EntryId committed = {};  // the newest entry that the leader knows to be committed
+  EntryId after = {};      // predecessor of the first entry in the response
+  std::vector<ReplicatedEntry> entries = {};
+  uint64_t part_begin = 0;  // bytes of the first entry that were sent earlier
+  uint64_t part_left = 0;   // bytes of the first entry that remain to be sent
   Verdict verdict = Verdict::kFollow;
   Lineage lineage = {};
-  friend bool operator==(const Answer&, const Answer&) = default;
+  friend bool operator==(const PullResponse&, const PullResponse&) = default;
 };
 
-// Asks for a part of a copy of the log: of its description, or of the records of a partition.
+// Requests the next part of a full copy. A follower first fetches the log's description (its
+// catalog and checkpoint), and then the records of each partition.
 struct CopyRequest {
-  CutName copy = {};      // the copy that the description belongs to; CutName(): a new one
-  int32_t topic_id = -1;  // -1: the description
+  // CopyResponse::copy of the description that the follower is using. EntryId() starts a new copy.
+  EntryId copy = {};
+  int32_t topic_id = -1;  // -1 requests the log's catalog and checkpoint
   int32_t partition = 0;
-  int64_t offset = 0;     // where the records begin
-  uint64_t position = 0;  // how many bytes of that came already
+  int64_t offset = 0;     // offset of the first record
+  uint64_t position = 0;  // bytes of the description or records already received
   friend bool operator==(const CopyRequest&, const CopyRequest&) = default;
 };
 
-struct CopyAnswer {
-  CutName copy = {};  // the log has at least the changes up to this cut
-  CutName upto = {};  // and none after this one. Set in a description only
-  uint64_t size = 0;  // of the whole description, or of the records that come together
+struct CopyResponse {
+  EntryId copy = {};  // the copy contains the changes of all entries up to this one
+  // The copy contains no change of an entry after this one. Set only in responses that carry the
+  // description.
+  EntryId upto = {};
+  uint64_t size = 0;  // total size of the data of which `bytes` is one part
   std::string bytes = {};
-  friend bool operator==(const CopyAnswer&, const CopyAnswer&) = default;
+  friend bool operator==(const CopyResponse&, const CopyResponse&) = default;
 };
 
 std::string Encode(const Leadership& leadership);
 std::string Encode(const Pull& pull);
-std::string Encode(const Answer& answer);
+std::string Encode(const PullResponse& response);
 std::string Encode(const CopyRequest& request);
-std::string Encode(const CopyAnswer& answer);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+std::string Encode(const CopyResponse& response);
+// The decoders fail with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<Leadership> DecodeLeadership(std::string_view bytes);
 absl::StatusOr<Pull> DecodePull(std::string_view bytes);
-absl::StatusOr<Answer> DecodeAnswer(std::string_view bytes);
+absl::StatusOr<PullResponse> DecodePullResponse(std::string_view bytes);
 absl::StatusOr<CopyRequest> DecodeCopyRequest(std::string_view bytes);
-absl::StatusOr<CopyAnswer> DecodeCopyAnswer(std::string_view bytes);
+absl::StatusOr<CopyResponse> DecodeCopyResponse(std::string_view bytes);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,5 @@
-// The record of a log whose operator decides who leads: nobody else asks for it.
+// An in-memory Coordinator, used when there is no external coordinator and the operator chooses the
+// leader. It is private to one replica.
 #pragma once
 
 #include <string>
@@ -17,7 +18,9 @@ class OwnCoordinator final : public Coordinator {
   }
   absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
     MutexLock lock(&mutex_);
-    if (version != entry_.version) return absl::AbortedError("another version");
+    if (version != entry_.version)
+      return absl::AbortedError(
+          "compare-and-set failed: the leadership record was modified after it was read");
     entry_ = {std::string(value), version + 1};
     return entry_.version;
   }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/mistakes.h"
+#include "base/validation_errors.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
 #include "engine/log_options.h"
@@ -14,21 +14,23 @@ namespace eventlog::inline v1 {
 namespace {
 
 absl::Status CheckOptions(const ReplicaOptions& options) {
-  internal::Mistakes mistakes;
-  mistakes.Require(options.transport != nullptr, "transport must be set");
-  mistakes.Require(options.coordinator == nullptr || options.leader.empty(),
-                   "leader and coordinator cannot both be set");
-  mistakes.Require(options.leader.empty() || (options.leader != options.address &&
-                                              options.leader != options.advertised_address),
-                   "leader is the replica's own address");
-  mistakes.Require(options.advertised_address.empty() || !options.address.empty(),
-                   "advertised_address needs an address to listen on");
-  mistakes.Require(options.replica_lag_time_max >= absl::Milliseconds(100) &&
-                       options.replica_lag_time_max <= absl::Hours(1),
-                   "replica_lag_time_max must be 100 ms to 1 h");
-  mistakes.Require(options.copy_bytes_per_second >= 0, "copy_bytes_per_second must be 0 or more");
-  EVENTLOG_RETURN_IF_ERROR(mistakes.Check("ReplicaOptions"));
-  // Without a coordinator nobody is told.
+  internal::ValidationErrors errors;
+  errors.Require(options.transport != nullptr, "the option 'transport' must be set");
+  errors.Require(options.coordinator == nullptr || options.leader.empty(),
+                 "the options 'leader' and 'coordinator' cannot both be set");
+  errors.Require(options.leader.empty() || (options.leader != options.address &&
+                                            options.leader != options.advertised_address),
+                 "the option 'leader' must not be the replica's own address");
+  errors.Require(options.advertised_address.empty() || !options.address.empty(),
+                 "the option 'advertised_address' requires the option 'address'");
+  errors.Require(options.replica_lag_time_max >= absl::Milliseconds(100) &&
+                     options.replica_lag_time_max <= absl::Hours(1),
+                 "'replica_lag_time_max' must be between 100 ms and 1 h");
+  errors.Require(options.copy_bytes_per_second >= 0,
+                 "'copy_bytes_per_second' must not be negative");
+  EVENTLOG_RETURN_IF_ERROR(errors.Check("ReplicaOptions"));
+  // Check that other replicas can connect to the advertised address. That is needed only with a
+  // coordinator, because the address is not published otherwise.
   if (options.address.empty() || options.coordinator == nullptr) return absl::OkStatus();
   return options.transport->CheckReachable(
       options.advertised_address.empty() ? options.address : options.advertised_address);
@@ -46,18 +48,19 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
   EVENTLOG_RETURN_IF_ERROR(internal::ResolveOptions(&log));
   if (log.open_mode == OpenMode::kReadOnly) {
     return internal::MakeError(ErrorReason::kInvalidOption,
-                               "LogOptions: a replica writes; open its directory with Log::Open to "
-                               "read it beside the replica");
+                               "LogOptions: a replica cannot be read-only; to read it while it "
+                               "runs, open its directory with Log::Open");
   }
   if (log.shared) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "LogOptions: a replica cannot be shared");
-  }
-  if (log.recovery_mode != RecoveryMode::kRefuse) {  // it would lack records that it has confirmed
     return internal::MakeError(
         ErrorReason::kInvalidOption,
-        "LogOptions: a replica cannot be repaired; remove its directory, and "
-        "it copies the log again");
+        "LogOptions: a replica cannot be shared between processes; set 'shared' to false");
+  }
+  if (log.recovery_mode != RecoveryMode::kRefuse) {  // a repair could drop acknowledged records
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        "LogOptions: a replica cannot be repaired with 'recovery_mode'; remove its directory so "
+        "that it copies the log again from the leader");
   }
   Replica replica;
   replica.state_ = std::make_unique<State>();
@@ -65,7 +68,7 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
   node = std::make_shared<internal::ReplicaNode>(log, std::move(options));
   auto engine = std::make_shared<internal::Engine>(node->log_options(), node);
   const absl::Status opened = engine->Open();
-  engine->HandleNews();
+  engine->DispatchEvents();
   EVENTLOG_RETURN_IF_ERROR(opened);
   replica.state_->log = internal::HandleAccess::Make<Log>(engine);
   EVENTLOG_RETURN_IF_ERROR(node->Start(engine.get()));

@@ -1,5 +1,5 @@
-// The thread for what may take long: it asks the coordinator who leads and who is in sync, and says
-// what it wants to be stored there. It also writes the status for `eventlog replica status`.
+// The coordinator thread, which runs slow operations. It reads and updates the leadership record
+// (leader and ISR) in the coordinator, and writes the status file for `eventlog replica status`.
 #include <algorithm>
 #include <utility>
 
@@ -11,12 +11,12 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Another leader may go on, or have led, that this replica does not know. It leaves epochs for that
-// one, so that no two cuts have one name.
+// Number of epochs that a new leader skips if there may have been other leaders that it does not
+// know of. The gap prevents it from reusing their epochs, which would duplicate entry IDs.
 constexpr int64_t kUnknownEpochs = 1'000'000;
 constexpr absl::Duration kReportAgain = absl::Minutes(1);
 
-// OK for an error that may go away without anybody's help.
+// Returns `error` if it needs an operator's intervention, or OK if it may be transient.
 absl::Status RefusalOf(const absl::Status& error) {
   const bool is_refusal = absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error) ||
                           absl::IsUnimplemented(error);
@@ -34,7 +34,7 @@ void ReplicaNode::Coordinate() {
   {
     MutexLock lock(&mutex_);
     if (stopped_ || !failure_.ok()) return;
-    if (engine_->health().poisoned() || !make_error_.ok()) Resign();
+    if (engine_->health().poisoned() || !apply_error_.ok()) Resign();
     const absl::StatusOr<Leadership> stored = entry.ok() ? ToLeadership(*entry) : entry.status();
     coordinator_error_ = OwnCopy(stored.status());
     refusal_ = RefusalOf(entry.status());
@@ -42,9 +42,9 @@ void ReplicaNode::Coordinate() {
       TakeRecord(*stored);
       if (failure_.ok()) next = NextRecord(*stored);
     } else if (clock_->Monotonic() - seen_ > options_.replica_lag_time_max) {
-      Resign();  // another replica may lead by now
+      Resign();  // another replica may have become the leader
     }
-    WriteCuts();
+    WriteEntries();
   }
   if (next.has_value()) {
     const absl::StatusOr<int64_t> version =
@@ -53,16 +53,17 @@ void ReplicaNode::Coordinate() {
     if (version.ok()) {
       next->version = *version;
       TakeRecord(*next);
-      WriteCuts();
+      WriteEntries();
     } else {
       if (!absl::IsAborted(version.status())) coordinator_error_ = OwnCopy(version.status());
       refusal_ = RefusalOf(version.status());
-      // It cannot renew the lease, nor go on without a member that was lost.
+      // The write to the coordinator failed, so a leader can neither renew its lease nor remove an
+      // unresponsive replica from the ISR. It steps down once the lease has expired.
       const bool is_late = clock_->Monotonic() - seen_ > options_.replica_lag_time_max;
       if (protocol_->is_leader() && is_late) Resign();
     }
   }
-  SyncCuts();
+  SyncEntries();
   pulls_->Schedule(follow_task_, absl::ZeroDuration());
 }
 
@@ -81,26 +82,29 @@ absl::StatusOr<Leadership> ReplicaNode::ToLeadership(const Coordinator::Entry& e
 
 void ReplicaNode::TakeRecord(const Leadership& stored) {
   if (stored.version < seen_version_) {  // the coordinator has lost the record
-    was_cut_off_ = clock_->Monotonic() - seen_ > options_.replica_lag_time_max;
+    was_disconnected_ = clock_->Monotonic() - seen_ > options_.replica_lag_time_max;
   }
   if (stored.version != seen_version_) {
     seen_version_ = stored.version;
     seen_ = clock_->Monotonic();
   }
   if (stored.version == 0) return;
-  const bool is_empty = notes_.lineage.log == Uuid() && protocol_->chain().last() == CutName();
+  const bool is_empty = notes_.lineage.log == Uuid() && protocol_->chain().last() == EntryId();
   if (is_empty || stored.leader == protocol_->id()) {
-    // Under a coordinator another replica may have led since, whether or not this one knows.
+    // With a coordinator, always mark this replica as a follower. Even if it is the leader now,
+    // another replica may take over later without this one noticing.
     SetLineage(stored.lineage, options_.coordinator != nullptr || stored.leader != protocol_->id());
   }
   if (stored.lineage.log != notes_.lineage.log) {
-    if (stored.version < protocol_->leadership().version) return;  // RestoredRecord replaces it
-    return Fail(
-        MakeError(ErrorReason::kWrongLog,
-                  log_options_.directory +
-                      ": the coordinator has the record of another log. Of several replicas, the "
-                      "one that has the log must be opened first. If an empty one was, stop it, "
-                      "remove its directory and what the coordinator has stored"));
+    // If the coordinator's record is older than the one this replica knows, RestoredRecord will
+    // overwrite it.
+    if (stored.version < protocol_->leadership().version) return;
+    return Fail(MakeError(
+        ErrorReason::kWrongLog,
+        log_options_.directory +
+            ": the leadership record in the coordinator belongs to a different log. The replica "
+            "that has the data must be opened first. If an empty replica was opened first, stop "
+            "it, remove its directory and delete the coordinator's record"));
   }
   if (stored.leader == 0 && protocol_->leadership().leader != 0) {
     lost_leader_ = protocol_->leadership().leader;
@@ -110,29 +114,33 @@ void ReplicaNode::TakeRecord(const Leadership& stored) {
   const bool was_leader = protocol_->is_leader();
   protocol_->OnLeadership(stored);
   if (!protocol_->leads()) takes_changes_ = false;
-  if (!was_leader) heard_.clear();  // nobody has had to ask this replica
+  // Discard stale fetch times: followers do not fetch from a replica that is not the leader.
+  if (!was_leader) last_fetch_.clear();
   if (!was_leader && protocol_->is_leader() && lost_leader_ != 0) {
-    heard_[std::exchange(lost_leader_, 0)] = -absl::InfiniteDuration();  // nobody waits for it
+    last_fetch_[std::exchange(lost_leader_, 0)] =
+        -absl::InfiniteDuration();  // so that it is removed from the ISR
     slow_->Schedule(coordinate_task_, absl::ZeroDuration());
   }
-  if (leader_ != stored.address) {  // the last one may never answer
-    awaits_answer_ = false;
+  if (leader_ != stored.address) {  // new leader: stop waiting for the old one's response
+    awaits_response_ = false;
     next_pull_ = absl::ZeroDuration();
   }
   leader_ = stored.address;
   changed_.NotifyAll();
 }
 
-// What to store when the coordinator has lost the record or was set back. Those who have seen it
-// know the members. The leader comes first, then the one that has led, then any other member, and
-// last those that may have missed that they are no members any more.
+// Returns the leadership record to store after the coordinator has lost it or was rolled back to an
+// older version. Replicas that saw the lost record still know the ISR, and can restore it.
+// Staggered timeouts make them try in this order: the current leader, the previous leader, any
+// other ISR member, and last the replicas that were disconnected and so may have been removed from
+// the ISR without knowing it.
 std::optional<Leadership> ReplicaNode::RestoredRecord(int64_t version) const {
   const Leadership& last = protocol_->leadership();
   const bool leads = protocol_->is_leader();
   std::optional<Leadership> again = leads ? last : protocol_->Claim();
-  const absl::Duration patience = options_.replica_lag_time_max * (was_cut_off_ ? 2 : 1) /
-                                  (last.leader == protocol_->id() ? 2 : 1);
-  if (!again.has_value() || (!leads && clock_->Monotonic() - seen_ <= patience)) {
+  const absl::Duration timeout = options_.replica_lag_time_max * (was_disconnected_ ? 2 : 1) /
+                                 (last.leader == protocol_->id() ? 2 : 1);
+  if (!again.has_value() || (!leads && clock_->Monotonic() - seen_ <= timeout)) {
     return std::nullopt;
   }
   again->version = version;
@@ -141,15 +149,16 @@ std::optional<Leadership> ReplicaNode::RestoredRecord(int64_t version) const {
   return again;
 }
 
-// What this replica wants the coordinator to store, if anything.
+// Returns the leadership record that this replica should try to store in the coordinator, if any.
 std::optional<Leadership> ReplicaNode::NextRecord(const Leadership& stored) {
   const absl::Duration now = clock_->Monotonic();
   const ReplicaId id = protocol_->id();
-  if (engine_->health().poisoned() || !make_error_.ok() || notes_.copies) return std::nullopt;
+  if (engine_->health().poisoned() || !apply_error_.ok() || notes_.copies) return std::nullopt;
   if (stored.version < protocol_->leadership().version) return RestoredRecord(stored.version);
   if (stored.version == 0) {
     const bool is_lost = options_.coordinator != nullptr && notes_.lineage.log != Uuid();
-    // Those who have seen it store it again meanwhile, see RestoredRecord.
+    // The coordinator has lost the leadership record. Before creating a new one, wait so that a
+    // replica that remembers the old one can restore it; see RestoredRecord.
     if (is_lost && notes_.follows && now - seen_ <= 3 * options_.replica_lag_time_max) {
       return std::nullopt;
     }
@@ -172,22 +181,22 @@ std::optional<Leadership> ReplicaNode::NextRecord(const Leadership& stored) {
   }
   if (protocol_->pending().has_value()) return protocol_->pending();
   for (const ReplicaId member : stored.members) {
-    const absl::Duration heard = heard_.try_emplace(member, now).first->second;
-    if (member == id || now - heard <= options_.replica_lag_time_max) continue;
+    const absl::Duration last_fetch = last_fetch_.try_emplace(member, now).first->second;
+    if (member == id || now - last_fetch <= options_.replica_lag_time_max) continue;
     if (auto change = protocol_->Remove(member); change.has_value()) return change;
   }
-  for (const auto& [replica, heard] : heard_) {
-    if (now - heard > options_.replica_lag_time_max) {
+  for (const auto& [replica, last_fetch] : last_fetch_) {
+    if (now - last_fetch > options_.replica_lag_time_max) {
       protocol_->GiveUpJoining(replica);
       continue;
     }
     if (auto change = protocol_->Add(replica); change.has_value()) return change;
     protocol_->AwaitJoining(replica);
   }
-  return protocol_->leadership();  // renews the lease
+  return protocol_->leadership();  // rewriting the unchanged record renews the lease
 }
 
-// An error can be ignored: only people read it.
+// Writes the status file. Errors are ignored, because the file is only informational.
 void ReplicaNode::WriteStatus() {
   slow_->Schedule(status_task_, options_.replica_lag_time_max / 5);
   ReplicaStatus status;
@@ -206,7 +215,8 @@ void ReplicaNode::WriteStatus() {
     status.last_error = std::string(LastError().message());
   }
   std::string text = ToText(status);
-  text.resize(std::max<std::size_t>(text.size(), 1024), '\n');  // covers the one before
+  // Pad with newlines, so that the write overwrites all of the previous status.
+  text.resize(std::max<std::size_t>(text.size(), 1024), '\n');
   FileSystem* const files = log_options_.file_system;
   const std::string path = ReplicaStatusPath(log_options_.directory);
   auto file = files->OpenFile(path, FileSystem::Open::kExisting);
@@ -215,7 +225,8 @@ void ReplicaNode::WriteStatus() {
   ReportError(status.problem.empty() ? status.last_error : status.problem);
 }
 
-// Says what lasts longer than a failover, and again as long as it lasts.
+// Reports `error` to the log's observer once errors have persisted for replica_lag_time_max, which
+// is longer than a normal failover. Repeats the report every minute while they persist.
 void ReplicaNode::ReportError(const std::string& error) {
   const absl::Duration now = clock_->Monotonic();
   if (error.empty()) next_report_ = now + options_.replica_lag_time_max;

@@ -1,5 +1,5 @@
-// The thread for pulls: it takes what the leader has sent, makes what is committed, and asks for
-// more. It also changes the role of the log.
+// The fetch thread. It stores the entries from the leader, applies committed entries to the log,
+// and sends the next fetch. It also switches the log between the leader and follower roles.
 #include <algorithm>
 #include <utility>
 
@@ -10,91 +10,97 @@
 namespace eventlog::inline v1::internal {
 
 void ReplicaNode::Follow() {
-  pulls_->Schedule(follow_task_, std::min(options_.replica_lag_time_max / 8, kLongestSilence / 2));
-  TakeAnswer();
-  AnswerPulls();
+  pulls_->Schedule(follow_task_, std::min(options_.replica_lag_time_max / 8, kMaxPollWait / 2));
+  TakeResponse();
+  RespondToPulls();
   ChangeRole();
-  MakeCommitted();
+  ApplyCommitted();
   ChangeRole();
   SendPull();
 }
 
-void ReplicaNode::TakeAnswer() {
+void ReplicaNode::TakeResponse() {
   std::optional<absl::StatusOr<std::string>> bytes;
   {
     MutexLock lock(&mutex_);
-    bytes = std::exchange(answer_, std::nullopt);
+    bytes = std::exchange(response_, std::nullopt);
   }
   if (!bytes.has_value()) return;
-  const absl::Status room = bytes->ok() ? store_->MakeRoom() : absl::OkStatus();
+  const absl::Status room = bytes->ok() ? store_->EnsureJournalSpace() : absl::OkStatus();
   absl::Status taken = bytes->status();
   if (taken.ok()) taken = room;
-  if (taken.ok()) taken = copy_ == nullptr ? TakeCuts(**bytes) : TakeCopy(**bytes);
+  if (taken.ok()) taken = copy_ == nullptr ? TakeEntries(**bytes) : TakeCopy(**bytes);
   if (!taken.ok()) copy_.reset();
   MutexLock lock(&mutex_);
   leader_error_ = OwnCopy(taken);
   if (taken.ok()) return;
-  // One that can store nothing is silent for so long that the leader goes on without it.
+  // If this follower has no journal space, delay its next fetch long enough for the leader to
+  // remove it from the ISR.
   const absl::Duration pause = room.ok() ? kRetry : 2 * options_.replica_lag_time_max;
   next_pull_ = clock_->Monotonic() + pause;
 }
 
-absl::Status ReplicaNode::TakeCuts(std::string_view bytes) {
-  EVENTLOG_ASSIGN_OR_RETURN(Answer answer, DecodeAnswer(bytes));
+absl::Status ReplicaNode::TakeEntries(std::string_view bytes) {
+  EVENTLOG_ASSIGN_OR_RETURN(PullResponse response, DecodePullResponse(bytes));
   {
     MutexLock lock(&mutex_);
-    if (protocol_->is_leader()) return absl::OkStatus();  // it was promoted meanwhile
-    // What it has of a copy must be in the log of a leader that was promoted since.
-    const bool has_other_copy =
-        notes_.copies && answer.lineage.log != notes_.lineage.log &&
-        (answer.lineage.parent != notes_.lineage.log || notes_.copied > answer.lineage.parent_end);
-    const bool is_unrelated = answer.verdict == Verdict::kOtherLog && answer.epoch == 0;
+    // Ignore the response if this replica has become the leader since it sent the fetch.
+    if (protocol_->is_leader()) return absl::OkStatus();
+    // If a full copy is incomplete and another replica has been promoted since it began, the copy
+    // can continue only if the new leader's log has every change that was copied so far.
+    const bool has_other_copy = notes_.copies && response.lineage.log != notes_.lineage.log &&
+                                (response.lineage.parent != notes_.lineage.log ||
+                                 notes_.copied > response.lineage.parent_end);
+    const bool is_unrelated = response.verdict == Verdict::kOtherLog && response.epoch == 0;
     if (is_unrelated || has_other_copy) {
-      Fail(MakeError(ErrorReason::kWrongLog,
-                     log_options_.directory +
-                         ": the leader has another log, or lacks records of this one. To keep what "
-                         "is here, stop that leader and promote this replica. To follow it, save "
-                         "what you need and remove the directory"));
+      Fail(MakeError(
+          ErrorReason::kWrongLog,
+          log_options_.directory +
+              ": the leader has a different log, or lacks records that this replica has. To keep "
+              "this replica's data, stop the leader and promote this replica. To follow the leader "
+              "instead, back up any data that you need and remove this replica's directory"));
       return absl::OkStatus();
     }
-    SetLineage(answer.lineage, /*follows=*/true);
-    if (answer.verdict == Verdict::kCopy || notes_.copies) {
-      notes_.copies = true;  // until one is complete, whoever leads by then
+    SetLineage(response.lineage, /*follows=*/true);
+    if (response.verdict == Verdict::kCopy || notes_.copies) {
+      notes_.copies = true;  // remains set until a copy completes, even with a new leader
       EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(notes_));
       copy_ = std::make_unique<CopyTarget>(engine_);
       return absl::OkStatus();
     }
-    const CutName leader_committed = answer.committed;
-    const bool is_last = answer.cuts.empty();
-    if (!protocol_->OnAnswer(std::move(answer))) {
+    const EntryId leader_committed = response.committed;
+    const bool is_last = response.entries.empty();
+    if (!protocol_->OnResponse(std::move(response))) {
       return MakeError(ErrorReason::kWrongLog,
-                       "the leader lacks changes that were committed; was "
-                       "its directory restored from a backup?");
+                       "the leader lacks committed entries that this follower has; check whether "
+                       "the leader's directory was restored from a backup");
     }
     if (is_last) newest_ = {leader_committed, asked_};
-    WriteCuts();
+    WriteEntries();
   }
-  SyncCuts();
+  SyncEntries();
   return absl::OkStatus();
 }
 
 absl::Status ReplicaNode::TakeCopy(std::string_view bytes) {
-  EVENTLOG_ASSIGN_OR_RETURN(CopyAnswer answer, DecodeCopyAnswer(bytes));
+  EVENTLOG_ASSIGN_OR_RETURN(CopyResponse response, DecodeCopyResponse(bytes));
   {
     MutexLock lock(&mutex_);
-    if (answer.upto > notes_.copied) {
-      notes_.copied = answer.upto;
+    if (response.upto > notes_.copied) {
+      notes_.copied = response.upto;
       EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(notes_));
     }
   }
-  EVENTLOG_RETURN_IF_ERROR(UseLog([&] { return copy_->Take(std::move(answer)); }));
+  EVENTLOG_RETURN_IF_ERROR(UseLog([&] { return copy_->Take(std::move(response)); }));
   if (options_.copy_bytes_per_second > 0) {
     const double share =
         static_cast<double>(bytes.size()) / static_cast<double>(options_.copy_bytes_per_second);
     MutexLock lock(&mutex_);
     next_pull_ = clock_->Monotonic() + absl::Seconds(share);
   }
-  SendPull();  // the leader reads while this replica writes
+  // Send the next request before writing this data, so that the leader reads from its disk
+  // concurrently.
+  SendPull();
   bool is_complete = false;
   EVENTLOG_RETURN_IF_ERROR(UseLog([&]() -> absl::Status {
     EVENTLOG_ASSIGN_OR_RETURN(is_complete, copy_->Store());
@@ -102,73 +108,79 @@ absl::Status ReplicaNode::TakeCopy(std::string_view bytes) {
   }));
   if (!is_complete) return absl::OkStatus();
   MutexLock lock(&mutex_);
-  const CutName base = copy_->copy();
+  const EntryId base = copy_->copy();
   copy_.reset();
-  notes_.base = notes_.made = base;
+  notes_.base = notes_.applied = base;
   notes_.copies = false;
-  notes_.copied = CutName();
-  if (const absl::Status begun = store_->StartAnew(notes_); !begun.ok()) {
+  notes_.copied = EntryId();
+  if (const absl::Status begun = store_->Reset(notes_); !begun.ok()) {
     FailStore(begun);
     return begun;
   }
   const Leadership record = protocol_->leadership();
-  protocol_.emplace(store_->replica_id(), CutChain(base), base);
+  protocol_.emplace(store_->replica_id(), EntryChain(base), base);
   protocol_->OnLeadership(record);
-  made_ = base;
+  applied_ = base;
   return absl::OkStatus();
 }
 
-void ReplicaNode::MakeCommitted() {
+void ReplicaNode::ApplyCommitted() {
   for (;;) {
-    Cut cut;
-    bool is_made = false;
+    ReplicatedEntry entry;
+    bool is_applied = false;
     {
       MutexLock lock(&mutex_);
-      if (follows_ && made_ >= newest_.committed) fresh_ = std::max(fresh_, newest_.asked);
-      const Cut* const next = protocol_->chain().After(made_);
+      if (follows_ && applied_ >= newest_.committed) fresh_ = std::max(fresh_, newest_.asked);
+      const ReplicatedEntry* const next = protocol_->chain().After(applied_);
       if (!follows_ || next == nullptr || next->name > protocol_->committed()) {
-        make_error_ = absl::OkStatus();  // not before: what the log has can be made again each time
+        // Clear the error only when all committed entries are applied. Reapplying an old entry may
+        // succeed even though the entry that failed would fail again.
+        apply_error_ = absl::OkStatus();
         return;
       }
-      cut = *next;
-      is_made = RepetitionOf(cut.body) == Repetition::kOldConfigs && cut.name <= notes_.topics;
+      entry = *next;
+      is_applied =
+          RepetitionOf(entry.body) == Repetition::kOldConfigs && entry.name <= notes_.topics;
     }
-    const absl::Status made = UseLog([&] {
-      if (is_made) return absl::OkStatus();
-      return cut.name.number == 0 ? engine_->BeginEpoch(static_cast<int32_t>(cut.name.epoch))
-                                  : engine_->Apply(cut.body);
+    const absl::Status applied = UseLog([&] {
+      if (is_applied) return absl::OkStatus();
+      return entry.name.number == 0 ? engine_->BeginEpoch(static_cast<int32_t>(entry.name.epoch))
+                                    : engine_->Apply(entry.body);
     });
     MutexLock lock(&mutex_);
-    if (!made.ok()) {
-      make_error_ = OwnCopy(made);
-      if (IsDamage(made)) Fail(made);
-      // The log may have lost changes that it had.
-      made_ = std::max(protocol_->chain().base(), notes_.made);
+    if (!applied.ok()) {
+      apply_error_ = OwnCopy(applied);
+      if (IsDamage(applied)) Fail(applied);
+      // The failure may have poisoned the log, and reopening it may lose changes that were applied
+      // but not yet durable. So rewind applied_ to the last entry known to be durably applied, and
+      // apply the later entries again.
+      applied_ = std::max(protocol_->chain().base(), notes_.applied);
       return;
     }
-    made_ = cut.name;
-    if (!is_made) NoteMade(made_, RepetitionOf(cut.body));
+    applied_ = entry.name;
+    if (!is_applied) NoteApplied(applied_, RepetitionOf(entry.body));
   }
 }
 
-// A log takes changes from its users when it leads and has made all changes before, and from the
-// leader when no call is under way that began before.
+// Switches the log between the leader and follower roles. The log starts to accept client writes
+// once this replica is the leader and has applied all earlier entries. It starts to apply another
+// leader's entries once all in-flight client writes have finished.
 void ReplicaNode::ChangeRole() {
   bool begins_to_follow = false;
   {
     MutexLock lock(&mutex_);
     if (!protocol_->leads()) takes_changes_ = false;
-    begins_to_follow = !follows_ && !takes_changes_ && making_.empty();
+    begins_to_follow = !follows_ && !takes_changes_ && applying_.empty();
     const bool begins_to_lead =
-        follows_ && protocol_->leads() && made_ == protocol_->chain().last();
+        follows_ && protocol_->leads() && applied_ == protocol_->chain().last();
     if (!begins_to_follow && !begins_to_lead) return;
   }
   engine_->SetFollows(begins_to_follow);
   MutexLock lock(&mutex_);
   follows_ = begins_to_follow;
   takes_changes_ = !begins_to_follow && protocol_->leads();
-  if (follows_) {  // it may not have made all that is committed
-    made_ = std::max(protocol_->chain().base(), notes_.made);
+  if (follows_) {  // rewind: as leader, it may have failed to apply committed entries
+    applied_ = std::max(protocol_->chain().base(), notes_.applied);
   }
   changed_.NotifyAll();
 }
@@ -180,10 +192,11 @@ void ReplicaNode::SendPull() {
   {
     MutexLock lock(&mutex_);
     const bool follows = !protocol_->is_leader() && !leader_.empty();
-    if (engine_->health().poisoned()) return changed_.NotifyAll();  // until Log::Reopen
+    // A poisoned log fetches nothing until Log::Reopen.
+    if (engine_->health().poisoned()) return changed_.NotifyAll();
     if (stopped_ || !failure_.ok() || !follows) return;
     const absl::Duration now = clock_->Monotonic();
-    const absl::Duration due = awaits_answer_ ? pulled_ + patience_ : next_pull_;
+    const absl::Duration due = awaits_response_ ? pulled_ + retry_timeout_ : next_pull_;
     if (now < due) return pulls_->Schedule(follow_task_, due - now);
     if (copy_ != nullptr) {
       const std::optional<CopyRequest> next = copy_->Next();
@@ -196,30 +209,31 @@ void ReplicaNode::SendPull() {
     }
     leader = leader_;
     number = ++last_pull_;
-    // A slow link takes long for an answer, so any to the same question will do.
-    if (!awaits_answer_) {
+    // On a slow link, a response may arrive after the request has been retried. Remember the number
+    // of the first attempt, so that the response to any attempt is accepted.
+    if (!awaits_response_) {
       oldest_pull_ = number;
       asked_ = now;
     }
-    const bool is_slow = awaits_answer_ && copy_ != nullptr;
-    patience_ =
-        is_slow ? std::min(2 * patience_, absl::Minutes(1)) : options_.replica_lag_time_max / 2;
+    const bool is_slow = awaits_response_ && copy_ != nullptr;
+    retry_timeout_ = is_slow ? std::min(2 * retry_timeout_, absl::Minutes(1))
+                             : options_.replica_lag_time_max / 2;
     pulled_ = now;
-    awaits_answer_ = true;
+    awaits_response_ = true;
   }
   options_.transport->Call(leader, std::move(pull),
-                           [weak = weak_from_this(), number](absl::StatusOr<std::string> answer) {
+                           [weak = weak_from_this(), number](absl::StatusOr<std::string> response) {
                              if (const auto node = weak.lock(); node != nullptr)
-                               node->OnAnswer(number, std::move(answer));
+                               node->OnResponse(number, std::move(response));
                            });
 }
 
-void ReplicaNode::OnAnswer(uint64_t number, absl::StatusOr<std::string> answer) {
+void ReplicaNode::OnResponse(uint64_t number, absl::StatusOr<std::string> response) {
   {
     MutexLock lock(&mutex_);
-    if (number < oldest_pull_ || !awaits_answer_) return;
-    awaits_answer_ = false;
-    answer_ = std::move(answer);
+    if (number < oldest_pull_ || !awaits_response_) return;
+    awaits_response_ = false;
+    response_ = std::move(response);
   }
   pulls_->Schedule(follow_task_, absl::ZeroDuration());
 }

@@ -1,5 +1,5 @@
-// What a replica does for others while it leads: it commits changes, answers pulls, serves copies
-// of the log, and forgets old cuts.
+// The leader role: commits changes, responds to fetches, serves full copies of the log, and
+// discards old entries.
 #include <algorithm>
 #include <utility>
 
@@ -14,47 +14,51 @@ constexpr std::size_t kMaxCopyRequests = 100;
 }  // namespace
 
 absl::Status ReplicaNode::Commit(std::string change, absl::FunctionRef<absl::Status()> make) {
-  EVENTLOG_RETURN_IF_ERROR(store_->MakeRoom());
+  EVENTLOG_RETURN_IF_ERROR(store_->EnsureJournalSpace());
   const Repetition repetition = RepetitionOf(change);
-  CutName name;
+  EntryId name;
   {
     MutexLock lock(&mutex_);
     if (!takes_changes_ || !protocol_->leads()) return NotLeaderError();
     name = protocol_->Append(std::move(change));
-    making_.insert(name);
-    WriteCuts();
+    applying_.insert(name);
+    WriteEntries();
   }
-  AnswerPulls();
-  SyncCuts();
+  RespondToPulls();
+  SyncEntries();
   bool committed = false;
   Wait(absl::InfiniteDuration(), [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const bool leads = protocol_->leads() && protocol_->chain().last().epoch == name.epoch;
     committed = leads && protocol_->committed() >= name;
-    const bool is_next = repetition != Repetition::kOldQueues || *making_.begin() == name;
+    const bool is_next = repetition != Repetition::kOldQueues || *applying_.begin() == name;
     return !leads || (committed && is_next);
   });
-  const bool is_made = committed && make().ok();
+  const bool is_applied = committed && make().ok();
   {
     MutexLock lock(&mutex_);
-    if (is_made) NoteMade(name, repetition);
-    if (committed && !is_made) Resign();  // the others have the change
-    making_.erase(name);
+    if (is_applied) NoteApplied(name, repetition);
+    // Step down if the entry is committed but could not be applied here. The other replicas have
+    // the change, so this log is now behind theirs.
+    if (committed && !is_applied) Resign();
+    applying_.erase(name);
     changed_.NotifyAll();
   }
   if (!committed) {
-    pulls_->Schedule(follow_task_, absl::ZeroDuration());  // it may have waited for this call
-    return MakeError(ErrorReason::kTimedOut,
-                     "this replica has ceased to lead; the change may have been made or not");
+    // ChangeRole may have waited for this call
+    pulls_->Schedule(follow_task_, absl::ZeroDuration());
+    return MakeError(
+        ErrorReason::kTimedOut,
+        "this replica is no longer the leader; the change may or may not have been applied");
   }
-  AnswerPulls();
+  RespondToPulls();
   return absl::OkStatus();
 }
 
-bool ReplicaNode::AreInSync(bool patient) {
+bool ReplicaNode::AreInSync(bool may_wait) {
   const auto are_in_sync = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return protocol_->leadership().members.size() > 1;
   };
-  if (patient) {
+  if (may_wait) {
     Wait(clock_->Monotonic() + options_.replica_lag_time_max,
          [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
            return are_in_sync() || !protocol_->leads();
@@ -64,36 +68,38 @@ bool ReplicaNode::AreInSync(bool patient) {
   return are_in_sync();
 }
 
-bool ReplicaNode::IsNews(const Pull& pull, const Answer& answer) {
-  return !answer.cuts.empty() || answer.committed > pull.committed ||
-         answer.verdict != Verdict::kFollow;
+bool ReplicaNode::HasUpdates(const Pull& pull, const PullResponse& response) {
+  return !response.entries.empty() || response.committed > pull.committed ||
+         response.verdict != Verdict::kFollow;
 }
 
-// A replica of the log before a promotion must have nothing that the promoted one did not have. Not
-// even cuts that it does not know to be committed: its log may have their changes.
+// Returns whether the follower's log is compatible with the leader's. If this leader was promoted
+// and the follower still has the log from before the promotion, the follower must have no entry
+// that this leader lacked at that time. Even uncommitted entries count, because the follower may
+// already have applied them.
 bool ReplicaNode::IsRelated(const Pull& pull) const {
   const Lineage& lineage = notes_.lineage;
   if (pull.log == lineage.log) return true;
-  if (pull.log == Uuid()) return pull.committed == CutName();
+  if (pull.log == Uuid()) return pull.committed == EntryId();
   return pull.log == lineage.parent && pull.synced <= lineage.parent_end;
 }
 
-void ReplicaNode::OnRequest(const std::string& request, const Transport::Answer& answer) {
+void ReplicaNode::OnRequest(const std::string& request, const Transport::Answer& response) {
   const absl::StatusOr<Pull> pull = DecodePull(request);
   if (!pull.ok()) {
     const absl::StatusOr<CopyRequest> copy = DecodeCopyRequest(request);
-    if (!copy.ok()) return answer(pull.status());
+    if (!copy.ok()) return response(pull.status());
     MutexLock lock(&mutex_);
     if (stopped_ || copy_requests_.size() >= kMaxCopyRequests) return;
-    copy_requests_.emplace_back(*copy, answer);
+    copy_requests_.emplace_back(*copy, response);
     return copies_->Schedule(copy_task_, absl::ZeroDuration());
   }
-  std::optional<Answer> reply;
+  std::optional<PullResponse> reply;
   bool has_committed = false;
   {
     MutexLock lock(&mutex_);
     if (stopped_ || !protocol_.has_value()) return;
-    const CutName before = protocol_->committed();
+    const EntryId before = protocol_->committed();
     if (IsRelated(*pull)) {
       reply = protocol_->OnPull(*pull);
     } else if (protocol_->leads()) {
@@ -102,63 +108,67 @@ void ReplicaNode::OnRequest(const std::string& request, const Transport::Answer&
     has_committed = protocol_->committed() > before;
     if (has_committed) changed_.NotifyAll();
     if (reply.has_value()) {
-      // One that is refused is as good as silent.
-      if (reply->verdict != Verdict::kOtherLog) heard_[pull->replica] = clock_->Monotonic();
-      if (pull->leaves) heard_[pull->replica] = -absl::InfiniteDuration();
+      // Do not count the fetch of a follower with an incompatible log, so that it times out like an
+      // unresponsive one.
+      if (reply->verdict != Verdict::kOtherLog) last_fetch_[pull->replica] = clock_->Monotonic();
+      if (pull->leaves) last_fetch_[pull->replica] = -absl::InfiniteDuration();
       if (pull->leaves || protocol_->CanAdd(pull->replica)) {
         slow_->Schedule(coordinate_task_, absl::ZeroDuration());
       }
       if (pull->leaves) return;
       reply->lineage = notes_.lineage;
-      if (!IsNews(*pull, *reply)) {
-        std::erase_if(parked_, [&](const ParkedPull& parked) {  // it has given up waiting for that
+      if (!HasUpdates(*pull, *reply)) {
+        // This fetch replaces any earlier one from the same follower that is still waiting.
+        std::erase_if(parked_, [&](const ParkedPull& parked) {
           return parked.pull.replica == pull->replica;
         });
-        parked_.push_back({*pull, answer, clock_->Monotonic()});
+        parked_.push_back({*pull, response, clock_->Monotonic()});
         return;
       }
     }
   }
-  answer(reply.has_value() ? absl::StatusOr<std::string>(Encode(*reply)) : NotLeaderError());
-  if (has_committed) AnswerPulls();
+  response(reply.has_value() ? absl::StatusOr<std::string>(Encode(*reply)) : NotLeaderError());
+  if (has_committed) RespondToPulls();
 }
 
-// Answers those for whom there is news, and those that have waited for long.
-void ReplicaNode::AnswerPulls() {
-  std::vector<std::pair<Transport::Answer, std::string>> answers;
+// Responds to the long-polling fetches in parked_ for which there is now new data, or whose maximum
+// wait has expired.
+void ReplicaNode::RespondToPulls() {
+  std::vector<std::pair<Transport::Answer, std::string>> responses;
   {
     MutexLock lock(&mutex_);
     const absl::Duration now = clock_->Monotonic();
     std::erase_if(parked_, [&](const ParkedPull& parked) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-      std::optional<Answer> reply = protocol_->OnPull(parked.pull);
+      std::optional<PullResponse> reply = protocol_->OnPull(parked.pull);
       if (!reply.has_value()) return true;
       const bool is_late =
-          now - parked.since >= std::min(options_.replica_lag_time_max / 4, kLongestSilence);
-      if (!is_late && !IsNews(parked.pull, *reply)) return false;
+          now - parked.since >= std::min(options_.replica_lag_time_max / 4, kMaxPollWait);
+      if (!is_late && !HasUpdates(parked.pull, *reply)) return false;
       reply->lineage = notes_.lineage;
-      answers.emplace_back(parked.answer, Encode(*reply));
+      responses.emplace_back(parked.response, Encode(*reply));
       return true;
     });
   }
-  for (auto& [answer, bytes] : answers) answer(std::move(bytes));
+  for (auto& [response, bytes] : responses) response(std::move(bytes));
 }
 
-// --- the thread for copies
+// --- copy thread
 
-// The newest cut such that the log has all changes up to there. None on a manual clock while a cut
-// is under way: this thread may be the one that has it, with locks of the log.
-std::optional<CutName> ReplicaNode::NewestMade() const {
+// Returns the newest entry such that it and all earlier entries are applied to the log. With a
+// manual clock, returns nullopt while a Commit is in progress. All tasks then run on the caller's
+// thread, so this thread may be inside that Commit and hold the log's locks.
+std::optional<EntryId> ReplicaNode::NewestApplied() const {
   MutexLock lock(&mutex_);
-  if (turns_ != nullptr && !making_.empty()) return std::nullopt;
-  const CutName made = !takes_changes_   ? made_
-                       : making_.empty() ? protocol_->committed()
-                                         : protocol_->chain().Before(*making_.begin());
-  return std::min(made, protocol_->committed());
+  if (turns_ != nullptr && !applying_.empty()) return std::nullopt;
+  const EntryId applied = !takes_changes_     ? applied_
+                          : applying_.empty() ? protocol_->committed()
+                                              : protocol_->chain().Before(*applying_.begin());
+  return std::min(applied, protocol_->committed());
 }
 
-CopySource::Newest ReplicaNode::NewestCuts() const {
+CopySource::Newest ReplicaNode::NewestEntries() const {
   MutexLock lock(&mutex_);
-  return {protocol_->chain().last(), notes_.made};
+  return {protocol_->chain().last(), notes_.applied};
 }
 
 void ReplicaNode::ServeCopies() {
@@ -170,28 +180,30 @@ void ReplicaNode::ServeCopies() {
       next = std::move(copy_requests_.front());
       copy_requests_.pop_front();
     }
-    const std::optional<CutName> made = NewestMade();
-    absl::StatusOr<CopyAnswer> answer = absl::UnavailableError("try again");
-    if (made.has_value()) {
+    const std::optional<EntryId> applied = NewestApplied();
+    absl::StatusOr<CopyResponse> response = absl::UnavailableError(
+        "the leader cannot serve a full copy of its log at the moment; retry");
+    if (applied.has_value()) {
       UseLog([&] {
-        answer = copy_source_.Answer(engine_, next.first, *made, [this] { return NewestCuts(); });
+        response =
+            copy_source_.Answer(engine_, next.first, *applied, [this] { return NewestEntries(); });
         return absl::OkStatus();
       }).IgnoreError();
     }
-    next.second(answer.ok() ? absl::StatusOr<std::string>(Encode(*answer)) : answer.status());
+    next.second(response.ok() ? absl::StatusOr<std::string>(Encode(*response)) : response.status());
   }
 }
 
-void ReplicaNode::ForgetCuts() {
-  const std::optional<CutName> made = NewestMade();
-  if (!made.has_value()) return copies_->Schedule(forget_task_, kRetry);
+void ReplicaNode::DiscardEntries() {
+  const std::optional<EntryId> applied = NewestApplied();
+  if (!applied.has_value()) return copies_->Schedule(forget_task_, kRetry);
   const absl::Status checkpointed = UseLog([&] { return engine_->MakeCheckpoint(); });
-  if (!checkpointed.ok()) return;  // the next cut that is written asks again
+  if (!checkpointed.ok()) return;  // retried when the next entry is written
   int64_t kept_from = 0;
   {
     MutexLock lock(&mutex_);
     const auto enough = static_cast<std::size_t>(log_options_.tuning.journal_bytes) / 2;
-    protocol_->Forget(*made, enough);
+    protocol_->Forget(*applied, enough);
     kept_from = store_->Forget(protocol_->chain().base());
   }
   static_cast<void>(store_->DeleteBelow(kept_from));

@@ -34,13 +34,15 @@ ReplicaOptions WithAdvertisedAddress(ReplicaOptions options) {
   return options;
 }
 
-// What a log had before it had replicas.
-constexpr CutName kBeforeReplicas = {0, 1};
+// If a log already has data when it is first opened as a replica, this entry ID represents that
+// data.
+constexpr EntryId kBeforeReplicas = {0, 1};
 
 absl::Status IncompleteCopy() {
-  return MakeError(absl::StatusCode::kFailedPrecondition,
-                   "this replica has a part of the log only, so it cannot lead: let it follow one "
-                   "that has the log, or remove its directory");
+  return MakeError(
+      absl::StatusCode::kFailedPrecondition,
+      "this replica has an incomplete copy of the log, so it cannot become the leader: let it "
+      "follow a replica that has the whole log, or remove its directory");
 }
 
 }  // namespace
@@ -64,7 +66,7 @@ ReplicaNode::ReplicaNode(LogOptions log, ReplicaOptions options)
   status_task_ = slow_->Add([this] { WriteStatus(); });
   copies_ = make();
   copy_task_ = copies_->Add([this] { ServeCopies(); });
-  forget_task_ = copies_->Add([this] { ForgetCuts(); });
+  forget_task_ = copies_->Add([this] { DiscardEntries(); });
 }
 
 absl::Status ReplicaNode::Start(Engine* engine) {
@@ -72,25 +74,28 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   for (const auto& scheduler : {pulls_, slow_, copies_}) {
     EVENTLOG_RETURN_IF_ERROR(scheduler->Start());
   }
-  CutStore::Contents found;
-  EVENTLOG_ASSIGN_OR_RETURN(store_, CutStore::Open(StoreOptions(log_options_), &found));
+  EntryStore::Contents found;
+  EVENTLOG_ASSIGN_OR_RETURN(store_, EntryStore::Open(StoreOptions(log_options_), &found));
   const bool has_to_lead = options_.leader.empty() && options_.coordinator == nullptr;
   if (found.notes.copies && has_to_lead) return IncompleteCopy();
-  // A log that has a lineage and no cuts has begun to copy its leader's.
-  const bool was_alone = found.chain.last() == CutName() && found.notes.lineage == Lineage();
+  // The log has never been replicated if it has neither entries nor a lineage. With a lineage but
+  // no entries, its data comes from an unfinished full copy of the leader's log.
+  const bool was_alone = found.chain.last() == EntryId() && found.notes.lineage == Lineage();
   if (was_alone && !engine->IsEmpty()) {
     found.notes.base = kBeforeReplicas;
     EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(found.notes));
-    found.chain = CutChain(kBeforeReplicas);
+    found.chain = EntryChain(kBeforeReplicas);
     found.committed = kBeforeReplicas;
   }
   {
     MutexLock lock(&mutex_);
     notes_ = found.notes;
-    // Changes that the log has already are made again without effect.
-    made_ = std::max(found.chain.base(), notes_.made);
+    // Resume after the last entry known to be applied. The log may already contain later entries,
+    // but applying them again has no effect.
+    applied_ = std::max(found.chain.base(), notes_.applied);
     leader_ = options_.leader;
-    // One that has followed, and is told to lead, is promoted: the old leader may go on too.
+    // Treat a former follower that is opened as the leader as a manual promotion, because the old
+    // leader may still be running.
     is_promoted_ = has_to_lead && notes_.follows;
     seen_ = clock_->Monotonic();
     next_report_ = seen_ + options_.replica_lag_time_max;
@@ -99,8 +104,8 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   if (!options_.address.empty()) {
     EVENTLOG_RETURN_IF_ERROR(options_.transport->Serve(
         options_.address,
-        [weak = weak_from_this()](const std::string& request, const Transport::Answer& answer) {
-          if (const auto node = weak.lock(); node != nullptr) node->OnRequest(request, answer);
+        [weak = weak_from_this()](const std::string& request, const Transport::Answer& response) {
+          if (const auto node = weak.lock(); node != nullptr) node->OnRequest(request, response);
         }));
   }
   slow_->RunNow(coordinate_task_);
@@ -110,7 +115,8 @@ absl::Status ReplicaNode::Start(Engine* engine) {
 }
 
 void ReplicaNode::Stop() {
-  // Destroyed here, because the transport may not outlive whoever keeps this object.
+  // Destroy the response callbacks of pending requests now. They belong to the transport, which may
+  // be destroyed before this object.
   std::vector<ParkedPull> parked;
   std::deque<std::pair<CopyRequest, Transport::Answer>> copy_requests;
   {
@@ -126,7 +132,8 @@ void ReplicaNode::Stop() {
   store_.reset();
 }
 
-// Its leader need not wait for it until it is late.
+// Notifies the leader that this follower is closing. Otherwise the leader's commits would stall
+// until this follower times out.
 void ReplicaNode::LeaveLeader() {
   Pull last;
   std::string leader;
@@ -138,16 +145,17 @@ void ReplicaNode::LeaveLeader() {
     last.leaves = true;
     leader = leader_;
   }
-  auto heard = std::make_shared<std::promise<void>>();
-  const std::future<void> is_heard = heard->get_future();
-  // The future is ready when this function is gone, whether it was called or not.
-  options_.transport->Call(leader, Encode(last),
-                           [heard = std::move(heard)](const absl::StatusOr<std::string>&) {});
-  // The process may end after this, and would take the message with it.
-  if (turns_ == nullptr) is_heard.wait_for(std::chrono::seconds(1));
+  auto delivered = std::make_shared<std::promise<void>>();
+  const std::future<void> is_delivered = delivered->get_future();
+  // The future becomes ready when the callback is destroyed, whether or not it was called.
+  options_.transport->Call(
+      leader, Encode(last),
+      [delivered = std::move(delivered)](const absl::StatusOr<std::string>&) {});
+  // Wait for delivery: the process may exit next, which would drop the message.
+  if (turns_ == nullptr) is_delivered.wait_for(std::chrono::seconds(1));
 }
 
-// Others need not wait until the lease ends.
+// Releases the leadership in the coordinator, so that followers need not wait for the lease to end.
 void ReplicaNode::LeaveLead() {
   Leadership record;
   {
@@ -162,7 +170,9 @@ void ReplicaNode::LeaveLead() {
 }
 
 void ReplicaNode::Resign() {
-  if (protocol_->is_leader()) leader_.clear();  // until the coordinator names one
+  // Forget this replica's own address as the leader's. The next leadership record sets leader_
+  // again.
+  if (protocol_->is_leader()) leader_.clear();
   protocol_->Resign();
   takes_changes_ = false;
 }
@@ -170,13 +180,15 @@ void ReplicaNode::Resign() {
 void ReplicaNode::OnReopen() {
   MutexLock lock(&mutex_);
   Resign();
-  made_ = std::max(protocol_->chain().base(), notes_.made);  // a follower may lack some, too
+  // Reopening the log may have lost changes that were applied but not yet durable, on a follower as
+  // well as on a leader. Rewind applied_, so that those entries are applied again.
+  applied_ = std::max(protocol_->chain().base(), notes_.applied);
   changed_.NotifyAll();
 }
 
 void ReplicaNode::FailStore(const absl::Status& why) {
   Fail(MakeError(ErrorReason::kPoisoned,
-                 "the journal of this replica has failed: close it and open it again: " +
+                 "the journal of this replica has failed: close the replica and reopen it: " +
                      std::string(why.message())));
 }
 
@@ -201,7 +213,8 @@ void ReplicaNode::Wait(absl::Duration deadline, const std::function<bool()>& don
   }
 }
 
-// Close and Reopen wait for it, and refuse it meanwhile.
+// Runs `use` as a call in progress on the log (see Gate). Close and Reopen wait for it to finish.
+// If one of them is already running, returns an error without calling `use`.
 absl::Status ReplicaNode::UseLog(absl::FunctionRef<absl::Status()> use) {
   EVENTLOG_RETURN_IF_ERROR(engine_->gate()->Enter());
   const absl::Status used = use();
@@ -210,11 +223,12 @@ absl::Status ReplicaNode::UseLog(absl::FunctionRef<absl::Status()> use) {
 }
 
 const absl::Status& ReplicaNode::LastError() const {
-  if (!make_error_.ok()) return make_error_;
+  if (!apply_error_.ok()) return apply_error_;
   return coordinator_error_.ok() && !takes_changes_ ? leader_error_ : coordinator_error_;
 }
 
-// Before any cut, so that a cut is never without the log that it belongs to.
+// Durably stores the lineage, which identifies the replicated log. Call it before writing any
+// entries, so that the log that they belong to is known after a crash.
 void ReplicaNode::SetLineage(const Lineage& lineage, bool follows) {
   if (notes_.lineage == lineage && notes_.follows == follows) return;
   notes_.lineage = lineage;
@@ -222,13 +236,13 @@ void ReplicaNode::SetLineage(const Lineage& lineage, bool follows) {
   if (const absl::Status written = store_->WriteNotes(notes_); !written.ok()) FailStore(written);
 }
 
-void ReplicaNode::NoteMade(const CutName& name, Repetition repetition) {
+void ReplicaNode::NoteApplied(const EntryId& name, Repetition repetition) {
   if (repetition == Repetition::kHarmless) return;
-  (repetition == Repetition::kOldQueues ? notes_.made : notes_.topics) = name;
+  (repetition == Repetition::kOldQueues ? notes_.applied : notes_.topics) = name;
   if (const absl::Status written = store_->WriteNotes(notes_); !written.ok()) FailStore(written);
 }
 
-void ReplicaNode::WriteCuts() {
+void ReplicaNode::WriteEntries() {
   for (const JournalWrite& write : protocol_->TakeWrites()) {
     const absl::Status written = store_->Write(write, protocol_->committed());
     if (!written.ok()) return FailStore(written);
@@ -238,7 +252,7 @@ void ReplicaNode::WriteCuts() {
   }
 }
 
-void ReplicaNode::SyncCuts() {
+void ReplicaNode::SyncEntries() {
   const absl::Status synced = store_->Sync();
   MutexLock lock(&mutex_);
   if (!synced.ok()) return FailStore(synced);
@@ -246,7 +260,7 @@ void ReplicaNode::SyncCuts() {
   changed_.NotifyAll();
 }
 
-// --- what a user asks
+// --- public API
 
 absl::Status ReplicaNode::AwaitLeadership(absl::Duration timeout) {
   absl::Status status;
@@ -259,7 +273,7 @@ absl::Status ReplicaNode::AwaitLeadership(absl::Duration timeout) {
     return leads || !status.ok();
   });
   if (!status.ok() || leads) return OwnCopy(status);
-  std::string message = "this replica does not lead yet";
+  std::string message = "this replica is not the leader yet";
   MutexLock lock(&mutex_);
   if (!LastError().ok()) message += ": " + std::string(LastError().message());
   return MakeError(ErrorReason::kTimedOut, message);
@@ -267,7 +281,9 @@ absl::Status ReplicaNode::AwaitLeadership(absl::Duration timeout) {
 
 absl::Status ReplicaNode::Promote() {
   if (options_.coordinator != nullptr) {
-    return MakeError(absl::StatusCode::kFailedPrecondition, "the coordinator decides who leads");
+    return MakeError(
+        absl::StatusCode::kFailedPrecondition,
+        "cannot promote a replica that has a coordinator: the coordinator chooses the leader");
   }
   {
     MutexLock lock(&mutex_);

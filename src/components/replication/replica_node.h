@@ -1,18 +1,19 @@
-// One replica at work. It gives the protocol what others say, and does what the protocol wants:
-// writes cuts, sends messages, asks the coordinator, and makes the committed changes in the log.
+// Runs one replica. It feeds incoming messages to ReplicaProtocol and performs the resulting I/O:
+// it writes entries, sends messages, calls the coordinator and applies committed entries to the
+// log.
 //
-// These threads are in it:
-// - Those that change the log of a leader. Each writes its own cut and waits until that is
+// Threads:
+// - Client threads that write to the leader's log. Each writes its own entry and waits until it is
 //   committed (Commit).
-// - The one for pulls. A follower lives here: it takes what the leader has sent, syncs it, makes
-//   what is committed, and asks for more.
-// - The one for what may take long: the coordinator.
-// - The one that reads the log for those who copy it, and makes checkpoints after which old cuts
-//   can go. It may wait for other replicas.
-// - Those of the transport, which bring requests. They only use the protocol.
+// - The fetch thread, which does a follower's work: it stores and fsyncs the leader's entries,
+//   applies the committed ones, and fetches more.
+// - The coordinator thread, for slow operations.
+// - The copy thread, which reads the log for full copies and makes the checkpoints that allow old
+//   entries to be discarded. It may wait for other replicas.
+// - Transport threads, which deliver requests. They only use the protocol.
 //
-// mutex_ is held for short, and never while the log is called: whoever changes the log calls this
-// class with locks of the log.
+// mutex_ is held briefly and never during a call into the log, because writers call this class
+// while holding the log's locks.
 #pragma once
 
 #include <deque>
@@ -33,7 +34,7 @@
 #include "format/change.h"
 #include "replication/copy_source.h"
 #include "replication/copy_target.h"
-#include "replication/cut_store.h"
+#include "replication/entry_store.h"
 #include "replication/own_coordinator.h"
 #include "replication/replica_protocol.h"
 #include "replication/turns.h"
@@ -42,16 +43,18 @@ namespace eventlog::inline v1::internal {
 
 class ReplicaNode final : public Replicas, public std::enable_shared_from_this<ReplicaNode> {
  public:
-  // Both options must have been checked.
+  // Both sets of options must already be validated.
   ReplicaNode(LogOptions log, ReplicaOptions options);
-  // How to open the engine. A log in memory is on a disk in memory here.
+  // Returns the options with which to open the engine. For a memory log, they specify a directory
+  // on an in-memory file system instead.
   const LogOptions& log_options() const { return log_options_; }
-  // Begins. `engine` is open and lives until Stop, which it calls.
+  // Starts the replica. `engine` must be open, and must remain valid until the engine has called
+  // Stop on this object.
   absl::Status Start(Engine* engine);
 
   absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) override;
   void OnReopen() override;
-  bool AreInSync(bool patient) override;
+  bool AreInSync(bool may_wait) override;
   absl::Duration RunDue() override;
   void Stop() override;
 
@@ -62,85 +65,91 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
 
  private:
   static constexpr absl::Duration kRetry = absl::Milliseconds(100);
-  // A follower that has everything hears of its leader about so often, and so knows its lag.
-  static constexpr absl::Duration kLongestSilence = absl::Seconds(1);
+  // Maximum time for which the leader delays its response to a fetch. A follower that is up to date
+  // therefore still receives regular responses, from which it computes its lag.
+  static constexpr absl::Duration kMaxPollWait = absl::Seconds(1);
 
-  // A pull that is answered when there is news.
+  // A follower's long-polling fetch. The leader delays the response until there are new entries or
+  // commits.
   struct ParkedPull {
     Pull pull;
-    Transport::Answer answer;
+    Transport::Answer response;
     absl::Duration since;
   };
-  // What the leader had committed when this replica asked it last and got everything.
+  // The last fetch that found no new entries on the leader: the leader's newest committed entry,
+  // and the time at which the fetch was sent. Used to compute this follower's lag.
   struct Newest {
-    CutName committed = {};
+    EntryId committed = {};
     absl::Duration asked = -absl::InfiniteDuration();
   };
 
   absl::Status UseLog(absl::FunctionRef<absl::Status()> use) ABSL_LOCKS_EXCLUDED(mutex_);
   void Wait(absl::Duration deadline, const std::function<bool()>& done) ABSL_LOCKS_EXCLUDED(mutex_);
-  // These two block for a sync, but rarely have to do anything.
+  // SetLineage and NoteApplied block on an fsync while holding mutex_, but only if they change
+  // notes_, which is rare.
   void SetLineage(const Lineage& lineage, bool follows) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Notes what must not be made again.
-  void NoteMade(const CutName& name, Repetition repetition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Writes what the protocol wants to write. Call SyncCuts afterwards.
-  void WriteCuts() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void SyncCuts() ABSL_LOCKS_EXCLUDED(mutex_);
-  // Of its own journal, which only a new Replica::Open opens again.
+  // Durably records that the entry has been applied, unless applying it twice is harmless.
+  void NoteApplied(const EntryId& name, Repetition repetition)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Writes the protocol's pending entries to the store. Call SyncEntries afterwards.
+  void WriteEntries() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SyncEntries() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Stops the replica after an error in the EntryStore. Log::Reopen does not reopen that store, so
+  // the application must close the replica and call Replica::Open again.
   void FailStore(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Fail(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Resign() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Why this replica neither leads nor follows. OK if it does one of them.
+  // Returns the most recent error that keeps this replica from leading or following, or OK.
   const absl::Status& LastError() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  // --- leading (replica_leading.cc)
-  void OnRequest(const std::string& request, const Transport::Answer& answer);
-  void AnswerPulls();
+  // --- leader role (replica_leading.cc)
+  void OnRequest(const std::string& request, const Transport::Answer& response);
+  void RespondToPulls();
   bool IsRelated(const Pull& pull) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  static bool IsNews(const Pull& pull, const Answer& answer);
+  static bool HasUpdates(const Pull& pull, const PullResponse& response);
   void LeaveLead();
   void LeaveLeader();
 
-  // --- the thread for pulls (replica_following.cc)
+  // --- fetch thread (replica_following.cc)
   void Follow();
-  void TakeAnswer();
-  absl::Status TakeCuts(std::string_view bytes);
+  void TakeResponse();
+  absl::Status TakeEntries(std::string_view bytes);
   absl::Status TakeCopy(std::string_view bytes);
-  void MakeCommitted();
+  void ApplyCommitted();
   void ChangeRole();
   void SendPull();
-  void OnAnswer(uint64_t number, absl::StatusOr<std::string> answer);
+  void OnResponse(uint64_t number, absl::StatusOr<std::string> response);
 
-  // --- the thread for what may take long (replica_coordinating.cc)
+  // --- coordinator thread (replica_coordinating.cc)
   void Coordinate();
-  Coordinator* CurrentCoordinator();  // null: this replica follows the one that it was told
+  Coordinator* CurrentCoordinator();  // null if this replica follows a configured leader
   static absl::StatusOr<Leadership> ToLeadership(const Coordinator::Entry& entry);
   void TakeRecord(const Leadership& stored) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<Leadership> NextRecord(const Leadership& stored)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<Leadership> RestoredRecord(int64_t version) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void ForgetCuts();
+  void DiscardEntries();
   void WriteStatus();
   void ReportError(const std::string& error);
 
-  // --- the thread for copies (replica_leading.cc)
+  // --- copy thread (replica_leading.cc)
   void ServeCopies();
-  std::optional<CutName> NewestMade() const;
-  CopySource::Newest NewestCuts() const;
+  std::optional<EntryId> NewestApplied() const;
+  CopySource::Newest NewestEntries() const;
 
   std::unique_ptr<FileSystem> memory_;
   const LogOptions log_options_;
   const ReplicaOptions options_;
   Clock* const clock_;
   Engine* engine_ = nullptr;
-  OwnCoordinator own_coordinator_;  // of a log whose operator decides who leads
-  std::shared_ptr<Turns> turns_;    // on a manual clock
+  OwnCoordinator own_coordinator_;  // used if the operator chooses the leader
+  std::shared_ptr<Turns> turns_;    // set only with a manual clock
   std::shared_ptr<Scheduler> pulls_;
   std::shared_ptr<Scheduler> slow_;
   std::shared_ptr<Scheduler> copies_;
-  CopySource copy_source_;            // used by the thread for copies
-  std::unique_ptr<CopyTarget> copy_;  // by the one for pulls, while the replica copies the log
+  CopySource copy_source_;            // used by the copy thread
+  std::unique_ptr<CopyTarget> copy_;  // used by the fetch thread during a full copy
   Scheduler::TaskId copy_task_ = 0;
   Scheduler::TaskId follow_task_ = 0;
   Scheduler::TaskId coordinate_task_ = 0;
@@ -149,45 +158,58 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
 
   mutable Mutex mutex_;
   CondVar changed_;
-  std::unique_ptr<CutStore> store_;
+  std::unique_ptr<EntryStore> store_;
   std::optional<ReplicaProtocol> protocol_ ABSL_GUARDED_BY(mutex_);
   ReplicaNotes notes_ ABSL_GUARDED_BY(mutex_);
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
-  absl::Status failure_ ABSL_GUARDED_BY(mutex_);  // of the disk; the replica then does nothing more
+  // A fatal error, such as a disk failure, after which the replica does nothing more.
+  absl::Status failure_ ABSL_GUARDED_BY(mutex_);
 
-  // While it leads. It takes changes when it has made all of those before it.
+  // Leader state. A leader accepts writes once it has applied all earlier entries.
   bool takes_changes_ ABSL_GUARDED_BY(mutex_) = false;
-  std::set<CutName> making_ ABSL_GUARDED_BY(mutex_);  // cuts of calls that are under way
+  std::set<EntryId> applying_ ABSL_GUARDED_BY(mutex_);  // entries of in-flight Commit calls
   std::vector<ParkedPull> parked_ ABSL_GUARDED_BY(mutex_);
-  std::map<ReplicaId, absl::Duration> heard_ ABSL_GUARDED_BY(mutex_);
+  std::map<ReplicaId, absl::Duration> last_fetch_ ABSL_GUARDED_BY(mutex_);
   std::deque<std::pair<CopyRequest, Transport::Answer>> copy_requests_ ABSL_GUARDED_BY(mutex_);
 
-  // While it follows.
+  // Follower state.
   bool follows_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_promoted_ ABSL_GUARDED_BY(mutex_) = false;
-  CutName made_ ABSL_GUARDED_BY(mutex_);             // the newest cut whose change is in the log
-  absl::Status make_error_ ABSL_GUARDED_BY(mutex_);  // why the log lacks the next; it cannot lead
+  EntryId applied_ ABSL_GUARDED_BY(mutex_);  // newest entry applied to the log
+  // The last error from applying an entry. While it is set, this replica does not become the
+  // leader.
+  absl::Status apply_error_ ABSL_GUARDED_BY(mutex_);
   std::string leader_ ABSL_GUARDED_BY(mutex_);
-  std::optional<absl::StatusOr<std::string>> answer_ ABSL_GUARDED_BY(mutex_);
-  absl::Status leader_error_ ABSL_GUARDED_BY(mutex_);  // of the last answer
+  std::optional<absl::StatusOr<std::string>> response_ ABSL_GUARDED_BY(mutex_);
+  absl::Status leader_error_ ABSL_GUARDED_BY(mutex_);  // result of the last fetch
   uint64_t last_pull_ ABSL_GUARDED_BY(mutex_) = 0;
-  uint64_t oldest_pull_ ABSL_GUARDED_BY(mutex_) = 0;  // whose answer is of use
+  // Sequence number of the first attempt of the current fetch. Responses with a lower number are
+  // ignored.
+  uint64_t oldest_pull_ ABSL_GUARDED_BY(mutex_) = 0;
   absl::Duration pulled_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
-  absl::Duration asked_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();  // the oldest of them
-  absl::Duration patience_ ABSL_GUARDED_BY(mutex_) = absl::ZeroDuration();    // then it asks again
-  bool awaits_answer_ ABSL_GUARDED_BY(mutex_) = false;
+  // When the current fetch was first sent, not counting retries.
+  absl::Duration asked_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
+  // How long to wait for a response before retrying the fetch.
+  absl::Duration retry_timeout_ ABSL_GUARDED_BY(mutex_) = absl::ZeroDuration();
+  bool awaits_response_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Duration next_pull_ ABSL_GUARDED_BY(mutex_) = absl::ZeroDuration();
   Newest newest_ ABSL_GUARDED_BY(mutex_);
-  absl::Duration fresh_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();  // had all of newest_
+  // The latest time at which this replica is known to have had all committed entries.
+  absl::Duration fresh_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
 
-  // The coordinator's record.
-  ReplicaId lost_leader_ ABSL_GUARDED_BY(mutex_) = 0;       // closed or silent; 0: none
-  absl::Status coordinator_error_ ABSL_GUARDED_BY(mutex_);  // of the last call
-  absl::Status refusal_ ABSL_GUARDED_BY(mutex_);  // the same, if only people can do something
+  // State of the leadership record in the coordinator.
+  ReplicaId lost_leader_ ABSL_GUARDED_BY(mutex_) = 0;  // last leader that left or timed out, or 0
+  absl::Status coordinator_error_ ABSL_GUARDED_BY(mutex_);  // result of the last coordinator call
+  // The last coordinator error if only an operator can fix it, such as a wrong password. Otherwise
+  // OK.
+  absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
   int64_t seen_version_ ABSL_GUARDED_BY(mutex_) = -1;
-  absl::Duration seen_ ABSL_GUARDED_BY(mutex_) = absl::ZeroDuration();  // when it last changed
-  absl::Duration next_report_ = absl::ZeroDuration();                   // used by ReportError
-  bool was_cut_off_ ABSL_GUARDED_BY(mutex_) = false;  // for long before the record was lost
+  // Monotonic time at which this replica last saw the version of the leadership record change.
+  absl::Duration seen_ ABSL_GUARDED_BY(mutex_) = absl::ZeroDuration();
+  absl::Duration next_report_ = absl::ZeroDuration();  // earliest time of the next error report
+  // True if this replica had seen no update of the leadership record for longer than
+  // replica_lag_time_max when the coordinator lost that record.
+  bool was_disconnected_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace eventlog::inline v1::internal

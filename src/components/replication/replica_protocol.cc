@@ -7,18 +7,18 @@
 
 namespace eventlog::inline v1::internal {
 
-ReplicaProtocol::ReplicaProtocol(ReplicaId id, CutChain recovered, const CutName& committed)
+ReplicaProtocol::ReplicaProtocol(ReplicaId id, EntryChain recovered, const EntryId& committed)
     : id_(id), chain_(std::move(recovered)), committed_(committed) {
   EVENTLOG_ASSERT(chain_.Has(committed));
 }
 
-// --- the journal
+// --- journal
 
-CutName ReplicaProtocol::synced() const {
+EntryId ReplicaProtocol::synced() const {
   return unsynced_.empty() ? chain_.last() : chain_.Before(unsynced_.begin()->first);
 }
 
-void ReplicaProtocol::Forget(const CutName& name, std::size_t max_bytes) {
+void ReplicaProtocol::Forget(const EntryId& name, std::size_t max_bytes) {
   EVENTLOG_ASSERT(name <= committed_);
   chain_.Forget(name, max_bytes);
 }
@@ -26,24 +26,25 @@ void ReplicaProtocol::Forget(const CutName& name, std::size_t max_bytes) {
 std::vector<JournalWrite> ReplicaProtocol::TakeWrites() { return std::exchange(writes_, {}); }
 
 void ReplicaProtocol::OnSynced(uint64_t writes) {
-  std::erase_if(unsynced_, [writes](const auto& cut) { return cut.second <= writes; });
+  std::erase_if(unsynced_, [writes](const auto& entry) { return entry.second <= writes; });
   NoteCommitted();
 }
 
-void ReplicaProtocol::Write(Cut cut) {
-  writes_.push_back({chain_.last(), cut});
-  unsynced_[cut.name] = ++written_;
-  chain_.Append(std::move(cut));
+void ReplicaProtocol::Write(ReplicatedEntry entry) {
+  writes_.push_back({chain_.last(), entry});
+  unsynced_[entry.name] = ++written_;
+  chain_.Append(std::move(entry));
 }
 
-// --- the coordinator
+// --- coordinator
 
 bool ReplicaProtocol::IsMember(ReplicaId replica) const {
   return std::binary_search(leadership_.members.begin(), leadership_.members.end(), replica);
 }
 
 void ReplicaProtocol::OnLeadership(const Leadership& stored) {
-  // A leader stores a record that the coordinator has lost again, with a new epoch.
+  // Ignore a record that is not newer than the known one. Compare the epoch as well as the version:
+  // if the coordinator has lost the record, the restored one has a lower version but a new epoch.
   if (stored.version <= leadership_.version && stored.epoch <= leadership_.epoch) return;
   leadership_ = stored;
   if (is_leader_ && stored.epoch == epoch_ && stored.leader == id_) {
@@ -52,7 +53,8 @@ void ReplicaProtocol::OnLeadership(const Leadership& stored) {
     return NoteCommitted();
   }
   if (is_leader_) Resign();
-  if (stored.leader == id_ && stored.epoch > chain_.last().epoch) Lead(stored.epoch);  // P2
+  // Become the leader if the record names this replica, with a new epoch (P2).
+  if (stored.leader == id_ && stored.epoch > chain_.last().epoch) Lead(stored.epoch);
 }
 
 std::optional<Leadership> ReplicaProtocol::Claim() const {
@@ -72,12 +74,13 @@ bool ReplicaProtocol::CanAdd(ReplicaId replica) const {
 
 void ReplicaProtocol::AwaitJoining(ReplicaId replica) {
   const auto confirmed = confirmed_.find(replica);
-  if (IsMember(replica)) confirmed_before_.erase(replica);  // it may come back with less
+  // Forget a member's earlier progress, because it may leave the ISR and rejoin with fewer entries.
+  if (IsMember(replica)) confirmed_before_.erase(replica);
   if (confirmed == confirmed_.end() || IsMember(replica)) return;
   int64_t& before = confirmed_before_.try_emplace(replica, confirmed->second).first->second;
   if (std::exchange(before, confirmed->second) == confirmed->second) return GiveUpJoining(replica);
   if (joining_ != 0) return;
-  if (chain_.last().number - confirmed->second <= kNearlyThere) joining_ = replica;
+  if (chain_.last().number - confirmed->second <= kMaxJoiningLag) joining_ = replica;
 }
 
 void ReplicaProtocol::GiveUpJoining(ReplicaId replica) {
@@ -107,12 +110,12 @@ std::optional<Leadership> ReplicaProtocol::Change(std::vector<ReplicaId> members
   return pending_;
 }
 
-// --- leading
+// --- leader role
 
 void ReplicaProtocol::Lead(int64_t epoch) {
   is_leader_ = true;
   epoch_ = epoch;
-  Write({{epoch, 0}, {}});  // P3
+  Write({{epoch, 0}, {}});  // the empty first entry of the epoch (P3)
 }
 
 void ReplicaProtocol::Resign() {
@@ -123,9 +126,9 @@ void ReplicaProtocol::Resign() {
   joining_ = 0;
 }
 
-CutName ReplicaProtocol::Append(std::string body) {
+EntryId ReplicaProtocol::Append(std::string body) {
   EVENTLOG_ASSERT(leads());
-  const CutName name = {epoch_, chain_.last().number + 1};
+  const EntryId name = {epoch_, chain_.last().number + 1};
   Write({name, std::move(body)});
   return name;
 }
@@ -144,82 +147,87 @@ void ReplicaProtocol::NoteCommitted() {
     if (confirmed == confirmed_.end()) return;
     number = std::min(number, confirmed->second);
   }
-  committed_ = std::max(committed_, CutName{epoch_, number});
+  committed_ = std::max(committed_, EntryId{epoch_, number});
 }
 
-// A cut that is larger than an answer was put there alone.
-void ReplicaProtocol::CutToPart(const Pull& pull, Answer* answer) {
-  Cut& cut = answer->cuts.front();
-  if (cut.body.size() <= kMaxAnswerBytes) return;
-  const uint64_t size = cut.body.size();
-  answer->part_begin = pull.part == cut.name ? std::min(pull.part_bytes, size) : 0;
-  cut.body = cut.body.substr(answer->part_begin, kMaxAnswerBytes);
-  answer->part_left = size - answer->part_begin - cut.body.size();
+// If the response's entry is too large for one response, replaces its body with the part that the
+// follower needs next. Such an entry is always the only one in its response.
+void ReplicaProtocol::SliceToPart(const Pull& pull, PullResponse* response) {
+  ReplicatedEntry& entry = response->entries.front();
+  if (entry.body.size() <= kMaxResponseBytes) return;
+  const uint64_t size = entry.body.size();
+  response->part_begin = pull.part == entry.name ? std::min(pull.part_bytes, size) : 0;
+  entry.body = entry.body.substr(response->part_begin, kMaxResponseBytes);
+  response->part_left = size - response->part_begin - entry.body.size();
 }
 
-std::optional<Answer> ReplicaProtocol::OnPull(const Pull& pull) {
+std::optional<PullResponse> ReplicaProtocol::OnPull(const Pull& pull) {
   if (!leads()) return std::nullopt;
-  if (pull.synced.epoch == epoch_ && chain_.Has(pull.synced)) {  // P7
+  // The fetch acknowledges the follower's last durable entry (P7).
+  if (pull.synced.epoch == epoch_ && chain_.Has(pull.synced)) {
     int64_t& confirmed = confirmed_[pull.replica];
     confirmed = std::max(confirmed, pull.synced.number);
     NoteCommitted();
   }
-  Answer answer;
-  answer.epoch = epoch_;
-  answer.committed = committed_;
+  PullResponse response;
+  response.epoch = epoch_;
+  response.committed = committed_;
   if (pull.committed > chain_.base() && !chain_.Has(pull.committed)) {
-    answer.verdict = Verdict::kOtherLog;
-    return answer;
+    response.verdict = Verdict::kOtherLog;
+    return response;
   }
-  answer.after = chain_.Has(pull.committed) ? pull.committed : CutName();
-  // Within an epoch both have the same cuts, up to where the first of them ends.
-  for (const CutName& end : pull.ends) {
-    answer.after = std::max(answer.after, chain_.NewestUpTo(end));
+  response.after = chain_.Has(pull.committed) ? pull.committed : EntryId();
+  // Find the newest entry that leader and follower have in common. Within one epoch, their entries
+  // are identical up to the last one that both have.
+  for (const EntryId& end : pull.ends) {
+    response.after = std::max(response.after, chain_.NewestUpTo(end));
   }
-  if (!chain_.Has(answer.after)) {
-    answer.verdict = Verdict::kCopy;
-    return answer;
+  if (!chain_.Has(response.after)) {
+    response.verdict = Verdict::kCopy;
+    return response;
   }
-  answer.cuts = chain_.Behind(answer.after, kMaxAnswerBytes);
-  if (!answer.cuts.empty()) CutToPart(pull, &answer);
-  return answer;
+  response.entries = chain_.EntriesAfter(response.after, kMaxResponseBytes);
+  if (!response.entries.empty()) SliceToPart(pull, &response);
+  return response;
 }
 
-// --- following
+// --- follower role
 
 Pull ReplicaProtocol::MakePull() const {
   return {id_, synced(), committed_, chain_.EpochEnds(committed_), part_.name, part_.body.size()};
 }
 
-bool ReplicaProtocol::TakePart(const Answer& answer, Cut* whole) {
-  const Cut& cut = answer.cuts.front();
-  if (part_.name != cut.name) part_ = {cut.name, {}};
-  if (part_.body.size() != answer.part_begin) return false;  // it came already
-  part_.body += cut.body;
-  if (answer.part_left > 0) return false;
-  *whole = std::exchange(part_, Cut());
+bool ReplicaProtocol::TakePart(const PullResponse& response, ReplicatedEntry* whole) {
+  const ReplicatedEntry& entry = response.entries.front();
+  if (part_.name != entry.name) part_ = {entry.name, {}};
+  if (part_.body.size() != response.part_begin) return false;  // duplicate part
+  part_.body += entry.body;
+  if (response.part_left > 0) return false;
+  *whole = std::exchange(part_, ReplicatedEntry());
   return true;
 }
 
-bool ReplicaProtocol::OnAnswer(Answer answer) {
-  if (is_leader_ || answer.epoch < chain_.last().epoch) return true;
-  if (answer.verdict == Verdict::kOtherLog) return false;
-  if (!chain_.Has(answer.after)) return true;
-  const bool is_part = answer.part_begin > 0 || answer.part_left > 0;
-  if (is_part && !TakePart(answer, &answer.cuts.front())) return true;
-  CutName common = answer.after;
-  auto next = answer.cuts.begin();
-  while (next != answer.cuts.end() && chain_.Has(next->name)) common = (next++)->name;
-  if (next != answer.cuts.end()) {
+bool ReplicaProtocol::OnResponse(PullResponse response) {
+  if (is_leader_ || response.epoch < chain_.last().epoch) return true;
+  if (response.verdict == Verdict::kOtherLog) return false;
+  if (!chain_.Has(response.after)) return true;
+  const bool is_part = response.part_begin > 0 || response.part_left > 0;
+  if (is_part && !TakePart(response, &response.entries.front())) return true;
+  EntryId common = response.after;
+  auto next = response.entries.begin();
+  while (next != response.entries.end() && chain_.Has(next->name)) common = (next++)->name;
+  if (next != response.entries.end()) {
     const bool replaces = common != chain_.last();
-    // Of this epoch the leader has more, not others: what does not fit is late (P8).
-    if (replaces && answer.epoch == chain_.last().epoch) return true;
+    // A leader never replaces entries of its own epoch. So a response from that epoch that would
+    // replace entries must be an old, delayed one, and is ignored (P8).
+    if (replaces && response.epoch == chain_.last().epoch) return true;
     if (replaces && common < committed_) return false;
-    chain_.CutBack(common);
-    std::erase_if(unsynced_, [&common](const auto& cut) { return cut.first > common; });
-    for (; next != answer.cuts.end(); ++next) Write(*next);
+    chain_.TruncateAfter(common);
+    std::erase_if(unsynced_, [&common](const auto& entry) { return entry.first > common; });
+    for (; next != response.entries.end(); ++next) Write(*next);
   }
-  committed_ = std::max(committed_, chain_.NewestUpTo(answer.committed));  // P10
+  // Adopt the leader's commit point, but not beyond this follower's own entries (P10).
+  committed_ = std::max(committed_, chain_.NewestUpTo(response.committed));
   return true;
 }
 

@@ -1,20 +1,23 @@
-// What one replica does so that nothing committed is ever lost or replaced: it leads or follows,
-// and knows what is committed. It has no clock, no threads, no input and no output. Whoever drives
-// it writes its cuts to the journal, carries its messages, and asks the coordinator.
+// The replication state machine of one replica. It tracks the replica's role and the commit point
+// (the newest committed entry), and ensures that no committed entry is lost or replaced. It has no
+// clock, threads or I/O: the caller writes the entries to the journal, delivers the messages and
+// calls the coordinator.
 //
-// The rules, by their numbers elsewhere in this folder:
-// - P2 A member takes the lead by compare-and-set, with a new epoch. It leads when the record names
-//   it with an epoch above every name that it has.
-// - P3 The first cut of an epoch says that the leader has all before it. Only when that is synced
-//   the leader answers, appends or changes members.
-// - P5 A cut of the leader's own epoch is committed when every member has synced it, and with it
-//   all before it.
-// - P6 Members change one at a time. Until the record has a newer version, old and new members
-//   count. Only who has everything that is committed is added.
-// - P7 A pull names the last synced cut. That is the confirmation.
-// - P8 A follower replaces its tail by what a leader of a newer epoch has, and never what is
-//   committed.
-// - P10 A follower knows as committed what the leader does, as far as it has it.
+// Rules, cited by number in this folder:
+// - P2 An ISR member claims the leadership by a compare-and-set of the leadership record, with a
+//   new epoch. It becomes the leader when the record names it and has a higher epoch than all of
+//   the replica's entries.
+// - P3 A new leader first writes an empty entry, which asserts that the leader has all earlier
+//   entries. It responds to fetches, appends or changes the ISR only after that entry is durable.
+// - P5 An entry of the leader's own epoch is committed when every ISR member has fsynced it. This
+//   also commits all earlier entries.
+// - P6 The ISR changes by one replica at a time. Until the leadership record has a newer version,
+//   commits wait for the members of both the old and the new ISR. A replica is added only if it has
+//   all committed entries.
+// - P7 A follower's fetch carries the ID of its last durable entry, which acknowledges that entry.
+// - P8 A follower replaces its uncommitted entries with those of a leader from a newer epoch, but
+//   never replaces a committed entry.
+// - P10 A follower adopts the leader's commit point, but not beyond the entries that it has itself.
 #pragma once
 
 #include <cstddef>
@@ -24,105 +27,116 @@
 #include <string>
 #include <vector>
 
-#include "replication/cut.h"
-#include "replication/cut_chain.h"
+#include "replication/entry.h"
+#include "replication/entry_chain.h"
 #include "replication/messages.h"
 
 namespace eventlog::inline v1::internal {
 
-// A cut for the journal, behind `after`. What the journal has behind that is void from then on.
+// An entry to write to the journal. `after` is the ID of its predecessor. The write supersedes any
+// stored entries that follow that predecessor.
 struct JournalWrite {
-  CutName after = {};
-  Cut cut = {};
+  EntryId after = {};
+  ReplicatedEntry entry = {};
 };
 
 // Not thread-safe.
 class ReplicaProtocol {
  public:
-  static constexpr std::size_t kMaxAnswerBytes = 512 << 10;
-  // The most cuts that a replica may lack when commits begin to wait for it.
-  static constexpr int64_t kNearlyThere = 1000;
+  static constexpr std::size_t kMaxResponseBytes = 512 << 10;
+  // Commits start to wait for a replica that is joining the ISR once it is at most this many
+  // entries behind the leader.
+  static constexpr int64_t kMaxJoiningLag = 1000;
 
-  // `recovered`: the cuts that the journal has. `committed`: one of them that is known to be
-  // committed, or an older one.
-  ReplicaProtocol(ReplicaId id, CutChain recovered, const CutName& committed);
+  // `recovered` holds the entries found in the journal. `committed` is an entry known to be
+  // committed: either one of those entries or the base of the chain.
+  ReplicaProtocol(ReplicaId id, EntryChain recovered, const EntryId& committed);
 
   ReplicaId id() const { return id_; }
-  const CutChain& chain() const { return chain_; }
-  const CutName& committed() const { return committed_; }
-  // The newest cut that is on the disk, with all before it.
-  CutName synced() const;
-  // The changes of the cuts up to `name`, which is committed, are in the log. Forgets them, unless
-  // all cuts together have at most `max_bytes`.
-  void Forget(const CutName& name, std::size_t max_bytes);
-  // What the coordinator has stored, as far as this replica knows.
+  const EntryChain& chain() const { return chain_; }
+  const EntryId& committed() const { return committed_; }
+  // Returns the newest entry such that it and all earlier entries are durable.
+  EntryId synced() const;
+  // Discards the oldest entries from memory until the chain holds at most `max_bytes`, but none
+  // after the ID `name`. The entries up to `name` must be committed and applied to the log.
+  void Forget(const EntryId& name, std::size_t max_bytes);
+  // Returns the last leadership record that this replica has seen.
   const Leadership& leadership() const { return leadership_; }
-  // Whether the record names it. It leads() when its first cut is synced.
+  // Returns whether the leadership record names this replica as the leader. leads() also requires
+  // that the first entry of its epoch is durable (P3).
   bool is_leader() const { return is_leader_; }
   bool leads() const { return is_leader_ && synced().epoch == epoch_; }
 
-  // --- the journal
-  // The cuts to write, in this order, since the last call.
+  // --- journal
+  // Returns the entries added since the last call, in the order in which they must be written.
   std::vector<JournalWrite> TakeWrites();
-  // As many writes of all so far are on the disk.
+  // Reports that the first `writes` entries that TakeWrites has returned are now durable.
   void OnSynced(uint64_t writes);
 
-  // --- the coordinator
+  // --- coordinator
   void OnLeadership(const Leadership& stored);
-  // Each returns what to store by compare-and-set, if the stored version is still that of the
-  // result; nullopt: it must not be tried now.
+  // Claim, Add and Remove return a new leadership record, which the caller stores in the
+  // coordinator by compare-and-set. Its `version` field is the version to compare with. They return
+  // nullopt if the change must not be attempted now.
   std::optional<Leadership> Claim() const;
   std::optional<Leadership> Add(ReplicaId replica);
-  // Whether Add would return something now.
+  // Returns whether the replica can be added to the ISR now, in which case Add would succeed.
   bool CanAdd(ReplicaId replica) const;
-  // Under load a replica that is nearly there never has everything at one moment. From this call on
-  // commits wait for it, until it is added or given up. It is given up when it has confirmed
-  // nothing new since the last call: it may have to copy the log first, or have no space.
+  // Makes commits also wait for a replica that has nearly caught up, until it joins the ISR.
+  // Otherwise, under continuous writes, it would never have all committed entries and could not
+  // join. Stops waiting for the replica if it has acknowledged nothing new since the previous call,
+  // because it may need a full copy or be out of disk space.
   void AwaitJoining(ReplicaId replica);
   void GiveUpJoining(ReplicaId replica);
   std::optional<Leadership> Remove(ReplicaId replica);
-  // The change of members that was asked for and whose outcome is not known: ask again.
+  // Returns the ISR change that Add or Remove proposed, as long as it is unknown whether the
+  // coordinator has stored it. The caller must retry the compare-and-set.
   const std::optional<Leadership>& pending() const { return pending_; }
 
-  // --- leading
-  // The name of a new cut. leads() must be true.
-  CutName Append(std::string body);
-  // nullopt: this replica does not lead.
-  std::optional<Answer> OnPull(const Pull& pull);
-  // Ceases to lead. What is not committed may still be, by the next leader.
+  // --- leader role
+  // Appends an entry and returns its ID. Requires leads().
+  EntryId Append(std::string body);
+  // Handles a fetch. Returns nullopt if this replica is not the leader.
+  std::optional<PullResponse> OnPull(const Pull& pull);
+  // Steps down as the leader. The next leader may still commit the uncommitted entries.
   void Resign();
 
-  // --- following
+  // --- follower role
   Pull MakePull() const;
-  // False: a new leader lacks what is committed, so nothing was taken from it.
-  bool OnAnswer(Answer answer);
+  // Handles the leader's response to a fetch. Returns false, and stores no entries, if the leader
+  // lacks entries that this follower knows to be committed.
+  bool OnResponse(PullResponse response);
 
  private:
   bool IsMember(ReplicaId replica) const;
   std::optional<Leadership> Change(std::vector<ReplicaId> members);
-  static void CutToPart(const Pull& pull, Answer* answer);
-  // Adds to the cut that comes in parts. Returns whether it is whole now.
-  bool TakePart(const Answer& answer, Cut* whole);
+  static void SliceToPart(const Pull& pull, PullResponse* response);
+  // Appends the part of a large entry that `response` carries to part_. If that completes the
+  // entry, moves it to *whole and returns true.
+  bool TakePart(const PullResponse& response, ReplicatedEntry* whole);
   void Lead(int64_t epoch);
-  void Write(Cut cut);
+  void Write(ReplicatedEntry entry);
   void NoteCommitted();
 
   const ReplicaId id_;
-  CutChain chain_;
-  CutName committed_;
+  EntryChain chain_;
+  EntryId committed_;
   Leadership leadership_;
 
   std::vector<JournalWrite> writes_;
   uint64_t written_ = 0;
-  std::map<CutName, uint64_t> unsynced_;  // cuts of the chain, with the numbers of their writes
+  // For each entry that is not durable yet, the sequence number of its journal write.
+  std::map<EntryId, uint64_t> unsynced_;
 
   bool is_leader_ = false;
-  int64_t epoch_ = 0;                       // while it leads
-  std::map<ReplicaId, int64_t> confirmed_;  // the newest cut of this epoch that others have synced
+  int64_t epoch_ = 0;  // this replica's epoch, while it is the leader
+  // For each follower, the number of the last entry of this epoch that it has acknowledged.
+  std::map<ReplicaId, int64_t> confirmed_;
   std::optional<Leadership> pending_;
-  std::map<ReplicaId, int64_t> confirmed_before_;  // at the last AwaitJoining
-  ReplicaId joining_ = 0;  // for which commits wait, though it is no member yet; 0: none
-  Cut part_;               // while it follows: the first bytes of a large cut
+  std::map<ReplicaId, int64_t> confirmed_before_;  // confirmed_ at the last AwaitJoining
+  // A replica that is joining the ISR, and that commits already wait for. 0 if there is none.
+  ReplicaId joining_ = 0;
+  ReplicatedEntry part_;  // follower only: the received prefix of a large entry
 };
 
 }  // namespace eventlog::inline v1::internal

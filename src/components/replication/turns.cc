@@ -6,7 +6,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Whose tasks this thread is running. One that waits lets the others run.
+// The schedulers that have a task running on this thread. If such a task waits, only the other
+// schedulers are run, so that no scheduler is re-entered.
 thread_local std::vector<const Scheduler*> running_here;
 
 bool IsRunningHere(const Scheduler* scheduler) {
@@ -33,7 +34,8 @@ std::vector<std::shared_ptr<Scheduler>> Turns::Schedulers() const {
   return schedulers;
 }
 
-// A task may make something due that had its turn already.
+// Loops until no task is due, because a task may schedule work on a scheduler that has already run
+// in this iteration.
 void Turns::RunDue() {
   do {
     for (const auto& scheduler : Schedulers()) {

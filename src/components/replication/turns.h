@@ -1,5 +1,5 @@
-// Lets replicas on one manual clock run together and without threads: a call that waits, on any of
-// them, does what is due on all.
+// Runs the background tasks of replicas that share a manual clock, without any threads. Whenever a
+// call on one replica has to wait, the calling thread runs the due tasks of all the replicas.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,12 @@ class Turns {
  public:
   explicit Turns(Clock* clock) : clock_(clock) {}
 
-  // Makes a scheduler that takes part until it is destroyed.
+  // Creates a scheduler whose tasks this object runs until the scheduler is destroyed.
   std::shared_ptr<Scheduler> NewScheduler();
   void RunDue();
   absl::Duration UntilDue() const;
-  // Runs what is due and moves the clock on, until `done` or `deadline` of the monotonic clock.
+  // Runs due tasks and advances the clock until `done` returns true or the monotonic clock reaches
+  // `deadline`.
   void RunUntil(absl::Duration deadline, const std::function<bool()>& done);
 
  private:

@@ -8,23 +8,27 @@ namespace eventlog::inline v1::streams_internal {
 namespace {
 
 constexpr std::size_t kNumber = sizeof(int64_t);
-// Kafka Streams numbers the entries of a window store. All of ours have the number 0.
+// Size of the sequence number that Kafka Streams appends to window store keys. eventlog always
+// writes the number 0.
 constexpr std::size_t kSequence = sizeof(int32_t);
 
-// Puts the size of the key before it: behind it there are `suffix` bytes.
+// Returns `key` prefixed with the length of the record key that it contains. The record key is all
+// of `key` except its last `suffix` bytes.
 std::optional<std::string> WithSize(std::string_view key, std::size_t suffix) {
   if (key.size() < suffix) return std::nullopt;
   return Ordered(static_cast<int64_t>(key.size() - suffix)) + std::string(key);
 }
 
-// Puts the time before the key: behind it there are `suffix` bytes.
+// Converts a key with the layout (record key, timestamp, `suffix` more bytes) to the layout
+// (timestamp, record key).
 std::optional<std::string> TimeFirst(std::string_view key, std::size_t suffix) {
   if (key.size() < kNumber + suffix) return std::nullopt;
   const std::size_t size = key.size() - suffix - kNumber;
   return std::string(key.substr(size, kNumber)) + std::string(key.substr(0, size));
 }
 
-// A store relies on it that the order of these bytes is that of the times.
+// Returns whether `key` ends with valid session end and start times. They must not be negative,
+// because the store sorts them as bytes and needs that order to match their time order.
 bool HasSessionTimes(std::string_view key) {
   if (key.size() < 2 * kNumber) return false;
   const int64_t end = FromOrdered(key.substr(key.size() - 2 * kNumber));
@@ -45,13 +49,13 @@ SessionKey ToSessionKey(std::string_view store_key) {
           .end = FromOrdered(store_key.substr(end))};
 }
 
-KeyPlace KeyOrder::PlaceOf(std::string_view key) const {
+SortKey KeyOrder::SortKeyOf(std::string_view key) const {
   if (order == KeyRange::Order::kBytes) return {key, {}};
   if (kind == StoreKind::kSession) key.remove_prefix(kNumber);
   const std::size_t size = key.size() - std::min(key.size(), window_bytes);
-  KeyPlace place = {key.substr(0, size), key.substr(size)};
+  SortKey place = {key.substr(0, size), key.substr(size)};
   if (kind == StoreKind::kWindow) place = {key.substr(kNumber), key.substr(0, kNumber)};
-  return order == KeyRange::Order::kKeyThenTime ? place : KeyPlace(place.second, place.first);
+  return order == KeyRange::Order::kKeyThenTime ? place : SortKey(place.second, place.first);
 }
 
 std::string ToChangelogKey(StoreKind kind, std::string_view key) {

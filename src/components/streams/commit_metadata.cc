@@ -11,7 +11,7 @@ namespace {
 
 constexpr char kVersion = 2;
 
-// Takes a number from the front. False: there is none.
+// Consumes a number from the front of *bytes. Returns false if too few bytes remain.
 template <typename T>
 bool TakeNumber(std::string_view* bytes, T* number) {
   const auto taken = Serde<T>::Deserialize(bytes->substr(0, sizeof(T)));

@@ -1,10 +1,10 @@
-// StreamsBuilder::Describe.
+// Implements StreamsBuilder::Describe, which formats a topology as text.
 #include <string>
 #include <vector>
 
 #include "eventlog/streams/streams_builder.h"
 #include "fmt/format.h"
-#include "streams/parts.h"
+#include "streams/subtopology.h"
 
 namespace eventlog::inline v1 {
 
@@ -54,7 +54,7 @@ std::string StreamsBuilder::Describe() const {
   std::string text = "Topologies:\n";
   const auto children = streams_internal::ChildrenOf(*topology_);
   int number = 0;
-  for (const auto& part : streams_internal::PartsOf(*topology_)) {
+  for (const auto& part : streams_internal::SubtopologiesOf(*topology_)) {
     text += fmt::format("   Sub-topology: {}\n", number++);
     for (const int node : part.nodes) {
       text += Text(*topology_, node, children[static_cast<std::size_t>(node)]);

@@ -1,13 +1,16 @@
-// A join by a foreign key has three parts, with a topic between them:
-//   1. Each change of a row of the left table goes to the partition of its foreign key, with its
-//      value and a version that grows.
-//   2. That partition keeps the row, and joins it now and whenever the right table changes.
-//   3. The results go to the partition of the row's key, which drops those of older versions.
-// Kafka Streams sends the right value back to the left table instead. That is a circle, in which a
-// backlog has other results than live records.
+// A foreign-key join has three stages, connected by repartition topics:
+//   1. Each change to a row of the left table is sent to the partition of its foreign key, together
+//      with the row's value and an increasing version number.
+//   2. That partition stores the row and joins it with the right table. It joins the row again
+//      whenever the matching right row changes.
+//   3. Each result is sent to the partition of the left row's key, which discards the result if it
+//      has already seen a higher version number.
+// Kafka Streams instead sends the right value back to the left table. That forms a cycle, so
+// processing a backlog can produce different results than processing the same records live.
 //
-// A row that moves to another foreign key has answers from two partitions on their way, in any
-// order. Both say so, and the third part remembers the version of a row until it has heard both.
+// A change of a row's foreign key is called a move. The partitions of the old and the new foreign
+// key then both send a response, and these can reach stage 3 in either order. Stage 3 therefore
+// keeps the row's version number until it has received both responses.
 #include "eventlog/streams/internal/foreign_key_join.h"
 
 #include <algorithm>
@@ -20,11 +23,11 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-class ForeignKeyParts {
+class ForeignKeyStages {
  public:
   using Bytes = ForeignKeyJoin::Bytes;
 
-  ForeignKeyParts(Topology& topology, ForeignKeyJoin join)
+  ForeignKeyStages(Topology& topology, ForeignKeyJoin join)
       : counter(topology.AddStore({.name = join.name + "-counter"})),
         rows(topology.AddStore({.name = join.name + "-subscriptions",
                                 .types = join.left_types,
@@ -32,12 +35,13 @@ class ForeignKeyParts {
         versions(topology.AddStore({.name = join.name + "-versions"})),
         join_(std::move(join)) {}
 
-  // Part 1.
+  // Stage 1 of the join: sends a change of a left-table row to the partition of its foreign key.
   absl::Status Subscribe(StreamTask& task, const Item& item, Next next) const {
     if (!item.is_latest) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(const Bytes now, ForeignKeyOf(item.key, item.value));
     EVENTLOG_ASSIGN_OR_RETURN(const Bytes before, ForeignKeyOf(item.key, item.old_value));
-    // A left join has results without a foreign key, too. All of these come from one partition.
+    // A left join also produces results for rows without a foreign key. All such rows are sent to
+    // the same partition.
     const bool is_in = item.value != nullptr && (now.has_value() || !join_.is_inner);
     const bool was_in = item.old_value != nullptr && (before.has_value() || !join_.is_inner);
     if (!is_in && !was_in) return item.value == nullptr ? absl::OkStatus() : Dropped(task);
@@ -56,8 +60,9 @@ class ForeignKeyParts {
     return send(moves ? Subscription::kMoveIn : Subscription::kSet, now);
   }
 
-  // Part 2, for a change of the left table. As a dead letter it would leave an old result, and come
-  // back behind newer changes.
+  // Stage 2 of the join: stores a changed left-table row and joins it with the right table. An
+  // error stops the application instead of dead-lettering the change. Skipping the change would
+  // leave a stale join result, and redriving it later would apply it out of order.
   absl::Status Receive(StreamTask& task, const Item& item, Next next) const {
     if (item.value == nullptr) return Dropped(task);
     return task.OfHeldResults(rows, KeepAndJoin(task, item, next));
@@ -65,7 +70,7 @@ class ForeignKeyParts {
   absl::Status KeepAndJoin(StreamTask& task, const Item& item, Next next) const {
     const auto& row = *static_cast<const Subscription*>(item.value);
     const bool stays = row.action == Subscription::kSet || row.action == Subscription::kMoveIn;
-    const auto answer = [&](const void* right, int64_t right_time) -> absl::Status {
+    const auto response = [&](const void* right, int64_t right_time) -> absl::Status {
       Bytes result;
       if (stays) {
         EVENTLOG_ASSIGN_OR_RETURN(result, join_.join(row.key, row.value, right));
@@ -75,19 +80,20 @@ class ForeignKeyParts {
                   std::max(item.timestamp, right_time), next);
     };
     const Bytes foreign_key = DecodeNullable(row.foreign_key);
-    if (!foreign_key.has_value()) return answer(nullptr, -1);
+    if (!foreign_key.has_value()) return response(nullptr, -1);
     task.store(rows).Put(SizedKey(*foreign_key) + row.key,
                          stays ? Bytes(ToBytes(row.version) + row.value) : std::nullopt,
                          item.timestamp);
     const bool needs_right = stays || (row.action == Subscription::kDelete && join_.is_inner);
-    return needs_right ? join_.look_up(task, *foreign_key, answer) : answer(nullptr, -1);
+    return needs_right ? join_.look_up(task, *foreign_key, response) : response(nullptr, -1);
   }
 
-  // Part 2, for a change of the right table.
+  // Stage 2 of the join: when a right-table row changes, joins it again with all stored left-table
+  // rows that refer to it.
   absl::Status Rejoin(StreamTask& task, const Item& item, Next next) const {
     if (!item.is_latest) return absl::OkStatus();
     const std::string prefix = SizedKey(join_.right_key(item.key).value_or(""));
-    const auto answer = [&](std::string_view key, std::string_view row) -> absl::Status {
+    const auto response = [&](std::string_view key, std::string_view row) -> absl::Status {
       EVENTLOG_ASSIGN_OR_RETURN(const int64_t version,
                                 Serde<int64_t>::Deserialize(row.substr(0, sizeof(int64_t))));
       EVENTLOG_ASSIGN_OR_RETURN(const Bytes result,
@@ -98,44 +104,47 @@ class ForeignKeyParts {
     absl::Status status;
     task.store(rows).Scan(KeysWithPrefix(prefix),
                           [&](std::string_view key, const StoredValue& row) {
-                            status = answer(key.substr(prefix.size()), row.bytes);
+                            status = response(key.substr(prefix.size()), row.bytes);
                             return status.ok();
                           });
     return status;
   }
 
-  // Part 3.
+  // Stage 3 of the join: emits a join result, unless a newer version of the same left-table row has
+  // already been emitted.
   absl::Status Resolve(StreamTask& task, const Item& item, Next next) const {
     if (item.value == nullptr) return Dropped(task);
-    const auto& answer = *static_cast<const Answer*>(item.value);
+    const auto& response = *static_cast<const JoinResponse*>(item.value);
     StateStore& store = task.store(versions);
-    EVENTLOG_ASSIGN_OR_RETURN(const auto known, LoadValue<RowVersion>(store.Get(answer.key)));
+    EVENTLOG_ASSIGN_OR_RETURN(const auto known, LoadValue<RowVersion>(store.Get(response.key)));
     RowVersion row = known.value_or(RowVersion());
-    if (answer.action == Subscription::kMoveIn || answer.action == Subscription::kMoveOut) {
-      NoteHalfOfMove(answer.version, &row.moves);
+    if (response.action == Subscription::kMoveIn || response.action == Subscription::kMoveOut) {
+      NoteHalfOfMove(response.version, &row.moves);
     }
-    const bool tells = answer.action != Subscription::kMoveOut && answer.version >= row.version;
-    if (tells) {
-      row.version = answer.version;
-      row.has_result = !answer.result.empty();
+    const bool should_emit =
+        response.action != Subscription::kMoveOut && response.version >= row.version;
+    if (should_emit) {
+      row.version = response.version;
+      row.has_result = !response.result.empty();
     }
     const bool is_needed = row.has_result || !row.moves.empty();
-    store.Put(answer.key, is_needed ? Bytes(ToBytes(row)) : std::nullopt, item.timestamp);
-    if (!tells) return absl::OkStatus();
-    return join_.tell(
-        {.key = answer.key, .value = DecodeNullable(answer.result), .timestamp = item.timestamp},
-        next);
+    store.Put(response.key, is_needed ? Bytes(ToBytes(row)) : std::nullopt, item.timestamp);
+    if (!should_emit) return absl::OkStatus();
+    return join_.tell({.key = response.key,
+                       .value = DecodeNullable(response.result),
+                       .timestamp = item.timestamp},
+                      next);
   }
 
   const ForeignKeyJoin& join() const { return join_; }
 
-  // The store of each part.
+  // The indexes of the state stores of join stages 1, 2 and 3.
   const int counter;
   const int rows;
   const int versions;
 
  private:
-  // The bytes that decide about the partition of a key.
+  // Returns the part of `key` that determines its partition, which excludes the window suffix.
   static std::string RouteOf(const std::string& key, std::size_t window_bytes) {
     return key.substr(0, key.size() - std::min(key.size(), window_bytes));
   }
@@ -155,9 +164,9 @@ class ForeignKeyParts {
     task.store(counter).Put(kKey, ToBytes(version), timestamp);
     return version;
   }
-  absl::Status Send(const Answer& answer, int64_t timestamp, Next next) const {
-    const std::string route = RouteOf(answer.key, join_.left_window_bytes);
-    return next({.key = &route, .value = &answer, .timestamp = timestamp});
+  absl::Status Send(const JoinResponse& response, int64_t timestamp, Next next) const {
+    const std::string route = RouteOf(response.key, join_.left_window_bytes);
+    return next({.key = &route, .value = &response, .timestamp = timestamp});
   }
 
   const ForeignKeyJoin join_;
@@ -166,7 +175,7 @@ class ForeignKeyParts {
 }  // namespace
 
 int AddForeignKeyJoin(Topology& topology, ForeignKeyJoin join) {
-  const auto parts = std::make_shared<const ForeignKeyParts>(topology, std::move(join));
+  const auto parts = std::make_shared<const ForeignKeyStages>(topology, std::move(join));
   const auto step = [&](auto method) -> Step {
     return [parts, method](StreamTask& task, const Item& item, Next next) {
       return ((*parts).*method)(task, item, next);
@@ -174,18 +183,18 @@ int AddForeignKeyJoin(Topology& topology, ForeignKeyJoin join) {
   };
   const ForeignKeyJoin& tables = parts->join();
   const int subscribe = topology.AddStep("Subscribe", tables.left_node,
-                                         step(&ForeignKeyParts::Subscribe), {parts->counter});
+                                         step(&ForeignKeyStages::Subscribe), {parts->counter});
   const int subscriptions = AddRepartition<std::string, Subscription>(
       topology, tables.name + "-subscriptions", subscribe);
   const int receive =
-      topology.AddStep("ForeignKeyJoin", subscriptions, step(&ForeignKeyParts::Receive),
+      topology.AddStep("ForeignKeyJoin", subscriptions, step(&ForeignKeyStages::Receive),
                        {parts->rows, tables.right_store});
   topology.nodes.back().table = tables.right_node;
   const int rejoin = topology.AddStep("ForeignKeyJoin", tables.right_node,
-                                      step(&ForeignKeyParts::Rejoin), {parts->rows});
-  const int answers = AddRepartition<std::string, Answer>(
+                                      step(&ForeignKeyStages::Rejoin), {parts->rows});
+  const int answers = AddRepartition<std::string, JoinResponse>(
       topology, tables.name + "-answers", topology.AddMerge("Merge", {receive, rejoin}));
-  return topology.AddStep("Resolve", answers, step(&ForeignKeyParts::Resolve), {parts->versions});
+  return topology.AddStep("Resolve", answers, step(&ForeignKeyStages::Resolve), {parts->versions});
 }
 
 }  // namespace eventlog::inline v1::streams_internal

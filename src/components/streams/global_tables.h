@@ -1,4 +1,4 @@
-// The global tables of a program: stores that follow all partitions of a topic.
+// The global tables of an application: stores that replicate all partitions of a topic.
 #pragma once
 
 #include <memory>
@@ -12,13 +12,15 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// One thread at a time changes it, and only while no task runs.
+// Holds the stores of all global tables. Only one thread at a time may modify it, and only while no
+// task is running.
 class GlobalTables {
  public:
   absl::Status Open(Log* log, const Topology& topology);
-  // Reads what is new, up to the end of each topic.
+  // Updates each global table with the new records of its topic, up to the end of the topic.
   absl::Status Read();
-  // By number. Null: that store is no global table.
+  // Returns the stores, indexed by store number. The entry is null for a store that is not a global
+  // table.
   const std::vector<std::shared_ptr<MemoryStore>>& stores() const { return stores_; }
 
  private:

@@ -1,4 +1,5 @@
-// The entry of an item that is held has the time at which its wait began.
+// Operators that buffer records: Suppress, and the grace period of a stream-table join. The
+// timestamp of a buffer entry is the event time at which the entry was first buffered.
 #include "eventlog/streams/internal/held_results.h"
 
 #include <cstddef>
@@ -12,7 +13,8 @@ namespace eventlog::inline v1::streams_internal {
 namespace {
 
 struct Holder {
-  // Time has come so far. Tells what has waited long enough, or has no room.
+  // Advances the operator's event time to `time`. Then emits buffered entries, oldest first, while
+  // they have waited long enough or the buffer is over its capacity.
   absl::Status Release(StreamTask& task, int64_t time, Next next) const {
     task.Observe(clock, time);
     const int64_t due = task.Time(clock) - wait;
@@ -22,12 +24,12 @@ struct Holder {
       if (stored.timestamp > due && held.held() <= most) return false;
       if (!task.HasRoomFor(store, time)) return false;
       held.Put(key, std::nullopt, stored.timestamp);
-      status = task.OfHeldResults(store, Tell(task, stored.bytes, next));
+      status = task.OfHeldResults(store, EmitEntry(task, stored.bytes, next));
       return status.ok();
     });
     return status;
   }
-  absl::Status Tell(StreamTask& task, std::string_view bytes, Next next) const {
+  absl::Status EmitEntry(StreamTask& task, std::string_view bytes, Next next) const {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldItem item, DecodeHeld(bytes));
     return task.WithHeaders(item.headers.view(), [&] { return types.tell(item.held, next); });
   }
@@ -64,7 +66,8 @@ int AddSuppress(Topology& topology, const std::string& name, int parent, const S
   topology.Require(
       limits.time_limit >= absl::ZeroDuration() && limits.max_records >= 1 &&
           (limits.time_limit != none.time_limit || limits.max_records != none.max_records),
-      fmt::format("Suppress \"{}\" needs a time_limit of 0 or more, or max_records of 1 or more",
+      fmt::format("Suppress \"{}\" requires time_limit or max_records to be set; 'time_limit' must "
+                  "not be negative, and 'max_records' must be at least 1",
                   name));
   Holder holder =
       NewHolder(topology, name + "-store", StoreKind::kHeldKeys, limits.time_limit, types);

@@ -18,8 +18,9 @@ bool HasTimes(const StoreSpec& spec) {
   return holds || (expires && spec.kind != StoreKind::kWindow);
 }
 
-// The time of an entry, from its changelog. Kafka Streams gives a session there the time of the
-// record that has changed it last, but the time of a session is its end.
+// Returns the timestamp of an entry that is restored from the changelog `record`. A session uses
+// the end time in its key. Its record timestamp cannot be used, because Kafka Streams sets that to
+// the time of the last update.
 int64_t TimeOf(StoreKind kind, std::string_view key, const RecordView& record) {
   return kind == StoreKind::kSession ? ToSessionKey(key).end
                                      : absl::ToUnixMillis(record.timestamp());
@@ -43,7 +44,7 @@ const StoredValue* MemoryStore::ValueOf(const Entry& entry) const {
   return entry.has_value ? &entry.value : nullptr;
 }
 
-bool MemoryStore::IsGone(const Entry& entry) const {
+bool MemoryStore::IsExpired(const Entry& entry) const {
   if (spec_.kind == StoreKind::kWindow) return FromOrdered(entry.key) < oldest_;
   return has_times_ && ValueOf(entry)->timestamp < oldest_ && !MayBeJoined(entry);
 }
@@ -121,11 +122,12 @@ const StoredValue* MemoryStore::Get(std::string_view key) {
   Entry* const entry = Find(key);
   if (entry == nullptr) return nullptr;
   const StoredValue* const value = ValueOf(*entry);
-  return value == nullptr || IsGone(*entry) ? nullptr : value;
+  return value == nullptr || IsExpired(*entry) ? nullptr : value;
 }
 
 const StoredValue* MemoryStore::GetByTableKey(std::string_view key) {
-  if (spec_.kind == StoreKind::kTable) return Get(key);  // without a copy
+  // In a plain table, the table key equals the store key, so skip the conversion and its copy.
+  if (spec_.kind == StoreKind::kTable) return Get(key);
   const std::optional<std::string> own = FromTableKey(spec_.kind, key);
   return own.has_value() ? Get(*own) : nullptr;
 }
@@ -153,7 +155,8 @@ void MemoryStore::Put(std::string_view key, std::optional<std::string> value, in
   AddTime(entry);
 }
 
-// No entry goes before the record has ended, but `visit` may add some, and change values.
+// `visit` may add entries and change values during the scan. The current entry remains valid,
+// because entries are never removed while an input record is being processed.
 void MemoryStore::Scan(const KeyRange& range, Visitor visit) {
   const Index& index = *[&] {
     MutexLock lock(&mutex_);
@@ -163,7 +166,7 @@ void MemoryStore::Scan(const KeyRange& range, Visitor visit) {
     const Entry* const entry = *next;
     if (range.until.has_value() && !index.key_comp()(entry, *range.until)) return;
     const StoredValue* const value = ValueOf(*entry);
-    if (value == nullptr || IsGone(*entry)) continue;
+    if (value == nullptr || IsExpired(*entry)) continue;
     const std::size_t size = index.size();
     if (!visit(entry->key, StoredValue(*value))) return;
     if (index.size() != size) next = index.find(entry);
@@ -193,11 +196,12 @@ void MemoryStore::Keep() {
 
 void MemoryStore::Undo() {
   for (; !undone_.empty(); undone_.pop_back()) {
-    Undone& undone = undone_.back();
+    UndoEntry& undone = undone_.back();
     Entry* const entry = undone.entry;
     RemoveTime(entry);
     if (undone.was_unchanged) {
-      changes_.pop_back();  // it was added last
+      // Changes are undone in reverse order, so this entry's change is the last one in changes_.
+      changes_.pop_back();
       entry->change = -1;
     } else {
       changes_[static_cast<std::size_t>(entry->change)].value = std::move(undone.value);
@@ -264,7 +268,8 @@ void MemoryStore::RemoveExpired() {
   }
 }
 
-// The session before an expired one has waited for it alone.
+// Removes the preceding session of the same key, if there is one. That session had already expired,
+// and was kept only because a late record could merge it with `session`, which has now expired too.
 void MemoryStore::RemoveBefore(Entry* session) {
   const auto at = in_order().find(session);
   if (at == in_order().begin()) return;
@@ -277,12 +282,14 @@ void MemoryStore::RemoveBefore(Entry* session) {
 absl::Status MemoryStore::Restore(absl::Span<const RecordView> records) {
   MutexLock lock(&mutex_);
   for (const RecordView& record : records) {
-    if (!record.has_key()) continue;  // the topic of a global table may have such
+    // Skip records without a key, which the topic of a global table may contain.
+    if (!record.has_key()) continue;
     std::optional<std::string> key = FromChangelogKey(spec_.kind, record.key());
     if (!key.has_value()) {
       return internal::Corrupt(
           fmt::format("{}-{} offset {}", record.topic(), record.partition(), record.offset()),
-          "its key is too short for this store, or has no time");
+          "the record's key is too short for this state store's changelog, or contains invalid "
+          "timestamps");
     }
     if (spec_.kind == StoreKind::kJoin || spec_.kind == StoreKind::kHeldRecords) {
       const auto number =

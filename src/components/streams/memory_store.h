@@ -1,4 +1,4 @@
-// A store in memory, with a changelog in the log.
+// An in-memory state store that is backed by a changelog topic.
 #pragma once
 
 #include <array>
@@ -25,16 +25,19 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// What a record takes in a write besides its key and value at the most, with the numbers that Kafka
-// Streams adds to some keys.
+// Upper bound on the bytes that a record adds to a log write, apart from its key and value. It
+// includes the sequence number that Kafka Streams appends to some keys.
 inline constexpr int64_t kRecordBytes = 48;
-// The max_poll_records of a consumer for MemoryStore::Restore.
-inline constexpr int32_t kRestoredAtOnce = 10'000;
+// The max_poll_records setting for consumers that are passed to MemoryStore::Restore.
+inline constexpr int32_t kRestoreBatchRecords = 10'000;
 
-// Each entry has the value that the log has, which every thread may read. What the task has changed
-// since the last write waits beside it: first for the end of its record, then for the write.
+// Each entry holds its committed value, which any thread may read. Changes that are not yet written
+// to the changelog are kept separately, as pending changes. The changes made for an input record
+// can be undone until that record is fully processed. Pending changes become visible to other
+// threads once they are written to the log.
 //
-// One thread at a time uses it, as the task does; only Peek, View and Copy may be called by others.
+// Like its task, a store is used by one thread at a time. Other threads may call only Peek, View
+// and Copy.
 class MemoryStore final : public StateStore {
  public:
   explicit MemoryStore(const StoreSpec& spec);
@@ -49,41 +52,45 @@ class MemoryStore final : public StateStore {
   int32_t NextNumber() override { return static_cast<int32_t>(next_number_++ & 0x7FFFFFFF); }
 
   const StoreSpec& spec() const { return spec_; }
-  // Time has come so far: entries that are older than the retention are gone.
+  // Sets the current event time. Entries that are older than `time` minus the retention period
+  // expire.
   void SetTime(int64_t time);
-  // No entry has an earlier timestamp.
+  // Returns a lower bound on the timestamps of all entries.
   int64_t oldest() const;
-  // The highest timestamp that an entry had.
+  // Returns the highest timestamp that any entry has had.
   int64_t newest() const { return newest_; }
-  // The record that made the last changes is done, or has failed.
+  // Keep accepts the changes made while processing the current input record. Undo rolls them back.
   void Keep();
   void Undo();
-  // What the changes since the last write take in the changelog, and the largest since the last
-  // Keep.
+  // changed_bytes returns the size of the pending changes as changelog records. largest_change
+  // returns the size of the largest single change made for the current input record.
   int64_t changed_bytes() const { return changed_bytes_; }
   int64_t largest_change() const { return largest_change_; }
-  // Adds the changes to a write, and notes that it is done.
+  // AppendChanges adds the pending changes to `batch` as changelog records. Call Committed after
+  // `batch` has been written to the log.
   void AppendChanges(const Topic& changelog, int32_t partition, WriteBatch* batch) const;
   void Committed();
-  // Takes over records of the changelog. DataLoss: the key of one is impossible.
+  // Applies changelog records. Returns DataLoss if a key is invalid for this store.
   absl::Status Restore(absl::Span<const RecordView> records);
-  // All that the consumer has, up to the end.
+  // Restores the store by reading and applying all records up to the end of the changelog.
   absl::Status Restore(Consumer* changelog);
 
-  // The value that the log has. Takes no lock: for a store that nobody changes meanwhile.
+  // Returns the committed value of `key`, or null. Takes no lock, so the store must not be modified
+  // concurrently.
   const StoredValue* Peek(std::string_view key) const;
-  // That value, by the key of a table.
+  // Returns a copy of the committed value of a key, given as the table's Serde encodes it.
   std::optional<std::string> View(std::string_view table_key) const;
-  // All keys and values, and the first `limit` of a range.
+  // These return a copy of the committed entries: either all of them, or the first `limit` in
+  // `range`.
   StoreView::Entries Copy() const;
   StoreView::Entries Copy(const KeyRange& range, std::size_t limit) const;
 
  private:
   struct Entry {
     std::string key = {};
-    StoredValue value = {};  // that the log has
-    bool has_value = false;  // it has one
-    int32_t change = -1;     // the place in changes_. −1: none
+    StoredValue value = {};  // the committed value
+    bool has_value = false;  // whether `value` is set
+    int32_t change = -1;  // Index of the entry's pending change in changes_, or -1 if it has none.
   };
   struct ByKey {
     using is_transparent = void;
@@ -101,12 +108,12 @@ class MemoryStore final : public StateStore {
     bool operator()(const auto& one, const auto& other) const { return KeyOf(one) == KeyOf(other); }
   };
   struct Less : ByKey {
-    KeyPlace PlaceOf(const Entry* entry) const { return order.PlaceOf(entry->key); }
-    static KeyPlace PlaceOf(const KeyRange::Bound& bound) { return bound; }
+    SortKey SortKeyOf(const Entry* entry) const { return order.SortKeyOf(entry->key); }
+    static SortKey SortKeyOf(const KeyRange::Bound& bound) { return bound; }
     bool operator()(const auto& one, const auto& other) const {
-      // The order that windows and joins need for each record is the quick one.
+      // Fast path: compare the raw key bytes. Windows and joins use this order for every record.
       if (order.order == KeyRange::Order::kBytes) return KeyOf(one) < KeyOf(other);
-      return PlaceOf(one) < PlaceOf(other);
+      return SortKeyOf(one) < SortKeyOf(other);
     }
     KeyOrder order;
   };
@@ -120,52 +127,64 @@ class MemoryStore final : public StateStore {
   };
   struct Change {
     Entry* entry = nullptr;
-    std::optional<StoredValue> value = {};  // nullopt: deleted
+    std::optional<StoredValue> value = {};  // the new value, or nullopt for a deletion
   };
-  struct Undone {
+  struct UndoEntry {
     Entry* entry = nullptr;
-    bool was_unchanged = false;             // before the record
-    std::optional<StoredValue> value = {};  // of the change before the record
+    // Whether the entry had no pending change before the current input record modified it.
+    bool was_unchanged = false;
+    // The entry's pending value before the current input record modified it.
+    std::optional<StoredValue> value = {};
   };
 
-  // What the task sees. Null: nothing.
+  // Returns the value that the task sees, including pending changes, or null if there is none.
   const StoredValue* ValueOf(const Entry& entry) const;
-  // It is older than the retention, so that no record may change it any more.
-  bool IsGone(const Entry& entry) const;
-  // A late record can still join this session to the next one of its key.
+  // Returns whether the entry is older than the store's retention period. Input records can no
+  // longer update such an entry.
+  bool IsExpired(const Entry& entry) const;
+  // Returns whether a late record could still merge `session` with the next session of the same
+  // key.
   bool MayBeJoined(const Entry& session) const;
   Entry* Find(std::string_view key);
   Entry* FindOrAdd(std::string_view key);
   Entry* Add(std::string key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Remove(Entry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // The entries in the order of a range. The first call sorts them.
+  // Returns the index for the range's sort order, and builds it on first use.
   const Index& IndexFor(const KeyRange& range) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Of a store of windows or sessions, which has it from the beginning.
+  // Returns the index of the entries sorted by their raw key bytes. Call it only for window and
+  // session stores, which build this index in the constructor.
   const Index& in_order() const { return *indexes_.front(); }
-  // Keep by_time_ as ValueOf says.
+  // These add an entry to, or remove it from, the timestamp index by_time_. Call RemoveTime before
+  // an entry's value changes, and AddTime afterwards.
   void AddTime(Entry* entry);
   void RemoveTime(Entry* entry);
   void RemoveExpired() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RemoveBefore(Entry* session) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const StoreSpec spec_;
-  const bool has_times_;  // by_time_ is kept
+  const bool has_times_;  // whether this store uses the timestamp index by_time_
   mutable internal::Mutex mutex_;
 
-  // The task's thread changes these under the mutex, and so may read them without it.
+  // Only the task's thread modifies the entries, and it holds mutex_ to do so. That thread may
+  // therefore read them without the lock.
   absl::flat_hash_set<std::unique_ptr<Entry>, Hash, Equal> entries_;
-  // By KeyRange::Order. Any thread may make one, under the mutex; then it is as entries_.
+  // Sorted indexes of the entries, one for each KeyRange::Order. Any thread may build an index
+  // while holding mutex_. Once built, an index is modified only by the task's thread, under mutex_.
   mutable std::array<std::unique_ptr<Index>, 3> indexes_;
-  // Only the task's thread uses all below.
+  // The remaining members are used only by the task's thread.
   absl::btree_set<EarlierTime::Timed, EarlierTime> by_time_;
   std::vector<Change> changes_;
-  std::vector<Undone> undone_;  // by the current record
-  Entry* last_ = nullptr;       // that Get has found: a Put of the same key often follows
+  std::vector<UndoEntry> undone_;  // undo log for the current input record
+  // Caches the result of the last lookup, because a Get is often followed by a Put of the same key.
+  Entry* last_ = nullptr;
   int64_t changed_bytes_ = 0;
-  int64_t kept_bytes_ = 0;  // changed_bytes_ before the current record
+  // The value of changed_bytes_ before the current input record, which Undo restores.
+  int64_t kept_bytes_ = 0;
   int64_t largest_change_ = 0;
-  int64_t oldest_ = 0;   // entries with an earlier time are gone
-  int64_t expired_ = 0;  // up to this time by_time_ has only what MayBeJoined
+  int64_t oldest_ = 0;  // entries with a timestamp below this have expired
+  // RemoveExpired has already scanned by_time_ up to this timestamp. The only entries left below it
+  // are sessions that a late record could still merge (see MayBeJoined).
+  int64_t expired_ = 0;
   int64_t newest_ = -1;
   int64_t next_number_ = 0;
 };

@@ -9,13 +9,16 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// Each member of a list has its size before it.
+// The first byte of a list in Kafka's ListSerde format. It means that each element is prefixed with
+// its size.
 constexpr char kMembersHaveSizes = 1;
 
-// The last byte of a change.
+// The last byte of an encoded table change. It specifies whether the change contains the old
+// (removed) value, the new (added) value or both.
 constexpr char kOnlyRemoved = 0;
 constexpr char kOnlyAdded = 1;
-constexpr char kAddedAndRemoved = 2;  // behind a varint with the size of the added one
+// With both values, the encoding starts with the size of the added value as a varint.
+constexpr char kAddedAndRemoved = 2;
 
 absl::StatusOr<std::vector<std::string_view>> MembersOf(std::string_view bytes) {
   std::vector<std::string_view> members;
@@ -55,12 +58,14 @@ absl::StatusOr<HeldItem> DecodeHeld(std::string_view bytes) {
   constexpr std::size_t kMembers = 5;
   EVENTLOG_ASSIGN_OR_RETURN(const auto members, MembersOf(bytes));
   if (members.size() < kMembers || (members.size() - kMembers) % 2 != 0) {
-    return absl::InvalidArgumentError("a result that is held lacks a member");
+    return absl::InvalidArgumentError(
+        "cannot decode a buffered record in a state store: a field is missing");
   }
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t window_end, Serde<int64_t>::Deserialize(members[1]));
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t time, Serde<int64_t>::Deserialize(members[4]));
   if (time < 0 || time > kLatestTime) {
-    return absl::InvalidArgumentError("a result that is held has no time");
+    return absl::InvalidArgumentError(
+        "cannot decode a buffered record in a state store: its timestamp is out of range");
   }
   HeldItem item = {{std::string(members[0]), window_end, DecodeNullable(members[2]),
                     DecodeNullable(members[3]), time}};
@@ -80,7 +85,9 @@ std::string EncodeUnjoined(bool is_left, const std::vector<std::string_view>& va
 absl::StatusOr<std::vector<std::string_view>> DecodeUnjoined(std::string_view bytes) {
   constexpr std::size_t kHead = 1 + sizeof(int32_t);
   const auto no_list = [] {
-    return absl::InvalidArgumentError("the records that wait in a join are no list");
+    return absl::InvalidArgumentError(
+        "cannot decode the unmatched records in the state store of a join: the list of values is "
+        "malformed");
   };
   if (bytes.size() < kHead || bytes.front() != kMembersHaveSizes) return no_list();
   EVENTLOG_ASSIGN_OR_RETURN(auto values, MembersOf(bytes.substr(kHead)));
@@ -106,7 +113,8 @@ void EncodeChange(const Change<std::string>& change, std::string* out) {
 
 absl::StatusOr<Change<std::string_view>> DecodeChange(std::string_view bytes) {
   const auto no_change = [] {
-    return absl::InvalidArgumentError("these bytes are no change of a table");
+    return absl::InvalidArgumentError(
+        "cannot decode the old and new value of a table update: the data is malformed");
   };
   if (bytes.empty()) return no_change();
   const std::string_view values = bytes.substr(0, bytes.size() - 1);

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/mistakes.h"
+#include "base/validation_errors.h"
 #include "fmt/format.h"
 #include "streams/topic_pattern.h"
 
@@ -15,19 +15,21 @@ namespace eventlog::inline v1::streams_internal {
 namespace {
 
 using internal::MakeError;
-using internal::Mistakes;
+using internal::ValidationErrors;
 
-void CheckOptions(const StreamsOptions& options, Mistakes* mistakes) {
-  mistakes->Require(!options.application_id.empty(), "application_id must not be empty");
-  mistakes->Require(options.num_stream_threads >= 0 && options.num_stream_threads <= 100,
-                    "num_stream_threads must be 0 to 100");
-  mistakes->Require(
+void CheckOptions(const StreamsOptions& options, ValidationErrors* errors) {
+  errors->Require(!options.application_id.empty(), "the option 'application_id' must not be empty");
+  errors->Require(options.num_stream_threads >= 0 && options.num_stream_threads <= 100,
+                  "the option 'num_stream_threads' must be between 0 and 100");
+  errors->Require(
       options.commit_interval >= absl::ZeroDuration() && options.commit_interval <= absl::Hours(1),
-      "commit_interval must be 0 to 1 h");
-  mistakes->Require(options.idle_time >= absl::Milliseconds(1), "idle_time must be 1 ms or more");
+      "the option 'commit_interval' must be between 0 and 1 h");
+  errors->Require(options.idle_time >= absl::Milliseconds(1),
+                  "the option 'idle_time' must be at least 1 ms");
 }
 
-// Of all `names`, in their order.
+// Returns the `names` that match the pattern, in order, excluding the application's internal and
+// dead-letter topics.
 std::vector<std::string> MatchesOf(const TopicSpec& pattern, const std::vector<std::string>& names,
                                    const StreamsOptions& options) {
   std::vector<std::string> matches;
@@ -49,7 +51,7 @@ class Planner {
       : log_(log), topology_(topology), options_(options) {}
 
   absl::StatusOr<Plan> Run() {
-    plan_.parts = PartsOf(topology_);
+    plan_.parts = SubtopologiesOf(topology_);
     plan_.children = ChildrenOf(topology_);
     EVENTLOG_RETURN_IF_ERROR(FindTopics());
     SizeRepartitions();
@@ -59,7 +61,7 @@ class Planner {
   }
 
  private:
-  // The topics that others have made.
+  // Resolves the user's topics, which must already exist.
   absl::Status FindTopics() {
     partitions_.resize(topology_.topics.size(), 0);
     plan_.topics.resize(topology_.topics.size());
@@ -92,8 +94,8 @@ class Planner {
     return found;
   }
 
-  // A repartition topic has as many partitions as the topics that it meets, or else as those that
-  // its records come from.
+  // Chooses the partition count of each repartition topic. It is that of the other source topics of
+  // the sub-topology that reads it. If there are none, it is that of the topics upstream of it.
   void SizeRepartitions() {
     for (std::size_t round = 0; round < topology_.topics.size(); ++round) {
       for (std::size_t i = 0; i < topology_.topics.size(); ++i) {
@@ -104,8 +106,8 @@ class Planner {
     }
   }
   int32_t SizeOf(int topic) const {
-    int32_t beside = 0, before = 0;
-    for (const Part& part : plan_.parts) {
+    int32_t co_partitioned = 0, before = 0;
+    for (const Subtopology& part : plan_.parts) {
       int32_t largest = 0;
       for (const int source : part.sources) largest = std::max(largest, PartitionsOf(source));
       const bool reads =
@@ -113,50 +115,57 @@ class Planner {
       const bool writes = std::any_of(part.nodes.begin(), part.nodes.end(), [&](int node) {
         return topology_.nodes[static_cast<std::size_t>(node)].sink == topic;
       });
-      if (reads) beside = std::max(beside, largest);
+      if (reads) co_partitioned = std::max(co_partitioned, largest);
       if (writes) before = std::max(before, largest);
     }
-    if (beside > 0) return beside;
+    if (co_partitioned > 0) return co_partitioned;
     if (!HasPatterns(topology_)) return before;
-    // Topics come and go, and keys have to stay with their state.
+    // If the repartition topic already exists, keep its partition count. The topics that match a
+    // pattern may change, but each key must remain in the partition that holds its state.
     const auto kept = log_->DescribeTopic(
         NameOf(topology_.topics[static_cast<std::size_t>(topic)], options_.application_id));
     return kept.ok() ? static_cast<int32_t>(kept->partitions.size()) : before;
   }
   int32_t PartitionsOf(int topic) const { return partitions_[static_cast<std::size_t>(topic)]; }
 
-  // One error for all mistakes; else one for all topics that are missing.
+  // Validates the options and the topology, and returns one error that lists all problems. If they
+  // are valid but topics are missing, returns one error that lists all missing topics.
   absl::Status Check() {
-    Mistakes mistakes;
-    CheckOptions(options_, &mistakes);
-    for (const std::string& mistake : topology_.mistakes) mistakes.Add(mistake);
-    mistakes.Require(!plan_.dead_letters.needs_key,
-                     "dead_letter_topic is compacted, so it would lose records");
+    ValidationErrors errors;
+    CheckOptions(options_, &errors);
+    for (const std::string& error : topology_.errors) errors.Add(error);
+    errors.Require(!plan_.dead_letters.needs_key,
+                   "the option 'dead_letter_topic' must not name a compacted topic, because "
+                   "compaction would delete dead letters");
     for (const int topic : LoopsOf(topology_)) {
-      mistakes.Add(topology_.topics[static_cast<std::size_t>(topic)].name +
-                   " matches the pattern that its records come from");
+      errors.Add(topology_.topics[static_cast<std::size_t>(topic)].name +
+                 " matches the pattern of the stream that writes to it, so the stream would read "
+                 "its own output forever");
     }
     std::set<std::string> read;
-    for (const Part& part : plan_.parts) {
-      plan_.partitions.push_back(CheckPartitions(part, &mistakes));
+    for (const Subtopology& part : plan_.parts) {
+      plan_.partitions.push_back(CheckPartitions(part, &errors));
       for (const int source : part.sources) {
         for (const PlannedTopic& topic : plan_.inputs[static_cast<std::size_t>(source)]) {
-          mistakes.Require(read.insert(topic.name).second,
-                           topic.name + " is read twice, because a pattern matches it");
+          errors.Require(
+              read.insert(topic.name).second,
+              topic.name +
+                  " is read twice by the topology, because a topic pattern also matches it");
         }
       }
     }
-    EVENTLOG_RETURN_IF_ERROR(mistakes.Check("the program"));
+    EVENTLOG_RETURN_IF_ERROR(errors.Check("invalid streams application"));
     if (missing_.empty()) return absl::OkStatus();
-    return MakeError(ErrorReason::kUnknownTopic, "there are no topics " + missing_);
+    return MakeError(ErrorReason::kUnknownTopic,
+                     "the topology uses topics that do not exist: " + missing_);
   }
 
-  // Returns how many tasks the part has.
-  int32_t CheckPartitions(const Part& part, Mistakes* mistakes) const {
+  // Checks that the sub-topology's sources are co-partitioned, and returns its number of tasks.
+  int32_t CheckPartitions(const Subtopology& part, ValidationErrors* errors) const {
     std::string sizes;
     int32_t least = 0, most = 0;
     const auto note = [&](const std::string& name, int32_t size) {
-      if (size == 0) return;  // it is missing
+      if (size == 0) return;  // the topic does not exist
       sizes += fmt::format("{}{}: {}", sizes.empty() ? "" : ", ", name, size);
       least = least == 0 ? size : std::min(least, size);
       most = std::max(most, size);
@@ -167,20 +176,24 @@ class Planner {
       if (spec.is_repartition) note(spec.name, partitions_[number]);
       for (const PlannedTopic& topic : plan_.inputs[number]) note(topic.name, topic.partitions);
     }
-    mistakes->Require(least == most || part.stores.empty(),
-                      "topics whose records reach one store need equally many partitions, or a "
-                      "Repartition before it, but have " +
-                          sizes);
+    errors->Require(
+        least == most || part.stores.empty(),
+        "topics that feed the same state store must have the same number of partitions, or be "
+        "repartitioned with Repartition() first; the partition counts are " +
+            sizes);
     return most;
   }
 
-  // What lies behind a pattern that matches nothing has no partitions, and gets its topics later.
+  // Creates or opens the repartition and changelog topics. If a source pattern matches no topic
+  // yet, the partition count of the operators downstream of it is unknown, so their topics are
+  // created later.
   absl::Status OpenOwnTopics() {
     const Durability durability =
         options_.durability.value_or(only_process_ ? Durability::kProcess : Durability::kDisk);
     for (std::size_t i = 0; i < topology_.topics.size(); ++i) {
       if (!topology_.topics[i].is_repartition || partitions_[i] == 0) continue;
-      // What every task has read is deleted at once.
+      // With this retention, repartition records are deleted as soon as the application has
+      // committed their offsets.
       EVENTLOG_ASSIGN_OR_RETURN(plan_.topics[i],
                                 OpenOwn(NameOf(topology_.topics[i], options_.application_id),
                                         {.partitions = partitions_[i],
@@ -203,15 +216,16 @@ class Planner {
     }
     return absl::OkStatus();
   }
-  // One that exists keeps its configs: perhaps Kafka Streams has made it.
+  // Opens or creates an internal topic. An existing topic keeps its configs, because Kafka Streams
+  // may have created it with different ones.
   absl::StatusOr<PlannedTopic> OpenOwn(const std::string& name, TopicOptions options) {
     if (log_->DescribeTopic(name).ok()) options = {.partitions = options.partitions};
     absl::StatusOr<Topic> topic = log_->OpenTopic(name, options);
     if (ReasonOf(topic.status()) == ErrorReason::kConfigMismatch) {
-      return internal::Annotate(topic.status(),
-                                "a topic of the program has got more partitions, which moves keys "
-                                "away from their state; take a new application_id, or call "
-                                "Streams::Reset");
+      return internal::Annotate(
+          topic.status(),
+          "partitions were added to a topic that the application uses, so keys no longer map to "
+          "the partitions that hold their state; use a new application_id, or call Streams::Reset");
     }
     EVENTLOG_RETURN_IF_ERROR(topic.status());
     return PlannedTopic{.name = name, .topic = *topic, .partitions = topic->partitions()};
@@ -221,9 +235,11 @@ class Planner {
   const Topology& topology_;
   const StreamsOptions& options_;
   Plan plan_;
-  std::vector<int32_t> partitions_;  // by topic. 0: missing, or not known yet
+  // The partition count of each topic of the topology. 0 if the topic does not exist, or if its
+  // count is not yet known.
+  std::vector<int32_t> partitions_;
   std::string missing_;
-  bool only_process_ = true;  // none of the topics is safer
+  bool only_process_ = true;  // whether all topics found so far have kProcess durability
 };
 
 }  // namespace
@@ -243,7 +259,7 @@ bool IsOwnTopic(std::string_view name, const std::string& application_id) {
 }
 
 absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name) {
-  // Opening it would create it.
+  // Call DescribeTopic first, because OpenTopic would create a missing topic.
   EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription description, log->DescribeTopic(name));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log->OpenTopic(name));
   return PlannedTopic{.name = name,
@@ -265,7 +281,7 @@ bool IsOutdated(const Plan& plan, const Log& log, const Topology& topology,
       return input.topic.partitions() > input.partitions;
     });
   };
-  for (const Part& part : plan.parts) {
+  for (const Subtopology& part : plan.parts) {
     if (std::any_of(part.sources.begin(), part.sources.end(), has_grown)) return true;
   }
   if (!HasPatterns(topology)) return false;

@@ -1,4 +1,5 @@
-// What a program is on one log: its topics, and how many partitions each part has.
+// The execution plan of a topology on a specific log: its resolved topics, and the partition count
+// of each sub-topology.
 #pragma once
 
 #include <cstdint>
@@ -11,41 +12,50 @@
 #include "eventlog/streams.h"
 #include "eventlog/streams/internal/topology.h"
 #include "eventlog/topic.h"
-#include "streams/parts.h"
+#include "streams/subtopology.h"
 
 namespace eventlog::inline v1::streams_internal {
 
 struct PlannedTopic {
   std::string name = {};
   Topic topic = {};
-  bool needs_key = false;  // it is compacted
-  bool is_safe = false;    // its durability is more than kProcess
-  int32_t partitions = 0;  // when it was planned. 0: it is missing
+  bool needs_key = false;  // the topic is compacted, so its records must have a key
+  bool is_safe = false;    // the topic's durability is stronger than kProcess
+  // Number of partitions when the plan was made, or 0 if the topic does not exist.
+  int32_t partitions = 0;
 };
 
 struct Plan {
-  std::vector<Part> parts = {};
-  std::vector<int32_t> partitions = {};         // by part
-  std::vector<std::vector<int>> children = {};  // by node
-  std::vector<PlannedTopic> topics = {};        // as in the topology; a pattern has none
-  // By topic: itself, or those that match it.
+  std::vector<Subtopology> parts = {};
+  // The number of partitions, and so of tasks, of each sub-topology.
+  std::vector<int32_t> partitions = {};
+  std::vector<std::vector<int>> children = {};  // The child nodes of each topology node.
+  // The resolved topics, in the order of Topology::topics. The entry for a pattern is empty.
+  std::vector<PlannedTopic> topics = {};
+  // The topics to read for each entry of Topology::topics: the named topic, or all matching topics
+  // if the entry is a pattern.
   std::vector<std::vector<PlannedTopic>> inputs = {};
-  std::vector<PlannedTopic> changelogs = {};  // by store; one that nothing uses has none
+  // The changelog topic of each state store. The entry for an unused store is empty.
+  std::vector<PlannedTopic> changelogs = {};
   PlannedTopic dead_letters = {};
 };
 
-// The name that a topic of the program has in the log.
+// Returns the name that a topic of the topology has in the log. The name of a repartition topic is
+// prefixed with the application ID.
 std::string NameOf(const TopicSpec& topic, const std::string& application_id);
 std::string ChangelogOf(const StoreSpec& store, const std::string& application_id);
-// Whether it has the name of a changelog or a repartition of this program.
+// Returns whether `name` has the form of a changelog or repartition topic of this application.
 bool IsOwnTopic(std::string_view name, const std::string& application_id);
 
-// A topic that somebody else has made. NotFound (kUnknownTopic), and the errors of Log::OpenTopic.
+// Opens an existing topic without creating it. Returns NotFound (kUnknownTopic) or the errors of
+// Log::OpenTopic.
 absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name);
 
-// Finds the topics of a program, and creates its own. Errors as those of Streams::Start.
+// Resolves the topology's topics and creates its internal topics. Returns the errors of
+// Streams::Start.
 absl::StatusOr<Plan> MakePlan(Log* log, const Topology& topology, const StreamsOptions& options);
-// Whether a topic that it reads has got more partitions, or a pattern matches other topics now.
+// Returns whether the plan must be rebuilt, because a source topic has gained partitions or a
+// pattern now matches different topics.
 bool IsOutdated(const Plan& plan, const Log& log, const Topology& topology,
                 const StreamsOptions& options);
 

@@ -1,4 +1,4 @@
-// What all tasks of a program share. It does not change while one runs.
+// The state that all tasks of an application share. It does not change while a task is running.
 #pragma once
 
 #include "eventlog/log.h"

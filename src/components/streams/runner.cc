@@ -15,13 +15,13 @@ using internal::MutexLock;
 using internal::OwnCopy;
 using internal::Worker;
 
-constexpr absl::Duration kFirstPause = absl::Milliseconds(100);
-constexpr absl::Duration kLongestPause = absl::Minutes(1);
-// How often a program looks whether its log leads now.
+constexpr absl::Duration kInitialBackoff = absl::Milliseconds(100);
+constexpr absl::Duration kMaxBackoff = absl::Minutes(1);
+// How often an application on a follower replica checks whether the replica has become the leader.
 constexpr absl::Duration kFollowInterval = absl::Milliseconds(100);
-// How long a turn waits for records. In between the program looks whether its log still leads, and
-// whether there are new topics or partitions.
-constexpr absl::Duration kLongestWait = absl::Seconds(1);
+// Longest time that an iteration waits for records. Between waits, the application checks that its
+// replica is still the leader, and checks for new topics and partitions.
+constexpr absl::Duration kMaxPollWait = absl::Seconds(1);
 
 }  // namespace
 
@@ -41,32 +41,34 @@ Runner::Runner(const Log& log, std::shared_ptr<const Topology> program,
 Runner::~Runner() = default;
 
 absl::Status Runner::Start() {
-  EVENTLOG_ASSIGN_OR_RETURN(bell_,
+  EVENTLOG_ASSIGN_OR_RETURN(wakeup_consumer_,
                             log_.NewConsumer({.group = options_.application_id,
                                               .max_poll_records = 1,
                                               .isolation_level = IsolationLevel::kReadCommitted}));
   {
-    MutexLock turn(&turn_mutex_);
+    MutexLock iteration(&iteration_mutex_);
     const absl::Status begun = Prepare();
-    // A log that follows may not have its topics yet.
-    const bool may_come = ReasonOf(begun) == ErrorReason::kUnknownTopic && Follows();
-    if (!may_come && ReasonOf(begun) != ErrorReason::kNotLeader) EVENTLOG_RETURN_IF_ERROR(begun);
-    Note(begun);
+    // On a follower replica, missing topics are not an error, because they may not have been
+    // replicated yet.
+    const bool may_appear_later = ReasonOf(begun) == ErrorReason::kUnknownTopic && Follows();
+    if (!may_appear_later && ReasonOf(begun) != ErrorReason::kNotLeader)
+      EVENTLOG_RETURN_IF_ERROR(begun);
+    RecordResult(begun);
   }
   if (!has_thread()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(workers_.Start(options_.num_stream_threads - 1));
   return worker_.Start([this] {
-    MutexLock turn(&turn_mutex_);
-    return Note(TakeTurn(kLongestWait));
+    MutexLock iteration(&iteration_mutex_);
+    return RecordResult(RunIteration(kMaxPollWait));
   });
 }
 
-absl::Status Runner::TakeTurn(absl::Duration wait) {
+absl::Status Runner::RunIteration(absl::Duration wait) {
   EVENTLOG_RETURN_IF_ERROR(Prepare());
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_done, manager_->Pass());
   EVENTLOG_RETURN_IF_ERROR(Serve());
   if (has_done || manager_ == nullptr) {
-    has_set_bell_ = false;
+    is_wakeup_armed_ = false;
     return absl::OkStatus();
   }
   return Await(wait);
@@ -76,14 +78,16 @@ absl::Status Runner::Prepare() {
   const absl::Status writable = log_.CheckWritable();
   const bool follows = ReasonOf(writable) == ErrorReason::kNotLeader;
   if (!follows) EVENTLOG_RETURN_IF_ERROR(writable);
-  // When the log ceases to lead, the next leader does again what was not written. It may have led
-  // and gone since the last turn.
+  // Discard the in-memory state in two cases. If this replica is no longer the leader, the next
+  // leader reprocesses the records whose results were not written. If another replica has been the
+  // leader and committed offsets since the last iteration, the state is outdated.
   if (manager_ != nullptr && manager_->has_begun() && (follows || !manager_->IsCurrent())) {
     manager_.reset();
   }
   if (manager_ == nullptr) EVENTLOG_RETURN_IF_ERROR(Open());
   if (manager_->has_begun()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(follows ? manager_->Restore() : manager_->Begin(bell_.GroupMetadata()));
+  EVENTLOG_RETURN_IF_ERROR(follows ? manager_->Restore()
+                                   : manager_->Begin(wakeup_consumer_.GroupMetadata()));
   for (std::size_t i = 0; i < views_.size(); ++i) views_[i]->Replace(manager_->PartsOfStore(i));
   return writable;
 }
@@ -91,10 +95,10 @@ absl::Status Runner::Prepare() {
 absl::Status Runner::Open() {
   EVENTLOG_ASSIGN_OR_RETURN(
       manager_, TaskManager::Open(&log_, topology_, options_, &workers_, commit_mutex_.get()));
-  has_set_bell_ = false;
-  EVENTLOG_RETURN_IF_ERROR(bell_.Assign(manager_->Partitions()));
+  is_wakeup_armed_ = false;
+  EVENTLOG_RETURN_IF_ERROR(wakeup_consumer_.Assign(manager_->Partitions()));
   std::vector<std::vector<std::string>> topics;
-  for (const Part& part : manager_->plan().parts) {
+  for (const Subtopology& part : manager_->plan().parts) {
     auto& names = topics.emplace_back();
     for (const int topic : part.sources) {
       for (const auto& input : manager_->plan().inputs[static_cast<std::size_t>(topic)]) {
@@ -109,24 +113,26 @@ absl::Status Runner::Open() {
 
 absl::Status Runner::Await(absl::Duration wait) {
   if (wait <= absl::ZeroDuration()) return absl::OkStatus();
-  if (!std::exchange(has_set_bell_, true)) {
-    // Something may have come before it: the next turn looks once more.
-    return bell_.Seek(OffsetSpec::Latest());
+  if (!std::exchange(is_wakeup_armed_, true)) {
+    // Seek to the end of the inputs, but do not wait yet. The seek skips records that were appended
+    // since the last iteration, so one more iteration must process them first.
+    return wakeup_consumer_.Seek(OffsetSpec::Latest());
   }
-  has_set_bell_ = false;
+  is_wakeup_armed_ = false;
   wait = std::min({wait, options_.idle_time, manager_->NextPunctuation() - clock_->Now()});
-  ConsumerRecords news;
-  const absl::Status status = bell_.Poll(wait, &news);
+  ConsumerRecords new_records;
+  const absl::Status status = wakeup_consumer_.Poll(wait, &new_records);
   return ReasonOf(status) == ErrorReason::kWokenUp ? absl::OkStatus() : status;
 }
 
 absl::Status Runner::Serve() {
   const bool is_asked = worker_.BeginServing();
   if (is_asked) manager_->BeginCatchUp();
-  if (const absl::Duration now = clock_->Monotonic(); is_asked || now >= next_look_) {
-    next_look_ = now + kLongestWait / 2;
+  if (const absl::Duration now = clock_->Monotonic(); is_asked || now >= next_topic_check_) {
+    next_topic_check_ = now + kMaxPollWait / 2;
     if (IsOutdated(manager_->plan(), log_, topology_, options_)) {
-      manager_.reset();  // the next one serves the request
+      // The next iteration creates a new manager, which completes any pending CatchUp call.
+      manager_.reset();
       return absl::OkStatus();
     }
   }
@@ -136,37 +142,38 @@ absl::Status Runner::Serve() {
   return absl::OkStatus();
 }
 
-absl::Duration Runner::Note(const absl::Status& turn) {
+absl::Duration Runner::RecordResult(const absl::Status& iteration) {
   if (manager_ != nullptr) {
     std::vector<StreamsDescription::Task> tasks;
     for (const auto& task : manager_->tasks()) tasks.push_back(task->Describe());
     MutexLock lock(&mutex_);
     tasks_ = std::move(tasks);
   }
-  if (turn.ok()) {
-    Enter(State::kRunning, turn);
-    pause_ = absl::ZeroDuration();
+  if (iteration.ok()) {
+    Enter(State::kRunning, iteration);
+    backoff_ = absl::ZeroDuration();
     return options_.commit_interval;
   }
-  const ErrorReason reason = ReasonOf(turn);
+  const ErrorReason reason = ReasonOf(iteration);
   if (Follows()) {
-    Enter(State::kFollowing, turn);
+    Enter(State::kFollowing, iteration);
     if (reason != ErrorReason::kNotLeader) manager_.reset();
     return kFollowInterval;
   }
   if (ReasonOf(log_.CheckWritable()) == ErrorReason::kClosed ||
       (manager_ != nullptr && manager_->is_stuck())) {
-    Enter(State::kStopped, turn);
+    Enter(State::kStopped, iteration);
     return absl::ZeroDuration();
   }
-  Enter(State::kRetrying, turn);
-  // After other errors nobody knows what was written, so all tasks begin again from the log.
+  Enter(State::kRetrying, iteration);
+  // After any error other than a full disk, it is unknown whether the last write was stored.
+  // Discard the tasks, so that they restart from the committed state.
   if (reason != ErrorReason::kDiskFull) {
     manager_.reset();
     worker_.AbandonServing();
   }
-  pause_ = std::clamp(pause_ * 2, kFirstPause, kLongestPause);
-  return pause_;
+  backoff_ = std::clamp(backoff_ * 2, kInitialBackoff, kMaxBackoff);
+  return backoff_;
 }
 
 void Runner::Enter(State state, const absl::Status& error) {
@@ -179,7 +186,7 @@ void Runner::Enter(State state, const absl::Status& error) {
 absl::Status Runner::EndedError() {
   MutexLock lock(&mutex_);
   if (state_ == State::kStopped && !error_.ok()) return OwnCopy(error_);
-  return MakeError(ErrorReason::kClosed, "the program is closed");
+  return MakeError(ErrorReason::kClosed, "the streams application is closed");
 }
 
 absl::Status Runner::CatchUp(absl::Duration timeout) {
@@ -187,7 +194,7 @@ absl::Status Runner::CatchUp(absl::Duration timeout) {
   const absl::Duration end = clock_->Monotonic() + timeout;
   if (!has_thread()) return CatchUpHere(end);
   const int64_t request = worker_.Ask();
-  bell_.Wakeup();
+  wakeup_consumer_.Wakeup();
   switch (worker_.Await(request, end)) {
     case Worker::Outcome::kCaughtUp:
       return absl::OkStatus();
@@ -198,21 +205,22 @@ absl::Status Runner::CatchUp(absl::Duration timeout) {
   }
   MutexLock lock(&mutex_);
   return MakeError(ErrorReason::kTimedOut,
-                   fmt::format("the program has not caught up{}{}", error_.ok() ? "" : ": ",
-                               internal::ToStd(error_.message())));
+                   fmt::format("timed out waiting for the streams application to catch up{}{}",
+                               error_.ok() ? "" : ": ", internal::ToStd(error_.message())));
 }
 
 absl::Status Runner::CatchUpHere(absl::Duration end) {
-  MutexLock turn(&turn_mutex_);
+  MutexLock iteration(&iteration_mutex_);
   if (worker_.has_ended()) return EndedError();
   const int64_t request = worker_.Ask();
   while (true) {
-    const absl::Status status = TakeTurn(absl::ZeroDuration());
-    Note(status);
+    const absl::Status status = RunIteration(absl::ZeroDuration());
+    RecordResult(status);
     EVENTLOG_RETURN_IF_ERROR(status);
     if (worker_.HasServed(request)) return absl::OkStatus();
     if (clock_->Monotonic() < end) continue;
-    return MakeError(ErrorReason::kTimedOut, "the program has not caught up");
+    return MakeError(ErrorReason::kTimedOut,
+                     "timed out waiting for the streams application to catch up");
   }
 }
 
@@ -250,10 +258,10 @@ absl::Status Runner::Close() {
   if (Forked()) return log_.CheckWritable();
   MutexLock close(&close_mutex_);
   worker_.End();
-  worker_.Join([this] { bell_.Wakeup(); });
-  MutexLock turn(&turn_mutex_);
+  worker_.Join([this] { wakeup_consumer_.Wakeup(); });
+  MutexLock iteration(&iteration_mutex_);
   manager_.reset();
-  static_cast<void>(bell_.Close());
+  static_cast<void>(wakeup_consumer_.Close());
   MutexLock lock(&mutex_);
   const absl::Status error = state_ == State::kStopped ? OwnCopy(error_) : absl::OkStatus();
   state_ = State::kStopped;
@@ -264,12 +272,14 @@ absl::Status Runner::Close() {
 absl::StatusOr<std::shared_ptr<const StoreView>> Runner::View(const Topology* topology,
                                                               int store) const {
   if (topology != program_.get()) {
-    return MakeError(ErrorReason::kInvalidOption, "the table belongs to another program");
+    return MakeError(ErrorReason::kInvalidOption,
+                     "cannot query the table: it was created by a different StreamsBuilder than "
+                     "this application");
   }
   if (store < 0) {
     return MakeError(ErrorReason::kInvalidOption,
-                     "the table is computed and not kept: name it with ToStream().ToTable(\"a "
-                     "name\")");
+                     "the table has no state store and cannot be queried; materialize it with "
+                     "ToStream().ToTable(\"a name\")");
   }
   return std::shared_ptr<const StoreView>(views_[static_cast<std::size_t>(store)]);
 }

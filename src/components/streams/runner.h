@@ -1,4 +1,4 @@
-// Keeps a program going: its thread, its pauses after errors, and what it says about itself.
+// Drives a streams application: its background thread, retry backoff and status.
 #pragma once
 
 #include <cstdint>
@@ -23,70 +23,83 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// Works in turns: each makes one pass, or waits for records. A thread of its own takes them;
-// without one CatchUp does.
+// Runs a streams application in a loop. Each iteration either processes a batch of input records
+// (TaskManager::Pass) or waits for new ones. A background thread runs the loop. If there is no such
+// thread, CatchUp runs it on the caller's thread.
 class Runner {
  public:
   Runner(const Log& log, std::shared_ptr<const Topology> program, const StreamsOptions& options);
-  ~Runner();  // after Close
+  ~Runner();  // Close must be called before destruction
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
-  // These are as in Streams.
+  // These implement the Streams methods of the same names.
   absl::Status Start();
   absl::Status CatchUp(absl::Duration timeout);
   StreamsDescription Describe();
   absl::Status Close();
   absl::StatusOr<std::shared_ptr<const StoreView>> View(const Topology* topology, int store) const;
-  // In a child of the process that opened the log nothing of it may be used.
+  // Returns whether this process is a forked child of the one that opened the log. The runner must
+  // not be used in such a child.
   bool Forked() const { return ReasonOf(log_.CheckWritable()) == ErrorReason::kForked; }
 
  private:
   using State = StreamsDescription::State;
 
-  // One pass, or a wait for records.
-  absl::Status TakeTurn(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  // Begins if the log leads. Otherwise brings the stores up to date, and returns kNotLeader.
-  absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  // Notes how a turn has ended. Returns how long to wait before the next one.
-  absl::Duration Note(const absl::Status& turn) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  // Answers CatchUp. Drops the manager if its plan is not that of the topics any more.
-  absl::Status Serve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
+  // Processes one batch of input records. If there is none, waits up to `wait` for new records.
+  absl::Status RunIteration(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  // Prepares the tasks for processing if the log is writable. If the log is a follower replica,
+  // only updates the state stores from their changelogs and returns kNotLeader.
+  absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  // Updates the application's status with the result of a loop iteration. Returns how long to wait
+  // before the next iteration.
+  absl::Duration RecordResult(const absl::Status& iteration)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  // Completes pending CatchUp calls once their records are processed. Also discards manager_ if
+  // topics or partitions have changed, so that the next iteration makes a new plan.
+  absl::Status Serve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   absl::Status CatchUpHere(absl::Duration end);
   void Enter(State state, const absl::Status& error);
   bool Follows() const { return ReasonOf(log_.CheckWritable()) == ErrorReason::kNotLeader; }
-  // For calls that come after the end.
+  // Returns the error for calls made after the application has stopped.
   absl::Status EndedError();
   bool has_thread() const { return options_.num_stream_threads > 0 && !clock_->IsManual(); }
 
   Log log_;
-  const std::shared_ptr<const Topology> program_;  // that of the builder, which may go on
-  const Topology topology_;                        // as it was at the start
+  // The StreamsBuilder's topology, which the user may still modify after the application starts.
+  const std::shared_ptr<const Topology> program_;
+  // The copy of *program_ that the application runs, made in the constructor.
+  const Topology topology_;
   const StreamsOptions options_;
   Clock* const clock_;
   const std::shared_ptr<internal::Mutex> commit_mutex_ = std::make_shared<internal::Mutex>();
-  std::vector<std::shared_ptr<StoreParts>> views_;  // by store
+  // The view for interactive queries of each state store, indexed by store number.
+  std::vector<std::shared_ptr<StoreParts>> views_;
   Workers workers_;
   internal::Worker worker_;
 
-  // Wakes the program: it stands at the ends of all topics, so its Poll returns when there is
-  // something new. It is the only consumer of the group, and keeps others out.
-  Consumer bell_;
+  // A consumer that is used only to wait for new input. It is positioned at the end of all input
+  // topics, so its Poll returns when a record is appended. It also holds the application's consumer
+  // group exclusively, which prevents a second instance of the application from starting.
+  Consumer wakeup_consumer_;
 
-  internal::Mutex turn_mutex_;  // held during a turn, and taken before mutex_
-  std::unique_ptr<TaskManager> manager_ ABSL_GUARDED_BY(turn_mutex_);
-  bool has_set_bell_ ABSL_GUARDED_BY(turn_mutex_) = false;
-  absl::Duration pause_ ABSL_GUARDED_BY(turn_mutex_) = absl::ZeroDuration();  // the last one
-  absl::Duration next_look_ ABSL_GUARDED_BY(turn_mutex_);  // at the topics, by the monotonic clock
+  internal::Mutex iteration_mutex_;  // held during an iteration; acquired before mutex_
+  std::unique_ptr<TaskManager> manager_ ABSL_GUARDED_BY(iteration_mutex_);
+  bool is_wakeup_armed_ ABSL_GUARDED_BY(iteration_mutex_) = false;
+  // The delay before the most recent retry, or zero if the last iteration succeeded.
+  absl::Duration backoff_ ABSL_GUARDED_BY(iteration_mutex_) = absl::ZeroDuration();
+  // When to check next for new topics and partitions, on the monotonic clock.
+  absl::Duration next_topic_check_ ABSL_GUARDED_BY(iteration_mutex_);
 
   internal::Mutex mutex_;
   State state_ ABSL_GUARDED_BY(mutex_) = State::kRunning;
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   std::vector<StreamsDescription::Task> tasks_ ABSL_GUARDED_BY(mutex_);
-  std::vector<std::vector<std::string>> topics_ ABSL_GUARDED_BY(mutex_);  // by part
-  internal::Mutex close_mutex_;                                           // taken first of all
+  // The names of the source topics of each sub-topology.
+  std::vector<std::vector<std::string>> topics_ ABSL_GUARDED_BY(mutex_);
+  internal::Mutex close_mutex_;  // serializes Close; acquired before all other locks
 };
 
 }  // namespace eventlog::inline v1::streams_internal

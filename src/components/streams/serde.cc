@@ -13,15 +13,18 @@ constexpr std::size_t kTimeBytes = sizeof(int64_t);
 }  // namespace
 
 absl::Status NumberError(std::size_t expected, std::size_t found) {
-  return absl::InvalidArgumentError(fmt::format("a number of {} bytes has {}", expected, found));
+  return absl::InvalidArgumentError(
+      fmt::format("cannot deserialize a number: expected {} bytes, got {}", expected, found));
 }
 
 absl::Status NoKeyError() {
-  return absl::InvalidArgumentError("the record has no key, and the function takes one");
+  return absl::InvalidArgumentError(
+      "the record has no key, but the function passed to the stream operator requires a key "
+      "argument");
 }
 
 absl::Status GlobalValueError(const absl::Status& why) {
-  return internal::Annotate(why, "the value that the global table has");
+  return internal::Annotate(why, "cannot read a value of the global table");
 }
 
 void AppendMember(std::string_view bytes, std::string* out) {
@@ -34,7 +37,7 @@ absl::StatusOr<std::optional<std::string_view>> TakeMember(std::string_view* byt
   const auto size = Serde<int32_t>::Deserialize(bytes->substr(0, sizeof(int32_t)));
   if (!size.ok() || *size < 0 ||
       static_cast<std::size_t>(*size) > bytes->size() - sizeof(int32_t)) {
-    return absl::InvalidArgumentError("a member of a struct is cut off");
+    return absl::InvalidArgumentError("cannot deserialize a struct: a member is truncated");
   }
   const std::string_view member = bytes->substr(sizeof(int32_t), static_cast<std::size_t>(*size));
   bytes->remove_prefix(sizeof(int32_t) + member.size());
@@ -43,7 +46,8 @@ absl::StatusOr<std::optional<std::string_view>> TakeMember(std::string_view* byt
 
 absl::StatusOr<absl::Time> TakeTime(std::string_view* bytes) {
   if (bytes->size() < kTimeBytes) {
-    return absl::InvalidArgumentError("the key of a window is too short to have a time");
+    return absl::InvalidArgumentError(
+        "cannot deserialize a windowed key: it is too short to contain a timestamp");
   }
   const std::size_t begin = bytes->size() - kTimeBytes;
   const auto time = Serde<int64_t>::Deserialize(bytes->substr(begin));

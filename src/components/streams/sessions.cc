@@ -1,4 +1,4 @@
-// What the aggregations by session need that has no types.
+// The non-template parts of session window aggregations.
 #include <algorithm>
 #include <string>
 #include <tuple>

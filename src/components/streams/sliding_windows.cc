@@ -1,5 +1,6 @@
-// Which sliding windows a record changes or makes. The store has no records, only windows: each has
-// the time of its latest record, and a new one is made from its neighbour.
+// Computes which sliding windows a record updates or creates. The store holds only the aggregate of
+// each window, not the individual records, so a new window's aggregate is derived from a
+// neighboring window. Each window is stored with the timestamp of its latest record.
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -12,21 +13,24 @@ namespace {
 using Kind = SlidingUpdate::Kind;
 using WindowsByStart = std::map<int64_t, StoredValue>;
 
-// The window behind the record has the later records of `neighbour`, if there are some.
-void CopyBehind(const WindowsByStart& windows, const StoredValue& neighbour, int64_t time,
-                std::vector<SlidingUpdate>* updates) {
+// Creates the window that starts 1 ms after the new record's `time`, by copying the window
+// `neighbour`. Does nothing if that window exists, or if `neighbour` contains no record later than
+// `time`.
+void CopyToNextWindow(const WindowsByStart& windows, const StoredValue& neighbour, int64_t time,
+                      std::vector<SlidingUpdate>* updates) {
   if (neighbour.timestamp <= time || windows.contains(time + 1)) return;
   updates->push_back({Kind::kCopy, time + 1, neighbour});
 }
 
-// No window starts before 1970, so all records up to the first end share the first window.
+// Returns the window updates for a record whose timestamp is less than one window size after 1970.
+// No window starts before 1970, so all such records belong to the window that starts at time 0.
 std::vector<SlidingUpdate> UpdatesAtTheBeginning(const WindowsByStart& windows, int64_t time) {
   std::vector<SlidingUpdate> updates;
-  const auto behind = windows.upper_bound(time);
-  for (auto window = windows.upper_bound(0); window != behind; ++window) {
+  const auto after = windows.upper_bound(time);
+  for (auto window = windows.upper_bound(0); window != after; ++window) {
     updates.push_back({Kind::kAdd, window->first, window->second});
   }
-  if (behind != windows.begin()) CopyBehind(windows, std::prev(behind)->second, time, &updates);
+  if (after != windows.begin()) CopyToNextWindow(windows, std::prev(after)->second, time, &updates);
   const auto first = windows.find(0);
   if (first == windows.end()) {
     updates.push_back({Kind::kCreate, 0});
@@ -40,20 +44,23 @@ std::vector<SlidingUpdate> UpdatesAtTheBeginning(const WindowsByStart& windows, 
   return updates;
 }
 
-// `start` is that of the window which ends with the record.
+// Returns the window updates for a record with the timestamp `time`. `start` is the start of the
+// window that ends at `time`.
 std::vector<SlidingUpdate> UpdatesOf(const WindowsByStart& windows, int64_t start, int64_t time) {
   std::vector<SlidingUpdate> updates;
-  const auto first = windows.lower_bound(start);  // these two enclose the windows of the record
-  const auto behind = windows.upper_bound(time);
-  for (auto window = behind; window != first;) {
+  // The windows in the range [first, after) contain the new record.
+  const auto first = windows.lower_bound(start);
+  const auto after = windows.upper_bound(time);
+  for (auto window = after; window != first;) {
     --window;
     updates.push_back({Kind::kAdd, window->first, window->second});
   }
   const bool ends_one = first != windows.end() && first->first == start;
-  // A record before has had this time, and has made the windows.
+  // If a record with the same timestamp was processed before, all required windows already exist.
   if (ends_one && first->second.timestamp == time) return updates;
 
-  // The record before this one is the latest of the window before.
+  // Find the timestamp of the record that precedes the new one in event time. It is the timestamp
+  // of the last window that ends before the new record, or else of the window that ends at it.
   const StoredValue* before = ends_one ? &first->second : nullptr;
   if (first != windows.begin()) before = &std::prev(first)->second;
   const int64_t previous = before == nullptr ? -1 : before->timestamp;
@@ -64,8 +71,8 @@ std::vector<SlidingUpdate> UpdatesOf(const WindowsByStart& windows, int64_t star
     updates.push_back({Kind::kCreate, start});
     if (before != nullptr && previous >= start) updates.back().base = *before;
   }
-  if (behind != first && std::prev(behind)->first > start) {
-    CopyBehind(windows, std::prev(behind)->second, time, &updates);
+  if (after != first && std::prev(after)->first > start) {
+    CopyToNextWindow(windows, std::prev(after)->second, time, &updates);
   }
   return updates;
 }

@@ -15,10 +15,10 @@ KeyRange KeysBetween(std::optional<std::string> from, std::optional<std::string>
 
 KeyRange KeysWithPrefix(std::string_view prefix) {
   KeyRange range = {.from = {std::string(prefix), ""}};
-  std::string behind(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
-  if (behind.empty()) return range;
-  behind.back() = static_cast<char>(static_cast<unsigned char>(behind.back()) + 1);
-  range.until = {std::move(behind), ""};
+  std::string upper_bound(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+  if (upper_bound.empty()) return range;
+  upper_bound.back() = static_cast<char>(static_cast<unsigned char>(upper_bound.back()) + 1);
+  range.until = {std::move(upper_bound), ""};
   return range;
 }
 
@@ -26,11 +26,12 @@ KeyRange WindowsBetween(std::optional<std::string> key, absl::Time from, absl::T
                         std::size_t window_bytes) {
   constexpr int64_t kLast = std::numeric_limits<int64_t>::max() - 1;
   const std::string first = Ordered(std::max<int64_t>(absl::ToUnixMillis(from), 0));
-  const std::string behind = Ordered(std::clamp<int64_t>(absl::ToUnixMillis(to), -1, kLast) + 1);
+  const std::string upper_bound =
+      Ordered(std::clamp<int64_t>(absl::ToUnixMillis(to), -1, kLast) + 1);
   if (!key.has_value()) {
-    return {KeyRange::Order::kTimeThenKey, window_bytes, {first, ""}, {{behind, ""}}};
+    return {KeyRange::Order::kTimeThenKey, window_bytes, {first, ""}, {{upper_bound, ""}}};
   }
-  return {KeyRange::Order::kKeyThenTime, window_bytes, {*key, first}, {{*key, behind}}};
+  return {KeyRange::Order::kKeyThenTime, window_bytes, {*key, first}, {{*key, upper_bound}}};
 }
 
 std::string Ordered(int64_t value) { return ToBytes(value); }

@@ -63,7 +63,7 @@ StoreView::Entries StoreParts::Scan(const KeyRange& range, std::size_t limit) co
     std::merge(std::move_iterator(merged.begin()), std::move_iterator(merged.end()),
                std::move_iterator(part.begin()), std::move_iterator(part.end()),
                std::back_inserter(both), [&](const auto& one, const auto& other) {
-                 return order.PlaceOf(one.first) < order.PlaceOf(other.first);
+                 return order.SortKeyOf(one.first) < order.SortKeyOf(other.first);
                });
     both.resize(std::min(both.size(), limit));
     merged = std::move(both);

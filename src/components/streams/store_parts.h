@@ -1,5 +1,6 @@
-// What queries see of a store: the parts of all tasks. They are replaced when a program begins
-// again from the log.
+// The view of a state store for interactive queries. Each task holds one partition of the store,
+// and this view combines them. The partitions are replaced when the application restores its state
+// from the log.
 #pragma once
 
 #include <cstddef>
@@ -16,12 +17,13 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// Thread-safe.
+// All methods are thread-safe.
 class StoreParts final : public StoreView {
  public:
   using Parts = std::vector<std::shared_ptr<const MemoryStore>>;
 
-  // The program holds `commit_mutex` while its stores take over a write.
+  // The application holds `commit_mutex` while it makes the changes of a log write visible in its
+  // stores. GetAll and Scan lock it to read a consistent snapshot.
   explicit StoreParts(std::shared_ptr<internal::Mutex> commit_mutex)
       : commit_mutex_(std::move(commit_mutex)) {}
 

@@ -11,12 +11,14 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// Between the parts of a shape: what the entries are, their keys, their values.
+// Separator between the three fields of a store's description: entry kind, key type and value type.
 constexpr char kBetween[] = ", ";
-// In the place of a type that may have other bytes tomorrow and still read those of today.
+// The type name that is compatible with every type. It is used for types whose encoding may change
+// between application versions, which must then still read the old encoding.
 constexpr std::string_view kAnyType = "any";
 
-// Short, because each commit has it.
+// Describes the kind of entries in the store, such as "5m windows". The text is short because every
+// offset commit includes it.
 std::string KindOf(const StoreSpec& store) {
   const std::string size = absl::FormatDuration(store.size);
   switch (store.kind) {
@@ -48,7 +50,7 @@ std::string ShapeOf(const StoreSpec& store) {
                       internal::ToAbsl(name(store.types.value)));
 }
 
-bool AreAlike(std::string_view shape, std::string_view other) {
+bool AreCompatible(std::string_view shape, std::string_view other) {
   const std::vector<std::string> parts = absl::StrSplit(internal::ToAbsl(shape), kBetween);
   const std::vector<std::string> others = absl::StrSplit(internal::ToAbsl(other), kBetween);
   return std::equal(parts.begin(), parts.end(), others.begin(), others.end(),

@@ -1,5 +1,6 @@
-// What the entries of a store are, in words. A program keeps it with its position, so that its next
-// version does not take them for something else.
+// The shape of a state store is a text description of its kind, key type and value type. It is
+// saved in the metadata of each offset commit. A modified application can then detect that it would
+// misinterpret the stored entries.
 #pragma once
 
 #include <string>
@@ -10,7 +11,8 @@
 namespace eventlog::inline v1::streams_internal {
 
 std::string ShapeOf(const StoreSpec& store);
-// Whether a store with the one shape can go on as the other.
-bool AreAlike(std::string_view shape, std::string_view other);
+// Returns whether a store that was written with `shape` can be read by an application that expects
+// the shape `other`.
+bool AreCompatible(std::string_view shape, std::string_view other);
 
 }  // namespace eventlog::inline v1::streams_internal

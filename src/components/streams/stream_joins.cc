@@ -7,17 +7,19 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// The key of records that wait has their time, their side, and their own key.
+// Byte position of the join side (left or right) in the store key of an unmatched record. The store
+// key consists of the timestamp, the join side and the record key.
 constexpr std::size_t kSideAt = sizeof(int64_t);
 
 std::string UnjoinedKey(const JoinStores::Record& record) {
   return Ordered(record.timestamp).append(ToBytes(record.is_left)).append(record.key);
 }
 
-absl::Status TellEach(std::string_view key, const StoredValue& stored,
+absl::Status EmitEach(std::string_view key, const StoredValue& stored,
                       absl::FunctionRef<absl::Status(const JoinStores::Record&)> tell) {
   if (key.size() <= kSideAt) {
-    return absl::InvalidArgumentError("the key of records that wait in a join is too short");
+    return absl::InvalidArgumentError(
+        "cannot decode the unmatched records in the state store of a join: the key is too short");
   }
   EVENTLOG_ASSIGN_OR_RETURN(const auto values, DecodeUnjoined(stored.bytes));
   for (const std::string_view value : values) {
@@ -32,8 +34,11 @@ absl::Status TellEach(std::string_view key, const StoredValue& stored,
 JoinStores::JoinStores(Topology& topology, const std::string& name, const JoinWindows& windows,
                        JoinKind kind, const EntryTypes& left, const EntryTypes& right)
     : grace_(ToMilliseconds(windows.grace)), is_outer_(kind == JoinKind::kOuter) {
-  topology.Require(std::min({windows.before, windows.after, windows.grace}) >= absl::ZeroDuration(),
-                   fmt::format("JoinWindows of \"{}\": no duration is negative", name));
+  topology.Require(
+      std::min({windows.before, windows.after, windows.grace}) >= absl::ZeroDuration(),
+      fmt::format(
+          "JoinWindows of \"{}\": the fields 'before', 'after' and 'grace' must not be negative",
+          name));
   const auto add_side = [&](const char* clock_name, const char* store_name, const EntryTypes& types,
                             absl::Duration reach) -> Side {
     const int clock = topology.AddClock({name + clock_name});
@@ -70,7 +75,8 @@ std::vector<StoredValue> JoinStores::Add(StreamTask& task, const Record& record)
   StateStore& store = task.store(own.store);
   store.Put(prefix + Ordered(record.timestamp) + ToBytes(store.NextNumber()),
             std::string(record.value), record.timestamp);
-  // A record that is late still meets what the other side keeps, by the time of that side.
+  // Even a late record is joined with the records that the other side of the join still retains.
+  // That side's own event time determines which of its records have expired.
   const int64_t retention = own.reach + other.reach + grace_;
   const int64_t oldest = std::max<int64_t>(
       {0, record.timestamp - other.reach, task.Time(other.clock) - retention + 1});
@@ -108,7 +114,8 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
                                       absl::FunctionRef<absl::Status(const Record&)> tell) const {
   const int64_t before = task.Time(clock_);
   if (time <= before) return absl::OkStatus();
-  // The wait is over for the records of a side from before this.
+  // Returns a timestamp limit for one side of the join. At event time `now`, that side's unmatched
+  // records below the limit can no longer find a partner, and must be emitted.
   const auto limit = [&](bool is_left, int64_t now) {
     return now - grace_ - SideOf(is_left).reach;
   };
@@ -121,14 +128,16 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
     has_room = task.HasRoomFor(unjoined_, time);
     if (!has_room) return false;
     store.Put(key, std::nullopt, stored.timestamp);
-    status = task.OfHeldResults(unjoined_, TellEach(key, stored, tell));
+    status = task.OfHeldResults(unjoined_, EmitEach(key, stored, tell));
     return status.ok();
   };
   const bool left_waits_longer = !is_outer_ || left_.reach >= right_.reach;
   const int64_t both = limit(left_waits_longer, time);
   store.ScanTimes(0, both - 1, visit);
   if (status.ok() && is_outer_) {
-    // Only what has become due: the records of the other side stay between these for long.
+    // One side of the join has a shorter window, so emit its unmatched records too. Scan only the
+    // timestamps that became due since the last call. Starting earlier would repeatedly visit the
+    // other side's records, which remain in the store much longer.
     store.ScanTimes(std::max(both, limit(!left_waits_longer, before)),
                     limit(!left_waits_longer, time) - 1, visit);
   }

@@ -34,7 +34,8 @@ Streams::Streams() = default;
 Streams::~Streams() {
   if (runner_ == nullptr) return;
   if (runner_->Forked()) {
-    // Leak it. Its threads and its files belong to the parent process.
+    // In a forked child, leak the runner, because its threads and files belong to the parent
+    // process.
     static_cast<void>(runner_.release());
     return;
   }
@@ -51,13 +52,13 @@ Streams& Streams::operator=(Streams&& other) noexcept {
 
 absl::Status Streams::CatchUp(absl::Duration timeout) {
   if (runner_ != nullptr) return runner_->CatchUp(timeout);
-  return internal::MakeError(ErrorReason::kClosed, "the program is closed");
+  return internal::MakeError(ErrorReason::kClosed, "the streams application is closed");
 }
 
 absl::StatusOr<std::shared_ptr<const streams_internal::StoreView>> Streams::View(
     const streams_internal::Topology* topology, int store) const {
   if (runner_ != nullptr) return runner_->View(topology, store);
-  return internal::MakeError(ErrorReason::kClosed, "the program is closed");
+  return internal::MakeError(ErrorReason::kClosed, "the streams application is closed");
 }
 
 StreamsDescription Streams::Describe() const {
@@ -69,9 +70,11 @@ absl::Status Streams::Close() { return runner_ == nullptr ? absl::OkStatus() : r
 absl::Status Streams::Reset(Log& log, const StreamsBuilder& program,
                             std::string_view application_id) {
   const std::string id(application_id);
-  // While this is open, nobody can start the program.
+  // This consumer holds the application's consumer group exclusively, so the application cannot
+  // start during the reset.
   EVENTLOG_ASSIGN_OR_RETURN(Consumer guard, log.NewConsumer({.group = id}));
-  // Not by the beginning of names: "shop" must not delete what "shop-eu" has.
+  // List the internal topics by exact name instead of matching the application ID as a prefix.
+  // Resetting the application "shop" must not delete the topics of "shop-eu".
   std::vector<std::string> own;
   for (const auto& store : program.topology_->stores) {
     if (store.global_topic < 0) own.push_back(streams_internal::ChangelogOf(store, id));
@@ -88,7 +91,8 @@ absl::Status Streams::Reset(Log& log, const StreamsBuilder& program,
   }
   EVENTLOG_RETURN_IF_ERROR(guard.Close());
   const absl::Status deleted = log.DeleteGroup(id);
-  // It may have run without a record.
+  // A missing consumer group is not an error if internal topics were found: the application has
+  // run, but never committed an offset.
   return has_run && ReasonOf(deleted) == ErrorReason::kUnknownGroup ? absl::OkStatus() : deleted;
 }
 

@@ -12,17 +12,21 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// Kafka's brokers refuse records that are further ahead (log.message.timestamp.after.max.ms).
-constexpr absl::Duration kMostAhead = absl::Hours(1);
+// How far ahead of the wall clock a record's timestamp may be. Kafka brokers apply the same limit
+// (log.message.timestamp.after.max.ms).
+constexpr absl::Duration kMaxTimestampAhead = absl::Hours(1);
 
-// That one Run processes. So it ends, however fast others append what has no results.
-constexpr int kMostRecords = 100'000;
+// Maximum number of records that one Run call processes. Without it, Run might never return while
+// producers keep appending records that yield no output.
+constexpr int kMaxRecordsPerRun = 100'000;
 
-// Records of a changelog that are deleted together, because that costs a checkpoint.
-constexpr int64_t kLeastExpired = 100'000;
+// Minimum number of changelog records to delete at a time, because each DeleteRecords call makes
+// the log write a checkpoint.
+constexpr int64_t kMinRecordsToDelete = 100'000;
 
-// The metadata of a commit has the time of each clock under this name. Kafka Streams has not, but
-// knows what was told: it keeps the time up to which windows were closed under their own name.
+// Returns the key under which the offset commit metadata stores an operator's event time. Kafka
+// Streams does not store this time. It uses the operator's name without a suffix for another value:
+// the time up to which windows were closed and emitted.
 std::string TimeName(const ClockSpec& clock) { return clock.name + ".time"; }
 
 int64_t TimeOf(const ClockSpec& clock, const CommitMetadata& metadata) {
@@ -36,7 +40,7 @@ int64_t TimeOf(const ClockSpec& clock, const CommitMetadata& metadata) {
   return told < 0 || told > kAnyTime - *clock.told ? time : std::max(time, told + *clock.told);
 }
 
-std::string PlaceOf(const RecordView& record) {
+std::string DescribeRecord(const RecordView& record) {
   return fmt::format("{}-{} offset {}", record.topic(), record.partition(), record.offset());
 }
 
@@ -51,7 +55,7 @@ Task::Task(const Program& program, int part, int32_t partition)
       outputs_(program) {
   description_.part = part;
   description_.partition = partition;
-  const Part& plan = program.plan.parts[static_cast<std::size_t>(part)];
+  const Subtopology& plan = program.plan.parts[static_cast<std::size_t>(part)];
   has_time_ = false;
   for (const int number : plan.stores) {
     const StoreSpec& spec = program.topology.stores[static_cast<std::size_t>(number)];
@@ -74,10 +78,10 @@ Task::Task(const Program& program, int part, int32_t partition)
   }
 }
 
-// --- reading
+// --- opening the inputs and restoring state
 
 absl::Status Task::Open() {
-  const Part& part = program_.plan.parts[static_cast<std::size_t>(part_)];
+  const Subtopology& part = program_.plan.parts[static_cast<std::size_t>(part_)];
   EVENTLOG_RETURN_IF_ERROR(inputs_.Open(program_, part, partition_));
   for (const int store : part.stores) {
     const auto number = static_cast<std::size_t>(store);
@@ -88,7 +92,7 @@ absl::Status Task::Open() {
         changelog.consumer,
         program_.log->NewConsumer(
             {.assignment = {{program_.plan.changelogs[number].name, partition_}},
-             .max_poll_records = kRestoredAtOnce,
+             .max_poll_records = kRestoreBatchRecords,
              .isolation_level = IsolationLevel::kReadCommitted}));
   }
   return absl::OkStatus();
@@ -116,7 +120,9 @@ void Task::SetPosition(const OffsetsByPartition& committed) {
     }
   }
   for (const MemoryStore* const store : own_stores_) {
-    // All topics that had its time were deleted. The record that moved it last has left an entry.
+    // The event time of the store's operator is saved with the committed offsets, so it is lost if
+    // all those input topics were deleted. In that case, use the newest timestamp in the store: the
+    // record that last advanced the time also left an entry in it.
     const int clock = store->spec().clock;
     if (!may_lose_topics_ || clock < 0 || Time(clock) >= 0) continue;
     times_[static_cast<std::size_t>(clock)] = std::min(store->newest(), kLatestTime);
@@ -125,21 +131,22 @@ void Task::SetPosition(const OffsetsByPartition& committed) {
   for (MemoryStore* const store : own_stores_) store->Committed();
 }
 
-// --- processing
+// --- processing records
 
 absl::Status Task::Run(const Limits& limits) {
   failure_ = absl::OkStatus();
   const int64_t began = inputs_.fills();
-  bool goes_on = true;
-  for (int i = 0; goes_on && i < kMostRecords; ++i) {
+  bool can_continue = true;
+  for (int i = 0; can_continue && i < kMaxRecordsPerRun; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(Source* const next, inputs_.Next(began));
     if (next == nullptr || next->next_time() > limits.time) break;
-    // The global tables were read before this record, and may lack what was written with it.
+    // Stop if this record was polled after the global tables were last updated. The tables may lack
+    // updates that were appended in the same write as the record.
     if (reads_global_ && next->filled > began) break;
-    goes_on = Process(next);
+    can_continue = Process(next);
   }
-  if (goes_on && limits.may_be_idle && !inputs_.NextTime().has_value()) GoOnWithoutRecords();
-  if (goes_on && failure_.ok()) PunctuateByClock();
+  if (can_continue && limits.may_be_idle && !inputs_.NextTime().has_value()) AdvanceIdleTime();
+  if (can_continue && failure_.ok()) PunctuateByClock();
   if (!log_error_.ok()) failure_ = absl::OkStatus();
   return std::exchange(log_error_, absl::OkStatus());
 }
@@ -152,10 +159,12 @@ bool Task::Process(Source* source) {
   absl::Status status = CallOperators(*source, record, time);
   if (status.ok() && !PunctuateByRecords(time)) return false;
   if (record_.full_store >= 0) {
-    if (TellHeldResults()) return false;
-    takes_all_ = true;  // the record itself makes them, so they cannot be told before it
+    if (EmitBufferedResults()) return false;
+    // The excess results are created by this record itself, so they cannot be emitted before it.
+    // Process the record again without the size limit.
+    ignores_write_limit_ = true;
     const bool is_done = Process(source);
-    takes_all_ = false;
+    ignores_write_limit_ = false;
     return is_done;
   }
   if (status.ok()) {
@@ -171,7 +180,7 @@ bool Task::Process(Source* source) {
     Keep();
     source->time = std::max(source->time, time);
     stream_time_ = std::max(stream_time_, time);
-  } else if (!SetAside(record, status)) {
+  } else if (!SendToDeadLetters(record, status)) {
     return false;
   }
   source->offset = record.offset() + 1;
@@ -184,7 +193,8 @@ bool Task::Process(Source* source) {
 }
 
 bool Task::HasRoomFor(int store, int64_t time) {
-  if (takes_all_ || bytes() - record_.bytes_before < program_.log_options.max_write_bytes / 4) {
+  if (ignores_write_limit_ ||
+      bytes() - record_.bytes_before < program_.log_options.max_write_bytes / 4) {
     return true;
   }
   record_.full_store = store;
@@ -192,7 +202,7 @@ bool Task::HasRoomFor(int store, int64_t time) {
   return false;
 }
 
-bool Task::TellHeldResults() {
+bool Task::EmitBufferedResults() {
   const int64_t time = record_.full_time;
   const auto own = std::find_if(timers_.begin(), timers_.end(), [&](const OwnTimer& timer) {
     const auto& stores = program_.topology.nodes[static_cast<std::size_t>(timer.node)].stores;
@@ -208,13 +218,15 @@ absl::StatusOr<bool> Task::Fits() const {
   if (bytes() <= most) return true;
   if (is_changed_) return false;
   return absl::InvalidArgumentError(
-      fmt::format("the results take {} bytes; half of max_write_bytes, which is {}, is the most",
+      fmt::format("the output of one record or punctuation needs {} bytes, but may use only half "
+                  "of LogOptions::max_write_bytes, which is {}",
                   bytes(), program_.log_options.max_write_bytes));
 }
 
 absl::Status Task::CallOperators(const Source& source, const RecordView& record, int64_t time) {
   if (time < 0 && source.own_time != nullptr) {
-    // Once more, for the reason.
+    // The timestamp extractor failed, but its error was not saved. Call it again to obtain the
+    // error.
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t own, (*source.own_time)(record));
     EVENTLOG_RETURN_IF_ERROR(CheckTime(own));
   }
@@ -228,14 +240,16 @@ absl::Status Task::CallOperators(const Source& source, const RecordView& record,
 
 absl::Status Task::CheckTime(int64_t time) {
   if (time < 0 || time > kLatestTime) {
-    return absl::InvalidArgumentError(
-        fmt::format("the record has no time from 1970 to 9999, but {} ms since 1970", time));
+    return absl::InvalidArgumentError(fmt::format(
+        "the record timestamp must be between the years 1970 and 9999, but is {} ms since 1970",
+        time));
   }
   if (!has_time_ || time <= latest_time_) return absl::OkStatus();
-  latest_time_ = absl::ToUnixMillis(program_.log_options.clock->Now() + kMostAhead);
+  latest_time_ = absl::ToUnixMillis(program_.log_options.clock->Now() + kMaxTimestampAhead);
   if (time <= latest_time_) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the record is more than an hour ahead of the clock, and would close all windows");
+      "the record's timestamp is more than an hour ahead of the clock; processing it would close "
+      "all open windows prematurely");
 }
 
 absl::Status Task::CheckChanges() const {
@@ -243,17 +257,17 @@ absl::Status Task::CheckChanges() const {
   for (const MemoryStore* const store : own_stores_) {
     if (store->largest_change() <= program_.log_options.max_record_bytes) continue;
     return absl::InvalidArgumentError(fmt::format(
-        "an entry of the store \"{}\" takes {} bytes; max_record_bytes is {}", store->spec().name,
-        store->largest_change(), program_.log_options.max_record_bytes));
+        "an entry of the state store \"{}\" needs {} bytes, but LogOptions::max_record_bytes is {}",
+        store->spec().name, store->largest_change(), program_.log_options.max_record_bytes));
   }
   return absl::OkStatus();
 }
 
-bool Task::SetAside(const RecordView& record, const absl::Status& why) {
-  const bool is_its_fault = !record_.has_held_error && log_error_.ok();
+bool Task::SendToDeadLetters(const RecordView& record, const absl::Status& why) {
+  const bool is_caused_by_record = !record_.has_held_error && log_error_.ok();
   Undo();
-  if (!is_its_fault || program_.options.dead_letter_topic.empty()) {
-    failure_ = internal::Annotate(why, PlaceOf(record));
+  if (!is_caused_by_record || program_.options.dead_letter_topic.empty()) {
+    failure_ = internal::Annotate(why, DescribeRecord(record));
     return false;
   }
   outputs_.AddDeadLetter(record, why, order_);
@@ -304,10 +318,10 @@ const StoredValue* Task::FindGlobal(int store, std::string_view key) const {
 absl::StatusOr<int> Task::FindTopic(const std::string& name) {
   absl::StatusOr<int> topic = outputs_.FindTopic(name);
   const ErrorReason reason = ReasonOf(topic.status());
-  const bool is_of_name = reason == ErrorReason::kUnknownTopic ||
-                          reason == ErrorReason::kInvalidTopicName ||
-                          reason == ErrorReason::kReservedTopic;
-  if (!is_of_name) log_error_.Update(topic.status());
+  const bool is_name_error = reason == ErrorReason::kUnknownTopic ||
+                             reason == ErrorReason::kInvalidTopicName ||
+                             reason == ErrorReason::kReservedTopic;
+  if (!is_name_error) log_error_.Update(topic.status());
   record_.refused.Update(topic.status());
   return topic;
 }
@@ -322,7 +336,8 @@ absl::Status Task::OfHeldResults(int store, absl::Status status) {
   record_.releasing = store;
   if (status.ok() || std::exchange(record_.has_held_error, true)) return status;
   const std::string& name = program_.topology.stores[static_cast<std::size_t>(store)].name;
-  return internal::Annotate(status, fmt::format("results that have waited in \"{}\"", name));
+  return internal::Annotate(status,
+                            fmt::format("cannot process the results buffered in \"{}\"", name));
 }
 
 void Task::Observe(int clock, int64_t timestamp) {
@@ -344,7 +359,7 @@ absl::Status Task::CallChildren(int node, const Item& item) {
   return absl::OkStatus();
 }
 
-// --- time
+// --- event time and punctuations
 
 int64_t Task::TimeOfRecords() const {
   int64_t time = -1;
@@ -359,7 +374,9 @@ absl::Status Task::CallPunctuation(const OwnTimer& own, int64_t time) {
   if (status.ok()) return status;
   Undo();
   const std::string& name = program_.topology.nodes[static_cast<std::size_t>(own.node)].name;
-  failure_ = internal::Annotate(status, fmt::format("a punctuation of {}-{}", name, own.node));
+  failure_ = internal::Annotate(
+      status,
+      fmt::format("the punctuation (timer callback) of operator {}-{} failed", name, own.node));
   return failure_;
 }
 
@@ -377,8 +394,9 @@ bool Task::PunctuateAlone(const OwnTimer& own, int64_t time) {
   return true;
 }
 
-// It is due at the multiples of its interval, as in Kafka Streams, and so at the same times after a
-// restart. It belongs to the record: if it fails, the next version of the program takes both again.
+// Runs the stream-time punctuations that are due. As in Kafka Streams, they are due at multiples of
+// their interval, so a restart does not shift them. A punctuation is atomic with the record that
+// triggers it. If it fails, both are undone, and are processed again when the application restarts.
 bool Task::PunctuateByRecords(int64_t time) {
   if (timers_.empty()) return true;
   const int64_t before = TimeOfRecords();
@@ -411,7 +429,7 @@ absl::Time Task::NextPunctuation() const {
   return next;
 }
 
-void Task::GoOnWithoutRecords() {
+void Task::AdvanceIdleTime() {
   const absl::Duration idle_time = program_.options.idle_time;
   if (idle_time == absl::InfiniteDuration() || stream_time_ < 0) return;
   const int64_t time = absl::ToUnixMillis(program_.log_options.clock->Now() - idle_time);
@@ -423,7 +441,7 @@ void Task::GoOnWithoutRecords() {
   stream_time_ = time;
 }
 
-// --- writing
+// --- writing output and committing offsets
 
 int64_t Task::bytes() const {
   int64_t bytes = outputs_.bytes();
@@ -453,7 +471,9 @@ std::vector<TopicPartitionOffset> Task::Offsets() const {
   const bool all_keep_time = may_lose_topics_ && has_time_;
   std::vector<TopicPartitionOffset> offsets;
   for (const Source& source : inputs_.sources()) {
-    // A punctuation moves none, but time.
+    // Normally, commit only the input partitions whose offset has advanced. If none has, a
+    // punctuation has changed only the event time. Commit all partitions then, to save that time in
+    // their metadata.
     if (has_moved && !source.has_moved && !all_keep_time) continue;
     metadata.stream_time = all_keep_time ? TimeOfRecords() : source.time;
     offsets.push_back({source.partition.topic, partition_, source.offset, source.leader_epoch,
@@ -471,13 +491,14 @@ void Task::Committed() {
   for (MemoryStore* const store : own_stores_) store->Committed();
 }
 
-// The age of its records says nothing: a program may stand still for days, and go on.
+// Changelog records are deleted by event time. The log's retention by wall-clock time would delete
+// state that is still needed if an application is stopped for days and then resumes.
 void Task::DeleteExpired() {
   for (Changelog& changelog : changelogs_) {
     if (changelog.newest >= changelog.store->oldest()) continue;
     const auto ends = changelog.topic.GetWatermarks(partition_);
-    if (!ends.ok() || ends->high_watermark < changelog.offset + kLeastExpired) continue;
-    // After an error the next call deletes more.
+    if (!ends.ok() || ends->high_watermark < changelog.offset + kMinRecordsToDelete) continue;
+    // Ignore errors, because the next DeleteRecords call also deletes these records.
     changelog.topic.DeleteRecords(partition_, changelog.offset).IgnoreError();
     changelog.offset = ends->high_watermark;
     changelog.newest = changelog.store->newest();

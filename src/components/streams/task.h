@@ -1,5 +1,5 @@
-// One part of a program for one partition: its position, its stores, and what it has done since the
-// last write.
+// A task runs one sub-topology for one partition. It owns the input offsets, the stores and the
+// output that has not been written yet.
 #pragma once
 
 #include <cstddef>
@@ -24,55 +24,62 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// How far a pass over all tasks may go.
+// The limits that apply to all tasks during one round of processing (TaskManager::Pass).
 struct Limits {
-  int64_t time = 0;          // no record that is later, by its timestamp
-  bool may_be_idle = false;  // nothing before this task has records, so time may go on without
+  int64_t time = 0;  // Tasks must not process records with a timestamp later than this.
+  // Whether all upstream input has been processed. Only then may a task advance its stream time by
+  // the wall clock (StreamsOptions::idle_time).
+  bool may_be_idle = false;
 };
 
 using OffsetsByPartition = std::map<TopicPartition, TopicPartitionOffset>;
 
-// One thread at a time uses it. After an error it must not be used any more, unless it is said.
+// Not thread-safe. Must not be used after an error, unless a method states otherwise.
 class Task final : public StreamTask {
  public:
   Task(const Program& program, int part, int32_t partition);
 
-  // Opens what it reads.
+  // Creates the consumers for the inputs and changelogs.
   absl::Status Open();
-  // Reads what is new in the changelogs, up to their end.
+  // Updates the state stores with new changelog records, up to the end of each changelog.
   absl::Status Restore();
-  // Takes over the position and the times of the last write.
+  // Restores the input offsets, the stream time and the operators' event times from the last offset
+  // commit.
   void SetPosition(const OffsetsByPartition& committed);
   TaskInputs& inputs() { return inputs_; }
   const TaskInputs& inputs() const { return inputs_; }
 
-  // Processes what there is, within the limits, or up to a failure. What was written before one of
-  // these records is there: whoever read it before looks again.
+  // Processes the available input records until it reaches `limits` or a record fails. Before it
+  // processes a record, it polls the other inputs again, so that it also sees all records that were
+  // appended before that one.
   absl::Status Run(const Limits& limits);
-  // The error of a record or a function in the last Run, which stops the program. What was done
-  // before can still be written.
+  // Returns the error that an input record or a user function caused in the last Run. Such an error
+  // stops the application. The output of the records processed before it can still be written.
   const absl::Status& failure() const { return failure_; }
 
-  // What there is to write since the last Committed.
+  // These methods access the output records, store changes and input offsets that are not yet
+  // written to the log. Call Committed once they have been written.
   bool is_changed() const { return is_changed_; }
   int64_t bytes() const;
   const TaskOutputs& outputs() const { return outputs_; }
   void AppendChanges(WriteBatch* batch) const;
   std::vector<TopicPartitionOffset> Offsets() const;
   void Committed();
-  // Deletes the beginning of changelogs when all entries there are gone.
+  // Deletes the oldest records of each changelog, once all store entries in those records have
+  // expired.
   void DeleteExpired();
 
-  // When a function waits for the clock. Infinite: none does.
+  // Returns the time of the next wall-clock punctuation, or infinity if there is none.
   absl::Time NextPunctuation() const;
 
   int part() const { return part_; }
   int32_t partition() const { return partition_; }
-  const std::vector<std::shared_ptr<MemoryStore>>& stores() const { return stores_; }  // by number
-  // All but the lag.
+  // Returns the state stores, indexed by store number.
+  const std::vector<std::shared_ptr<MemoryStore>>& stores() const { return stores_; }
+  // Returns the task's status. The caller must fill in the `lag` field.
   StreamsDescription::Task Describe() const;
 
-  // --- for the operators
+  // --- the StreamTask interface, called by operators
   StateStore& store(int store) override { return *stores_[static_cast<std::size_t>(store)]; }
   const StoredValue* FindGlobal(int store, std::string_view key) const override;
   absl::StatusOr<int> FindTopic(const std::string& name) override;
@@ -97,38 +104,51 @@ class Task final : public StreamTask {
     MemoryStore* store = nullptr;
     Topic topic = {};
     Consumer consumer = {};
-    // All records before this offset have entries up to this time.
+    // All changelog records below `offset` have entry timestamps of at most `newest`. They can
+    // therefore be deleted once the timestamp `newest` has expired.
     int64_t offset = 0;
     int64_t newest = -1;
   };
   struct OwnTimer {
     int node = 0;
     const Timer* timer = nullptr;
-    int64_t due = -1;  // by the clock, in milliseconds. −1: not known
+    // The wall-clock time at which the timer fires next, in milliseconds, or -1 if not yet
+    // scheduled.
+    int64_t due = -1;
   };
-  // What the current record, or punctuation, has done besides results and the changes of stores.
+  // The state of the input record or punctuation that is being processed, apart from its output
+  // records and store changes.
   struct RecordState {
     const RecordView* source = nullptr;
     int64_t dropped = 0;
     int64_t late = 0;
     std::vector<std::pair<int, int64_t>> old_times = {};
-    absl::Status refused = {};  // why a result cannot be written
-    int releasing = -1;         // the store whose held results it has told. −1: none
+    absl::Status refused = {};  // The error if one of the output records cannot be written, or OK.
+    // The store from which buffered results were emitted while processing this record, or -1.
+    int releasing = -1;
     bool has_held_error = false;
-    int64_t bytes_before = 0;  // of the task. Only where it has timers
-    int full_store = -1;       // that had more results due than a write has room for. −1: none
+    // The value of bytes() before this record was processed. Set only if the task has timers.
+    int64_t bytes_before = 0;
+    // The store that has more buffered results to emit than fit in one log write, or -1.
+    int full_store = -1;
     int64_t full_time = 0;
   };
 
-  // False: its results need a write of their own, so it waits for the next pass; or `failure_` says
-  // why the program stops.
+  // Processes the next record of `source`. Returns false if the record failed, which sets
+  // `failure_`. Also returns false if its output does not fit in the pending log write; the next
+  // Run then processes the record again.
   bool Process(Source* source);
-  // Undoes the record, and tells a part of the results that had no room. False: none waits.
-  bool TellHeldResults();
+  // Called when the current record releases more buffered results than fit in one log write. Undoes
+  // the record, and emits some of those results without it. Returns false if there were no results
+  // to emit.
+  bool EmitBufferedResults();
   absl::Status CallOperators(const Source& source, const RecordView& record, int64_t time);
-  // Undoes a record that has failed, and makes it a dead letter. False as above.
-  bool SetAside(const RecordView& record, const absl::Status& why);
-  // Whether the results fit into the next write. An error if they fit into none.
+  // Undoes the effects of a failed record, and sends it to the dead-letter topic. Returns false if
+  // the failure must stop the application, or if the dead letter does not fit in the pending log
+  // write.
+  bool SendToDeadLetters(const RecordView& record, const absl::Status& why);
+  // Returns whether the pending output, including that of the current record, fits in one log
+  // write. Returns an error if the current record's output is too large on its own.
   absl::StatusOr<bool> Fits() const;
   absl::Status CheckChanges() const;
   void Begin(const RecordView* source);
@@ -138,15 +158,17 @@ class Task final : public StreamTask {
 
   absl::Status CallNode(int node, const Item& item);
   absl::Status CallChildren(int node, const Item& item);
-  // The highest, without what idle_time adds.
+  // Returns the highest timestamp of the processed records. Unlike stream_time_, it is not advanced
+  // by StreamsOptions::idle_time.
   int64_t TimeOfRecords() const;
-  // One function that time calls. After an error all is undone, and `failure_` is set.
+  // Runs one punctuation. On an error, undoes all its effects and sets `failure_`.
   absl::Status CallPunctuation(const OwnTimer& own, int64_t time);
-  // Without a record. False as in Process.
+  // Runs a punctuation that was not triggered by an input record. Returns false if it failed, or if
+  // its output does not fit in the pending log write.
   bool PunctuateAlone(const OwnTimer& own, int64_t time);
   bool PunctuateByRecords(int64_t time);
   void PunctuateByClock();
-  void GoOnWithoutRecords();
+  void AdvanceIdleTime();
 
   const Program& program_;
   const int part_;
@@ -154,22 +176,31 @@ class Task final : public StreamTask {
   TaskInputs inputs_;
   std::vector<Changelog> changelogs_;
   std::vector<std::shared_ptr<MemoryStore>> stores_;
-  std::vector<MemoryStore*> own_stores_;       // those of this part
-  std::map<std::string, std::string> shapes_;  // of these, by name
+  std::vector<MemoryStore*> own_stores_;  // The state stores that this task's sub-topology uses.
+  // The kind and types of each store in own_stores_ (see ShapeOf), keyed by store name.
+  std::map<std::string, std::string> shapes_;
   std::vector<OwnTimer> timers_;
   bool reads_global_ = false;
-  bool may_lose_topics_ = false;  // a pattern names them, and offsets go with their topic
-  bool has_time_;                 // one of its operators goes by the time of records
+  // Whether the task reads a topic pattern. A matching topic may then be deleted, which also
+  // deletes its committed offsets and the event times in their metadata.
+  bool may_lose_topics_ = false;
+  bool has_time_;  // Whether any operator of this task depends on event time.
 
-  std::vector<int64_t> times_;  // by clock
+  // The event time that each operator has reached, indexed like Topology::clocks.
+  std::vector<int64_t> times_;
   int64_t stream_time_ = -1;
-  int64_t latest_time_ = -1;  // that a record may have
-  int64_t order_ = 0;         // of the current outputs
+  // The highest timestamp that CheckTime accepts without reading the wall clock again.
+  int64_t latest_time_ = -1;
+  // The timestamp by which new output records are sorted when the outputs of all tasks are merged.
+  int64_t order_ = 0;
 
   absl::Status failure_;
-  absl::Status log_error_;  // that an operator has met. It may pass, so Run returns it
+  // An error that the log returned to an operator. It may be transient, so Run returns it for a
+  // retry instead of storing it in failure_.
+  absl::Status log_error_;
   bool is_changed_ = false;
-  bool takes_all_ = false;  // HasRoomFor refuses nothing
+  // If true, HasRoomFor does not limit how many buffered results one record may emit.
+  bool ignores_write_limit_ = false;
   TaskOutputs outputs_;
   RecordState record_;
   StreamsDescription::Task description_;

@@ -8,14 +8,15 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// What it takes in a write at the most, without headers.
+// Returns an upper bound on the bytes that the record would add to a log write, excluding its
+// headers.
 int64_t SizeOf(const RecordView& record) {
   return kRecordBytes + static_cast<int64_t>(record.key().size() + record.value().size());
 }
 
 }  // namespace
 
-absl::Status TaskInputs::Open(const Program& program, const Part& part, int32_t partition) {
+absl::Status TaskInputs::Open(const Program& program, const Subtopology& part, int32_t partition) {
   for (const int topic : part.sources) {
     const TimeOfRecord& own_time = program.topology.topics[static_cast<std::size_t>(topic)].time;
     for (const PlannedTopic& input : program.plan.inputs[static_cast<std::size_t>(topic)]) {
@@ -42,7 +43,8 @@ absl::Status TaskInputs::Seek() {
     const TopicPartitionOffset offset = {source.partition.topic, source.partition.partition,
                                          source.offset, source.leader_epoch};
     const absl::Status moved = source.consumer.Seek(absl::MakeConstSpan(&offset, 1));
-    // The records there were deleted before the program could read them.
+    // If the records at this offset were deleted before the application read them, continue at the
+    // oldest remaining record.
     if (ReasonOf(moved) == ErrorReason::kBelowLogStart) {
       EVENTLOG_RETURN_IF_ERROR(source.consumer.Seek(OffsetSpec::Earliest()));
       continue;
@@ -92,8 +94,10 @@ TaskInputs::Source* TaskInputs::Oldest() {
   return oldest;
 }
 
-// Between two readings somebody may write a customer and then his order: who has read the customers
-// first sees the order alone.
+// Sources without buffered records are polled again to preserve the order across topics. For
+// example, between the polls of two topics, a producer may append a customer and then an order for
+// that customer. Without polling the customers again, the task would see the order but not the
+// customer.
 absl::StatusOr<TaskInputs::Source*> TaskInputs::Next(int64_t began) {
   for (;;) {
     Source* const oldest = Oldest();
@@ -128,7 +132,8 @@ absl::Status TaskInputs::MarkEnds() {
 bool TaskInputs::HasReachedEnds() const {
   return std::all_of(sources_.begin(), sources_.end(), [](const Source& source) {
     if (source.offset >= source.end) return true;
-    // The ends of transactions have offsets, too.
+    // The remaining offsets may belong to transaction markers, which are never delivered as
+    // records. So also compare the consumer's position with the end offset.
     const auto position = source.consumer.Position(source.partition);
     return !source.has_next() && position.ok() && *position >= source.end;
   });

@@ -1,4 +1,4 @@
-// The partitions that a task reads, as one row of records in the order of their time.
+// Merges the input partitions of a task into one sequence of records in timestamp order.
 #pragma once
 
 #include <cstddef>
@@ -17,10 +17,13 @@ namespace eventlog::inline v1::streams_internal {
 
 inline constexpr int64_t kAnyTime = std::numeric_limits<int64_t>::max();
 
-// What is known before a pass.
+// The timestamps that ReadAhead found in the input. They determine up to which timestamp the next
+// round of processing runs.
 struct Ahead {
-  int64_t latest = 0;  // time of a record that was read
-  // Up to this time each topic has about as much as a pass takes. kAnyTime: everything was read.
+  int64_t latest = 0;  // highest timestamp of the records read
+  // The lowest timestamp at which any input partition reached the read-ahead size limit. Stopping
+  // at this timestamp keeps a round of processing small. kAnyTime if all partitions were read to
+  // the end.
   int64_t full = kAnyTime;
 };
 
@@ -29,17 +32,19 @@ class TaskInputs {
   struct Source {
     TopicPartition partition = {};
     std::vector<int> nodes = {};
-    const TimeOfRecord* own_time = nullptr;  // null: records have their timestamps
+    // The user's timestamp extractor, or null to use the record timestamps.
+    const TimeOfRecord* own_time = nullptr;
     Consumer consumer = {};
     ConsumerRecords records = {};
-    std::vector<int64_t> own_times = {};  // of the records. −1: one has none
-    std::size_t next = 0;                 // of records
-    int64_t filled = 0;                   // the number of that reading, among those of all sources
-    int64_t offset = 0;                   // to commit
+    // The extractor's timestamp for each of `records`, or -1 where the extraction failed.
+    std::vector<int64_t> own_times = {};
+    std::size_t next = 0;  // index of the next unprocessed record in `records`
+    int64_t filled = 0;    // value of fills() when this source was last polled
+    int64_t offset = 0;    // the offset to commit
     int32_t leader_epoch = -1;
-    int64_t time = -1;       // the highest
-    int64_t end = 0;         // of MarkEnds
-    bool has_moved = false;  // since the last write
+    int64_t time = -1;       // highest timestamp of the processed records
+    int64_t end = 0;         // end offset saved by MarkEnds
+    bool has_moved = false;  // whether `offset` has advanced since the last commit
 
     bool has_next() const { return next < records.size(); }
     int64_t TimeAt(std::size_t record) const {
@@ -49,24 +54,28 @@ class TaskInputs {
     int64_t next_time() const { return TimeAt(next); }
   };
 
-  absl::Status Open(const Program& program, const Part& part, int32_t partition);
-  // Goes to the offset of each source.
+  absl::Status Open(const Program& program, const Subtopology& part, int32_t partition);
+  // Seeks each source's consumer to its `offset`.
   absl::Status Seek();
   std::vector<Source>& sources() { return sources_; }
   const std::vector<Source>& sources() const { return sources_; }
 
-  // Reads ahead, about so many bytes of each topic. Records that are not read yet are later, or as
-  // late as those before them.
+  // Scans about `most_bytes` of the next records of each input partition, and updates *ahead with
+  // their timestamps. Assumes that the records beyond that limit are not older than the scanned
+  // ones.
   absl::Status ReadAhead(int64_t most_bytes, Ahead* ahead);
-  // The readings so far.
+  // Returns the number of polls so far, over all sources.
   int64_t fills() const { return fills_; }
-  // The source with the next record. Topics without one are read again, later than that record and
-  // than the reading number `began`. Null: there is none.
+  // Returns the source whose next record has the lowest timestamp, or null if there are no more
+  // records. Before choosing, polls each source that has no buffered records, in case records were
+  // appended to it in the meantime. That poll is skipped if the source was last polled after the
+  // chosen record was read, and also after poll number `began`.
   absl::StatusOr<Source*> Next(int64_t began);
-  // The time of the next record. nullopt: it has read everything.
+  // Returns the timestamp of the next record, or nullopt if all polled records are processed.
   std::optional<int64_t> NextTime() const;
 
-  // Everything that is in its topics now is behind these positions.
+  // Saves the current end offset of each source. HasReachedEnds returns whether all records below
+  // those offsets have been processed.
   absl::Status MarkEnds();
   bool HasReachedEnds() const;
 

@@ -14,12 +14,15 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// What one pass writes: enough to share the cost of a write, and little enough to wait for.
-constexpr int64_t kMostBytes = int64_t{1} << 20;
-// So much less is read at first, because nobody knows how much a program makes of it.
+// Target output size of one round of processing (Pass). It is large enough to amortize the cost of
+// a log write, and small enough to keep latency low.
+constexpr int64_t kMaxPassBytes = int64_t{1} << 20;
+// The first round of processing reads only 1/kFirstShare of the target size, because the ratio of
+// output to input is not yet known.
 constexpr int64_t kFirstShare = 64;
 
-// The next output of a task.
+// Points to the next output record of a task, while the outputs of all tasks are merged by
+// timestamp.
 struct Cursor {
   int64_t order = 0;
   std::size_t task = 0;
@@ -31,16 +34,17 @@ struct IsLater {
   }
 };
 
-// What a store has must not be taken for something else.
+// Fails if the topology declares a state store with a different kind, key type or value type than
+// the one recorded in the metadata of `committed`.
 absl::Status CheckShapes(const Topology& topology, const TopicPartitionOffset& committed) {
   const auto shapes = DecodeCommitMetadata(committed.metadata).shapes;
   for (const StoreSpec& store : topology.stores) {
     const auto kept = shapes.find(store.name);
-    if (kept == shapes.end() || AreAlike(kept->second, ShapeOf(store))) continue;
+    if (kept == shapes.end() || AreCompatible(kept->second, ShapeOf(store))) continue;
     return internal::MakeError(
         ErrorReason::kConfigMismatch,
-        fmt::format("the store \"{}\" has {}, and now would have {}: give it another name, or call "
-                    "Streams::Reset",
+        fmt::format("the store \"{}\" contains {} (entry kind, key type, value type), but the "
+                    "topology expects {}; rename the store, or call Streams::Reset",
                     store.name, kept->second, ShapeOf(store)));
   }
   return absl::OkStatus();
@@ -54,7 +58,7 @@ TaskManager::TaskManager(Log* log, const Topology& topology, const StreamsOption
       workers_(workers),
       commit_mutex_(commit_mutex),
       program_{topology, options, log, log->options()},
-      pass_bytes_(std::min(kMostBytes, log->options().max_write_bytes / 4) / kFirstShare) {}
+      pass_bytes_(std::min(kMaxPassBytes, log->options().max_write_bytes / 4) / kFirstShare) {}
 
 absl::StatusOr<std::unique_ptr<TaskManager>> TaskManager::Open(Log* log, const Topology& topology,
                                                                const StreamsOptions& options,
@@ -78,7 +82,7 @@ absl::StatusOr<std::unique_ptr<TaskManager>> TaskManager::Open(Log* log, const T
   return manager;
 }
 
-// Returns the first error, when all are done.
+// Runs `work` for all tasks in parallel, waits for them, and returns the first error.
 absl::Status TaskManager::ForAll(absl::Span<Task* const> tasks,
                                  absl::FunctionRef<absl::Status(Task* task)> work) {
   std::vector<absl::Status> results(tasks.size());
@@ -120,15 +124,18 @@ bool TaskManager::IsCurrent() const {
 }
 
 absl::StatusOr<bool> TaskManager::Pass() {
-  for (const auto& level : levels_) EVENTLOG_RETURN_IF_ERROR(Write(level));  // after a full disk
+  // First write any output that the previous call could not write because the disk was full.
+  for (const auto& level : levels_) EVENTLOG_RETURN_IF_ERROR(Write(level));
   Ahead ahead;
   for (const auto& task : tasks_) {
     EVENTLOG_RETURN_IF_ERROR(task->inputs().ReadAhead(pass_bytes_, &ahead));
   }
   const bool has_more = ahead.full != kAnyTime;
-  // What comes from now on waits for the next pass: not every task would see it.
+  // Process records only up to the timestamps that were just read. Records with later timestamps
+  // may be appended during this call. They must wait for the next call, because some tasks would
+  // see them and others would not.
   Limits limits = {.time = std::min(ahead.full, ahead.latest), .may_be_idle = !has_more};
-  int64_t written_bytes = 0;  // by the level that wrote most
+  int64_t written_bytes = 0;  // size of the largest output that any level produced
   bool has_done = false;
   for (std::size_t level = 0; level < levels_.size(); ++level) {
     EVENTLOG_RETURN_IF_ERROR(ReadGlobalTables());
@@ -161,7 +168,7 @@ absl::Status TaskManager::ReadGlobalTables() {
 }
 
 void TaskManager::SizeNextPass(int64_t written_bytes, bool has_more) {
-  const int64_t most = std::min(kMostBytes, log_->options().max_write_bytes / 4);
+  const int64_t most = std::min(kMaxPassBytes, log_->options().max_write_bytes / 4);
   if (written_bytes > most) {
     pass_bytes_ = std::max<int64_t>(pass_bytes_ / 2, 1);
   } else if (has_more && written_bytes < most / 2) {
@@ -177,7 +184,8 @@ absl::Status TaskManager::Write(absl::Span<Task* const> tasks) {
   FillBatch(changed);
   const bool is_too_large = static_cast<int64_t>(batch_.bytes()) > log_->options().max_write_bytes;
   if (is_too_large && changed.size() > 1) {
-    // Each task fits into a write of its own.
+    // The batch exceeds max_write_bytes, so write each half of the tasks separately. The output of
+    // a single task always fits.
     const auto halves = absl::MakeConstSpan(changed);
     EVENTLOG_RETURN_IF_ERROR(Write(halves.first(changed.size() / 2)));
     return Write(halves.subspan(changed.size() / 2));
@@ -203,7 +211,7 @@ void TaskManager::FillBatch(absl::Span<Task* const> tasks) {
     Cursor cursor = next.top();
     next.pop();
     const auto& outputs = tasks[cursor.task]->outputs().all();
-    // All up to the next one of another task.
+    // Append this task's output records until another task has one with an earlier timestamp.
     do {
       tasks[cursor.task]->outputs().AppendTo(outputs[cursor.output++], &batch_);
       if (cursor.output == outputs.size()) break;
@@ -223,11 +231,12 @@ void TaskManager::BeginCatchUp() {
 }
 
 absl::StatusOr<bool> TaskManager::HasCaughtUp() {
-  // In a circle a record comes back to a level, at most once for each topic.
+  // If the sub-topologies form a cycle, check all levels once for each topic, because a record can
+  // return to the same level at most that many times.
   const auto& parts = program_.plan.parts;
-  const bool has_circle =
-      std::any_of(parts.begin(), parts.end(), [](const Part& part) { return part.is_in_circle; });
-  const std::size_t rounds = has_circle ? program_.topology.topics.size() : 1;
+  const bool has_cycle = std::any_of(parts.begin(), parts.end(),
+                                     [](const Subtopology& part) { return part.is_in_cycle; });
+  const std::size_t rounds = has_cycle ? program_.topology.topics.size() : 1;
   for (; awaited_ < rounds * levels_.size(); ++awaited_) {
     const auto& level = levels_[awaited_ % levels_.size()];
     if (!std::exchange(has_ends_, true)) {

@@ -1,5 +1,4 @@
-// All tasks of a program: lets them process records in the order of time, and writes what they have
-// done.
+// Runs all tasks of an application in timestamp order, and writes their output.
 #pragma once
 
 #include <cstddef>
@@ -20,44 +19,51 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// A backlog gives the results that live records have given, whatever the number of partitions and
-// threads. So one pass goes up to a common time: first all parts that read only topics of others,
-// then those that read their results, and so on, each level after the write of the one before. Each
-// write has the results in the order of time. So a pass has to be small enough for one.
+// Processing a backlog must produce the same results as processing the same records live, for any
+// number of partitions and threads. The manager therefore works in rounds, called passes. In each
+// pass, all tasks process their records up to the same timestamp.
 //
-// One thread at a time uses it. After an error it must not be used any more, but for
-// ResourceExhausted (kDiskFull): then the next Pass writes first.
+// Within a pass, the sub-topologies run level by level: first those that read only external topics,
+// then those that read their output, and so on. The output of each level is written to the log
+// before the next level runs. Output is sorted by timestamp only within one log write, so a pass
+// must be small enough for one write per level.
+//
+// Not thread-safe. Must not be used after an error, except for ResourceExhausted (kDiskFull), after
+// which the next Pass first retries the write.
 class TaskManager {
  public:
-  // Opens the topics and tasks of a program. It holds `commit_mutex` while what queries see of the
-  // stores changes. Errors as those of Streams::Start.
+  // Opens the topics and tasks of an application. The manager holds `commit_mutex` while it changes
+  // store contents that queries can see. Returns the errors of Streams::Start.
   static absl::StatusOr<std::unique_ptr<TaskManager>> Open(Log* log, const Topology& topology,
                                                            const StreamsOptions& options,
                                                            Workers* workers,
                                                            internal::Mutex* commit_mutex);
 
-  // Reads the changelogs and global tables up to their end. May be called again, until Begin.
+  // Reads the changelogs and global tables to their end. May be called repeatedly before Begin.
   absl::Status Restore();
-  // Goes on behind the last write. `group` commits from now on.
+  // Restores the state, and resumes processing at the committed offsets. Later offset commits use
+  // `group`.
   absl::Status Begin(const ConsumerGroupMetadata& group);
   bool has_begun() const { return has_begun_; }
-  // Nobody else has committed since Begin or the last Pass.
+  // Returns false if another instance of the application has committed offsets since Begin or the
+  // last Pass, which makes the in-memory state outdated.
   bool IsCurrent() const;
 
-  // Processes what there is, up to about one write for each level. Returns whether there was
-  // anything.
+  // Runs one round of processing, and writes its output. The round is limited to about as much
+  // output as fits in one log write per level of sub-topologies. Returns whether it did any work.
   absl::StatusOr<bool> Pass();
-  // The last error was that of a record or a function: it comes again until the program changes.
+  // Returns whether a record or a user function caused the last error. Such an error recurs until
+  // the application is changed.
   bool is_stuck() const { return is_stuck_; }
 
-  // Whether everything is processed that was in the topics at BeginCatchUp, and all that followed
-  // from it.
+  // HasCaughtUp returns whether all records that existed at BeginCatchUp have been processed,
+  // including all records derived from them.
   void BeginCatchUp();
   absl::StatusOr<bool> HasCaughtUp();
 
-  // When time alone gives something to do.
+  // Returns the time of the next wall-clock punctuation.
   absl::Time NextPunctuation() const;
-  // All that it reads.
+  // Returns all input partitions, including those of global tables.
   std::vector<TopicPartition> Partitions() const;
   StoreParts::Parts PartsOfStore(std::size_t store) const;
   const std::vector<std::unique_ptr<Task>>& tasks() const { return tasks_; }
@@ -82,12 +88,16 @@ class TaskManager {
   std::vector<std::unique_ptr<Task>> tasks_;
   std::vector<std::vector<Task*>> levels_;
   WriteBatch batch_;
-  int64_t pass_bytes_;  // that a pass takes from each partition
+  int64_t pass_bytes_;  // Number of bytes that one call of Pass reads from each input partition.
   bool has_begun_ = false;
-  std::vector<TopicPartitionOffset> committed_;  // the last time
+  // The group's committed offsets as of this instance's last commit. IsCurrent compares them with
+  // the offsets in the log.
+  std::vector<TopicPartitionOffset> committed_;
   bool is_stuck_ = false;
-  std::size_t awaited_ = 0;  // the levels that HasCaughtUp has waited for
-  bool has_ends_ = false;    // of the next one
+  // Number of sub-topology levels that have caught up since BeginCatchUp.
+  std::size_t awaited_ = 0;
+  // Whether HasCaughtUp has saved the input end offsets of the level that it is waiting for.
+  bool has_ends_ = false;
 };
 
 }  // namespace eventlog::inline v1::streams_internal

@@ -12,9 +12,9 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// In the place of the number of a topic.
+// Special topic number for the dead-letter topic.
 constexpr int kDeadLetters = -1;
-// What a header takes besides its key and value at the most.
+// Upper bound on the bytes needed to encode a record header, apart from its key and value.
 constexpr int64_t kHeaderBytes = 10;
 
 }  // namespace
@@ -22,8 +22,11 @@ constexpr int64_t kHeaderBytes = 10;
 absl::StatusOr<int> TaskOutputs::FindTopic(const std::string& name) {
   if (const auto known = numbers_.find(name); known != numbers_.end()) return known->second;
   if (IsOwnTopic(name, program_.options.application_id)) {
-    return internal::MakeError(ErrorReason::kReservedTopic,
-                               fmt::format("{} belongs to the program", name));
+    return internal::MakeError(
+        ErrorReason::kReservedTopic,
+        fmt::format("cannot write output to the topic {}: the name is reserved for the "
+                    "application's changelog and repartition topics",
+                    name));
   }
   EVENTLOG_ASSIGN_OR_RETURN(PlannedTopic topic, streams_internal::FindTopic(program_.log, name));
   const auto number = static_cast<int>(program_.plan.topics.size() + chosen_.size());
@@ -50,11 +53,13 @@ absl::Status TaskOutputs::Add(const Result& result, int64_t order) {
   const int64_t bytes = AddOutput(result, order);
   if (const int64_t most = program_.log_options.max_record_bytes; bytes > most) {
     return absl::InvalidArgumentError(fmt::format(
-        "a result for {} takes {} bytes; max_record_bytes is {}", topic.name, bytes, most));
+        "an output record for the topic {} needs {} bytes, but LogOptions::max_record_bytes is {}",
+        topic.name, bytes, most));
   }
   if (result.has_key || !topic.needs_key) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      fmt::format("a result for {} has no key, and the topic is compacted", topic.name));
+  return absl::InvalidArgumentError(fmt::format(
+      "an output record for the topic {} has no key, but the topic is compacted and requires one",
+      topic.name));
 }
 
 void TaskOutputs::AddDeadLetter(const RecordView& record, const absl::Status& why, int64_t order) {

@@ -1,4 +1,4 @@
-// Names in which each `*` stands for any characters.
+// Topic name patterns, in which `*` matches any sequence of characters.
 #pragma once
 
 #include <fnmatch.h>
@@ -12,7 +12,7 @@ namespace eventlog::inline v1::streams_internal {
 
 inline bool IsPattern(const std::string& name) { return name.find('*') != std::string::npos; }
 
-// Its other characters are those that the name of a topic may have.
+// Returns whether all characters other than `*` are valid in a topic name.
 inline bool CanMatch(const std::string& pattern) {
   return std::all_of(pattern.begin(), pattern.end(), [](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '_' || c == '-' ||

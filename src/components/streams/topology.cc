@@ -9,8 +9,8 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// The place of the topic that is like this one, which is added if there is none.
-int PlaceOfTopic(TopicSpec wanted, std::vector<TopicSpec>* topics) {
+// Returns the index of the topic that equals `wanted`, and adds it if it is missing.
+int FindOrAddTopic(TopicSpec wanted, std::vector<TopicSpec>* topics) {
   const auto known = std::find_if(topics->begin(), topics->end(), [&](const TopicSpec& topic) {
     return topic.name == wanted.name && topic.is_repartition == wanted.is_repartition &&
            topic.is_pattern == wanted.is_pattern;
@@ -48,21 +48,24 @@ int Topology::AddSource(int topic, Step parse) {
 
 int Topology::AddSource(const std::vector<std::string>& names, const Step& parse,
                         const TimeOfRecord& time) {
-  Require(!names.empty(), "a stream has no topic");
+  Require(!names.empty(), "a stream must have at least one topic");
   std::vector<int> sources;
   for (const std::string& name : names) {
     Require(std::count(names.begin(), names.end(), name) == 1,
-            fmt::format("a stream names {} twice", name));
-    Require(!IsPattern(name) || CanMatch(name),
-            fmt::format("the pattern {} can match no topic: only * is special in it", name));
-    const int topic = IsPattern(name) ? PlaceOfTopic({.name = name, .is_pattern = true}, &topics)
+            fmt::format("a stream lists the topic {} twice", name));
+    Require(
+        !IsPattern(name) || CanMatch(name),
+        fmt::format(
+            "the pattern {} contains characters that no topic name can have; only * is a wildcard",
+            name));
+    const int topic = IsPattern(name) ? FindOrAddTopic({.name = name, .is_pattern = true}, &topics)
                                       : AddTopic(name);
     TimeOfRecord& known = topics[static_cast<std::size_t>(topic)].time;
     const bool is_read = std::any_of(nodes.begin(), nodes.end(),
                                      [&](const Node& node) { return node.source == topic; });
     Require(!is_read || (!time && !known),
-            fmt::format("{} has a function for its time, so only one call may read it: keep its "
-                        "stream in a variable",
+            fmt::format("the topic {} has a timestamp extractor, so it can be the source of only "
+                        "one stream; reuse that stream instead of creating another",
                         name));
     if (time) known = time;
     sources.push_back(AddSource(topic, parse));
@@ -72,20 +75,20 @@ int Topology::AddSource(const std::vector<std::string>& names, const Step& parse
 
 int Topology::AddTopic(const std::string& name, bool is_repartition) {
   const std::size_t before = topics.size();
-  const int topic = PlaceOfTopic({name, is_repartition}, &topics);
+  const int topic = FindOrAddTopic({name, is_repartition}, &topics);
   if (topics.size() == before) {
-    Require(!is_repartition, fmt::format("two repartitions have the name \"{}\"", name));
+    Require(!is_repartition, fmt::format("duplicate repartition name \"{}\"", name));
   } else {
-    Require(!name.empty(), "a topic has an empty name");
+    Require(!name.empty(), "topic names must not be empty");
   }
   return topic;
 }
 
 int Topology::AddStore(StoreSpec store) {
   for (const StoreSpec& other : stores) {
-    Require(other.name != store.name, fmt::format("two stores have the name \"{}\"", store.name));
+    Require(other.name != store.name, fmt::format("duplicate store name \"{}\"", store.name));
   }
-  Require(!store.name.empty(), "a store has an empty name");
+  Require(!store.name.empty(), "store names must not be empty");
   stores.push_back(std::move(store));
   return static_cast<int>(stores.size()) - 1;
 }
@@ -104,12 +107,13 @@ int Topology::AddClock(ClockSpec clock) {
   return static_cast<int>(clocks.size()) - 1;
 }
 
-void Topology::Require(bool condition, std::string mistake) {
-  if (!condition) mistakes.push_back(std::move(mistake));
+void Topology::Require(bool condition, std::string message) {
+  if (!condition) errors.push_back(std::move(message));
 }
 
 bool Topology::RequireOwn(const Topology* other, std::string_view name) {
-  Require(other == this, fmt::format("{} takes a stream, table or store of another program", name));
+  Require(other == this,
+          fmt::format("{} was given a stream, table or store of a different StreamsBuilder", name));
   return other == this;
 }
 

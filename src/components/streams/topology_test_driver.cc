@@ -51,7 +51,7 @@ absl::Status TopologyTestDriver::Pipe(std::string_view topic, const std::optiona
   const bool is_matched = std::any_of(
       state_->patterns.begin(), state_->patterns.end(),
       [&](const auto& pattern) { return streams_internal::Matches(pattern, std::string(topic)); });
-  // Opening a topic would create it: a wrong name is an error.
+  // Reject a misspelled topic name, which OpenTopic would silently create.
   if (!is_matched) EVENTLOG_RETURN_IF_ERROR(state_->log.DescribeTopic(topic).status());
   if (timestamp.has_value() && *timestamp > state_->clock.Now()) state_->clock.SetWall(*timestamp);
   EVENTLOG_ASSIGN_OR_RETURN(const Topic input, state_->log.OpenTopic(topic));

@@ -1,7 +1,9 @@
-// The history has an entry for the end of each version: its key and its timestamp are the time at
-// which the version was replaced, and its value is what the key had until then, if anything. So the
-// first entry after a time has the value at that time, and the retention of the store removes what
-// no look-up can reach.
+// Versioned tables, which can look up the value that a key had at a given time.
+//
+// The history store has one entry for each update of a key. The entry's key and timestamp contain
+// the time of the update. Its value is the key's old value, if there was one. The value at time T
+// is therefore in the first entry with a timestamp later than T. The store's retention removes the
+// entries that are too old for any lookup.
 #include "eventlog/streams/internal/versioned_table.h"
 
 #include <utility>
@@ -12,7 +14,8 @@
 namespace eventlog::inline v1::streams_internal {
 namespace {
 
-// Of the version that the key had at `time`. nullopt: that is the newest one.
+// Returns the history entry with the value that the key had at `time`. Returns nullopt if that
+// value has not been replaced since.
 std::optional<StoredValue> EndOfVersion(StateStore& history, const std::string& prefix,
                                         int64_t time) {
   KeyRange later = KeysWithPrefix(prefix);
@@ -37,8 +40,9 @@ Versions::Versions(Topology& topology, const std::string& name, const EntryTypes
                                   .retention = absl::Milliseconds(ToMilliseconds(retention)),
                                   .clock = clock_})),
       retention_(ToMilliseconds(retention)) {
-  topology.Require(retention >= absl::ZeroDuration(),
-                   fmt::format("the history_retention of \"{}\" is negative", name));
+  topology.Require(
+      retention >= absl::ZeroDuration(),
+      fmt::format("the option 'history_retention' of the table \"{}\" must not be negative", name));
 }
 
 bool Versions::IsTooOld(const StreamTask& task, int64_t time) const {
@@ -54,7 +58,8 @@ bool Versions::Put(StreamTask& task, std::string_view key, std::optional<std::st
   std::string replaced = end.has_value() ? end->bytes : EncodeNullable(std::nullopt);
   const StoredValue* const newest = task.store(newest_).Get(key);
   if (newest != nullptr && !end.has_value()) {
-    // It is later only in a table that had no versions when it came.
+    // No history entry is later than `time`. The current value can still be later than `time`, but
+    // only if it was written before the table was made a versioned table.
     if (newest->timestamp > time) end = {.timestamp = newest->timestamp};
     if (newest->timestamp < time) replaced = EncodeNullable(newest->bytes);
   }

@@ -15,15 +15,17 @@ bool IsWindowSize(absl::Duration size) {
   return size >= absl::Milliseconds(1) && size <= 365 * 100 * kDay;
 }
 
-// The highest multiple of `step` that is not above `number`.
+// Returns the highest multiple of `step` that is at most `number`.
 int64_t FloorTo(int64_t number, int64_t step) { return number - (number % step + step) % step; }
 
-// What the clocks of the zone show, as if they were those of UTC.
+// Converts a UTC timestamp to the local time of `zone` by adding the zone's UTC offset. Both are in
+// milliseconds.
 int64_t ToLocal(const absl::TimeZone& zone, int64_t time) {
   return time + int64_t{1000} * zone.At(absl::FromUnixMillis(time)).offset;
 }
 
-// When they show this, or more, for the first time.
+// Converts the local time `local` to a UTC timestamp. Returns the first instant at which the local
+// time in `zone` is `local` or later, because a clock change can skip or repeat a local time.
 int64_t FromLocal(const absl::TimeZone& zone, int64_t local) {
   const int64_t second = FloorTo(local, 1000);
   const absl::TimeZone::TimeInfo found = zone.At(absl::CivilSecond(1970) + second / 1000);
@@ -31,12 +33,13 @@ int64_t FromLocal(const absl::TimeZone& zone, int64_t local) {
   return absl::ToUnixMillis(found.pre) + local - second;
 }
 
-// The last start of a window that is not after `time`.
+// Returns the start time of the latest window that starts at or before `time`.
 int64_t GridBelow(const WindowPlan& plan, int64_t time) {
   return FloorTo(time - plan.offset, plan.advance) + plan.offset;
 }
 
-// What all kinds of windows have. `store` comes without a clock.
+// Performs the setup common to all window kinds: adds the operator's event-time clock, its state
+// store and its topic for late records to the topology.
 template <typename Windows>
 WindowPlan Complete(Topology& topology, WindowPlan plan, const Windows& windows,
                     int64_t told_before, StoreSpec store) {
@@ -63,7 +66,8 @@ std::string OriginOf(const WindowPlan& plan) {
 int64_t WindowPlan::First(int64_t time) const {
   time = std::max<int64_t>(time, -1);
   if (!zone.has_value()) return std::max(GridBelow(*this, time - size) + advance, offset);
-  // One earlier than the clocks say, because they may have been set back.
+  // Start the search one window earlier, because the time zone may have set its clocks back, for
+  // example at the end of daylight saving time.
   int64_t local = GridBelow(*this, std::max(ToLocal(*zone, time) - size, -advance)) - advance;
   while (FromLocal(*zone, local + size) <= time || FromLocal(*zone, local) < 0) local += advance;
   return FromLocal(*zone, local);
@@ -86,21 +90,25 @@ WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryT
   const bool valid = IsWindowSize(windows.size) && advance >= absl::Milliseconds(1) &&
                      advance <= windows.size && windows.grace >= absl::ZeroDuration();
   topology.Require(
-      valid, fmt::format("TimeWindows of \"{}\": size must be 1 ms to 100 years, advance 1 ms "
-                         "to size, and grace not negative",
-                         name));
+      valid,
+      fmt::format("TimeWindows of \"{}\": 'size' must be between 1 ms and 100 years, 'advance' "
+                  "must be between 1 ms and 'size', and 'grace' must not be negative",
+                  name));
   const bool has_zone = windows.time_zone.has_value();
   topology.Require(
       !has_zone ||
           (windows.size % kDay == absl::ZeroDuration() && advance % kDay == absl::ZeroDuration()),
-      fmt::format("TimeWindows of \"{}\": with a time_zone size and advance must be days", name));
+      fmt::format(
+          "TimeWindows of \"{}\": if 'time_zone' is set, 'size' and 'advance' must be whole days",
+          name));
   WindowPlan plan = {.size = valid ? ToMilliseconds(windows.size) : 1,
                      .advance = valid ? ToMilliseconds(advance) : 1,
                      .zone = windows.time_zone,
                      .grace = ToMilliseconds(windows.grace)};
   plan.offset = ToMilliseconds(windows.offset);
   plan.offset -= FloorTo(plan.offset, plan.advance);
-  // Clocks have been set back by as much as a day.
+  // With a time zone, a window can last up to one day longer than its size, because time zones have
+  // historically set their clocks back by up to a day.
   const absl::Duration longest = windows.size + (has_zone ? kDay : absl::ZeroDuration());
   return Complete(topology, plan, windows, plan.grace,
                   {.name = name,
@@ -115,11 +123,13 @@ WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryT
 WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
                        const SlidingWindows& windows) {
   topology.Require(IsWindowSize(windows.time_difference) && windows.grace >= absl::ZeroDuration(),
-                   fmt::format("SlidingWindows of \"{}\": time_difference must be 1 ms to 100 "
-                               "years, and grace not negative",
+                   fmt::format("SlidingWindows of \"{}\": 'time_difference' must be between 1 ms "
+                               "and 100 years, and 'grace' must not be negative",
                                name));
   const int64_t grace = ToMilliseconds(windows.grace);
-  // The latest record that counts looks at the windows which start twice the difference before it.
+  // The retention is three times time_difference, plus grace. A record may be late by
+  // time_difference plus grace, and processing it reads windows that start up to twice
+  // time_difference before it.
   return Complete(topology, {.size = ToMilliseconds(windows.time_difference), .grace = grace + 1},
                   windows, grace,
                   {.name = name,
@@ -131,13 +141,14 @@ WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryT
 
 WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
                        const SessionWindows& windows) {
-  topology.Require(
-      IsWindowSize(windows.gap) && windows.grace >= absl::ZeroDuration(),
-      fmt::format("SessionWindows of \"{}\": gap must be 1 ms to 100 years, and grace not negative",
-                  name));
+  topology.Require(IsWindowSize(windows.gap) && windows.grace >= absl::ZeroDuration(),
+                   fmt::format("SessionWindows of \"{}\": 'gap' must be between 1 ms and 100 "
+                               "years, and 'grace' must not be negative",
+                               name));
   const WindowPlan plan = {.size = ToMilliseconds(windows.gap),
                            .grace = ToMilliseconds(windows.grace)};
-  // A late record may still join a closed session to an open one.
+  // Retain sessions for one more gap after they close, because a late record may still merge a
+  // closed session with an open one.
   return Complete(topology, plan, windows, plan.grace + plan.size,
                   {.name = name,
                    .types = types,

@@ -1,4 +1,4 @@
-// Threads that share a list of things to do.
+// A thread pool that runs the iterations of a loop in parallel.
 #pragma once
 
 #include <atomic>
@@ -20,10 +20,10 @@ class Workers {
   Workers(const Workers&) = delete;
   Workers& operator=(const Workers&) = delete;
 
-  // Starts `threads` that help the one that calls Run. ResourceExhausted: there can be no further
-  // one.
+  // Starts `threads` helper threads, which work alongside the caller of Run. Returns
+  // ResourceExhausted if a thread cannot be created.
   absl::Status Start(int threads);
-  // Calls `work` once for each number below `count`, and returns when all calls have.
+  // Calls `work` once for each index below `count`, and returns when all calls have finished.
   void Run(std::size_t count, absl::FunctionRef<void(std::size_t)> work);
 
  private:
@@ -40,7 +40,7 @@ class Workers {
   internal::Mutex mutex_;
   internal::CondVar changed_;
   Job* job_ ABSL_GUARDED_BY(mutex_) = nullptr;
-  int64_t jobs_ ABSL_GUARDED_BY(mutex_) = 0;  // so far
+  int64_t jobs_ ABSL_GUARDED_BY(mutex_) = 0;  // number of jobs started so far
   std::size_t busy_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_ending_ ABSL_GUARDED_BY(mutex_) = false;
 };

@@ -38,17 +38,18 @@ absl::Status FaultFileSystem::ErrorOf(Fault fault, const Call& call) {
 }
 
 struct FaultFileSystem::State {
-  // A class, and hidden as such: what a template makes of an enum is as visible as the enum.
-  struct Awaited {
+  // Wraps the public enum Fault in a struct with hidden visibility. A template instantiated with
+  // the enum itself, such as std::deque<Fault>, would be exported from the shared library.
+  struct PendingFault {
     Fault fault;
   };
   struct Rule {
     int64_t count = 0;
-    std::deque<Awaited> next;
+    std::deque<PendingFault> next;
     std::optional<Fault> all;
   };
 
-  // What the call answers instead of being made; OK when it is to be made.
+  // Returns the injected error for this call, or OK if the call should proceed.
   absl::Status Before(std::string_view name, const std::string& path) {
     std::shared_ptr<const Interceptor> asked;
     Call call = {name, path, 0};
@@ -136,7 +137,7 @@ void FaultFileSystem::Intercept(Interceptor interceptor) {
   auto replacement =
       interceptor ? std::make_shared<const Interceptor>(std::move(interceptor)) : nullptr;
   internal::MutexLock lock(&state_->mutex);
-  state_->interceptor.swap(replacement);  // the one before ends after the lock
+  state_->interceptor.swap(replacement);  // the old one is destroyed after unlocking
 }
 
 void FaultFileSystem::Heal() {

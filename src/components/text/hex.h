@@ -1,4 +1,4 @@
-// Bytes that are stored as hexadecimal digits.
+// Hexadecimal decoding.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 
 namespace eventlog::inline v1::text {
 
-// The bytes that absl::BytesToHexString has written as these digits; nullopt if it has not.
-// Abseil's own function for this differs between its versions.
+// Inverse of absl::BytesToHexString. Returns nullopt unless `digits` is an even number of lowercase
+// hex digits. Abseil's own decoder is not used because it differs between Abseil versions.
 inline std::optional<std::string> BytesFromHex(std::string_view digits) {
   const auto value_of = [](char digit) {
     if (digit >= '0' && digit <= '9') return digit - '0';

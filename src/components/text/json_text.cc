@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::size_t kNone = std::string_view::npos;
 
-// Behind the string that begins at `begin`; the end of the text when it does not end.
+// Returns the position after the string that starts at `begin`, or the end of the text if the
+// string is unterminated.
 std::size_t EndOfString(std::string_view text, std::size_t begin) {
   std::size_t at = begin + 1;
   while (at < text.size() && text[at] != '"') at += text[at] == '\\' ? 2 : 1;
@@ -24,7 +25,8 @@ std::size_t FindInJson(std::string_view text, std::string_view letters) {
   return JsonFinder().Find(text, letters);
 }
 
-// Behind the number that begins at `begin`; `begin`: none does.
+// Returns the position after the number that starts at `begin`, or `begin` if no number starts
+// there.
 std::size_t EndOfNumber(std::string_view text, std::size_t begin) {
   std::size_t at = begin;
   const auto skip = [&](std::string_view letters) {
@@ -49,7 +51,7 @@ std::size_t EndOfNumber(std::string_view text, std::size_t begin) {
   return end;
 }
 
-// The value that one step of a pointer leads to.
+// Returns the member or element that one segment of a JSON pointer selects.
 std::optional<std::string_view> JsonStep(std::string_view json, const std::string& name) {
   if (json.starts_with('{')) {
     for (const auto& [quoted, value] : JsonMembers(json)) {
@@ -65,9 +67,10 @@ std::optional<std::string_view> JsonStep(std::string_view json, const std::strin
   return std::nullopt;
 }
 
-// Reads JSON without building anything, and without an exception, which WebAssembly lacks.
-struct FirstMistake : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
-  // NOLINTNEXTLINE(readability-identifier-naming): the library calls it
+// A SAX handler that only records the first syntax error. It builds no document and avoids
+// exceptions, which the WebAssembly build lacks.
+struct FirstSyntaxError : nlohmann::detail::json_sax_acceptor<nlohmann::json> {
+  // NOLINTNEXTLINE(readability-identifier-naming): called by nlohmann::json
   bool parse_error(std::size_t at, const std::string& /*token*/, const std::exception& error) {
     byte = at;
     why = error.what();
@@ -89,7 +92,7 @@ std::size_t JsonFinder::Find(std::string_view text, std::string_view letters) {
   while (at_ < text.size()) {
     const char letter = text[at_];
     if (in_string_) {
-      if (letter == '\\' && at_ + 1 == text.size()) break;  // what it escapes is not there yet
+      if (letter == '\\' && at_ + 1 == text.size()) break;  // escape is incomplete
       in_string_ = letter != '"';
       at_ += letter == '\\' ? 2 : 1;
       continue;
@@ -138,7 +141,7 @@ std::optional<std::string_view> JsonAt(std::string_view json, std::string_view p
   return part;
 }
 
-// Most have no escape and need no parser.
+// Fast path: most strings contain no escapes, so removing the quotes is enough.
 std::string StringOf(std::string_view quoted) {
   const bool plain = quoted.find('\\') == kNone;
   return plain ? std::string(quoted.substr(1, quoted.size() - 2))
@@ -146,18 +149,21 @@ std::string StringOf(std::string_view quoted) {
 }
 
 absl::Status CheckJson(std::string_view what, std::string_view text) {
-  // The library takes it for the end, and would not look at the rest.
+  // nlohmann::json treats a NUL as the end of input and would ignore the rest.
   if (const std::size_t null = text.find('\0'); null != kNone) {
-    return absl::InvalidArgumentError(fmt::format("{}: at byte {}: a NUL", what, null + 1));
+    return absl::InvalidArgumentError(
+        fmt::format("{}: at byte {}: a NUL byte is not allowed", what, null + 1));
   }
   if (nlohmann::json::accept(text)) return absl::OkStatus();
-  FirstMistake mistake;
-  // The library refuses 1e400.
-  if (nlohmann::json::sax_parse(WithSmallNumbers(text), &mistake)) return absl::OkStatus();
+  FirstSyntaxError syntax_error;
+  // nlohmann::json rejects valid JSON numbers that overflow a double, such as 1e400. So validate
+  // again, with every number replaced by 0.
+  if (nlohmann::json::sax_parse(WithSmallNumbers(text), &syntax_error)) return absl::OkStatus();
+  // Extract the cause from nlohmann's message, which looks like this:
   // "... while parsing value - invalid string: ill-formed UTF-8 byte; last read: ..."
-  std::string_view why = mistake.why;
+  std::string_view why = syntax_error.why;
   why.remove_prefix(why.find(" - ") + 3);
-  return absl::InvalidArgumentError(fmt::format("{}: at byte {}: {}", what, mistake.byte,
+  return absl::InvalidArgumentError(fmt::format("{}: at byte {}: {}", what, syntax_error.byte,
                                                 why.substr(0, why.find("; last read"))));
 }
 

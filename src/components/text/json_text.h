@@ -1,5 +1,5 @@
-// Checks JSON text and finds its parts without decoding them: so they can be cut before all of the
-// text is there, names may repeat, and numbers stay as they were written.
+// Validates and splits JSON text without decoding it. This allows splitting incomplete input, and
+// preserves duplicate member names and the exact text of numbers.
 #pragma once
 
 #include <cstddef>
@@ -16,14 +16,16 @@ namespace eventlog::inline v1::text {
 
 inline constexpr std::string_view kJsonBlanks = " \t\r\n";
 
-// The text without blanks at both ends.
+// Returns `text` without leading and trailing whitespace.
 std::string_view WithoutBlanks(std::string_view text);
 
-// Looks for the end of a part of JSON, in text that may still grow.
+// Incrementally scans for the end of a JSON value in text that may still grow.
 class JsonFinder {
  public:
-  // The first of `letters` that is in no string and no inner object or array; npos: there is none.
-  // Then the next call goes on where this one has ended, in the same text with more behind it.
+  // Returns the position of the first character of `text` that is one of `letters` and is not
+  // inside a string or a nested object or array. Returns npos if there is none. In that case, the
+  // next call must pass the same text with more input appended, and continues the scan where this
+  // call stopped.
   std::size_t Find(std::string_view text, std::string_view letters);
 
  private:
@@ -32,27 +34,29 @@ class JsonFinder {
   bool in_string_ = false;
 };
 
-// Names and values of an object, which is valid JSON, as they are written there.
+// Returns the raw text of each member's name and value. `object` must be valid JSON.
 std::vector<std::pair<std::string_view, std::string_view>> JsonMembers(std::string_view object);
 
-// The first elements of an array, likewise, at most so many.
+// Returns the raw text of the first `most` elements. `array` must be valid JSON.
 std::vector<std::string_view> JsonElements(std::string_view array,
                                            std::size_t most = std::string_view::npos);
 
-// The part of valid JSON that a pointer names (RFC 6901): "/customer/id", "/items/0". nullopt: it
-// has none. Of names that repeat it takes the first.
+// Returns the value that a JSON pointer (RFC 6901) such as "/customer/id" or "/items/0" selects in
+// valid JSON, or nullopt if it does not exist. For duplicate member names, uses the first.
 std::optional<std::string_view> JsonAt(std::string_view json, std::string_view pointer);
 
-// The string that a part of valid JSON stands for.
+// Decodes a valid JSON string literal.
 std::string StringOf(std::string_view quoted);
 
-// InvalidArgument says where `text` stops being JSON, and why: "`what`: at byte 7: ...".
+// Validates `text` as JSON. Returns InvalidArgument with the position and cause of the syntax
+// error: "`what`: at byte 7: ...".
 absl::Status CheckJson(std::string_view what, std::string_view text);
 
-// The same text, valid or not, with 0 and blanks in place of each number.
+// Returns `text` with each JSON number replaced by 0, padded with spaces so that all positions are
+// unchanged. `text` need not be valid JSON.
 std::string WithSmallNumbers(std::string_view text);
 
-// The same JSON without blanks around its parts.
+// Returns the JSON text without whitespace between tokens.
 std::string CompactJson(std::string_view text);
 
 }  // namespace eventlog::inline v1::text

@@ -18,8 +18,8 @@
 #include "base/utf8.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "text/escape.h"
 #include "text/json_text.h"
-#include "text/letters.h"
 #include "text/time_text.h"
 
 namespace eventlog::inline v1::text {
@@ -27,12 +27,14 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// The first byte, at or behind `from`, that a JSON string may not have as it is or that is no
-// ASCII.
+// Returns the position of the first byte at or after `from` that needs escaping in a JSON string or
+// is not ASCII.
 std::size_t FindSpecial(std::string_view text, std::size_t from) {
   constexpr uint64_t kEach = 0x0101'0101'0101'0101;
   constexpr uint64_t kHighBits = 0x80 * kEach;
-  // Eight at a time. A subtraction sets the highest bit of a byte that was too small.
+  // Check eight bytes at a time. In `special`, the high bit of a byte is set if the byte is not
+  // ASCII, or if a subtraction underflows because it is a control character, a quote or a
+  // backslash.
   for (; text.size() - from >= sizeof(uint64_t); from += sizeof(uint64_t)) {
     const auto bytes = internal::LoadLe<uint64_t>(text.data() + from);
     const uint64_t special = bytes | (bytes - ' ' * kEach) | ((bytes ^ '"' * kEach) - kEach) |
@@ -40,24 +42,24 @@ std::size_t FindSpecial(std::string_view text, std::size_t from) {
     if ((special & kHighBits) != 0) break;
   }
   const auto is_special = [](char letter) {
-    const auto byte = static_cast<unsigned char>(letter);  // not every processor's char has a sign
+    const auto byte = static_cast<unsigned char>(letter);  // char may be signed or unsigned
     return byte < ' ' || byte >= 0x80 || byte == '"' || byte == '\\';
   };
   while (from < text.size() && !is_special(text[from])) ++from;
   return from;
 }
 
-// Whether `text` is UTF-8 from a letter on.
+// Returns whether `text` is valid UTF-8 from `from` on, which must be a character boundary.
 bool IsUtf8(std::string_view text, std::size_t from) {
   std::size_t bytes = 1;
   for (std::size_t at = from; at < text.size() && bytes > 0; at += bytes) {
-    bytes = internal::LetterBytes(text, at);
+    bytes = internal::Utf8CharBytes(text, at);
   }
   return bytes > 0;
 }
 
-// The text of X in {"base64":"X"}, with its quotes. An object with other members, or another value,
-// is just an object.
+// Returns the quoted X in {"base64":"X"}, or nullopt for any other JSON, including an object with
+// additional members or a non-string value.
 std::optional<std::string_view> Base64In(std::string_view text) {
   if (!text.starts_with('{')) return std::nullopt;
   const auto members = JsonMembers(text);
@@ -92,20 +94,23 @@ void AppendBytes(const BytesView& bytes, std::string* to) {
   to->push_back('"');
 }
 
-// Whether these bytes can stand in JSON as they are, and mean the same there.
-bool IsOpenJson(std::string_view text) {
+// Returns whether `text` is a JSON object or array that can be embedded verbatim without being
+// mistaken for base64-encoded bytes.
+bool IsEmbeddableJson(std::string_view text) {
   text = WithoutBlanks(text);
   const bool may_be = text.starts_with('{') || text.starts_with('[');
   return may_be && CheckJson("", text).ok() && !Base64In(text).has_value();
 }
 
-// Valid JSON has these three characters only between tokens, never inside a string.
+// Encodes line feeds, carriage returns and tabs as described at JsonValue. This cannot change a
+// string, because valid JSON has these characters only between tokens.
 std::string EncodeWhitespace(std::string_view json) {
   return absl::StrReplaceAll(internal::ToAbsl(json),
                              {{"\n", "\t "}, {"\r", "\t\t "}, {"\t", "\t\t\t"}});
 }
 
-// `value` is a view of a member's value in `object`, without the surrounding whitespace.
+// Reverses EncodeWhitespace for a member's value, including the whitespace around it. `value` must
+// point into `object`, and excludes that surrounding whitespace.
 std::string DecodeWhitespace(std::string_view object, std::string_view value) {
   const auto at = static_cast<std::size_t>(value.data() - object.data());
   const std::size_t begin = object.find_last_not_of(kJsonBlanks, at - 1) + 1;
@@ -114,24 +119,24 @@ std::string DecodeWhitespace(std::string_view object, std::string_view value) {
                              {{"\t ", "\n"}, {"\t\t ", "\r"}, {"\t\t\t", "\t"}});
 }
 
-// Whether BytesFromJson takes it.
+// Returns whether `text` has a form that BytesFromJson accepts.
 bool IsBytes(std::string_view text) {
   return text == "null" || text.starts_with('"') || Base64In(text).has_value();
 }
 
-// nullopt: null.
+// Decodes a string or {"base64":"..."}. Returns nullopt for null.
 absl::StatusOr<std::optional<std::string>> BytesFromJson(const char* what, std::string_view text) {
   if (text == "null") return std::optional<std::string>();
   if (text.starts_with('"')) return std::optional(StringOf(text));
   const auto encoded = Base64In(text);
   if (!encoded.has_value()) {
     return absl::InvalidArgumentError(
-        fmt::format("\"{}\" is neither a string nor null nor {{\"base64\":\"...\"}}", what));
+        fmt::format("\"{}\" must be a string, null or {{\"base64\":\"...\"}}", what));
   }
   std::string bytes;
   if (!absl::Base64Unescape(StringOf(*encoded), &bytes)) {
     return absl::InvalidArgumentError(
-        fmt::format("\"{}\" is {{\"base64\":\"...\"}} with a text that is no base64", what));
+        fmt::format("\"{}\" contains invalid base64 in {{\"base64\":\"...\"}}", what));
   }
   return std::optional(std::move(bytes));
 }
@@ -139,12 +144,13 @@ absl::StatusOr<std::optional<std::string>> BytesFromJson(const char* what, std::
 absl::Status AddHeader(std::string_view key, std::string_view value, Headers* headers) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto key_bytes, BytesFromJson("headers", key));
   EVENTLOG_ASSIGN_OR_RETURN(const auto value_bytes, BytesFromJson("headers", value));
-  if (!key_bytes.has_value()) return absl::InvalidArgumentError("a header's key is null");
+  if (!key_bytes.has_value()) return absl::InvalidArgumentError("a header key must not be null");
   headers->Add(*key_bytes, value_bytes.has_value() ? BytesView(*value_bytes) : BytesView());
   return absl::OkStatus();
 }
 
-// `text` is an object, whose names may repeat, or an array of pairs.
+// Parses the "headers" member. `text` is a JSON object, whose names may repeat, or an array of
+// [key, value] pairs.
 absl::Status ReadHeaders(std::string_view text, Headers* headers) {
   if (text.starts_with('{')) {
     for (const auto& [key, value] : JsonMembers(text)) {
@@ -153,7 +159,8 @@ absl::Status ReadHeaders(std::string_view text, Headers* headers) {
     return absl::OkStatus();
   }
   if (!text.starts_with('[')) {
-    return absl::InvalidArgumentError("\"headers\" is neither an object nor an array of pairs");
+    return absl::InvalidArgumentError(
+        "\"headers\" must be an object or an array of [key, value] pairs");
   }
   for (const std::string_view pair : JsonElements(text)) {
     const auto parts = pair.starts_with('[') ? JsonElements(pair) : std::vector<std::string_view>();
@@ -173,7 +180,7 @@ absl::StatusOr<int64_t> IntegerFromJson(const char* what, std::string_view text,
     return number;
   }
   return absl::InvalidArgumentError(
-      fmt::format("\"{}\" is not a whole number of 0 to {}", what, max));
+      fmt::format("\"{}\" must be an integer from 0 to {}", what, max));
 }
 
 absl::Status ReadTimestamp(std::string_view text, Record* record) {
@@ -187,7 +194,7 @@ absl::Status ReadTimestamp(std::string_view text, Record* record) {
   const absl::Time time = absl::FromUnixMillis(time_ms);
   if (record->timestamp != absl::InfinitePast() && record->timestamp != time) {
     return absl::InvalidArgumentError(
-        "\"timestamp\" and \"timestamp_ms\" are different times: leave one of them out");
+        "\"timestamp\" and \"timestamp_ms\" specify different times; remove one of them");
   }
   record->timestamp = time;
   return absl::OkStatus();
@@ -212,12 +219,13 @@ absl::Status ReadMember(const std::string& name, std::string_view text, JsonReco
     return ReadTimestamp(text, &to->record);
   } else if (name != "topic" && name != "offset") {
     return absl::InvalidArgumentError(fmt::format(
-        "there is no \"{}\" in a record (key, value, headers, partition, timestamp)", name));
+        "unknown record field \"{}\" (expected key, value, headers, partition or timestamp)",
+        name));
   }
   return absl::OkStatus();
 }
 
-// The first letter of valid JSON tells its type.
+// Returns the first non-whitespace character, which determines the type of valid JSON.
 char FirstLetter(std::string_view json) { return json[json.find_first_not_of(kJsonBlanks)]; }
 
 std::string_view TypeName(char first_letter) {
@@ -260,7 +268,7 @@ RecordFields FieldsOf(const Record& record) {
           .headers = parts.headers};
 }
 
-// A JSON library would take ten times as long.
+// Builds the JSON directly, because a JSON library would be ten times slower.
 void AppendJson(const RecordFields& record, std::string* to, JsonValue value) {
   to->append("{\"topic\":");
   AppendBytes(record.topic, to);
@@ -269,7 +277,8 @@ void AppendJson(const RecordFields& record, std::string* to, JsonValue value) {
                   "\",\"timestamp_ms\":", record.timestamp_ms, ",\"key\":");
   AppendBytes(record.key, to);
   to->append(",\"value\":");
-  if (value == JsonValue::kAsJson && !record.value.is_null() && IsOpenJson(record.value.view())) {
+  if (value == JsonValue::kAsJson && !record.value.is_null() &&
+      IsEmbeddableJson(record.value.view())) {
     to->append(EncodeWhitespace(record.value.view()));
   } else {
     AppendBytes(record.value, to);
@@ -294,7 +303,7 @@ ProducerRecord JsonRecord::ToProducerRecord() const {
 }
 
 absl::StatusOr<JsonRecord> FromJson(std::string_view text, Whitespace whitespace) {
-  constexpr std::string_view kNoObject = "it is not a JSON object";
+  constexpr std::string_view kNoObject = "the record is not a JSON object";
   EVENTLOG_RETURN_IF_ERROR(CheckJson(kNoObject, text));
   if (const char first = FirstLetter(text); first != '{') {
     return absl::InvalidArgumentError(fmt::format("{} but of type {}", kNoObject, TypeName(first)));
@@ -304,29 +313,30 @@ absl::StatusOr<JsonRecord> FromJson(std::string_view text, Whitespace whitespace
   for (const auto& [quoted, value] : JsonMembers(text)) {
     std::string name = StringOf(quoted);
     if (std::find(names.begin(), names.end(), name) != names.end()) {
-      return absl::InvalidArgumentError(fmt::format("\"{}\" is there twice", name));
+      return absl::InvalidArgumentError(fmt::format("duplicate record field \"{}\"", name));
     }
     EVENTLOG_RETURN_IF_ERROR(ReadMember(name, value, &record));
-    if (whitespace == Whitespace::kDecode && name == "value" && IsOpenJson(value)) {
+    if (whitespace == Whitespace::kDecode && name == "value" && IsEmbeddableJson(value)) {
       record.record.value = DecodeWhitespace(text, value);
     }
     names.push_back(std::move(name));
   }
   if (std::find(names.begin(), names.end(), "value") == names.end()) {
-    return absl::InvalidArgumentError("it has no \"value\" (null makes a tombstone)");
+    return absl::InvalidArgumentError(
+        "the record has no \"value\" field (use null for a tombstone)");
   }
   return record;
 }
 
 absl::StatusOr<std::vector<std::string_view>> SplitRecords(std::string_view text,
                                                            std::size_t most) {
-  EVENTLOG_RETURN_IF_ERROR(CheckJson("it is no JSON", text));
+  EVENTLOG_RETURN_IF_ERROR(CheckJson("the input is not valid JSON", text));
   if (FirstLetter(text) != '[') return std::vector<std::string_view>{text};
   text.remove_prefix(text.find('['));
   std::vector<std::string_view> records = JsonElements(text, most + 1);
   if (records.size() <= most) return records;
   return internal::MakeError(ErrorReason::kRecordTooLarge,
-                             fmt::format("there are more than {} records", most));
+                             fmt::format("the input contains more than {} records", most));
 }
 
 }  // namespace eventlog::inline v1::text

@@ -3,7 +3,7 @@
 //   {"topic":"orders","partition":0,"offset":7,"timestamp":"2026-11-21T16:08:00.000Z",
 //    "timestamp_ms":1795277280000,"key":"order-1","value":null,"headers":[["trace","a1"]]}
 //
-// Key, value and headers are strings, or {"base64":"..."} when they are no UTF-8, or null.
+// Keys, values and header fields are strings, null, or {"base64":"..."} if they are not UTF-8.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 
 namespace eventlog::inline v1::text {
 
-// A record from a consumer or from a segment file. A view.
+// A non-owning view of a record from a consumer or a segment file.
 struct RecordFields {
   std::string_view topic = {};
   int32_t partition = 0;
@@ -30,29 +30,33 @@ struct RecordFields {
 RecordFields FieldsOf(const RecordView& record);
 RecordFields FieldsOf(const Record& record);
 
-// How a value that is itself a JSON object or array is written. FromJson reads both forms.
+// How AppendJson writes a record value that is itself a JSON object or array: as a quoted string,
+// or embedded as JSON. FromJson reads both forms.
 //
-// kAsJson preserves the whitespace in and around the value. A line cannot contain line breaks, so
-// it encodes them as other whitespace, which JSON readers ignore: line feed as TAB SPACE, carriage
-// return as TAB TAB SPACE, and tab as TAB TAB TAB.
+// kAsJson preserves the whitespace in and around the value. The output must be a single line, so
+// kAsJson encodes line breaks and tabs as other whitespace, which JSON readers ignore: line feed as
+// TAB SPACE, carriage return as TAB TAB SPACE, and tab as TAB TAB TAB.
 enum class JsonValue { kAsString, kAsJson };
 
-// Appends one line, without its end.
+// Appends the record as one line of JSON, without a trailing newline.
 void AppendJson(const RecordFields& record, std::string* to,
                 JsonValue value = JsonValue::kAsString);
 
-// A record to append. Its object must have "value", and may have "key", "headers" (pairs, or an
-// object of strings, whose names may repeat), "partition", and "timestamp" (RFC 3339 or
-// milliseconds) or "timestamp_ms". "topic" and "offset" are ignored. Any other value is kept as
-// JSON text, with its numbers as they are written: also an object that has more than "base64", or
-// no string there. InvalidArgument says what is wrong, and names a member that it does not know or
-// that is there twice.
+// A record parsed from a JSON object, which has these members:
+// - "value" is required. If it is not a string, null or {"base64":"..."}, its JSON text is stored,
+//   with its numbers unchanged. That includes an object that has members besides "base64", or whose
+//   "base64" is not a string.
+// - "key" and "partition" are optional.
+// - "headers" is optional: an array of pairs, or an object of strings whose names may repeat.
+// - "timestamp" (RFC 3339 or milliseconds) and "timestamp_ms" are optional.
+// - "topic" and "offset" are ignored.
+// FromJson returns InvalidArgument for invalid input, and names any unknown or duplicate member.
 struct JsonRecord {
   Record record = {};
   int32_t partition = kAnyPartition;
-  bool has_bare_time = false;  // "timestamp" is a number, perhaps in another unit
+  bool has_bare_time = false;  // "timestamp" was a number, which may not be in milliseconds
 
-  // A view of this.
+  // Returns a view into this object.
   ProducerRecord ToProducerRecord() const;
 };
 // What FromJson does with the whitespace of a value that is an object or an array.
@@ -60,8 +64,9 @@ enum class Whitespace { kRemove, kDecode };  // kDecode reverses JsonValue::kAsJ
 absl::StatusOr<JsonRecord> FromJson(std::string_view text,
                                     Whitespace whitespace = Whitespace::kRemove);
 
-// Finds the texts for FromJson where there may be one record or an array of them. InvalidArgument:
-// it is no JSON; (kRecordTooLarge) there are more than `most`.
+// Splits JSON text, which is a single record or an array of records, into one input for FromJson
+// per record. Returns InvalidArgument if `text` is not valid JSON, and InvalidArgument
+// (kRecordTooLarge) if it has more than `most` records.
 absl::StatusOr<std::vector<std::string_view>> SplitRecords(std::string_view text, std::size_t most);
 
 }  // namespace eventlog::inline v1::text

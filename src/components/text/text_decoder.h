@@ -1,4 +1,4 @@
-// Turns text as programs save it into UTF-8, while it is being read.
+// Incrementally converts text input to UTF-8.
 #pragma once
 
 #include <cstddef>
@@ -10,22 +10,23 @@
 
 namespace eventlog::inline v1::text {
 
-// Removes the byte-order mark of one input, and converts UTF-16, which such a mark announces. Other
-// input stays as it is, whatever its bytes mean.
+// Decodes one input stream: strips its byte-order mark (BOM), and converts it to UTF-8 if the BOM
+// indicates UTF-16. Any other input passes through unchanged.
 class TextDecoder {
  public:
-  // Replaces what was just read, the end of *input from `from` on, by its text. It keeps a last
-  // letter that is not whole back, unless this is `all`. InvalidArgument: it is no valid UTF-16, or
-  // UTF-32.
+  // Converts the newly read bytes of *input, from position `from` to the end, to UTF-8 in place. An
+  // incomplete last character is held back for the next call, unless `all` is true, which marks the
+  // end of the input. Returns InvalidArgument for invalid UTF-16 and for UTF-32.
   absl::Status Decode(bool all, std::size_t from, std::string* input);
-  // The encoding, as iconv calls it, that input without a mark seems to have by its first bytes.
-  // Empty: none in which letters have NULs. Tells it once.
+  // If the input has no BOM but its first bytes look like UTF-16 or UTF-32, returns the iconv name
+  // of that encoding. Returns "" otherwise, and after the name has been returned once.
   std::string_view TakeGuess() { return std::exchange(guess_, {}); }
 
  private:
-  enum class Encoding { kUnknown, kAsItIs, kUtf16Le, kUtf16Be, kUtf32 };
+  enum class Encoding { kUnknown, kPassThrough, kUtf16Le, kUtf16Be, kUtf32 };
 
-  // How many of the first bytes are the mark. Sets encoding_, unless the rest of a mark may follow.
+  // Returns the length of the BOM at the start of `bytes`, or 0, and sets encoding_. Leaves
+  // encoding_ unknown if more input is needed to decide whether there is a BOM.
   std::size_t FindMark(bool all, std::string_view bytes);
   unsigned UnitAt(std::string_view bytes, std::size_t at) const;
 

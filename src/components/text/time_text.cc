@@ -38,8 +38,9 @@ absl::StatusOr<int64_t> ParseTimeMs(std::string_view option, std::string_view te
   const std::string_view digits = text.starts_with('@') ? text.substr(1) : text;
   if (const auto time_ms = ParseNumber(digits)) return *time_ms;
   if (const auto time_ms = ParseRfc3339(text)) return *time_ms;
-  return absl::InvalidArgumentError(fmt::format(
-      "{} {}: it is a time like 2026-11-21T16:08:00Z, or milliseconds since 1970", option, text));
+  return absl::InvalidArgumentError(
+      fmt::format("{} {}: expected a time such as 2026-11-21T16:08:00Z, or milliseconds since 1970",
+                  option, text));
 }
 
 std::string TimeText(int64_t time_ms) {
@@ -48,7 +49,7 @@ std::string TimeText(int64_t time_ms) {
     return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(time_ms),
                             absl::UTCTimeZone());
   }
-  // FormatTime takes longer than the rest of a record's JSON.
+  // Format by hand: absl::FormatTime would take longer than all the rest of a record's JSON.
   const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(time_ms)};
   const auto day = std::chrono::floor<std::chrono::days>(time);
   const std::chrono::year_month_day date(day);

@@ -1,4 +1,4 @@
-// Numbers and times as people and programs write them.
+// Parses and formats numbers and timestamps.
 #pragma once
 
 #include <cstdint>
@@ -10,18 +10,18 @@
 
 namespace eventlog::inline v1::text {
 
-// Digits only, without a sign.
+// Parses a non-negative decimal number without a sign.
 std::optional<int64_t> ParseNumber(std::string_view text);
 
-// Milliseconds since 1970 of a time by RFC 3339. Date and time may have a blank between them, as
-// many programs print it. nullopt: it is none, or one before 1970.
+// Parses an RFC 3339 time into milliseconds since 1970. Also accepts a space between date and time,
+// which many tools print. Returns nullopt for invalid input and for times before 1970.
 std::optional<int64_t> ParseRfc3339(std::string_view text);
 
-// Milliseconds since 1970 of "1700000000000", "@1700000000000" or RFC 3339. InvalidArgument names
-// `option`.
+// Parses "1700000000000", "@1700000000000" or an RFC 3339 time into milliseconds since 1970. For
+// other input, returns InvalidArgument with `option` in the message.
 absl::StatusOr<int64_t> ParseTimeMs(std::string_view option, std::string_view text);
 
-// RFC 3339 in UTC, to the millisecond.
+// Formats a time as RFC 3339 in UTC, with millisecond precision.
 std::string TimeText(int64_t time_ms);
 
 }  // namespace eventlog::inline v1::text

@@ -1,4 +1,4 @@
-# Not in the build for Linux: packages/wasm adds this folder.
+# Not part of the Linux build: packages/wasm adds this directory.
 set(sources digest.cc exports.cc host_links.cc host_loop.cc no_linux.cc)
 target_sources(broker PRIVATE ${sources})
 set_source_files_properties(${sources} TARGET_DIRECTORY broker PROPERTIES UNITY_GROUP wasm)

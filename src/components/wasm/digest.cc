@@ -1,7 +1,8 @@
-// By Mbed TLS, of which a few files are enough. OpenSSL cannot be built in parts.
+// The hash functions for the WebAssembly build. They use Mbed TLS instead of OpenSSL, because only
+// a few source files of Mbed TLS are needed, whereas OpenSSL must be built as a whole.
 #include "kafka/security/digest.h"
 
-extern "C" {  // which this header does not say itself
+extern "C" {  // this header lacks its own extern "C"
 #include <mbedtls/constant_time.h>
 }
 #include <mbedtls/md.h>

@@ -1,6 +1,7 @@
-// The test broker as a module of WebAssembly: the functions that its host calls. The host listens,
-// names its ports, and calls `start`. Then it passes on what clients do, and calls `run` after that
-// and whenever the last `run` has asked for it.
+// The exported functions of the WebAssembly test broker. The host program opens the listening
+// sockets, registers their ports, and calls `start`. It then forwards each new connection and all
+// received data. It must call `run` after each such event, and whenever the delay that the last
+// `run` returned has elapsed.
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -33,8 +34,8 @@ Module& TheModule() {
   return *module;
 }
 
-[[noreturn]] void EndWithoutMemory() {
-  std::fputs("the broker has no memory left: WebAssembly has at most 4 GB\n", stderr);
+[[noreturn]] void AbortOutOfMemory() {
+  std::fputs("the broker is out of memory: WebAssembly is limited to 4 GB\n", stderr);
   std::abort();
 }
 
@@ -46,44 +47,49 @@ absl::Status StartBroker(int32_t brokers) {
 
 }  // namespace
 
-// Where the host puts so many bytes for its next call.
+// Returns the input buffer, with room for `size` bytes. The host writes the data for its next call
+// of `add_topic` or `receive` into it.
 EVENTLOG_EXPORT(room) char* Room(uint32_t size) {
   std::string& room = TheModule().room;
   if (room.size() < size) room.resize(size);
   return room.data();
 }
 
-// The port of the next broker, on 127.0.0.1.
+// Registers the port of the next broker, on 127.0.0.1.
 EVENTLOG_EXPORT(add_port) void AddPort(uint32_t port) { OfferPort(static_cast<uint16_t>(port)); }
 
-// A topic that is there from the beginning. The room has its text: "orders:4".
+// Adds a topic to create at startup. The first `size` bytes of the input buffer hold its name and
+// partition count, such as "orders:4".
 EVENTLOG_EXPORT(add_topic) void AddTopic(uint32_t size) {
   TheModule().topics.push_back(TheModule().room.substr(0, size));
 }
 
-// Returns null, or what is wrong as a text of C.
+// Starts the brokers. Returns null on success, or an error message as a C string.
 EVENTLOG_EXPORT(start) const char* Start(int32_t brokers) {
-  std::set_new_handler(EndWithoutMemory);
+  std::set_new_handler(AbortOutOfMemory);
   const absl::Status started = StartBroker(brokers);
   TheModule().room = std::string(started.message());
   return started.ok() ? nullptr : TheModule().room.c_str();
 }
 
-// A client has come to this port. Returns the number of its connection.
+// Reports a new client connection on this port. Returns the connection's id.
 EVENTLOG_EXPORT(connect) uint32_t Connect(uint32_t port) {
   return AcceptLink(static_cast<uint16_t>(port));
 }
 
-// It has sent what is in the room. 0 bytes: nothing more comes; what it has sent is still served.
+// Passes the first `size` bytes of the input buffer to the broker, as data received on the
+// connection. A size of 0 means that the client has finished sending; its earlier requests are
+// still served.
 EVENTLOG_EXPORT(receive) void Receive(uint32_t connection, uint32_t size) {
-  GiveToLink(connection, std::string_view(TheModule().room).substr(0, size));
+  DeliverToLink(connection, std::string_view(TheModule().room).substr(0, size));
 }
 
-// Does what can be done now. Returns in how many milliseconds there is more.
+// Runs all work that is due. Returns the number of milliseconds after which the host must call it
+// again.
 EVENTLOG_EXPORT(run) int32_t Run() {
   Log& log = TheModule().broker->log();
   if (log.UntilMaintenance() <= absl::ZeroDuration()) {
-    log.RunMaintenance(absl::Milliseconds(10)).IgnoreError();  // only a closed log returns one
+    log.RunMaintenance(absl::Milliseconds(10)).IgnoreError();  // fails only if the log is closed
   }
   const absl::Duration until_timer = RunLoop();
   FlushLinks();

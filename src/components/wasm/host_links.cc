@@ -28,7 +28,7 @@ struct Sockets {
   std::deque<uint16_t> free_ports;
   std::map<uint16_t, HostListener*> listeners;
   std::map<uint32_t, HostLink*> links;
-  std::map<uint32_t, Output> outputs;  // that the host does not have yet
+  std::map<uint32_t, Output> outputs;  // not yet passed to the host
   uint32_t last_connection = 0;
 };
 
@@ -37,7 +37,8 @@ Sockets& TheSockets() {
   return *sockets;
 }
 
-// The host takes all that is written, so only reads have to wait.
+// A Link whose socket belongs to the host program. The host accepts all writes immediately, so only
+// reads have to wait.
 class HostLink final : public net::Link {
  public:
   HostLink(net::Loop* loop, uint32_t connection) : loop_(loop), connection_(connection) {
@@ -51,17 +52,17 @@ class HostLink final : public net::Link {
   HostLink& operator=(const HostLink&) = delete;
 
   bool is_open() const override { return is_open_; }
-  void Greet(Done done) override { Tell(std::move(done), is_open_, 0); }
+  void Greet(Done done) override { PostDone(std::move(done), is_open_, 0); }
   void Read(absl::Span<char> to, Done done, Progress progress) override {
     reading_ = {to, to.size(), 0, std::move(done), std::move(progress)};
-    GoOnReading();
+    ContinueRead();
   }
   void ReadSome(absl::Span<char> to, Done done) override {
     reading_ = {to, 1, 0, std::move(done)};
-    GoOnReading();
+    ContinueRead();
   }
   void Write(Pieces pieces, Done done, Progress /*progress*/) override {
-    Tell(std::move(done), can_write_, TryWrite(pieces));
+    PostDone(std::move(done), can_write_, TryWrite(pieces));
   }
   std::size_t TryRead(absl::Span<char> to) override {
     const std::size_t bytes = in_.copy(to.data(), to.size(), taken_);
@@ -84,13 +85,13 @@ class HostLink final : public net::Link {
     is_open_ = false;
     in_.clear();
     taken_ = 0;
-    Give("");
+    Deliver("");
   }
 
-  void Give(std::string_view bytes) {
-    if (bytes.empty()) has_all_ = true;
-    if (!has_all_) in_.append(bytes);
-    if (reading_.done != nullptr) GoOnReading();
+  void Deliver(std::string_view bytes) {
+    if (bytes.empty()) at_eof_ = true;
+    if (!at_eof_) in_.append(bytes);
+    if (reading_.done != nullptr) ContinueRead();
   }
 
  private:
@@ -98,18 +99,19 @@ class HostLink final : public net::Link {
     absl::Span<char> to = {};
     std::size_t least = 0;
     std::size_t got = 0;
-    Done done = {};  // null: nobody reads
+    Done done = {};  // null if no read is pending
     Progress progress = {};
   };
 
-  void GoOnReading() {
+  void ContinueRead() {
     const std::size_t bytes = TryRead(reading_.to.subspan(reading_.got));
     reading_.got += bytes;
     if (bytes > 0 && reading_.progress) reading_.progress();
     const bool is_enough = reading_.got >= reading_.least;
-    if (is_enough || has_all_) Tell(std::exchange(reading_.done, nullptr), is_enough, reading_.got);
+    if (is_enough || at_eof_)
+      PostDone(std::exchange(reading_.done, nullptr), is_enough, reading_.got);
   }
-  void Tell(Done done, bool is_open, std::size_t bytes) const {
+  void PostDone(Done done, bool is_open, std::size_t bytes) const {
     loop_->Post([done = std::move(done), is_open, bytes]() mutable { done(is_open, bytes); });
   }
 
@@ -117,9 +119,9 @@ class HostLink final : public net::Link {
   const uint32_t connection_;
   bool is_open_ = true;
   bool can_write_ = true;
-  bool has_all_ = false;  // that the client sends
+  bool at_eof_ = false;  // the client has finished sending
   std::string in_;
-  std::size_t taken_ = 0;  // of it
+  std::size_t taken_ = 0;  // bytes of in_ already consumed
   Reading reading_;
 };
 
@@ -155,9 +157,9 @@ uint32_t AcceptLink(uint16_t port) {
   return sockets.last_connection;
 }
 
-void GiveToLink(uint32_t connection, std::string_view bytes) {
+void DeliverToLink(uint32_t connection, std::string_view bytes) {
   const auto found = TheSockets().links.find(connection);
-  if (found != TheSockets().links.end()) found->second->Give(bytes);
+  if (found != TheSockets().links.end()) found->second->Deliver(bytes);
 }
 
 void FlushLinks() {
@@ -173,7 +175,10 @@ namespace eventlog::inline v1::net {
 absl::StatusOr<std::unique_ptr<Listener>> Listener::Listen(Loop* loop, const Options& /*options*/,
                                                            Accept accept) {
   std::deque<uint16_t>& ports = wasm::TheSockets().free_ports;
-  if (ports.empty()) return absl::FailedPreconditionError("the host has opened too few ports");
+  if (ports.empty())
+    return absl::FailedPreconditionError(
+        "cannot listen: the WebAssembly host has registered too few ports; it must call add_port "
+        "once for each broker");
   const uint16_t port = ports.front();
   ports.pop_front();
   return std::make_unique<wasm::HostListener>(loop, port, std::move(accept));

@@ -1,4 +1,4 @@
-// net::Listener and net::Link where the host has the sockets.
+// Implements net::Listener and net::Link on top of the host's sockets.
 #pragma once
 
 #include <cstdint>
@@ -6,13 +6,15 @@
 
 namespace eventlog::inline v1::wasm {
 
-// Listeners get these ports, one after another.
+// Registers a port on which the host is listening. Each Listener::Listen call takes the next
+// registered port.
 void OfferPort(uint16_t port);
-// A client has come to one of them. Returns the number of its connection.
+// Accepts a client connection on one of the ports. Returns the connection's id.
 uint32_t AcceptLink(uint16_t port);
-// It has sent these bytes. None: nothing more comes.
-void GiveToLink(uint32_t connection, std::string_view bytes);
-// Hands what was written since the last call to the host.
+// Passes bytes that the host has received from the client to the connection's Link. Empty `bytes`
+// mean that the client has finished sending.
+void DeliverToLink(uint32_t connection, std::string_view bytes);
+// Passes the output written since the last call to the host.
 void FlushLinks();
 
 }  // namespace eventlog::inline v1::wasm

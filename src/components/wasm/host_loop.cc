@@ -9,20 +9,21 @@
 
 #include "eventlog/clock.h"
 #include "io/event_fd.h"
-#include "net/deputy.h"
 #include "net/loop.h"
+#include "net/standby_thread.h"
 
 namespace eventlog::inline v1 {
 namespace {
 
 using Task = net::Loop::Task;
-using Due = std::pair<absl::Duration, uint64_t>;  // the number keeps equal times in their order
+// A timer's deadline, and a sequence number that keeps timers with equal deadlines in order.
+using Due = std::pair<absl::Duration, uint64_t>;
 
-// A module has one broker, so all its loops are this one.
+// A module has one broker, so all Loop objects share this state.
 struct Tasks {
   std::deque<Task> posted;
   std::map<Due, Task> timers;
-  std::map<int, Task> watches;  // by their events
+  std::map<int, Task> watches;  // by EventFd number
   std::set<int> raised;
   uint64_t last_timer = 0;
   int last_event = 0;
@@ -35,14 +36,16 @@ Tasks& TheTasks() {
 
 absl::Duration Now() { return Clock::System()->Monotonic(); }
 
-// Keeps a task in a map.
+// Keeps a task in a map for the lifetime of this object.
 template <typename Key>
 class Entry final : public net::Loop::Planned {
  public:
   Entry(std::map<Key, Task>* in, Key key, Task task) : in_(in), key_(key) {
     in->emplace(key, std::move(task));
   }
-  ~Entry() override { in_->extract(key_); }  // the task may own other entries
+  // Use extract, not erase: destroying the task may destroy other Entry objects, which modify the
+  // map.
+  ~Entry() override { in_->extract(key_); }
   Entry(const Entry&) = delete;
   Entry& operator=(const Entry&) = delete;
 
@@ -51,7 +54,7 @@ class Entry final : public net::Loop::Planned {
   const Key key_;
 };
 
-// False: none was due.
+// Runs one task. Returns false if none was due.
 bool RunOne() {
   Tasks& tasks = TheTasks();
   if (!tasks.posted.empty()) {
@@ -95,7 +98,7 @@ absl::Status Loop::Make(absl::FunctionRef<void()> make) {
 absl::Status Loop::Start() { return absl::OkStatus(); }
 void Loop::Close() {}
 void Loop::Post(Task task) { TheTasks().posted.push_back(std::move(task)); }
-void Loop::RunBlocking(Task task) { Post(std::move(task)); }  // a log in memory blocks nobody
+void Loop::RunBlocking(Task task) { Post(std::move(task)); }  // a memory log never blocks
 
 std::unique_ptr<Loop::Planned> Loop::After(absl::Duration delay, Task task) {
   const Due due = {Now() + delay, ++TheTasks().last_timer};
@@ -106,8 +109,8 @@ std::unique_ptr<Loop::Planned> Loop::WhenReadable(int fd, Task task) {
   return std::make_unique<Entry<int>>(&TheTasks().watches, fd, std::move(task));
 }
 
-Deputy::~Deputy() = default;
-bool Deputy::Cover(absl::FunctionRef<void()> /*task*/) { return false; }
+StandbyThread::~StandbyThread() = default;
+bool StandbyThread::RunWithStandby(absl::FunctionRef<void()> /*task*/) { return false; }
 
 }  // namespace net
 

@@ -1,11 +1,11 @@
-// net::Loop and EventFd where there is one thread, which belongs to the host.
+// Implements net::Loop and EventFd on the host's single thread.
 #pragma once
 
 #include "absl/time/time.h"
 
 namespace eventlog::inline v1::wasm {
 
-// Runs the tasks of the loop that was started, until none is due. Returns how long until one is.
+// Runs the loop's tasks until none is due. Returns the time until the next task is due.
 absl::Duration RunLoop();
 
 }  // namespace eventlog::inline v1::wasm

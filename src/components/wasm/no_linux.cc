@@ -1,5 +1,6 @@
-// What the library gets from Linux, where there is one thread, no other process and no file. Only
-// what a log in memory can reach is here: the linker names anything else that comes to be used.
+// Stubs for the Linux-specific parts of the library, for WebAssembly, which has no threads,
+// processes or files. Only the functions that a memory log needs are defined, so any new dependency
+// on Linux causes a link error.
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,14 +21,16 @@
 namespace eventlog::inline v1 {
 namespace {
 
-absl::Status NoFiles() { return absl::UnimplementedError("there are no files in WebAssembly"); }
+absl::Status NoFiles() {
+  return absl::UnimplementedError("files are not supported in WebAssembly");
+}
 
 class HostRandom final : public Random {
  public:
   void Fill(absl::Span<char> bytes) override {
-    constexpr std::size_t kMostAtOnce = 256;
+    constexpr std::size_t kMaxBytesPerCall = 256;
     while (!bytes.empty()) {
-      const std::size_t some = std::min(bytes.size(), kMostAtOnce);
+      const std::size_t some = std::min(bytes.size(), kMaxBytesPerCall);
       EVENTLOG_ASSERT(getentropy(bytes.data(), some) == 0);
       bytes.remove_prefix(some);
     }
@@ -43,12 +46,13 @@ Random* Random::System() {
 
 FileSystem* FileSystem::Posix() { return nullptr; }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): on Linux they are kept
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the Linux version stores them
 absl::StatusOr<Log> Log::OpenToShare(LogOptions /*options*/) { return NoFiles(); }
 
 namespace internal {
 
-// Nobody else could wake this thread.
+// Returns immediately, because no other thread exists that could wake this one. An infinite wait
+// would be a deadlock.
 void FutexWait(Futex* /*word*/, uint32_t /*value*/, absl::Duration timeout) {
   EVENTLOG_ASSERT(timeout != absl::InfiniteDuration());
 }
@@ -61,9 +65,9 @@ ForkGuard::ForkGuard() : expected_(1) {
 }
 
 Thread::~Thread() { EVENTLOG_ASSERT(!joinable()); }
-// NOLINTNEXTLINE(performance-unnecessary-value-param): on Linux it is kept
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the Linux version stores it
 absl::Status Thread::Start(std::function<void()> /*run*/) {
-  return absl::ResourceExhaustedError("there are no threads in WebAssembly");
+  return absl::ResourceExhaustedError("threads are not supported in WebAssembly");
 }
 void Thread::Join() {}
 
@@ -71,7 +75,7 @@ absl::Status Engine::OpenToRead() { return NoFiles(); }
 
 std::string AbsolutePath(const std::string& path) { return path; }
 std::string RealPath(const std::string& path) { return path; }
-std::size_t DescriptorLimit() { return 1 << 20; }  // files in memory need none
+std::size_t DescriptorLimit() { return 1 << 20; }  // memory files use no descriptors
 bool IsPosix(FileSystem* /*file_system*/) { return false; }
 
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& /*directory*/) {

@@ -1,11 +1,11 @@
 if(NOT TARGET eventlog_http_sinks)
   return()
 endif()
-# What the tests kill.
+# The process that the crash tests kill.
 add_executable(sink_program sink_program.cc)
 target_link_libraries(sink_program PRIVATE eventlog_http_sinks eventlog_compile)
 
-# `./dev setup servers` installs it there.
+# `./dev setup servers` installs Elasticsearch in this location.
 find_package(Java COMPONENTS Runtime QUIET)
 find_path(ELASTICSEARCH bin/elasticsearch NO_DEFAULT_PATH
   PATHS $ENV{HOME}/.cache/eventlog/elasticsearch-8.15.0)
@@ -16,7 +16,7 @@ if(Java_FOUND)
   cmake_path(GET java PARENT_PATH java)
 endif()
 find_program(SEAWEEDFS weed NO_DEFAULT_PATH PATHS $ENV{HOME}/.cache/eventlog/seaweedfs-4.18/bin)
-# Also for the other tests, because the linter reads those of a folder as one.
+# Defined for all tests in this folder, because the linter compiles them as one unit.
 add_compile_definitions(EVENTLOG_ELASTICSEARCH="${ELASTICSEARCH}" EVENTLOG_JAVA_HOME="${java}"
   EVENTLOG_SEAWEEDFS="${SEAWEEDFS}")
 
@@ -34,7 +34,7 @@ else()
 endif()
 
 if(NOT ELASTICSEARCH OR NOT Java_FOUND)
-  message(STATUS "The sink is not tried on a real Elasticsearch: ./dev setup servers installs it")
+  message(STATUS "The sink is not tested against Elasticsearch: ./dev setup servers installs it")
   return()
 endif()
 eventlog_test(elasticsearch real_elasticsearch_test.cc)

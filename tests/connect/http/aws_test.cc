@@ -1,5 +1,4 @@
-// Signatures, against the examples that Amazon's documentation of S3 has, and where credentials are
-// found.
+// Tests of request signing, against the examples in the S3 documentation, and of credential lookup.
 #include <cstdlib>
 #include <string>
 
@@ -12,7 +11,7 @@
 namespace eventlog::internal {
 namespace {
 
-// The signature at the end of the last header.
+// Returns the signature at the end of the last header.
 std::string SignatureOf(const AwsRequest& request) {
   const AwsCredentials credentials = {"AKIAIOSFODNN7EXAMPLE",
                                       "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
@@ -22,7 +21,7 @@ std::string SignatureOf(const AwsRequest& request) {
   return last.substr(last.rfind('=') + 1);
 }
 
-// Without what would say for whom the credentials of this machine are.
+// Unsets the environment variables that select this machine's AWS credentials.
 struct NoAwsEnvironment {
   NoAwsEnvironment() {
     for (const char* const name :
@@ -35,7 +34,7 @@ struct NoAwsEnvironment {
 
 }  // namespace
 
-TEST_CASE("requests are signed as in Amazon's examples", "[http_sinks]") {
+TEST_CASE("request signatures match the examples in the AWS documentation", "[http_sinks]") {
   const std::string host = "examplebucket.s3.amazonaws.com";
   CHECK(SignatureOf({.method = "GET",
                      .host = host,
@@ -55,11 +54,12 @@ TEST_CASE("requests are signed as in Amazon's examples", "[http_sinks]") {
         "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
 }
 
-TEST_CASE("names of objects are encoded as Amazon wants it", "[http_sinks]") {
+TEST_CASE("S3 object names are URL-encoded as AWS requires", "[http_sinks]") {
   CHECK(EncodeAwsPath("/a b/date=1/~x+\xC3\xA4%.gz") == "/a%20b/date%3D1/~x%2B%C3%A4%25.gz");
 }
 
-TEST_CASE("credentials come from the environment or from Amazon's file", "[http_sinks]") {
+TEST_CASE("AWS credentials are read from the environment or from the credentials file",
+          "[http_sinks]") {
   const NoAwsEnvironment nothing;
   const test::TempDir directory;
   const std::string file = directory / "credentials";
@@ -73,11 +73,11 @@ TEST_CASE("credentials come from the environment or from Amazon's file", "[http_
   setenv("AWS_SHARED_CREDENTIALS_FILE", file.c_str(), 1);
   CHECK(FindAwsCredentials("", "")->access_key_id == "c");
   setenv("AWS_ACCESS_KEY_ID", "g", 1);
-  CHECK(FindAwsCredentials("", "")->access_key_id == "c");  // one alone is of no use
+  CHECK(FindAwsCredentials("", "")->access_key_id == "c");  // a key ID without a secret is ignored
   setenv("AWS_SECRET_ACCESS_KEY", "h", 1);
   CHECK(FindAwsCredentials("", "")->access_key_id == "g");
   CHECK(FindAwsCredentials(file, "")->access_key_id == "c");
-  CHECK(FindAwsCredentials("", "default")->access_key_id == "a");  // who names a profile means it
+  CHECK(FindAwsCredentials("", "default")->access_key_id == "a");  // an explicit profile wins
   const absl::Status half = FindAwsCredentials(file, "half").status();
   CHECK(absl::IsUnauthenticated(half));
   CHECK_THAT(std::string(half.message()), Catch::Contains(file + " has no profile [half]"));

@@ -1,4 +1,4 @@
-// A real Elasticsearch of the test's own, which `./dev setup servers` installs.
+// A private Elasticsearch server for one test. `./dev setup servers` installs Elasticsearch.
 #pragma once
 
 #include <fcntl.h>
@@ -20,29 +20,29 @@ namespace eventlog::test {
 
 class ElasticsearchServer {
  public:
-  // Returns when it answers.
+  // Blocks until the server has started.
   ElasticsearchServer() {
     const std::string config = directory_ / "config";
     std::filesystem::create_directories(config);
     std::filesystem::create_directories(directory_ / "tmp");
     std::filesystem::copy(EVENTLOG_ELASTICSEARCH "/config/log4j2.properties", config);
-    // It has to start soon, and does little.
+    // Tune the JVM for a fast start and a light load.
     WriteFileText(config + "/jvm.options",
                   "-Xms256m\n-Xmx256m\n-XX:+UseSerialGC\n-XX:TieredStopAtLevel=1\n"
                   "-Djava.io.tmpdir=${ES_TMPDIR}\n");
-    // By default a new index gets no shard unless a tenth of the disk is free, however large it is.
+    // Disable the disk threshold, which allocates no shards unless a tenth of the disk is free.
     WriteFileText(config + "/elasticsearch.yml",
                   "cluster.routing.allocation.disk.threshold_enabled: false\n"
                   "xpack.security.enabled: false\ndiscovery.type: single-node\n"
                   "network.host: 127.0.0.1\nhttp.port: 0\ntransport.port: 0\npath.data: " +
                       directory_ / "data" + "\npath.logs: " + directory_ / "logs" + "\n");
     const std::string output = directory_ / "output";
-    // It refuses to run as root.
+    // Elasticsearch does not run as root.
     const std::string command = std::string("exec ") + (geteuid() == 0 ? "unshare --user " : "") +
                                 EVENTLOG_ELASTICSEARCH "/bin/elasticsearch > " + output + " 2>&1";
     child_ = fork();
     if (child_ == 0) {
-      setpgid(0, 0);  // it starts another process
+      setpgid(0, 0);  // the launcher starts a child process
       setenv("ES_JAVA_HOME", EVENTLOG_JAVA_HOME, 1);
       setenv("ES_PATH_CONF", config.c_str(), 1);
       setenv("ES_TMPDIR", (directory_ / "tmp").c_str(), 1);
@@ -50,17 +50,17 @@ class ElasticsearchServer {
       _exit(127);
     }
     REQUIRE(child_ > 0);
-    std::string said;
-    for (int i = 0; i < 6000 && said.find("] started {") == said.npos; ++i) {
+    std::string server_log;
+    for (int i = 0; i < 6000 && server_log.find("] started {") == server_log.npos; ++i) {
       absl::SleepFor(absl::Milliseconds(10));
-      said = ReadFileText(output);
+      server_log = ReadFileText(output);
     }
-    INFO(said);
-    constexpr std::string_view kAddress = "publish_address {";  // the last is that for HTTP
-    const std::size_t begin = said.rfind(kAddress);
-    REQUIRE(begin != said.npos);
+    INFO(server_log);
+    constexpr std::string_view kAddress = "publish_address {";  // the last one is the HTTP address
+    const std::size_t begin = server_log.rfind(kAddress);
+    REQUIRE(begin != server_log.npos);
     const std::size_t address = begin + kAddress.size();
-    url_ = "http://" + said.substr(address, said.find('}', address) - address);
+    url_ = "http://" + server_log.substr(address, server_log.find('}', address) - address);
   }
   ~ElasticsearchServer() {
     kill(-child_, SIGKILL);
@@ -71,8 +71,8 @@ class ElasticsearchServer {
 
   const std::string& url() const { return url_; }
 
-  nlohmann::json Ask(const std::string& method, const std::string& path,
-                     const std::string& body = "") const {
+  nlohmann::json Call(const std::string& method, const std::string& path,
+                      const std::string& body = "") const {
     const auto result = internal::HttpClient({}).Send(
         {method, url_ + path, {"Content-Type: application/json"}, body});
     REQUIRE(result.ok());

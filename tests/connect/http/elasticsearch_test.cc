@@ -1,5 +1,5 @@
-// What the sink sends to Elasticsearch, and what it makes of the answers. The index is a mock with
-// the rules that the real one has; real_elasticsearch_test.cc holds them against that.
+// Tests of the Elasticsearch sink's requests and response handling. The index is a mock that
+// follows the rules of the real one, which real_elasticsearch_test.cc verifies.
 #include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
@@ -22,16 +22,17 @@ namespace {
 using Catch::Contains;
 using nlohmann::json;
 
-// Keeps documents by their ids, as Elasticsearch does with external versions. The field "n" takes
-// numbers only.
+// Stores documents by ID with external versioning, as Elasticsearch does. The field "n" accepts
+// only numbers.
 class MockIndex {
  public:
-  std::optional<MockServer::Answer> Answer(const MockServer::Request& request) {
+  std::optional<MockServer::Response> Response(const MockServer::Request& request) {
     const std::lock_guard lock(mutex_);
     if (request.body == "\n") {
-      return MockServer::Answer{400, R"({"error":{"type":"action_request_validation_exception"}})"};
+      return MockServer::Response{400,
+                                  R"({"error":{"type":"action_request_validation_exception"}})"};
     }
-    if (!absl::StrContains(request.target, "/_bulk")) return MockServer::Answer{403, "{}"};
+    if (!absl::StrContains(request.target, "/_bulk")) return MockServer::Response{403, "{}"};
     last = request;
     if (next.has_value()) return *std::exchange(next, std::nullopt);
     json items = json::array();
@@ -42,19 +43,19 @@ class MockIndex {
       const json& to = action.begin().value();
       json document;
       if (kind == "index") {
-        // Not an assertion of Catch2, which is for the main thread only.
-        if (!std::getline(lines, line)) return MockServer::Answer{400, "{}"};
+        // Catch2 assertions are allowed only on the main thread.
+        if (!std::getline(lines, line)) return MockServer::Response{400, "{}"};
         document = json::parse(line);
       }
       items.push_back({{kind, Store(to["_index"], to["_id"], to["version"], document)}});
     }
-    return MockServer::Answer{200, json{{"items", items}}.dump()};
+    return MockServer::Response{200, json{{"items", items}}.dump()};
   }
   std::size_t size() {
     const std::lock_guard lock(mutex_);
     return documents.size();
   }
-  // While the server may get a request.
+  // Returns a copy of the documents. Safe while the server is handling requests.
   auto Copy() {
     const std::lock_guard lock(mutex_);
     return documents;
@@ -62,7 +63,7 @@ class MockIndex {
 
   std::map<std::string, std::pair<int64_t, json>> documents;  // versions and documents
   std::vector<std::string> indexes;                           // one for each document that was sent
-  std::optional<MockServer::Answer> next;                     // instead of all this
+  std::optional<MockServer::Response> next;                   // overrides the next response
   MockServer::Request last;
 
  private:
@@ -102,15 +103,15 @@ struct Search {
                               .dead_letter_topic = dead_letters,
                               .retry_backoff = absl::Milliseconds(1)});
   }
-  // Waits until the connector says why it cannot go on.
-  std::string Complaint(Connector* connector) const {
+  // Waits until CatchUp times out, and returns the error that blocks the connector.
+  std::string BlockingError(Connector* connector) const {
     const absl::Status late = connector->CatchUp(absl::Milliseconds(300));
     CHECK(absl::IsDeadlineExceeded(late));
     return std::string(late.message());
   }
 
   MockIndex index;
-  MockServer server{[this](const auto& request) { return index.Answer(request); }};
+  MockServer server{[this](const auto& request) { return index.Response(request); }};
   Log log = *Log::Open({.memory = true});
   Topic topic;
 };
@@ -119,7 +120,7 @@ const absl::Duration kLong = absl::Seconds(60);
 
 }  // namespace
 
-TEST_CASE("each record is a document", "[http_sinks]") {
+TEST_CASE("the Elasticsearch sink indexes each record as a document", "[http_sinks]") {
   Search search;
   search.Append({{.value = "{\"n\": 1,\n \"t\": \"a\\n b\"}", .timestamp = absl::FromUnixMillis(7)},
                  {.value = "{}", .timestamp = absl::FromUnixMillis(8)}});
@@ -132,7 +133,8 @@ TEST_CASE("each record is a document", "[http_sinks]") {
   CHECK(search.index.indexes.front() == "clicks");
 }
 
-TEST_CASE("by key a document is the newest value", "[http_sinks]") {
+TEST_CASE("with by_key, each Elasticsearch document holds the newest value of its record key",
+          "[http_sinks]") {
   Search search;
   search.Append({{.key = "a", .value = "{\"n\":1}"},
                  {.key = "b", .value = "{\"n\":2}"},
@@ -145,16 +147,18 @@ TEST_CASE("by key a document is the newest value", "[http_sinks]") {
   CHECK(search.index.indexes.front() == "stock");
 }
 
-TEST_CASE("by key an index of two logs is noticed", "[http_sinks]") {
+TEST_CASE("the Elasticsearch sink with by_key detects documents that another log has written",
+          "[http_sinks]") {
   Search search;
   search.Append({{.key = "a", .value = "{\"n\":1}"}, {.key = "b", .value = "{\"n\":2}"}});
-  search.index.documents["a"] = {100, json{{"n", 9}}};  // of the other log
+  search.index.documents["a"] = {100, json{{"n", 9}}};  // written by another log
   Connector connector = search.Start({.by_key = true});
-  CHECK_THAT(search.Complaint(&connector),
-             Contains("the index has values of another log") &&
-                 Contains("ignores those of clicks-0 up to offset 100: use an index of its own"));
+  CHECK_THAT(
+      search.BlockingError(&connector),
+      Contains("the index contains documents from another log") &&
+          Contains("ignores the records of clicks-0 up to offset 100; use a separate index"));
   CHECK(search.index.documents["b"].first == 1);
-  // What this log has stored itself is nothing strange.
+  // A document that this log has written itself is not an error.
   search.index.documents["a"].first = 0;
   REQUIRE(connector.Close().ok());
   REQUIRE(search.log.DeleteGroup("search").ok());
@@ -162,7 +166,7 @@ TEST_CASE("by key an index of two logs is noticed", "[http_sinks]") {
   CHECK(connector.CatchUp(kLong).ToString() == "OK");
 }
 
-TEST_CASE("a document that the index refuses becomes a dead letter, alone", "[http_sinks]") {
+TEST_CASE("only the documents that Elasticsearch rejects become dead letters", "[http_sinks]") {
   Search search;
   search.Append({{.value = "{\"n\":1}"},
                  {.value = "{\"n\":\"text\"}"},
@@ -179,7 +183,7 @@ TEST_CASE("a document that the index refuses becomes a dead letter, alone", "[ht
   REQUIRE(refused.Poll(absl::ZeroDuration(), &records).ok());
   REQUIRE(records.size() == 4);
   const std::vector<std::string> reasons = {"document_parsing_exception: field [n]",
-                                            "no JSON object: at byte", "no JSON object",
+                                            "not a JSON object: at byte", "not a JSON object",
                                             "a tombstone"};
   for (std::size_t i = 0; i < reasons.size(); ++i) {
     CHECK_THAT(std::string(*records[i].headers().Last("__dlq.errors.message")),
@@ -187,7 +191,8 @@ TEST_CASE("a document that the index refuses becomes a dead letter, alone", "[ht
   }
 }
 
-TEST_CASE("keys that are no ids are refused", "[http_sinks]") {
+TEST_CASE("with by_key, the Elasticsearch sink rejects keys that are not valid document IDs",
+          "[http_sinks]") {
   Search search;
   search.Append({{.value = "{}"},
                  {.key = "\xff", .value = "{}"},
@@ -199,34 +204,35 @@ TEST_CASE("keys that are no ids are refused", "[http_sinks]") {
   CHECK(search.index.documents.size() == 1);
 }
 
-TEST_CASE("what is not the document's fault is repeated and said", "[http_sinks]") {
+TEST_CASE("Elasticsearch errors that are not caused by the document are reported and retried",
+          "[http_sinks]") {
   Search search;
   search.Append({{.value = "{}"}});
-  const auto [answer, why] = GENERATE(values<std::pair<MockServer::Answer, std::string>>({
+  const auto [response, why] = GENERATE(values<std::pair<MockServer::Response, std::string>>({
       {{401, R"({"error":{"type":"security_exception","reason":"missing credentials"}})"},
-       "answers 401: security_exception: missing credentials"},
-      {{400, "The plain HTTP request was sent to HTTPS port"}, "answers 400: The plain"},
-      {{503, "<html>\r\n"}, "answers 503: <html>"},
-      {{200, "{}"}, "answers 200"},
+       "returned HTTP 401: security_exception: missing credentials"},
+      {{400, "The plain HTTP request was sent to HTTPS port"}, "returned HTTP 400: The plain"},
+      {{503, "<html>\r\n"}, "returned HTTP 503: <html>"},
+      {{200, "{}"}, "returned HTTP 200"},
       {{200, R"({"items":[{"index":{"status":429,"error":{"type":"too","reason":"busy"}}}]})"},
-       "answers 429: too: busy"},
+       "returned HTTP 429: too: busy"},
       {{200, R"({"items":[{"index":{"status":400,"error":
              {"type":"invalid_index_name_exception","reason":"must be lowercase"}}}]})"},
        "must be lowercase"},
       {{200, R"({"items":[{"index":{"status":400,"error":
              {"type":"index_closed_exception","reason":"closed"}}}]})"},
-       "answers 400: index_closed_exception: closed"},
+       "returned HTTP 400: index_closed_exception: closed"},
       {{200, R"({"items":[{"index":{"status":400,"error":
              {"type":"illegal_argument_exception","reason":"no write index is defined"}}}]})"},
        "no write index"},
   }));
-  search.index.next = answer;
+  search.index.next = response;
   Connector connector = search.Start({}, "refused");
   std::string error;
   for (int i = 0; i < 10'000 && error.empty(); ++i) {
     absl::SleepFor(absl::Microseconds(100));
     if (const auto now = connector.Describe(); !now.error.ok()) error = now.error.ToString();
-    if (search.index.size() > 0) break;  // too late to see it
+    if (search.index.size() > 0) break;  // the retry has already succeeded
   }
   if (!error.empty()) CHECK_THAT(error, Contains(why));
   CHECK(connector.CatchUp(kLong).ToString() == "OK");
@@ -234,31 +240,32 @@ TEST_CASE("what is not the document's fault is repeated and said", "[http_sinks]
   CHECK(connector.Describe().dead_letters == 0);
 }
 
-TEST_CASE("a sink without records notices that nothing there takes them", "[http_sinks]") {
-  const auto [answer, why] = GENERATE(values<std::pair<MockServer::Answer, std::string>>({
+TEST_CASE("the Elasticsearch sink detects an unusable server before the first record",
+          "[http_sinks]") {
+  const auto [response, why] = GENERATE(values<std::pair<MockServer::Response, std::string>>({
       {{401, R"({"error":{"type":"security_exception","reason":"missing credentials"}})"},
-       "answers 401: security_exception: missing credentials"},
-      {{200, "<html>Welcome"}, "answers 200: <html>Welcome"},
-      {{400, R"({"error":"no route"})"}, "answers 400"},
+       "returned HTTP 401: security_exception: missing credentials"},
+      {{200, "<html>Welcome"}, "returned HTTP 200: <html>Welcome"},
+      {{400, R"({"error":"no route"})"}, "returned HTTP 400"},
   }));
-  const MockServer server([&answer = answer](const auto& /*request*/) { return answer; });
+  const MockServer server([&response = response](const auto& /*request*/) { return response; });
   const auto opened = ElasticsearchSink({.url = server.url()})->Open();
   CHECK_THAT(opened.status().ToString(), Contains(why));
 }
 
-TEST_CASE("the password is read from its file and not shown", "[http_sinks]") {
+TEST_CASE("the Elasticsearch password is read from its file and not shown", "[http_sinks]") {
   const TempDir directory;
   const std::string file = directory / "password";
   Search search;
   search.Append({{.value = "{}"}});
   Connector connector = search.Start({.user = "alice", .password_file = file});
-  CHECK_THAT(search.Complaint(&connector), Contains(file));
+  CHECK_THAT(search.BlockingError(&connector), Contains(file));
   WriteFileText(file, "secret\n");
   REQUIRE(connector.CatchUp(kLong).ToString() == "OK");
   CHECK(search.index.last.headers["authorization"] == "Basic YWxpY2U6c2VjcmV0");
 }
 
-TEST_CASE("options of the sink for Elasticsearch are checked", "[http_sinks]") {
+TEST_CASE("invalid Elasticsearch sink options are rejected", "[http_sinks]") {
   Log log = *Log::Open({.memory = true});
   const auto start = [&log](const ElasticsearchSinkOptions& options) {
     const auto status =
@@ -276,12 +283,13 @@ TEST_CASE("options of the sink for Elasticsearch are checked", "[http_sinks]") {
   CHECK_THAT(start({.tls = {.certificate_file = "a"}}), Contains("private_key_file"));
 }
 
-TEST_CASE("a program that is killed loses no document and has none twice", "[http_sinks]") {
+TEST_CASE("killing the Elasticsearch sink neither loses nor duplicates documents", "[http_sinks]") {
   const TempDir directory;
   MockIndex index;
-  const MockServer server(CutOften([&](const auto& request) { return index.Answer(request); }));
-  const Places records = KillSinkProgram("elasticsearch", server.url(), directory / "log");
-  Places documents;
+  const MockServer server(
+      DropConnections([&](const auto& request) { return index.Response(request); }));
+  const RecordOffsets records = KillSinkProgram("elasticsearch", server.url(), directory / "log");
+  RecordOffsets documents;
   for (const auto& [id, document] : index.Copy()) {
     documents.emplace(std::stoi(id.substr(id.find('-') + 1)), document.first);
   }

@@ -9,10 +9,10 @@
 
 namespace eventlog::internal {
 
-TEST_CASE("a request is answered whatever the server says", "[http_sinks]") {
+TEST_CASE("HttpClient returns the response whatever its HTTP status", "[http_sinks]") {
   const test::MockServer server([](const test::MockServer::Request& request) {
-    return test::MockServer::Answer{418, request.method + " " + request.target + " " +
-                                             request.headers.at("a") + " " + request.body};
+    return test::MockServer::Response{418, request.method + " " + request.target + " " +
+                                               request.headers.at("a") + " " + request.body};
   });
   HttpClient client({});
   for (int i = 0; i < 2; ++i) {
@@ -23,7 +23,7 @@ TEST_CASE("a request is answered whatever the server says", "[http_sinks]") {
   }
 }
 
-TEST_CASE("a server that cuts the connection has not answered", "[http_sinks]") {
+TEST_CASE("HttpClient fails with Unavailable if the server drops the connection", "[http_sinks]") {
   std::string url;
   {
     const test::MockServer server([](const auto& /*request*/) { return std::nullopt; });
@@ -35,12 +35,12 @@ TEST_CASE("a server that cuts the connection has not answered", "[http_sinks]") 
   CHECK(absl::IsUnavailable(HttpClient({}).Send({"GET", url}).status()));
 }
 
-TEST_CASE("a proxy of the environment is used where that is wanted", "[http_sinks]") {
+TEST_CASE("HttpClient uses the proxy from the environment only on request", "[http_sinks]") {
   const test::MockServer proxy([](const test::MockServer::Request& request) {
-    return test::MockServer::Answer{200, "for " + request.target};
+    return test::MockServer::Response{200, "for " + request.target};
   });
   const test::MockServer server([](const auto& /*request*/) {
-    return test::MockServer::Answer{200, "itself"};
+    return test::MockServer::Response{200, "itself"};
   });
   for (const char* const name : {"no_proxy", "NO_PROXY"}) unsetenv(name);
   setenv("http_proxy", proxy.url().c_str(), 1);
@@ -52,7 +52,7 @@ TEST_CASE("a proxy of the environment is used where that is wanted", "[http_sink
   for (const char* const name : {"http_proxy", "NO_PROXY"}) unsetenv(name);
 }
 
-TEST_CASE("a slow answer is not waited for when somebody wakes the client", "[http_sinks]") {
+TEST_CASE("Wakeup interrupts an HttpClient that waits for a slow response", "[http_sinks]") {
   absl::Notification asked;
   absl::Notification ended;
   const test::MockServer server([&](const auto& /*request*/) {

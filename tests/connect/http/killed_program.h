@@ -1,4 +1,4 @@
-// Kills a program with a sink again and again, and says what its log has in the end.
+// Repeatedly kills a process that runs a sink, and returns the final contents of its log.
 #pragma once
 
 #include <signal.h>
@@ -18,20 +18,20 @@
 
 namespace eventlog::test {
 
-// A server that is cut off now and then, before or after it has done what it was asked for.
-inline MockServer::Handler CutOften(MockServer::Handler handler) {
+// Wraps a handler so that it periodically drops the connection, before or after handling a request.
+inline MockServer::Handler DropConnections(MockServer::Handler handler) {
   return [handler = std::move(handler),
-          count = 0](const auto& request) mutable -> std::optional<MockServer::Answer> {
+          count = 0](const auto& request) mutable -> std::optional<MockServer::Response> {
     ++count;
     if (count % 7 == 0) return std::nullopt;
-    auto answer = handler(request);
-    return count % 5 == 0 ? std::nullopt : std::move(answer);
+    auto response = handler(request);
+    return count % 5 == 0 ? std::nullopt : std::move(response);
   };
 }
 
-using Places = std::multiset<std::pair<int32_t, int64_t>>;  // partitions and offsets
+using RecordOffsets = std::multiset<std::pair<int32_t, int64_t>>;  // partitions and offsets
 
-// Returns its exit code, or -1 when it was killed after this time.
+// Runs the process and kills it after `life`. Returns its exit code, or -1 if it was killed.
 inline int RunSinkProgram(const std::string& kind, const std::string& url,
                           const std::string& directory, absl::Duration life) {
   const std::string program = BuiltPath("tests/sink_program");
@@ -50,11 +50,11 @@ inline int RunSinkProgram(const std::string& kind, const std::string& url,
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-inline Places PlacesIn(const std::string& directory) {
+inline RecordOffsets RecordOffsetsIn(const std::string& directory) {
   auto log = Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly});
   if (!log.ok() || log->ListTopics()->empty()) return {};
   Consumer consumer = *log->NewConsumer({.topics = {"clicks"}, .until = OffsetSpec::Latest()});
-  Places places;
+  RecordOffsets places;
   ConsumerRecords records;
   do {
     REQUIRE(consumer.Poll(absl::ZeroDuration(), &records).ok());
@@ -63,17 +63,17 @@ inline Places PlacesIn(const std::string& directory) {
   return places;
 }
 
-// Returns the places of all records that the log has when the program has ended in peace.
-inline Places KillSinkProgram(const std::string& kind, const std::string& url,
-                              const std::string& directory, std::size_t kills = 25) {
+// Kills the process repeatedly, lets it finish once, and returns the offsets of all its records.
+inline RecordOffsets KillSinkProgram(const std::string& kind, const std::string& url,
+                                     const std::string& directory, std::size_t kills = 25) {
   std::mt19937 random(20261222);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
-  int slowness = 1;               // of the machine
+  int slowness = 1;               // increased on slow machines
   for (std::size_t i = 0; i < kills; ++i) {
     RunSinkProgram(kind, url, directory, slowness * absl::Milliseconds(20 + random() % 200));
-    if (PlacesIn(directory).size() < 10 * i) ++slowness;
+    if (RecordOffsetsIn(directory).size() < 10 * i) ++slowness;
   }
   REQUIRE(RunSinkProgram(kind, url, directory, absl::InfiniteDuration()) == 0);
-  return PlacesIn(directory);
+  return RecordOffsetsIn(directory);
 }
 
 }  // namespace eventlog::test

@@ -1,4 +1,4 @@
-// A server over HTTP whose answers a test decides. It has one client at a time.
+// An HTTP server whose responses are supplied by the test. It serves one client at a time.
 #pragma once
 
 #include <arpa/inet.h>
@@ -22,16 +22,16 @@ class MockServer {
  public:
   struct Request {
     std::string method = {};
-    std::string target = {};                          // the path and what follows a question mark
-    std::map<std::string, std::string> headers = {};  // their names in lower case
+    std::string target = {};                          // path and query string
+    std::map<std::string, std::string> headers = {};  // with lowercase names
     std::string body = {};
   };
-  struct Answer {
+  struct Response {
     int status = 200;
     std::string body = {};
   };
-  // Runs on the server's thread. nullopt: the connection is cut.
-  using Handler = std::function<std::optional<Answer>(const Request& request)>;
+  // Runs on the server's thread. Returning nullopt drops the connection.
+  using Handler = std::function<std::optional<Response>(const Request& request)>;
 
   explicit MockServer(Handler handler) : handler_(std::move(handler)) {
     sockaddr_in address = {};
@@ -66,11 +66,11 @@ class MockServer {
       if (has_ended_) shutdown(client, SHUT_RDWR);
       in_.clear();
       while (const auto request = Read(client)) {
-        const auto answer = handler_(*request);
-        if (!answer.has_value()) break;
-        const std::string text = "HTTP/1.1 " + std::to_string(answer->status) +
-                                 " -\r\nContent-Length: " + std::to_string(answer->body.size()) +
-                                 "\r\n\r\n" + answer->body;
+        const auto response = handler_(*request);
+        if (!response.has_value()) break;
+        const std::string text = "HTTP/1.1 " + std::to_string(response->status) +
+                                 " -\r\nContent-Length: " + std::to_string(response->body.size()) +
+                                 "\r\n\r\n" + response->body;
         if (send(client, text.data(), text.size(), MSG_NOSIGNAL) < 0) break;
       }
       client_ = -1;
@@ -78,7 +78,7 @@ class MockServer {
     }
   }
 
-  // Reads until the text has this length or, if it is 0, an empty line, and takes so much of it.
+  // Reads and returns `length` bytes or, if `length` is 0, everything up to an empty line.
   std::optional<std::string> Take(int client, std::size_t length) {
     constexpr std::string_view kEnd = "\r\n\r\n";
     for (;;) {
@@ -123,7 +123,7 @@ class MockServer {
   std::atomic<int> client_{-1};
   std::atomic<bool> has_ended_{false};
   std::string url_;
-  std::string in_;  // what the client has sent and nobody has read
+  std::string in_;  // received bytes that are not parsed yet
   std::thread thread_;
 };
 

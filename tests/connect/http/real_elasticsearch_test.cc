@@ -1,4 +1,4 @@
-// The sink against a real Elasticsearch. One test, because the server takes its time to start.
+// The sink against a real Elasticsearch server. One test case, because the server starts slowly.
 
 #include "connect/http/elasticsearch_server.h"
 #include "connect/http/killed_program.h"
@@ -10,12 +10,12 @@
 namespace eventlog::test {
 namespace {
 
-// The documents of an index by their ids.
+// Returns the documents of an index by ID.
 std::map<std::string, nlohmann::json> Documents(const ElasticsearchServer& server,
                                                 const std::string& index) {
-  server.Ask("POST", "/" + index + "/_refresh");
+  server.Call("POST", "/" + index + "/_refresh");
   std::map<std::string, nlohmann::json> documents;
-  const auto found = server.Ask("GET", "/" + index + "/_search?version=true&size=10000");
+  const auto found = server.Call("GET", "/" + index + "/_search?version=true&size=10000");
   for (const auto& hit : found["hits"]["hits"]) documents[hit["_id"]] = hit;
   return documents;
 }
@@ -30,7 +30,7 @@ void TryValues(const ElasticsearchServer& server, bool by_key) {
                                                {.key = "b", .value = nullptr}};
   REQUIRE(topic.AppendAll(records).ok());
   const std::string index = by_key ? "newest" : "all";
-  for (const std::string name : {"first", "again"}) {  // which repeats everything
+  for (const std::string name : {"first", "again"}) {  // the second run sends everything again
     Connector connector = *Connector::Start(
         log, ElasticsearchSink({.url = server.url(), .index = index, .by_key = by_key}),
         {.name = name, .topics = {"stock"}, .dead_letter_topic = "refused"});
@@ -47,7 +47,7 @@ void TryValues(const ElasticsearchServer& server, bool by_key) {
   CHECK(documents["a"]["_version"] == 3);
 }
 
-// A log whose offsets are lower than those of the one before.
+// Uses the same index from a second log, whose offsets are lower than those of the first.
 void TryOtherLog(const ElasticsearchServer& server) {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.OpenTopic("stock")->Append({.key = "a", .value = "{\"n\": 4}"}).ok());
@@ -55,7 +55,7 @@ void TryOtherLog(const ElasticsearchServer& server) {
       log, ElasticsearchSink({.url = server.url(), .index = "newest", .by_key = true}),
       {.name = "other", .topics = {"stock"}});
   CHECK_THAT(connector.CatchUp(absl::Seconds(5)).ToString(),
-             Catch::Contains("the index has values of another log"));
+             Catch::Contains("the index contains documents from another log"));
 }
 
 struct Request {
@@ -64,7 +64,7 @@ struct Request {
   std::string body = "";
 };
 
-// Nothing is the record's fault while an index takes no document at all.
+// While an index rejects all documents, records are retried instead of becoming dead letters.
 void TryNotReady(const ElasticsearchServer& server, const std::string& topic, const Request& repair,
                  const std::string& why) {
   Log log = *Log::Open({.memory = true});
@@ -75,24 +75,24 @@ void TryNotReady(const ElasticsearchServer& server, const std::string& topic, co
                                            .dead_letter_topic = "refused",
                                            .retry_backoff = absl::Milliseconds(100)});
   CHECK_THAT(connector.CatchUp(absl::Seconds(3)).ToString(), Catch::Contains(why));
-  server.Ask(repair.method, repair.path, repair.body);
+  server.Call(repair.method, repair.path, repair.body);
   REQUIRE(connector.CatchUp(absl::Seconds(60)).ToString() == "OK");
   CHECK(connector.Describe().dead_letters == 0);
   CHECK(Documents(server, topic).size() == 1);
 }
 
 void TryNotReady(const ElasticsearchServer& server) {
-  server.Ask("PUT", "/closed");
-  server.Ask("POST", "/closed/_close");
+  server.Call("PUT", "/closed");
+  server.Call("POST", "/closed/_close");
   TryNotReady(server, "closed", {"POST", "/closed/_open"}, "index_closed_exception");
 
-  server.Ask("PUT", "/rolled-1", R"({"aliases": {"rolled": {"is_write_index": false}}})");
+  server.Call("PUT", "/rolled-1", R"({"aliases": {"rolled": {"is_write_index": false}}})");
   TryNotReady(server, "rolled", {"POST", "/_aliases", R"({"actions": [{"add":
                   {"index": "rolled-1", "alias": "rolled", "is_write_index": true}}]})"},
               "no write index");
 
-  server.Ask("PUT", "/_index_template/streams",
-             R"({"index_patterns": ["stream"], "data_stream": {}, "priority": 500})");
+  server.Call("PUT", "/_index_template/streams",
+              R"({"index_patterns": ["stream"], "data_stream": {}, "priority": 500})");
   TryNotReady(server, "stream", {"DELETE", "/_index_template/streams"},
               "an index template makes stream a data stream");
 
@@ -100,22 +100,22 @@ void TryNotReady(const ElasticsearchServer& server) {
     return Request{"PUT", "/_cluster/settings",
                    R"({"persistent": {"cluster.max_shards_per_node": )" + shards + "}}"};
   };
-  server.Ask(limit("1").method, limit("1").path, limit("1").body);
+  server.Call(limit("1").method, limit("1").path, limit("1").body);
   TryNotReady(server, "full", limit("null"), "this action would add");
 }
 
 }  // namespace
 
-TEST_CASE("Elasticsearch has each record once, whoever is killed", "[elasticsearch]") {
+TEST_CASE("a real Elasticsearch server stores each record once despite kills", "[elasticsearch]") {
   const ElasticsearchServer server;
   TryValues(server, /*by_key=*/false);
   TryValues(server, /*by_key=*/true);
   TryOtherLog(server);
   TryNotReady(server);
   const TempDir directory;
-  const Places records =
+  const RecordOffsets records =
       KillSinkProgram("elasticsearch", server.url(), directory / "log", /*kills=*/10);
-  Places documents;
+  RecordOffsets documents;
   for (const auto& [id, document] : Documents(server, "clicks")) {
     documents.emplace(std::stoi(id.substr(id.find('-') + 1)), document["_version"]);
   }

@@ -14,8 +14,8 @@ namespace {
 
 using Values = std::multiset<std::string>;
 
-// Opens the log, appends the values and archives the topic from offset 0, as a connector does that
-// was killed before its first commit. Returns the connector's warning.
+// Opens the log, appends the values and archives the topic from offset 0, like a connector that was
+// killed before its first commit. Returns the connector's warning.
 std::string AppendAndArchive(const SeaweedfsServer& server, const std::string& profile,
                              const std::string& directory, const std::vector<std::string>& values) {
   Log log = *Log::Open({.directory = directory});

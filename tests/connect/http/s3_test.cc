@@ -1,4 +1,4 @@
-// Objects that the sink puts into a bucket: a mock that checks every signature.
+// Tests of the S3 sink against a mock bucket that verifies every signature.
 #include <zlib.h>
 
 #include <cstdlib>
@@ -54,20 +54,20 @@ class MockBucket {
  public:
   enum class Condition { kHonored, kIgnored, kRejected };  // `If-None-Match`
 
-  std::optional<MockServer::Answer> Answer(const MockServer::Request& request) {
+  std::optional<MockServer::Response> Response(const MockServer::Request& request) {
     const std::lock_guard lock(mutex_);
     if (!IsSigned(request)) {
-      return MockServer::Answer{403, Error("SignatureDoesNotMatch", "wrong signature")};
+      return MockServer::Response{403, Error("SignatureDoesNotMatch", "wrong signature")};
     }
     if (!request.target.starts_with("/archive/")) {
-      return MockServer::Answer{404, Error("NoSuchBucket", "no such bucket")};
+      return MockServer::Response{404, Error("NoSuchBucket", "no such bucket")};
     }
     if (refusals > 0 && refusals-- > 0) return refusal;
     if (request.method == "PUT" && !request.headers.contains(kChecksum)) {
-      return MockServer::Answer{400, Error("InvalidRequest", "no Content-MD5 or checksum")};
+      return MockServer::Response{400, Error("InvalidRequest", "no Content-MD5 or checksum")};
     }
     const std::string name = request.target.substr(9);
-    if (name.starts_with('?')) return MockServer::Answer{};
+    if (name.starts_with('?')) return MockServer::Response{};
     return request.method == "PUT" ? Put(name, request) : Get(name);
   }
   static std::string Error(const std::string& code, const std::string& message) {
@@ -78,7 +78,7 @@ class MockBucket {
     const std::lock_guard lock(mutex_);
     return objects.size();
   }
-  // While the server may get a request.
+  // Returns a copy of the objects. Safe while the server is handling requests.
   auto Copy() {
     const std::lock_guard lock(mutex_);
     return objects;
@@ -92,39 +92,39 @@ class MockBucket {
   internal::AwsCredentials credentials = {"id", "hidden"};
   std::map<std::string, std::string> objects;
   int refusals = 0;
-  std::optional<MockServer::Answer> refusal;  // nullopt: the connection is cut
+  std::optional<MockServer::Response> refusal;  // nullopt: the connection is dropped
   Condition condition = Condition::kHonored;
   bool allows_reading = true;
-  int conflicts = 0;       // so many PUTs fail with 409
-  int stale_reads = 0;     // so many GETs miss an existing object
-  int lost_responses = 0;  // so many PUTs succeed without a response
+  int conflicts = 0;       // number of PUTs that fail with 409
+  int stale_reads = 0;     // number of GETs that miss an existing object
+  int lost_responses = 0;  // number of PUTs that succeed without a response
 
  private:
   static constexpr const char* kChecksum = "x-amz-checksum-sha256";
 
-  MockServer::Answer Get(const std::string& name) {
+  MockServer::Response Get(const std::string& name) {
     if (!allows_reading) return {403, Error("AccessDenied", "no")};
     const bool is_found = objects.contains(name) && !(stale_reads > 0 && stale_reads-- > 0);
     if (!is_found) return {404, Error("NoSuchKey", "no such key")};
     return {200, objects[name]};
   }
 
-  std::optional<MockServer::Answer> Put(const std::string& name,
-                                        const MockServer::Request& request) {
+  std::optional<MockServer::Response> Put(const std::string& name,
+                                          const MockServer::Request& request) {
     if (conflicts > 0 && conflicts-- > 0) {
-      return MockServer::Answer{409, Error("ConditionalRequestConflict", "retry")};
+      return MockServer::Response{409, Error("ConditionalRequestConflict", "retry")};
     }
     if (request.headers.contains("if-none-match")) {
       if (condition == Condition::kRejected) {
-        return MockServer::Answer{501, Error("NotImplemented", "If-None-Match")};
+        return MockServer::Response{501, Error("NotImplemented", "If-None-Match")};
       }
       if (condition == Condition::kHonored && objects.contains(name)) {
-        return MockServer::Answer{412, Error("PreconditionFailed", "it exists")};
+        return MockServer::Response{412, Error("PreconditionFailed", "it exists")};
       }
     }
     objects[name] = request.body;
     if (lost_responses > 0 && lost_responses-- > 0) return std::nullopt;
-    return MockServer::Answer{};
+    return MockServer::Response{};
   }
 
   bool IsSigned(const MockServer::Request& request) const {
@@ -150,7 +150,7 @@ class MockBucket {
   std::mutex mutex_;
 };
 
-// Gives this process, and those that it starts, credentials of its own.
+// Sets test credentials for this process and its children.
 struct Credentials {
   Credentials() {
     setenv("AWS_ACCESS_KEY_ID", "id", 1);
@@ -183,7 +183,7 @@ struct Archive {
     REQUIRE(connector.CatchUp(absl::Seconds(20)).ToString() == "OK");
     return connector.Describe().warning;
   }
-  // Leaves the group as it is when the connector was killed before its first commit.
+  // Simulates a connector that was killed before its first commit.
   void LoseCommits() { REQUIRE(log.DeleteGroup("archive").ok()); }
   // Replaces the log by one that contains other records at the same offsets and object names.
   void Restore(const Strings& values) {
@@ -209,7 +209,7 @@ struct Archive {
 
   Credentials credentials;
   MockBucket bucket;
-  MockServer server{[this](const auto& request) { return bucket.Answer(request); }};
+  MockServer server{[this](const auto& request) { return bucket.Response(request); }};
   Log log = *Log::Open({.memory = true});
   Topic topic = *log.OpenTopic("clicks");
 };
@@ -218,12 +218,12 @@ const absl::Duration kLong = absl::Seconds(60);
 
 }  // namespace
 
-TEST_CASE("an object has the records of a day", "[http_sinks]") {
+TEST_CASE("an S3 object contains the records of one day", "[http_sinks]") {
   Archive archive;
   archive.Append("{\"n\": 1}", "2024-12-21T23:59:59Z");
   archive.Append("text", "2024-12-21T00:00:00Z");
   archive.Append("3", "2024-12-22T00:00:00Z");
-  archive.Append("4", "2024-12-21T23:59:59Z");  // late
+  archive.Append("4", "2024-12-21T23:59:59Z");  // a late record
   Connector connector = archive.Start({.prefix = "a b/"});
   REQUIRE(connector.CatchUp(kLong).ToString() == "OK");
   const std::string end = "-" + archive.log.DescribeTopic("clicks")->topic_id + ".json.gz";
@@ -239,7 +239,7 @@ TEST_CASE("an object has the records of a day", "[http_sinks]") {
   CHECK(connector.Describe().lag == 0);
 }
 
-TEST_CASE("logs with a topic of one name have objects of their own", "[http_sinks]") {
+TEST_CASE("two logs with the same topic name write separate S3 objects", "[http_sinks]") {
   Archive archive;
   archive.Append("north", "2024-12-21T00:00:00Z");
   REQUIRE(archive.Start().CatchUp(kLong).ToString() == "OK");
@@ -254,11 +254,12 @@ TEST_CASE("logs with a topic of one name have objects of their own", "[http_sink
   CHECK_THAT(values, Catch::Matchers::UnorderedEquals(Strings{"north", "south"}));
 }
 
-TEST_CASE("a connector goes on with the names with which it has begun", "[http_sinks]") {
+TEST_CASE("an S3 connector that began without topic IDs in object names continues without them",
+          "[http_sinks]") {
   Archive archive;
   archive.Append("1", "2024-12-21T00:00:00Z");
   const std::string id = archive.log.DescribeTopic("clicks")->topic_id;
-  // What groups have whose connector began without ids. Its upload may be repeated now.
+  // The group of a connector that started without topic IDs in names. It may repeat an upload now.
   const TopicPartitionOffset begun[] = {
       {.topic = "clicks", .offset = 0, .metadata = id},
       {.topic = "eventlog.sink", .metadata = "clicks=" + id + "\n"}};
@@ -272,7 +273,8 @@ TEST_CASE("a connector goes on with the names with which it has begun", "[http_s
                 "clicks/date%3D2024-12-22/0-00000000000000000001.json.gz"});
 }
 
-TEST_CASE("a sender with a wrong clock does not take others with it", "[http_sinks]") {
+TEST_CASE("one far-future timestamp does not send later records to a future S3 date folder",
+          "[http_sinks]") {
   Archive archive;
   const absl::Time now = absl::Now();
   for (const absl::Time time : {now, now + absl::Hours(24 * 3650), now}) {
@@ -284,7 +286,7 @@ TEST_CASE("a sender with a wrong clock does not take others with it", "[http_sin
   CHECK(archive.bucket.Names().back() < last);
 }
 
-TEST_CASE("an object ends by its size or its age", "[http_sinks]") {
+TEST_CASE("an S3 object is uploaded when it reaches its size or age limit", "[http_sinks]") {
   Archive archive;
   std::string value(100'000, ' ');
   std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
@@ -299,7 +301,7 @@ TEST_CASE("an object ends by its size or its age", "[http_sinks]") {
   CHECK(archive.bucket.size() == 1);
 }
 
-TEST_CASE("what is not uploaded is read again", "[http_sinks]") {
+TEST_CASE("records that were not uploaded to S3 are read again after a restart", "[http_sinks]") {
   Archive archive;
   archive.Append("1", "2024-12-21T00:00:00Z");
   {
@@ -316,22 +318,22 @@ TEST_CASE("what is not uploaded is read again", "[http_sinks]") {
   CHECK(Lines(archive.bucket.objects.begin()->second).size() == 2);
 }
 
-TEST_CASE("a bucket that refuses says why, at once and without secrets", "[http_sinks]") {
+TEST_CASE("the S3 sink reports access errors immediately and without secrets", "[http_sinks]") {
   Archive archive;
-  const auto complaint = [&archive](const S3SinkOptions& options) {
+  const auto blocking_error = [&archive](const S3SinkOptions& options) {
     Connector connector = archive.Start(options);
     const absl::Status late = connector.CatchUp(absl::Milliseconds(300));
     CHECK(absl::IsDeadlineExceeded(late));
     CHECK_THAT(std::string(late.message()), !Contains("hidden"));
     return std::string(late.message());
   };
-  CHECK_THAT(complaint({.bucket = "other"}), Contains("NoSuchBucket: no such bucket"));
+  CHECK_THAT(blocking_error({.bucket = "other"}), Contains("NoSuchBucket: no such bucket"));
   archive.bucket.credentials.secret_access_key = "another";
-  CHECK_THAT(complaint({}), Contains("SignatureDoesNotMatch: wrong signature"));
-  CHECK_THAT(complaint({.credentials_file = "/no/file"}), Contains("/no/file"));
+  CHECK_THAT(blocking_error({}), Contains("SignatureDoesNotMatch: wrong signature"));
+  CHECK_THAT(blocking_error({.credentials_file = "/no/file"}), Contains("/no/file"));
 }
 
-TEST_CASE("who may write and not list is let in", "[http_sinks]") {
+TEST_CASE("the S3 sink works with credentials that may write but not list", "[http_sinks]") {
   Archive archive;
   archive.Append("1", "2024-12-21T00:00:00Z");
   archive.bucket.refusals = 1;
@@ -340,7 +342,7 @@ TEST_CASE("who may write and not list is let in", "[http_sinks]") {
   CHECK(archive.bucket.objects.size() == 1);
 }
 
-TEST_CASE("an upload that fails is repeated with all records", "[http_sinks]") {
+TEST_CASE("a failed S3 upload is retried with all its records", "[http_sinks]") {
   Archive archive;
   archive.Append("1", "2024-12-21T00:00:00Z");
   archive.Append("2", "2024-12-22T00:00:00Z");
@@ -350,7 +352,8 @@ TEST_CASE("an upload that fails is repeated with all records", "[http_sinks]") {
   CHECK(archive.bucket.objects.size() == 2);
 }
 
-TEST_CASE("a restored log does not overwrite archived records", "[http_sinks]") {
+TEST_CASE("the S3 sink does not overwrite objects whose records differ from a restored log",
+          "[http_sinks]") {
   using Condition = MockBucket::Condition;
   Archive archive;
   archive.bucket.condition =
@@ -370,7 +373,8 @@ TEST_CASE("a restored log does not overwrite archived records", "[http_sinks]") 
   CHECK(archive.Contents() == Strings{"y", "abc", "z", "x"});
 }
 
-TEST_CASE("a restored log that lacks archived records catches up", "[http_sinks]") {
+TEST_CASE("the S3 sink catches up without uploading if a restored log is behind the bucket",
+          "[http_sinks]") {
   Archive archive;
   archive.Restore({"a", "b"});
   archive.CatchUp();
@@ -379,7 +383,8 @@ TEST_CASE("a restored log that lacks archived records catches up", "[http_sinks]
   CHECK(archive.Contents() == Strings{"ab"});
 }
 
-TEST_CASE("a restart that reads more records uploads only the new ones", "[http_sinks]") {
+TEST_CASE("after losing its offset commits, the S3 sink uploads only records not yet in S3",
+          "[http_sinks]") {
   Archive archive;
   for (const Strings& values : {Strings{"a", "b"}, Strings{"c"}, Strings{}, Strings{"d", "e"}}) {
     archive.AppendAll(values);
@@ -389,7 +394,8 @@ TEST_CASE("a restart that reads more records uploads only the new ones", "[http_
   CHECK(archive.Contents() == Strings{"ab", "c", "de"});
 }
 
-TEST_CASE("a restart that ends an object earlier commits only at its stored end", "[http_sinks]") {
+TEST_CASE("the S3 sink commits no offset in the middle of an object that is already uploaded",
+          "[http_sinks]") {
   Archive archive;
   std::string large(200'000, ' ');
   std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
@@ -421,7 +427,8 @@ TEST_CASE("a restart that ends an object earlier commits only at its stored end"
   CHECK((archive.Contents() == Strings{large + "b", "c"}));
 }
 
-TEST_CASE("conflicts, lost responses and stale reads store each record once", "[http_sinks]") {
+TEST_CASE("the S3 sink stores each record once despite conflicts, lost responses and stale reads",
+          "[http_sinks]") {
   Archive archive;
   archive.AppendAll({"a", "b"});
   archive.bucket.conflicts = GENERATE(0, 1, 5);
@@ -445,7 +452,8 @@ TEST_CASE("write-only credentials never replace an object", "[http_sinks]") {
   }
 }
 
-TEST_CASE("an existing object counts only if it is intact", "[http_sinks]") {
+TEST_CASE("the S3 sink uploads records again if their existing object is truncated",
+          "[http_sinks]") {
   Archive archive;
   archive.AppendAll({"a"});
   archive.CatchUp();
@@ -455,7 +463,8 @@ TEST_CASE("an existing object counts only if it is intact", "[http_sinks]") {
   CHECK(archive.bucket.objects.size() == 2);
 }
 
-TEST_CASE("an object with compacted JSON values matches the same records", "[http_sinks]") {
+TEST_CASE("the S3 sink recognizes its records in an existing object whose JSON is minified",
+          "[http_sinks]") {
   Archive archive;
   archive.AppendAll({R"({"n": 1})"});
   archive.CatchUp();
@@ -468,7 +477,7 @@ TEST_CASE("an object with compacted JSON values matches the same records", "[htt
   CHECK(archive.bucket.objects.size() == 1);
 }
 
-TEST_CASE("options of the sink for S3 are checked", "[http_sinks]") {
+TEST_CASE("invalid S3 sink options are rejected", "[http_sinks]") {
   Log log = *Log::Open({.memory = true});
   const auto status = Connector::Start(log,
                                        S3Sink({.region = "",
@@ -483,13 +492,14 @@ TEST_CASE("options of the sink for S3 are checked", "[http_sinks]") {
   }
 }
 
-TEST_CASE("a program that is killed loses no line and has none twice", "[http_sinks]") {
+TEST_CASE("killing the S3 sink neither loses nor duplicates records", "[http_sinks]") {
   const Credentials credentials;
   const TempDir directory;
   MockBucket bucket;
-  const MockServer server(CutOften([&](const auto& request) { return bucket.Answer(request); }));
-  const Places records = KillSinkProgram("s3", server.url(), directory / "log");
-  Places lines;
+  const MockServer server(
+      DropConnections([&](const auto& request) { return bucket.Response(request); }));
+  const RecordOffsets records = KillSinkProgram("s3", server.url(), directory / "log");
+  RecordOffsets lines;
   const auto objects = bucket.Copy();
   for (const auto& [name, object] : objects) {
     for (const json& line : Lines(object)) lines.emplace(line["partition"], line["offset"]);

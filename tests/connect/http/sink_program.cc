@@ -1,5 +1,5 @@
-// A program whose log has a sink, for tests that kill it: sink_program elasticsearch|s3 URL DIR.
-// Each start appends some more events and waits until the other side has all.
+// An application with a sink, which the crash tests kill: sink_program elasticsearch|s3 URL DIR.
+// Each run appends more events and waits until the target has all of them.
 #include <iostream>
 #include <string>
 
@@ -11,7 +11,7 @@
 namespace {
 
 constexpr int kEvents = 300;
-constexpr int kPadding = 2'000;  // of random letters, so that objects of S3 grow
+constexpr int kPadding = 2'000;  // random letters, which make the S3 objects grow
 
 absl::Status Run(const std::string& kind, const std::string& url, const std::string& directory) {
   EVENTLOG_ASSIGN_OR_RETURN(auto log, eventlog::Log::Open({.directory = directory}));
@@ -36,7 +36,7 @@ absl::Status Run(const std::string& kind, const std::string& url, const std::str
       state = state * 6364136223846793005 + 1442695040888963407;
       letter = static_cast<char>('a' + (state >> 33) % 26);
     }
-    // A day has some 70 events of a partition.
+    // This gives each partition about 70 events per day.
     const absl::Time time =
         absl::FromUnixSeconds(1'700'000'000) + absl::Minutes(20) * ends.log_end_offset;
     EVENTLOG_RETURN_IF_ERROR(topic.Append({.value = R"({"n": 1, "padding": ")" + padding + "\"}",

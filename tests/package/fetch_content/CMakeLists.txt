@@ -1,5 +1,5 @@
-# A host that builds the library as a part of itself and has its own Abseil: targets of the same
-# names, marked, and no package for find_package.
+# A host project that builds the library as a subproject and has its own Abseil: targets with the
+# usual names and a marker macro, but no package for find_package.
 cmake_minimum_required(VERSION 3.25)
 project(host LANGUAGES CXX)
 enable_testing()
@@ -13,7 +13,7 @@ foreach(name any_invocable cord core_headers function_ref span status statusor s
   target_compile_definitions(host_absl_${name} INTERFACE ABSEIL_OF_THE_HOST)
   add_library(absl::${name} ALIAS host_absl_${name})
 endforeach()
-set(CMAKE_DISABLE_FIND_PACKAGE_absl ON)  # whoever looks for another fails
+set(CMAKE_DISABLE_FIND_PACKAGE_absl ON)  # any search for another Abseil fails
 
 set(EVENTLOG_PRECOMPILE ON CACHE BOOL "")
 set(EVENTLOG_UNITY ON CACHE BOOL "")
@@ -21,7 +21,7 @@ include(FetchContent)
 FetchContent_Declare(eventlog SOURCE_DIR ${EVENTLOG_SOURCE})
 FetchContent_MakeAvailable(eventlog)
 
-# Only the library comes along.
+# Only the library may be built.
 foreach(unwanted eventlog_tool quickstart base_tests)
   if(TARGET ${unwanted})
     message(FATAL_ERROR "${unwanted} is built in a host that did not ask for it")

@@ -1,4 +1,4 @@
-# How the compiler was called: by the host's wish, with the host's Abseil in every file.
+# Checks that every file is compiled with only the host's flags, and with the host's Abseil.
 file(READ ${BUILD}/compile_commands.json commands)
 string(JSON count LENGTH ${commands})
 math(EXPR last "${count} - 1")
@@ -7,7 +7,7 @@ foreach(i RANGE ${last})
   string(JSON file GET ${commands} ${i} file)
   string(REPLACE " -Winvalid-pch" "" command "${command}")  # CMake's own
   if(command MATCHES " -W|-O[1-9s]")
-    message(FATAL_ERROR "${file} is compiled with flags of nobody's wish: ${command}")
+    message(FATAL_ERROR "${file} is compiled with flags that the host did not request: ${command}")
   endif()
   if(NOT command MATCHES "-DABSEIL_OF_THE_HOST")
     message(FATAL_ERROR "${file} is compiled with another Abseil: ${command}")

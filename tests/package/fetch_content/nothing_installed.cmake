@@ -1,4 +1,4 @@
-# The host's installation holds nothing of the library unless the host asks for it.
+# The host's installation contains no eventlog files unless the host asks for them.
 set(directory ${BUILD}/host-installation)
 file(REMOVE_RECURSE ${directory})
 execute_process(COMMAND ${CMAKE_COMMAND} --install ${BUILD} --prefix ${directory}

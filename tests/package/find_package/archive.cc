@@ -1,4 +1,4 @@
-// The sinks over HTTP come with all that they need. Without a bucket nothing is reached.
+// The HTTP sinks link with all their dependencies. Without a bucket no request is sent.
 #include "eventlog/eventlog.h"
 #include "eventlog/s3_sink.h"
 

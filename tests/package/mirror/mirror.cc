@@ -1,4 +1,4 @@
-// The mirror brings librdkafka along. Nothing is sent, because the name is missing.
+// The mirror links librdkafka. Nothing is sent, because the name is missing.
 #include "eventlog/eventlog.h"
 #include "eventlog/kafka_mirror.h"
 

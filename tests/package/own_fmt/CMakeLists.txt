@@ -1,4 +1,4 @@
-# A host that builds library and tool with another fmt than the system's: the headers in OWN_FMT.
+# A host project that builds the library and the CLI with its own fmt: the headers in OWN_FMT.
 cmake_minimum_required(VERSION 3.25)
 project(host LANGUAGES CXX)
 enable_testing()

@@ -3,7 +3,7 @@ project(user LANGUAGES CXX)
 enable_testing()
 
 find_package(eventlog REQUIRED)
-# Everything that the plugin does not hide is seen, as is the compiler's default.
+# The plugin uses the compiler's default visibility, so it exports everything that is not hidden.
 add_library(plugin SHARED ../plugin.cc)
 target_link_libraries(plugin PRIVATE eventlog::eventlog)
 add_executable(plugin_host ../plugin_host.cc)

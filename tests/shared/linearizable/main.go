@@ -1,5 +1,5 @@
-// Asks Porcupine whether the histories that ../history.cc prints are linearizable: whether each call
-// seems to happen at one moment between its beginning and its end.
+// Uses Porcupine to check that the histories printed by ../history.cc are linearizable: each call
+// must appear to take effect at one instant between its start and its end.
 //
 //	go run . PROGRAM [HISTORIES]
 package main
@@ -19,7 +19,7 @@ import (
 
 const (
 	noValue = -1
-	unknown = -3 // the offset of a record whose process was killed before it heard of it
+	unknown = -3 // offset of a record whose process was killed before the append returned
 )
 
 type call struct {
@@ -83,7 +83,7 @@ func historyOf(program string, seed int) []porcupine.Operation {
 	return history
 }
 
-// withStaleRead returns the beginning of a history, and then a read that finds nothing.
+// withStaleRead returns a prefix of a history, followed by a stale read that finds nothing.
 func withStaleRead(history []porcupine.Operation) []porcupine.Operation {
 	for i, o := range history {
 		if c := o.Input.(call); c.kind == "append" && c.offset != unknown {
@@ -108,7 +108,7 @@ func main() {
 			os.Exit(1)
 		}
 		if porcupine.CheckOperations(model, withStaleRead(history)) {
-			log.Fatal("the model lets a stale read pass")
+			log.Fatal("the model accepts a stale read")
 		}
 	}
 }

@@ -1,4 +1,5 @@
-# Kafka Streams reaches a log by `eventlog serve`. Skipped where it is missing.
+# Kafka Streams accesses the log through `eventlog serve`. Skipped if Kafka Streams is not
+# installed.
 if(NOT EVENTLOG_BUILD_KAFKA OR NOT EVENTLOG_BUILD_TOOL)
   return()
 endif()

@@ -36,7 +36,7 @@ import org.apache.kafka.streams.state.SessionStore;
 import org.apache.kafka.streams.state.Stores;
 import org.apache.kafka.streams.state.WindowStore;
 
-/** The program of handover.cc in Kafka Streams. Ends when everything is processed. */
+/** The topology of handover.cc in Kafka Streams. Exits when all input is processed. */
 final class Handover {
   private static final String ID = "handover";
   private static final List<String> TOPICS =
@@ -116,7 +116,7 @@ final class Handover {
         .to("groups", NUMBERS);
   }
 
-  /** How many values the key has had in the last two seconds. */
+  /** Counts the key's values in the last two seconds. */
   private static final class Recent extends ContextualFixedKeyProcessor<String, String, Long> {
     @Override
     public void process(FixedKeyRecord<String, String> record) {
@@ -174,7 +174,7 @@ final class Handover {
     return builder.build();
   }
 
-  /** Whether all that was in the topics of the program is processed, and what followed from it. */
+  /** Returns whether all records of the input and repartition topics are processed. */
   private static boolean hasCaughtUp(Admin admin) throws ExecutionException, InterruptedException {
     var committed = admin.listConsumerGroupOffsets(ID).partitionsToOffsetAndMetadata().get();
     Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
@@ -185,14 +185,14 @@ final class Handover {
     }
     for (var end : admin.listOffsets(latest).all().get().entrySet()) {
       var offset = committed.get(end.getKey());
-      // The last offset may be that of the end of a transaction.
+      // The last offset may be a transaction marker.
       long open = end.getKey().topic().startsWith(ID) ? 1 : 0;
       if (end.getValue().offset() - (offset == null ? 0 : offset.offset()) > open) return false;
     }
     return true;
   }
 
-  /** The address of the server is in the environment, and the folder for the state an argument. */
+  /** Reads the server address from the environment. The argument is the state directory. */
   public static void main(String[] args) throws ExecutionException, InterruptedException {
     String address = System.getenv("KAFKA_BOOTSTRAP_SERVERS");
     var options = new Properties();
@@ -210,7 +210,7 @@ final class Handover {
         var streams = new KafkaStreams(topology(), options)) {
       streams.start();
       while (streams.state() != KafkaStreams.State.RUNNING || !hasCaughtUp(admin)) {
-        if (streams.state().hasCompletedShutdown()) throw new IllegalStateException("it stopped");
+        if (streams.state().hasCompletedShutdown()) throw new IllegalStateException("shut down");
         Thread.sleep(100);
       }
     }

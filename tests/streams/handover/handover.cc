@@ -1,7 +1,7 @@
-// The program that Handover.java has for Kafka Streams, and what goes in and comes out.
-//   handover append LOG FROM TO   appends the records of these numbers
-//   handover run LOG              processes what there is
-//   handover print LOG RECORDS    writes the results of so many records
+// The eventlog version of the topology in Handover.java, with commands for its input and output:
+//   handover append LOG FROM TO   appends the records numbered FROM to TO - 1
+//   handover run LOG              processes all available input
+//   handover print LOG RECORDS    prints the results of the first RECORDS records
 #include <algorithm>
 #include <cstdint>
 #include <iostream>
@@ -30,13 +30,13 @@ constexpr const char* kResults[] = {"counts",         "windows",       "final-wi
                                     "sliding",        "final-sliding", "cogroup",       "tables",
                                     "left-pairs",     "outer-pairs",   "recent"};
 
-// No two records have the same time, and none is so late that it would be dropped.
+// Timestamps are unique, and no record is late enough to be dropped.
 absl::Time TimeOf(int i) {
   const int delay = i % 7 == 0 ? 1000 : 0;
   return absl::FromUnixMillis(1'700'000'000'000 + int64_t{i} * 40 + i % 40 - delay);
 }
 
-// Record `i` is always the same.
+// Appends the records numbered `from` to `to` - 1. Their contents are deterministic.
 absl::Status Append(Log* log, int from, int to) {
   for (int i = from; i < to; ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log->OpenTopic(i % 4 == 3 ? "right" : "left"));
@@ -47,7 +47,7 @@ absl::Status Append(Log* log, int from, int to) {
   return absl::OkStatus();
 }
 
-void TellCounts(const KStream<Text, Text>& left) {
+void AddCounts(const KStream<Text, Text>& left) {
   constexpr EmitStrategy kOnce = EmitStrategy::kOnWindowClose;
   const auto grouped = left.GroupByKey();
   TimeWindows windows = {.size = absl::Seconds(10), .grace = absl::Seconds(2)};
@@ -64,8 +64,8 @@ Text Outer(const std::optional<Text>& one, const std::optional<Text>& other) {
   return one.value_or("null") + "+" + other.value_or("null");
 }
 
-void TellGroups(const KStream<Text, Text>& left, const KStream<Text, Text>& right,
-                const KTable<Text, Text>& latest) {
+void AddGroups(const KStream<Text, Text>& left, const KStream<Text, Text>& right,
+               const KTable<Text, Text>& latest) {
   const auto grouped = left.GroupByKey();
   SlidingWindows windows = {.time_difference = absl::Seconds(2), .grace = absl::Seconds(2)};
   grouped.WindowedBy(windows).Count("sliding").ToStream().To("sliding");
@@ -76,15 +76,16 @@ void TellGroups(const KStream<Text, Text>& left, const KStream<Text, Text>& righ
       grouped.Cogroup<int64_t>(add).Cogroup(right.GroupByKey(), add).Aggregate("cogroup", 0);
   sums.ToStream().To("cogroup");
   latest.OuterJoin(left.ToTable("latest-left"), Outer).ToStream().To("tables");
-  // By the key, so that the order in a group is not up to the threads.
+  // Group by a function of the key, so that the order within a group does not depend on thread
+  // timing.
   latest.GroupBy([](const Text& key, const Text& value) { return std::pair(key + "!", value); })
       .Aggregate("groups", int64_t{0}, add, [](const Text&, int64_t sum) { return sum - 1; })
       .ToStream()
       .To("groups");
 }
 
-// How many values the key has had in the last two seconds.
-void TellRecent(StreamsBuilder* builder, const KStream<Text, Text>& left) {
+// Counts the key's values in the last two seconds.
+void AddRecentCounts(StreamsBuilder* builder, const KStream<Text, Text>& left) {
   const auto count = [](FixedKeyProcessorContext<int64_t>& context, const Text& key,
                         const Text& value, WindowStore<Text, Text>& store) -> absl::Status {
     const absl::Time now = context.timestamp();
@@ -106,13 +107,13 @@ absl::Status Process(Log* log) {
       .Count("counts")
       .ToStream()
       .To("counts");
-  TellCounts(left);
+  AddCounts(left);
   const auto right = builder.Stream<Text, Text>("right");
   const auto pair = [](const Text& one, const Text& other) { return one + "+" + other; };
   const auto latest = right.ToTable("latest");
   left.Join(latest, pair).To("joined");
-  TellGroups(left, right, latest);
-  TellRecent(&builder, left);
+  AddGroups(left, right, latest);
+  AddRecentCounts(&builder, left);
   const JoinWindows near = {absl::Milliseconds(500), absl::Milliseconds(500), absl::Seconds(2)};
   left.LeftJoin(right, near, "left-pairs", Outer).To("left-pairs");
   left.OuterJoin(right, near, "outer-pairs", Outer).To("outer-pairs");
@@ -128,9 +129,9 @@ absl::Status Process(Log* log) {
 
 absl::StatusOr<std::vector<Text>> ReadResults(Log* log, const Text& topic, int32_t partition,
                                               absl::Time settled) {
-  // How records are mixed on their way through a repartition topic is up to the threads.
+  // The interleaving of records in a repartition topic depends on thread timing.
   const bool is_mixed = topic == "counts";
-  // Kafka Streams tells a record without a partner some time after its wait has ended.
+  // Kafka Streams emits an unmatched record only some time after its join window has closed.
   const bool is_delayed = topic.ends_with("-pairs");
   EVENTLOG_ASSIGN_OR_RETURN(auto consumer,
                             log->NewConsumer({.assignment = {{topic, partition}},

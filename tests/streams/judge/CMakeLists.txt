@@ -1,4 +1,4 @@
-# Kafka Streams as the judge of eventlog::streams. Skipped where it is missing.
+# A differential test of eventlog::streams against Kafka Streams. Skipped if that is not installed.
 add_executable(streams_judge basic_topologies.cc judge.cc more_topologies.cc)
 target_include_directories(streams_judge PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(streams_judge PRIVATE

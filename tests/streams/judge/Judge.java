@@ -48,11 +48,11 @@ import org.apache.kafka.streams.state.WindowStore;
 import org.apache.kafka.streams.test.TestRecord;
 
 /**
- * Runs the topologies of basic_topologies.cc and of Operators in Kafka Streams: reads the records
- * that judge.cc has made, and writes the results in the same form.
+ * Runs the topologies of basic_topologies.cc and of Operators in Kafka Streams. Reads the records
+ * that judge.cc generated, and writes the results in the same format.
  */
 final class Judge {
-  /** Kafka Streams forgets windows before it tells them if this is not more than the default. */
+  /** With the default retention, Kafka Streams expires windows before it emits them. */
   static final Duration RETENTION = Duration.ofHours(5);
 
   static final Serde<String> TEXT = Serdes.String();
@@ -118,7 +118,7 @@ final class Judge {
     return one + "+" + other;
   }
 
-  /** The end of all values so far, so that their order matters. */
+  /** Concatenates values and keeps the last 12 characters, so that their order matters. */
   static String append(String soFar, String value) {
     String text = soFar + value;
     return text.substring(Math.max(0, text.length() - 12));
@@ -182,7 +182,7 @@ final class Judge {
     tell(right.process(Loud::new), "process-all");
   }
 
-  /** Marks the keys. */
+  /** Appends "!" to each key. */
   private static final class Loud extends ContextualProcessor<String, String, String, String> {
     @Override
     public void process(Record<String, String> record) {
@@ -213,7 +213,7 @@ final class Judge {
         "decimals", DECIMAL, TEXT);
   }
 
-  /** Keys of this type, some of them negative. */
+  /** Groups by a numeric key, which can be negative. */
   private KGroupedStream<Long, String> numbers(String name) {
     return values
         .groupBy((key, value) -> toNumber(value), Grouped.with(name, NUMBER, TEXT));
@@ -422,7 +422,7 @@ final class Judge {
     tell(right.process(Memory::new, "memory"), "process");
   }
 
-  /** Remembers values, and tells and forgets all of them every ten seconds. */
+  /** Stores values, and emits and deletes all of them every ten seconds. */
   private static final class Memory extends ContextualProcessor<String, String, String, String> {
     private KeyValueStore<String, String> memory;
 
@@ -454,7 +454,7 @@ final class Judge {
     }
   }
 
-  /** Bytes that are no letters are written by number. */
+  /** Escapes non-printable bytes as hexadecimal. */
   private static String text(byte[] bytes) {
     if (bytes == null) return "null";
     var text = new StringBuilder();
@@ -512,7 +512,7 @@ final class Judge {
     return results;
   }
 
-  /** Arguments: the file with the records, and the one for the results. */
+  /** Arguments: the input file of records, and the output file for the results. */
   public static void main(String[] args) throws IOException {
     var judge = new Judge();
     new Operators(judge).addAll();

@@ -235,7 +235,7 @@ final class Operators {
         "offset", NUMBER);
   }
 
-  /** Ten seconds each, from the fourth on. In Kafka Streams users write such windows themselves. */
+  /** Ten-second windows with a four-second offset, which Kafka Streams does not provide. */
   private static final class OffsetWindows extends Windows<TimeWindow> {
     @Override
     public Map<Long, TimeWindow> windowsFor(long time) {
@@ -340,7 +340,7 @@ final class Operators {
     in.tell(results.filter((key, value) -> key.length() < 3), "window-scans");
   }
 
-  /** Keeps each value under its key and itself, and tells what scans find. */
+  /** Stores each value under key + value, and emits the results of scans. */
   private static final class KeyScans extends ContextualFixedKeyProcessor<String, String, String> {
     @Override
     public void process(FixedKeyRecord<String, String> record) {
@@ -372,7 +372,7 @@ final class Operators {
     }
   }
 
-  /** Keeps each value in its second. Results have a time and headers of their own. */
+  /** Stores each value in a one-second window. Sets the time and headers of its results. */
   private static final class WindowScans
       extends ContextualProcessor<String, String, String, String> {
     private WindowStore<String, String> store;

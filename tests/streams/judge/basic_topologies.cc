@@ -29,7 +29,7 @@ void UseStreams(const Inputs& in) {
       .To("flat-map");
 }
 
-// Functions that are called for deletions, too.
+// Functions that also receive tombstones.
 void UseDeletions(const Inputs& in) {
   using Value = std::optional<Text>;
   const auto name = [](const Value& value) { return value.value_or("gone"); };
@@ -122,7 +122,7 @@ void UseFinalWindows(const Inputs& in) {
       .To("final-decimals");
 }
 
-// Tables whose keys are windows or sessions.
+// Joins tables that are keyed by windows or sessions.
 void JoinWindowTables(const Inputs& in) {
   const auto share = [](int64_t one, int64_t other) { return fmt::format("{}/{}", one, other); };
   const auto share_if_any = [](int64_t one, const std::optional<int64_t>& other) {
@@ -220,7 +220,7 @@ void JoinStreams(const Inputs& in) {
       .To("value-pairs");
 }
 
-// Remembers values, and tells and forgets all of them every ten seconds.
+// Stores values, and emits and deletes all of them every ten seconds.
 void Process(const Inputs& in) {
   using Context = ProcessorContext<Text, Text>;
   using Memory = KeyValueStore<Text, Text>;
@@ -231,7 +231,7 @@ void Process(const Inputs& in) {
     memory.Put(key, now);
     return context.Forward(key, Pair(value, now));
   };
-  const auto tell_all = [](Context& context, Memory& memory) -> absl::Status {
+  const auto emit_all = [](Context& context, Memory& memory) -> absl::Status {
     absl::Status told;
     EVENTLOG_RETURN_IF_ERROR(memory.All([&](const Text& key, const Text& value, absl::Time) {
       told = context.Forward(key, value);
@@ -241,7 +241,7 @@ void Process(const Inputs& in) {
     return told;
   };
   in.right
-      .Process<Text, Text>(remember, Punctuation{.interval = Seconds(10)}, tell_all,
+      .Process<Text, Text>(remember, Punctuation{.interval = Seconds(10)}, emit_all,
                            in.builder->AddStateStore<Text, Text>("memory"))
       .To("process");
 }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# judge_test.sh PROGRAM WORK [SEED [COUNT]]: gives COUNT random records to the topologies in C++ and
-# in Java. Fails when one line of the results differs.
+# judge_test.sh PROGRAM WORK [SEED [COUNT]]: feeds COUNT random records to the topologies in C++ and
+# in Java. Fails if any line of the results differs.
 set -euo pipefail
 program=$1 work=$2 seed=${3:-$((RANDOM * 32768 + RANDOM))} count=${4:-1000}
 "$(dirname "$0")/compile.sh" "$work" -o
-echo "again by: $0 $program $work $seed $count"
+echo "to reproduce: $0 $program $work $seed $count"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 

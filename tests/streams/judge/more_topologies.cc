@@ -15,7 +15,7 @@ Text LeftPair(const Text& one, const Value& other) { return Pair(one, other.valu
 Text OuterPair(const Value& one, const Value& other) {
   return LeftPair(one.value_or("null"), other);
 }
-// One of the keys that tables have, or none.
+// Derives a table key from the value, or nullopt for some values.
 Value KeyIn(const Text& value) {
   if (value[1] >= '8') return std::nullopt;
   return Text(1, static_cast<char>('a' + (value[1] - '0') % 5));
@@ -48,12 +48,14 @@ void UseTopics(const Inputs& in) {
   const auto many = in.builder->Stream<Text, Text>("many.*");
   many.GroupByKey().Reduce("pattern", Append).ToStream().To("pattern");
   many.To([](const Value& value) { return value >= "v5" ? "chosen-large" : "chosen-small"; });
-  // The test driver of Kafka Streams has one task, so all topics move the time of punctuations.
+  // The Kafka Streams test driver has a single task, so every topic advances the stream time of
+  // punctuations. Merge the topics to match that.
   timed.Merge(many).Merge(in.right).To("one-task");
 }
 
 void JoinStreamsOuter(const Inputs& in) {
-  // No record is later than the grace: Kafka Streams would let chance decide about it.
+  // The grace period covers all late records, because Kafka Streams treats later ones
+  // unpredictably.
   const JoinWindows windows = {.before = Seconds(1), .after = Seconds(3), .grace = Seconds(15)};
   in.left.LeftJoin(in.right, windows, "left-pairs", LeftPair).To("unjoined-left");
   in.left.OuterJoin(in.right, windows, "outer-pairs", OuterPair).To("unjoined-outer");
@@ -143,7 +145,8 @@ void Cogroup(const Inputs& in) {
   const auto both =
       in.left.GroupByKey().Cogroup<Text>(Append).Cogroup(lengths.GroupByKey(), add_length);
   both.Aggregate("cogroup", "<").ToStream().To("cogroup");
-  // In Kafka Streams each stream has a time of its own, so no record is late here.
+  // Kafka Streams tracks stream time per cogrouped stream, so use a grace period that makes no
+  // record late.
   both.Aggregate("cogroup-windows", "<", TimeWindows{.size = Seconds(10), .grace = Seconds(15)})
       .ToStream()
       .To("cogroup-windows");
@@ -156,7 +159,7 @@ void Cogroup(const Inputs& in) {
       .To("sessions-cogroup");
 }
 
-// Keeps each value under its key and itself, and tells what scans find.
+// Stores each value under key + value, and emits the results of scans.
 void ScanKeys(const Inputs& in) {
   using Store = KeyValueStore<Text, Text>;
   const auto scan = [](FixedKeyProcessorContext<Text>& context, const Text& key, const Text& value,
@@ -178,7 +181,7 @@ void ScanKeys(const Inputs& in) {
   scanned.GroupByKey().Count("scans").ToStream().To("scans-count");
 }
 
-// Keeps each value in its second. Results have a time and headers of their own.
+// Stores each value in a one-second window. Sets the timestamp and headers of its results.
 void ScanWindows(const Inputs& in) {
   using Context = ProcessorContext<Text, Text>;
   using Store = WindowStore<Text, Text>;

@@ -1,4 +1,5 @@
-// What the topologies of the judge share. Judge.java and Operators.java have the same ones.
+// Helpers shared by the topologies of the differential test. Judge.java and Operators.java have
+// equivalents.
 #pragma once
 
 #include <algorithm>
@@ -32,15 +33,16 @@ inline double ToDecimal(const Text& value) { return static_cast<double>(ToNumber
 inline std::vector<Text> Words(const Text& value) { return absl::StrSplit(value, '-'); }
 inline bool IsNoThird(int64_t count) { return count % 3 != 0; }
 
-// The end of all values so far, so that their order matters.
+// Concatenates values and keeps the last 12 characters, so that their order matters.
 inline Text Append(const Text& value, const Text& so_far) {
   const Text text = so_far + value;
   return text.substr(text.size() - std::min<std::size_t>(text.size(), 12));
 }
 
-// Maps, aggregations, windows, sessions, inner joins, Process.
+// Adds the topologies for maps, aggregations, windows, sessions, inner joins and Process.
 void AddBasicTopologies(const Inputs& in);
-// The other joins, grouped and versioned tables, sliding windows, scans, and the rest.
+// Adds the topologies for the other joins, grouped and versioned tables, sliding windows, scans and
+// the remaining operators.
 void AddMoreTopologies(const Inputs& in);
 
 }  // namespace eventlog::streams_judge

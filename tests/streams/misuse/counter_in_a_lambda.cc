@@ -1,7 +1,7 @@
 // error: this function must take .* keep state in a store
 #include "eventlog/streams.h"
 
-// It runs on several threads, and what it counts is lost in a restart.
+// The lambda would run on several threads, and its counter would be lost on restart.
 void Build(eventlog::StreamsBuilder& builder) {
   builder.Stream<std::string, std::string>("lines")
       .MapValues(

@@ -4,7 +4,7 @@
 using eventlog::KeyValueStore;
 using eventlog::ProcessorContext;
 
-// The store keeps bool.
+// The store's values are bool, but the function expects strings.
 void Build(eventlog::StreamsBuilder& builder) {
   const auto seen = builder.AddStateStore<std::string, bool>("seen");
   builder.Stream<std::string, std::string>("payments")

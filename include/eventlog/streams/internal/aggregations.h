@@ -18,12 +18,12 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// The next result of an aggregation. nullopt: there is none any more.
+// The next result of an aggregation. nullopt deletes the result.
 template <typename A>
 using Aggregated = absl::StatusOr<std::optional<A>>;
 
-// These three return what all aggregations are made of: f(item, result so far) returns the next
-// result.
+// These three functions return the update step of an aggregation: f(item, result so far) returns
+// the next result.
 
 inline auto CountBy(int64_t step) {
   return [step](const Item&, std::optional<int64_t> so_far) -> Aggregated<int64_t> {
@@ -43,9 +43,9 @@ auto ReduceWith(F f) {
 
 template <typename K, typename V, typename A, typename F>
 auto AggregateWith(A initial, F f) {
-  static_assert(Serializable<A>,
-                "the result of this aggregation has no Serde, so it cannot be kept: see "
-                "MembersSerde");
+  static_assert(
+      Serializable<A>,
+      "the result of this aggregation has no Serde, so it cannot be stored: see MembersSerde");
   static_assert(TakesOther<F, K, V, A>,
                 "this function must take (const V&, A), or the key before both, where A is the "
                 "type of the initial value");
@@ -56,8 +56,8 @@ auto AggregateWith(A initial, F f) {
   };
 }
 
-// Replaces the entry of a store by what `f` makes of it and of the item, and tells the change with
-// `key`.
+// Replaces a store entry with the result of `f` for the item and the old entry, and emits the
+// change under `key`.
 template <typename A, typename F>
 absl::Status Accumulate(StateStore& store, const std::string& store_key, const void* key,
                         const Item& item, const F& f, Next next) {

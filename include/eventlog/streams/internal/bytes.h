@@ -1,4 +1,4 @@
-// From the types of a program to bytes and back, where there may be no value.
+// Converts optional values between the application's types and bytes.
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ const T* PointerTo(const std::optional<T>& value) {
   return value.has_value() ? &*value : nullptr;
 }
 
-// Of the key or a value of an Item.
+// Serializes the key or a value of an Item.
 template <typename T>
 std::optional<std::string> BytesOf(const void* value) {
   if (value == nullptr) return std::nullopt;
@@ -32,7 +32,7 @@ absl::StatusOr<std::optional<T>> Parse(std::optional<std::string_view> bytes) {
   return std::optional<T>(*std::move(value));
 }
 
-// A value of a store, with its timestamp. An empty one: the store has none.
+// A value loaded from a store, with its timestamp. Empty if the store has no such entry.
 template <typename V>
 struct Loaded {
   std::optional<V> value = {};
@@ -48,7 +48,7 @@ absl::StatusOr<Loaded<V>> Load(const StoredValue* stored) {
   return Loaded<V>{*std::move(value), stored->timestamp};
 }
 
-// The value alone.
+// Like Load, without the timestamp.
 template <typename V>
 absl::StatusOr<std::optional<V>> LoadValue(const StoredValue* stored) {
   return stored == nullptr ? std::optional<V>() : Parse<V>(stored->bytes);

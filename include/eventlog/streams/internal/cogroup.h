@@ -1,4 +1,5 @@
-// One aggregation of several streams: each record becomes an addition, and those are merged.
+// Aggregates several streams together: each record is wrapped in an Addition, and the streams of
+// additions are merged.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// A record of any of the streams, with what knows its type.
+// A type-erased record of any of the streams, with the functions that handle its type.
 template <typename A>
 struct Addition {
   using Add = std::function<Aggregated<A>(const Item& item, A so_far)>;
@@ -37,14 +38,15 @@ struct Addition {
 
 }  // namespace streams_internal
 
-// A late record goes to its topic as it has come. No addition is ever read from one.
+// Writes a late record to the late topic in its original form. Additions are never deserialized.
 template <typename A>
 struct Serde<streams_internal::Addition<A>> {
   static void Serialize(const streams_internal::Addition<A>& addition, std::string* out) {
     out->append(*addition.bytes_of(addition.item->value));
   }
   static absl::StatusOr<streams_internal::Addition<A>> Deserialize(std::string_view) {
-    return absl::InternalError("the records of a cogroup are merged behind their topics");
+    return absl::InternalError(
+        "cannot deserialize a cogroup record: the streams are merged after their topics");
   }
 };
 

@@ -1,4 +1,4 @@
-// The joins of a table with a table by a key in its values: what of them has types.
+// The typed part of foreign-key joins between two tables.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// The left table refers to the right one.
+// A join in which values of the left table refer to keys of the right table.
 struct ForeignKeyJoin {
   using Bytes = std::optional<std::string>;
   using UseValue = absl::FunctionRef<absl::Status(const void* value, int64_t timestamp)>;
@@ -41,18 +41,18 @@ struct ForeignKeyJoin {
   Bytes (*left_key)(const void* key) = nullptr;
   Bytes (*left_value)(const void* value) = nullptr;
   Bytes (*right_key)(const void* key) = nullptr;
-  // nullopt: the value refers to no key.
+  // Extracts the foreign key. nullopt: the value refers to no key.
   std::function<absl::StatusOr<Bytes>(const void* key, const void* value)> foreign_key = {};
-  // Gives `use` what the right table has. Null: nothing.
+  // Calls `use` with the right table's value for the key, or with null if there is none.
   std::function<absl::Status(StreamTask& task, std::string_view key, UseValue use)> look_up = {};
-  // nullopt: there is no result.
+  // Joins two values. nullopt: there is no result.
   std::function<absl::StatusOr<Bytes>(std::string_view key, std::string_view left,
                                       const void* right)>
       join = {};
   absl::Status (*tell)(const Held& result, Next next) = nullptr;
 };
 
-// Returns the node with the changes of the result, in the partitions of their keys.
+// Returns the node that emits the changes of the result, partitioned by key.
 int AddForeignKeyJoin(Topology& topology, ForeignKeyJoin join);
 
 }  // namespace streams_internal
@@ -66,7 +66,7 @@ auto KTable<K, V>::JoinByForeignKey(const KTable<KOther, VOther>& other, const s
   using Bytes = ForeignKeyJoin::Bytes;
   static_assert(CheckFunction<ForeignKey, K, V>());
   static_assert(Serializable<V> && Serializable<R>,
-                "the value of this table or the result has no Serde, so it cannot be kept");
+                "the value of this table or the result has no Serde, so it cannot be stored");
   ForeignKeyJoin join = {.name = name,
                          .is_inner = Joiner::kNeedsRight,
                          .left_node = node_,

@@ -1,4 +1,4 @@
-// How operators call the functions of a program.
+// How operators call the application's functions.
 #pragma once
 
 #include <concepts>
@@ -18,8 +18,8 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// What a stream keeps of a result: text is copied. In some builds of Abseil its string_view is a
-// type of its own.
+// The owning type in which a stream keeps a result: text is copied. In some builds of Abseil,
+// absl::string_view is a distinct type.
 template <typename T>
 struct OwnedType {
   using type = std::remove_cvref_t<T>;
@@ -34,7 +34,7 @@ struct OwnedType<absl::StatusOr<T>> : OwnedType<T> {};
 template <typename T>
 using Owned = typename OwnedType<std::remove_cvref_t<T>>::type;
 
-// The result without a StatusOr around it.
+// The result type with any StatusOr removed.
 template <typename T>
 struct PlainType {
   using type = std::remove_cvref_t<T>;
@@ -44,7 +44,7 @@ struct PlainType<absl::StatusOr<T>> : PlainType<T> {};
 template <typename T>
 using Plain = typename PlainType<std::remove_cvref_t<T>>::type;
 
-// The types that a function takes. None: it is a template, or has several forms.
+// The parameter types of a function. Empty if it is a template or is overloaded.
 template <typename F>
 struct ParametersOf {
   using type = std::tuple<>;
@@ -63,8 +63,8 @@ struct ParametersOf<R (C::*)(P...) const> : ParametersOf<R (*)(P...)> {};
 template <typename C, typename R, typename... P>
 struct ParametersOf<R (C::*)(P...) const noexcept> : ParametersOf<R (*)(P...)> {};
 
-// Whether a function takes its parameter number `kPlace`, the value of a record, as a
-// std::optional: it is called for deletions, too.
+// Whether a function takes parameter number `kPlace`, the record's value, as a std::optional. If
+// so, it is also called for tombstones.
 template <typename F, typename V, std::size_t kPlace>
 constexpr bool TakesDeletionsAt() {
   using Parameters = typename ParametersOf<F>::type;
@@ -74,18 +74,18 @@ constexpr bool TakesDeletionsAt() {
     return false;
   }
 }
-// In most functions it is the last one.
+// In most functions the value is the last parameter.
 template <typename F, typename V>
 inline constexpr bool kTakesDeletions =
     TakesDeletionsAt<F, V, std::tuple_size_v<typename ParametersOf<F>::type> - 1>();
 
-// A deletion that `F` is not called for.
+// Whether the item is a tombstone that `F` is not called for.
 template <typename F, typename V>
 bool IsNotFor(const Item& item) {
   return item.value == nullptr && !kTakesDeletions<F, V>;
 }
 
-// The value of an item as a function takes it.
+// Returns the item's value in the form that the function takes.
 template <bool kIsOptional, typename V>
 decltype(auto) ValueOf(const Item& item) {
   const V* const value = static_cast<const V*>(item.value);
@@ -96,11 +96,11 @@ decltype(auto) ValueOf(const Item& item) {
   }
 }
 
-// The value in a result of type T. A function that is called for deletions can return some:
+// The value in a result of type T. A function that is called for tombstones can return one as
 // nullopt.
 template <typename T, bool kHasDeletions>
 struct ResultValue {
-  using Type = Owned<T>;  // in the stream behind the function
+  using Type = Owned<T>;  // the value type of the output stream
   using Kept = Type;
   static const void* Pointer(const Kept& kept) { return &kept; }
 };
@@ -118,7 +118,7 @@ concept TakesKeyAndValue = std::invocable<const F&, const K&, const V&>;
 template <typename F, typename K, typename V>
 concept StreamFunction = TakesValue<F, K, V> || TakesKeyAndValue<F, K, V>;
 
-// Stops a program that passes something else, with one message in place of many.
+// Rejects a function with any other signature, with one compile error instead of many.
 template <typename F, typename K, typename V>
 constexpr bool CheckFunction() {
   static_assert(StreamFunction<F, K, V>,
@@ -142,7 +142,7 @@ requires(!TakesValue<F, K, V>) && TakesKeyAndValue<F, K, V> struct ResultOf<F, K
 };
 
 absl::Status NoKeyError();
-// Says that the bytes which are no value are not those of the record.
+// Returns an error that attributes unparsable bytes to the global table instead of the record.
 absl::Status GlobalValueError(const absl::Status& why);
 
 template <typename T, typename R>
@@ -171,7 +171,7 @@ absl::StatusOr<T> Call(const F& f, const Item& item) {
   return CallOn<T, K, V>(f, item, ValueOf<kTakesDeletions<F, V>, V>(item));
 }
 
-// With one more argument: the aggregate so far, or the other side of a join.
+// For functions with one more argument: the aggregate so far, or the other side of a join.
 template <typename F, typename K, typename V, typename Other>
 concept TakesOther = std::invocable<const F&, const V&, Other> ||
     std::invocable<const F&, const K&, const V&, Other>;

@@ -1,4 +1,4 @@
-// The aggregations of a table by another key.
+// Aggregations of a table that is grouped by a new key.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,15 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// What comes into a group and what leaves it, on the way to its partition. One of them is set.
+// The value added to a group and the value removed from it, as sent through the repartition topic.
+// At least one is set.
 template <typename V>
 struct Change {
   std::optional<V> added = {};
   std::optional<V> removed = {};
 };
 
-// The bytes of a change are those of Kafka Streams.
+// Changes are encoded as in Kafka Streams.
 void EncodeChange(const Change<std::string>& change, std::string* out);
 absl::StatusOr<Change<std::string_view>> DecodeChange(std::string_view bytes);
 
@@ -73,7 +74,7 @@ auto KTable<K, V>::GroupBy(F f) const {
       const absl::StatusOr<Pair> before = group(item.old_value);
       if (!before.ok()) return before.status();
       const Pair &added = *now, &removed = *before;
-      // Nobody sees the result between the two.
+      // Emit a single change, so that no intermediate result is visible.
       if (added && removed && ToBytes(added->first) == ToBytes(removed->first)) {
         return tell(added->first, {added->second, removed->second});
       }

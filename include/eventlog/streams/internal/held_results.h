@@ -1,5 +1,5 @@
-// Operators that hold items back for a time: KTable::Suppress, and the grace of a join with a
-// table.
+// Operators that buffer items for a time: KTable::Suppress, and the grace period of a stream-table
+// join.
 #pragma once
 
 #include <cstdint>
@@ -20,16 +20,16 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// An item as bytes.
+// A serialized item.
 struct Held {
   std::string key = {};
-  int64_t window_end = kLatestTime;  // which the bytes of a Windowed have not
+  int64_t window_end = kLatestTime;  // not part of a serialized Windowed key
   std::optional<std::string> value = {};
   std::optional<std::string> old_value = {};
   int64_t timestamp = 0;
 };
 
-// What knows the types of the items that are held.
+// The functions that handle the types of the buffered items.
 struct HeldTypes {
   EntryTypes names;
   Held (*to_bytes)(const Item& item);
@@ -64,13 +64,13 @@ absl::Status TellHeld(const Held& held, Next next) {
 template <typename K, typename V>
 inline constexpr HeldTypes kHeldTypes = {kEntryTypes<K, V>, ToHeld<K, V>, TellHeld<K, V>};
 
-// These two return the node that holds the items of `parent` in its only store.
+// These two functions return a node that buffers the items of `parent` in its only store.
 int AddSuppress(Topology& topology, const std::string& name, int parent, const Suppressed& limits,
                 const HeldTypes& types);
 int AddBuffer(Topology& topology, const std::string& name, int parent, absl::Duration grace,
               const HeldTypes& types);
 
-// The change of a key that a Suppress holds. nullopt: there is none.
+// Returns the change that a Suppress has buffered for a key, or nullopt.
 absl::StatusOr<std::optional<Held>> FindHeld(StateStore& store, std::string_view key);
 
 }  // namespace streams_internal
@@ -78,11 +78,12 @@ absl::StatusOr<std::optional<Held>> FindHeld(StateStore& store, std::string_view
 template <typename K, typename V>
 KTable<K, V> KTable<K, V>::Suppress(const std::string& name, const Suppressed& limits) const {
   using namespace streams_internal;  // NOLINT(build/namespaces)
-  static_assert(Serializable<V>, "the value of this table has no Serde, so it cannot be held");
-  topology_->Require(!history_.has_value(), "Suppress \"" + name + "\" takes a versioned table");
+  static_assert(Serializable<V>, "the value of this table has no Serde, so it cannot be buffered");
+  topology_->Require(!history_.has_value(),
+                     "Suppress \"" + name + "\" does not support a versioned table");
   const int node = AddSuppress(*topology_, name, node_, limits, kHeldTypes<K, V>);
   const int store = topology_->nodes.back().stores.front();
-  // Those who look it up see what was told.
+  // Lookups see the last emitted value.
   const auto find = [store, lookup = lookup_](StreamTask& task, const K& key,
                                               int64_t time) -> absl::StatusOr<Loaded<V>> {
     const auto held = FindHeld(task.store(store), ToBytes(key));
@@ -100,10 +101,11 @@ template <typename VTable>
 KStream<K, V> KStream<K, V>::WaitFor(const KTable<K, VTable>& table, absl::Duration grace,
                                      const std::string& name) const {
   using namespace streams_internal;  // NOLINT(build/namespaces)
-  static_assert(Serializable<V>, "the value of this stream has no Serde, so it cannot wait");
+  static_assert(Serializable<V>, "the value of this stream has no Serde, so it cannot be buffered");
   topology_->Require(grace >= absl::ZeroDuration() && table.history_ >= grace,
                      "the grace of \"" + name +
-                         "\" must be 0 to the history_retention of the table, which must have one");
+                         "\" must be between 0 and the table's history_retention, and the table "
+                         "must be versioned");
   return KStream(topology_, AddBuffer(*topology_, name, node_, grace, kHeldTypes<K, V>),
                  key_changed_);
 }

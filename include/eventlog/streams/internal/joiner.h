@@ -1,4 +1,4 @@
-// How the joins call the function of a program.
+// How joins call the application's function.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace eventlog::inline v1::streams_internal {
 
 enum class JoinKind { kInner, kLeft, kOuter };
 
-// `F` joins a `Left` and a `Right`. It takes the one that may be missing as a std::optional.
+// `F` joins a `Left` and a `Right`. It takes a side that may be missing as a std::optional.
 template <JoinKind kJoinKind, typename K, typename Left, typename Right, typename F>
 struct Joiner {
   static constexpr JoinKind kKind = kJoinKind;
@@ -28,7 +28,7 @@ struct Joiner {
                 "in a LeftJoin the second as a std::optional, in an OuterJoin both");
   using Result = Owned<typename ResultWith<F, K, First, const Second&>::type>;
 
-  // nullopt: a value that it needs is null, or both are.
+  // Returns nullopt if a required value is null, or if both are.
   absl::StatusOr<std::optional<Result>> operator()(const void* key, const void* left,
                                                    const void* right) const {
     const bool has_values = left != nullptr ? right != nullptr || !kNeedsRight  //
@@ -41,7 +41,7 @@ struct Joiner {
     return std::optional<Result>(*std::move(result));
   }
 
-  // Tells the result of two values of streams, if there is one.
+  // Emits the result of joining two stream values, if there is one.
   absl::Status Tell(const void* key, const void* left, const void* right, int64_t timestamp,
                     Next next) const {
     const auto result = (*this)(key, left, right);

@@ -18,7 +18,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// The handles behind the punctuations.
+// Returns the store handles that follow the punctuations in an argument list.
 template <typename... KS, typename... VS, typename... Stores>
 auto HandlesIn(const StateStoreHandle<KS, VS, Stores>&... stores) {
   return std::make_tuple(stores...);

@@ -1,5 +1,5 @@
-// The aggregations of a stream by key and session. They follow Kafka Streams to the order and the
-// times of their results.
+// Aggregations of a stream by key and session. The order and timestamps of their results match
+// Kafka Streams.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// A session in its store: the size of the key, the key, the end, the start.
+// A session in its store. The store key consists of the key's size, the key, the end and the start.
 struct StoredSession {
   std::string store_key;
   std::string value;
@@ -30,14 +30,14 @@ struct StoredSession {
   int64_t end = 0;
 
   StoredSession(std::string_view key, const StoredValue& stored);
-  // The bytes of the key alone.
+  // Returns the serialized record key.
   std::string_view key() const;
 };
 
-// In the order in which Kafka Streams tells them.
+// Sorts sessions into the order in which Kafka Streams emits them.
 void SortByTime(std::vector<StoredSession>* sessions);
 
-// Tells the results of the sessions whose last record lies in [from, to).
+// Emits the results of the sessions whose last record lies in [from, to).
 template <typename K, typename A>
 absl::Status TellClosedSessions(StreamTask& task, const WindowPlan& plan, int64_t from, int64_t to,
                                 Next next) {
@@ -64,11 +64,12 @@ absl::Status TellClosedSessions(StreamTask& task, const WindowPlan& plan, int64_
   return absl::OkStatus();
 }
 
-// The sessions of a key that a record at `time` belongs to, in order.
+// Returns the sessions of a key that a record at `time` belongs to, in order.
 std::vector<StoredSession> FindSessions(StateStore& store, const std::string& prefix, int64_t time,
                                         int64_t gap);
 
-// How the results of two sessions become one: merge(key, result, result of the next session).
+// These functions combine the results of two sessions: merge(key, result, result of the next
+// session).
 
 inline auto MergeCounts() {
   return [](const void*, int64_t one, int64_t next) -> Aggregated<int64_t> {
@@ -93,8 +94,8 @@ auto MergeWith(M merge) {
   };
 }
 
-// Returns what the sessions have together with `so_far`. Removes them if another one `replaces`
-// them.
+// Returns the merge of `so_far` and the sessions' results. Removes the sessions if a new one
+// `replaces` them.
 template <typename K, typename A, typename M>
 Aggregated<A> MergeSessions(StreamTask& task, const WindowPlan& plan,
                             const std::vector<StoredSession>& found, const K& key, bool replaces,
@@ -141,7 +142,7 @@ Step SessionStep(const WindowPlan& plan, std::optional<A> initial, F f, M merge)
     if (end < closed) {
       DropLate<K, V>(task, plan, item);
     } else {
-      // As in Kafka Streams also when the session stays as it was, but for one of a single moment.
+      // As in Kafka Streams, even an unchanged session is replaced, unless it has zero length.
       const bool replaces = start != item.timestamp || end != item.timestamp;
       auto so_far = MergeSessions<K, A>(task, plan, found, key, replaces, merge, initial, next);
       if (!so_far.ok()) return std::move(so_far).status();

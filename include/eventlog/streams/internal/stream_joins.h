@@ -1,4 +1,4 @@
-// The joins of a stream with a stream.
+// Stream-stream joins.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// The stores of such a join. Their names and bytes are those of Kafka Streams.
+// The stores of a stream-stream join. Their names and encoding match Kafka Streams.
 class JoinStores {
  public:
   // A record of one of the sides.
@@ -38,15 +38,15 @@ class JoinStores {
              const EntryTypes& left, const EntryTypes& right);
   std::vector<int> numbers() const;
 
-  // Keeps the record, and returns those of the other side that it joins.
+  // Stores the record, and returns the matching records of the other side.
   std::vector<StoredValue> Add(StreamTask& task, const Record& record) const;
 
   // --- for left and outer joins
-  // The record has joined none. False: it is too late to wait for one.
+  // Stores an unmatched record to wait for a match. Returns false if it is too late to wait.
   absl::StatusOr<bool> LetWait(StreamTask& task, const Record& record) const;
-  // The records of this side with that key and time have joined one.
+  // Marks the waiting records of this side with this key and time as matched.
   void EndWait(StreamTask& task, const Record& record) const;
-  // Time has come so far. Tells the records that have waited in vain.
+  // Advances to `time`, and emits the records whose wait has expired without a match.
   absl::Status TellUnjoined(StreamTask& task, int64_t time,
                             absl::FunctionRef<absl::Status(const Record&)> tell) const;
 
@@ -54,7 +54,7 @@ class JoinStores {
   struct Side {
     int store = 0;
     int clock = 0;
-    int64_t reach = 0;  // what a record of the other side may be later, in milliseconds
+    int64_t reach = 0;  // how much later a record of the other side may be, in milliseconds
   };
   const Side& SideOf(bool is_left) const { return is_left ? left_ : right_; }
 
@@ -62,8 +62,8 @@ class JoinStores {
   Side right_;
   int64_t grace_;
   bool is_outer_;
-  int unjoined_ = -1;  // the store of those that wait. −1: none do
-  int clock_ = -1;     // of both sides
+  int unjoined_ = -1;  // the store of unmatched records. −1: there is none
+  int clock_ = -1;     // shared by both sides
 };
 
 template <typename K, typename V, typename VOther, typename Joiner>
@@ -80,7 +80,7 @@ absl::Status TellUnjoined(StreamTask& task, const JoinStores& stores, const Join
   });
 }
 
-// What one side does with its records.
+// Returns the operator that processes the records of one side.
 template <bool kIsLeft, typename K, typename V, typename VOther, typename Joiner>
 Step JoinStep(const JoinStores& stores, Joiner joiner) {
   return [stores, joiner](StreamTask& task, const Item& item, Next next) -> absl::Status {

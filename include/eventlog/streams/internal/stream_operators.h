@@ -1,4 +1,4 @@
-// The operators of KStream that remember nothing.
+// The stateless operators of KStream.
 #pragma once
 
 #include <array>
@@ -42,7 +42,7 @@ auto KStream<K, V>::Branch(F... f) const {
   using namespace streams_internal;  // NOLINT(build/namespaces)
   constexpr std::size_t kBranches = sizeof...(F) + 1;
   if constexpr ((CheckFunction<F, K, V>() && ...)) {
-    // The number of the first function that returns true.
+    // Returns the index of the first function that returns true.
     const auto choose = [f...](const Item& item) -> absl::StatusOr<std::size_t> {
       std::size_t branch = 0;
       absl::Status status;

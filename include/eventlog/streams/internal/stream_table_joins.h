@@ -1,4 +1,4 @@
-// The joins of a stream with a table or a global table.
+// Joins of a stream with a table or a global table.
 #pragma once
 
 #include <optional>
@@ -24,8 +24,8 @@ auto KStream<K, V>::JoinTable(const KTable<K, VTable>& table, Joiner joiner) con
   const std::string name = Joiner::kNeedsRight ? "Join" : "LeftJoin";
   topology_->Require(!key_changed_,
                      name +
-                         ": the key of the stream has changed; call Repartition(\"a name\") "
-                         "before, so that its records meet those of the table");
+                         ": the key of the stream has changed; call Repartition(\"a name\") first, "
+                         "so that the stream is co-partitioned with the table");
   const bool is_own = topology_->RequireOwn(table.topology_.get(), name);
   const auto joined = Then<K, typename Joiner::Result>(
       name,

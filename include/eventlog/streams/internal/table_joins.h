@@ -1,4 +1,4 @@
-// The joins of a table with a table that has the same keys.
+// Joins of two tables by their primary key.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// A change on one side, with what the other one has now.
+// Joins a change on one side with the current value of the other side.
 template <bool kIsLeft, typename K, typename Lookup, typename Joiner>
 Step TableJoinStep(Lookup other, Joiner joiner) {
   return [other, joiner](StreamTask& task, const Item& item, Next next) -> absl::Status {
@@ -31,7 +31,7 @@ Step TableJoinStep(Lookup other, Joiner joiner) {
     if (!value.ok()) return value.status();
     const auto old_value = join(item.old_value);
     if (!old_value.ok()) return old_value.status();
-    // As in Kafka Streams a deletion is repeated while the other side has the key.
+    // As in Kafka Streams, a tombstone is emitted again as long as the other side has the key.
     if (!found->value.has_value() && !value->has_value() && !old_value->has_value()) {
       return absl::OkStatus();
     }

@@ -1,4 +1,4 @@
-// KTable: where tables come from, and the operators that keep nothing.
+// The creation of KTables, and their stateless operators.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +43,7 @@ KTable<K, V> KTable<K, V>::Filter(F f) const {
   if constexpr (!CheckFunction<F, K, V>()) {
     return *this;
   } else {
-    // Null if the filter keeps the value from those behind it.
+    // Returns null if the filter rejects the value.
     const auto keep = [f](const void* key, const void* value) -> absl::StatusOr<const void*> {
       if (value == nullptr) return value;
       const auto kept = Call<bool, K, V>(f, {.key = key, .value = value});
@@ -56,7 +56,7 @@ KTable<K, V> KTable<K, V>::Filter(F f) const {
       if (!value.ok()) return value.status();
       const auto old_value = keep(item.key, item.old_value);
       if (!old_value.ok()) return old_value.status();
-      // Nothing has changed for those behind the filter, unless they keep versions.
+      // Nothing changes downstream of the filter, unless the table is versioned.
       if (*value == nullptr && *old_value == nullptr && !is_versioned) return absl::OkStatus();
       return next({item.key, *value, *old_value, item.timestamp, item.is_latest});
     };

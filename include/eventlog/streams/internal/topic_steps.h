@@ -1,4 +1,4 @@
-// From the bytes of a topic to the types of a program, and back.
+// Source and sink operators, which convert between a topic's bytes and the application's types.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@
 
 namespace eventlog::inline v1::streams_internal {
 
-// Gives `next` the key and the value of a record with their types.
+// Deserializes the key and the value of a record, and passes them to `next`.
 template <typename K, typename V>
 absl::Status ParseRecord(const RecordView& record, int64_t timestamp, Next next) {
   std::optional<K> key;
@@ -38,7 +38,7 @@ absl::Status ParseRecord(const RecordView& record, int64_t timestamp, Next next)
   return next({.key = PointerTo(key), .value = PointerTo(value), .timestamp = timestamp});
 }
 
-// Reads the records of a topic: the value of its items is a RecordView.
+// Returns the operator that reads a topic. The value of its input items is a RecordView.
 template <typename K, typename V>
 Step SourceStep() {
   return [](StreamTask&, const Item& item, Next next) {
@@ -46,7 +46,7 @@ Step SourceStep() {
   };
 }
 
-// `f` is a function of the program, or nullptr.
+// Returns the timestamp extractor for `f`, which is an application function or nullptr.
 template <typename K, typename V, typename F>
 TimeOfRecord TimeBy([[maybe_unused]] F f) {
   if constexpr (std::is_null_pointer_v<F>) {
@@ -96,7 +96,8 @@ Step ChoosingSinkStep(F f) {
   return [f = std::move(f)](StreamTask& task, const Item& item, Next) -> absl::Status {
     if (IsNotFor<F, V>(item)) {
       return absl::InvalidArgumentError(
-          "a deletion has no topic: the function of To must take the value as a std::optional");
+          "cannot choose a topic for a tombstone: the function of To must take the value as a "
+          "std::optional");
     }
     const auto name = Call<std::string, K, V>(f, item);
     if (!name.ok()) return name.status();
@@ -105,7 +106,7 @@ Step ChoosingSinkStep(F f) {
   };
 }
 
-// The node that has the items of `parent` in the partitions of their keys.
+// Returns a node that emits the items of `parent`, repartitioned by key.
 template <typename K, typename V>
 int AddRepartition(Topology& topology, const std::string& name, int parent) {
   const int topic = topology.AddTopic(name, /*is_repartition=*/true);

@@ -1,4 +1,4 @@
-// What the templates of a StreamsBuilder tell the library: a graph of operators without types.
+// The untyped graph of operators that the templates of a StreamsBuilder pass to the library.
 #pragma once
 
 #include <cstddef>
@@ -22,10 +22,10 @@ namespace eventlog::inline v1::streams_internal {
 // No record is later than the year 9999, so that sums of times do not overflow.
 inline constexpr int64_t kLatestTime = 253'402'300'799'999;
 
-// In a look-up: the newest value of the key.
+// As the time of a lookup: selects the newest value of the key.
 inline constexpr int64_t kNewest = kLatestTime + 1;
 
-// A record between two operators, which know the types behind the pointers.
+// A type-erased record between two operators, which know the types that it points to.
 struct Item {
   const void* key = nullptr;        // null: the record has no key
   const void* value = nullptr;      // null: a tombstone
@@ -34,7 +34,7 @@ struct Item {
   bool is_latest = true;            // false: a versioned table has a newer value of the key
 };
 
-// A record for a topic. Its bytes lie in StreamTask::results.
+// An output record for a topic. Its bytes are in StreamTask::results.
 struct Result {
   int topic = 0;
   int64_t timestamp = 0;
@@ -43,46 +43,47 @@ struct Result {
   std::size_t end = 0;
   bool has_key = false;
   bool has_value = false;
-  // So many bytes at the end of the key do not decide about the partition: all windows of a key go
-  // where the key itself would, as in Kafka Streams.
+  // The number of trailing key bytes that the partitioner ignores, so that all windows of a key go
+  // to the key's own partition, as in Kafka Streams.
   std::size_t window_bytes = 0;
 };
 
-// One task: a part of the topology for one partition.
+// One task: a sub-topology running on one partition.
 class StreamTask {
  public:
   virtual ~StreamTask() = default;
   virtual StateStore& store(int store) = 0;
-  // The value of a key in a global table. Null: there is none.
+  // Returns the value of a key in a global table, or null.
   virtual const StoredValue* FindGlobal(int store, std::string_view key) const = 0;
-  // The number for Result::topic of a topic that a record has chosen. An error is as of AddResult.
+  // Returns the Result::topic number of a topic chosen per record. Errors act like AddResult's.
   virtual absl::StatusOr<int> FindTopic(const std::string& name) = 0;
-  // An operator appends the bytes of a key and a value here, and says so to AddResult. Its error
-  // fails the record, whatever the operator returns.
+  // An operator appends a serialized key and value to this buffer, and then calls AddResult. An
+  // error of AddResult fails the record, whatever the operator returns.
   virtual std::string* results() = 0;
   virtual absl::Status AddResult(const Result& result) = 0;
-  // The headers that results get now, and others for those that `work` makes.
+  // The headers that results currently receive. WithHeaders overrides them while `work` runs.
   virtual HeadersView headers() const = 0;
   virtual absl::Status WithHeaders(HeadersView headers, absl::FunctionRef<absl::Status()> work) = 0;
-  // Whether a record may have this time.
+  // Checks that a record may have this timestamp.
   virtual absl::Status CheckTime(int64_t timestamp) = 0;
-  // The highest timestamp that an operator has observed. −1: none yet. It outlasts restarts.
+  // The highest timestamp that an operator has observed, or −1 if none. It survives restarts.
   virtual int64_t Time(int clock) const = 0;
   virtual void Observe(int clock, int64_t timestamp) = 0;
   // Count a record that has no effect.
   virtual void Drop() = 0;
   virtual void DropLate() = 0;
-  // Returns `status`, which is that of results that have waited in `store` for their time. An error
-  // stops the program: it is not the fault of this record, and would come again with the next one.
+  // Returns `status`, the outcome of emitting deferred results from `store`. An error stops the
+  // application: the current record did not cause it, and it would recur with the next record.
   virtual absl::Status OfHeldResults(int store, absl::Status status) = 0;
-  // Whether the write has room for one more of those that are due at `time`. If not, stop: the task
-  // calls the timer of the operator with that time, write after write, and then this record again.
+  // Returns whether the current write has room for another result that is due at `time`. If not,
+  // the operator must stop. The task then calls its timer with that time, in as many writes as
+  // needed, and processes the current record again.
   virtual bool HasRoomFor(int store, int64_t time) = 0;
   // The record that is being processed. Null in a punctuation.
   virtual const RecordView* source() const = 0;
 };
 
-// For a record that has no effect, because it has no key or value.
+// Counts a record that is ignored because it has no key or value.
 inline absl::Status Dropped(StreamTask& task) {
   task.Drop();
   return absl::OkStatus();
@@ -93,11 +94,11 @@ using Next = absl::FunctionRef<absl::Status(const Item& item)>;
 using Step = std::function<absl::Status(StreamTask& task, const Item& item, Next next)>;
 using Punctuate = std::function<absl::Status(StreamTask& task, int64_t time, Next next)>;
 
-// A function that time calls.
+// A function that is called as time advances.
 struct Timer {
   Punctuate punctuate = {};
-  // By the time of the records or by the clock. Zero: when time has gone on without records, see
-  // StreamsOptions::idle_time.
+  // The period, in stream time or wall-clock time. Zero: called when time advances without records,
+  // see StreamsOptions::idle_time.
   absl::Duration interval = {};
   bool by_clock = false;
 };
@@ -109,33 +110,33 @@ struct Node {
   Step step = {};
   int source = -1;  // the topic that it reads
   int sink = -1;    // the topic that it writes
-  int table = -1;   // the node of the table in which it looks up the keys of a stream
-  int global = -1;  // the store of the global table in which it looks them up
+  int table = -1;   // the node of the table in which it looks up a stream's keys
+  int global = -1;  // the store of the global table in which it looks up keys
   std::vector<Timer> timers = {};
 };
 
-// The time of a record, in milliseconds.
+// Extracts the time of a record, in milliseconds.
 using TimeOfRecord = std::function<absl::StatusOr<int64_t>(const RecordView& record)>;
 
 struct TopicSpec {
   std::string name = {};
-  bool is_repartition = false;  // it is the program's own, "<application id>-<name>-repartition"
-  bool is_pattern = false;      // it stands for all topics that match the name
-  TimeOfRecord time = {};       // empty: their timestamps
+  bool is_repartition = false;  // an internal topic, "<application id>-<name>-repartition"
+  bool is_pattern = false;      // `name` is a pattern that selects all matching topics
+  TimeOfRecord time = {};       // empty: use the record timestamps
 };
 
 enum class StoreKind {
-  kTable,        // without an order
-  kKeyValue,     // in the order of keys
+  kTable,        // unordered
+  kKeyValue,     // ordered by key
   kWindow,       // start, key
   kSession,      // size of the key, key, end, start
   kJoin,         // size of the key, key, time, number
-  kHeldKeys,     // what waits for a time, in the order of the timestamps
-  kHeldRecords,  // as that; the keys end with a number
+  kHeldKeys,     // buffered items, ordered by timestamp
+  kHeldRecords,  // like kHeldKeys, but the keys end with a sequence number
 };
 
-// The names of the types of a store. Empty: its bytes may change from one version of a program to
-// the next, which reads both.
+// The names of a store's key and value types. Empty: the encoding may change between versions of an
+// application, which then reads both encodings.
 struct EntryTypes {
   std::string_view key = {};
   std::string_view value = {};
@@ -161,54 +162,55 @@ struct StoreSpec {
   std::string name = {};
   EntryTypes types = {};
   StoreKind kind = StoreKind::kTable;
-  // Entries whose timestamp, or window, is so much older than the time of `clock` are gone.
+  // Entries expire when their timestamp, or window, is this much older than the time of `clock`.
   absl::Duration retention = absl::InfiniteDuration();
-  int clock = -1;               // −1: that of the task
-  absl::Duration size = {};     // of windows; of sessions the gap
+  int clock = -1;               // −1: the task's clock
+  absl::Duration size = {};     // the window size, or the session gap
   absl::Duration advance = {};  // of windows
-  std::string origin = {};      // where windows begin, in words, unless at the multiples of that
+  std::string origin = {};      // window alignment as text; empty: multiples of `advance`
   int global_topic = -1;        // the topic of a global table, which has no changelog
 };
 
 // The time that an operator has observed.
 struct ClockSpec {
   std::string name = {};
-  // Of an operator that tells each result once, in milliseconds: it has told all windows that had
-  // closed so long before.
+  // For an operator that emits each result once: it has emitted all windows that closed this many
+  // milliseconds before its time.
   std::optional<int64_t> told = {};
 };
 
-// Shared by a StreamsBuilder and the streams and tables that it made. Topics, stores, clocks and
-// nodes are known by their place.
+// Shared by a StreamsBuilder and the streams and tables that it created. Topics, stores, clocks and
+// nodes are identified by their index.
 struct Topology {
   std::vector<Node> nodes;  // parents come before children
   std::vector<TopicSpec> topics;
   std::vector<StoreSpec> stores;
   std::vector<ClockSpec> clocks;
-  std::vector<std::string> mistakes;
+  std::vector<std::string> errors;
 
   int AddNode(Node node);
-  // A node with one parent.
+  // Adds a node with one parent.
   int AddStep(std::string_view name, int parent, Step step, std::vector<int> used_stores = {});
-  // The same number for the same name.
+  // Adds a topic. Returns the same index for the same name.
   int AddTopic(const std::string& name, bool is_repartition = false);
-  // Names are unique, because topics have them.
+  // Adds a store. Names must be unique, because changelog topics are named after them.
   int AddStore(StoreSpec store);
   void AddSink(int topic, int parent, Step write);
-  // The node with the records of a topic, or of topics and patterns. `parse` gives them types.
+  // Adds a node that reads a topic, or several topics and patterns. `parse` deserializes records.
   int AddSource(int topic, Step parse);
   int AddSource(const std::vector<std::string>& names, const Step& parse, const TimeOfRecord& time);
-  // The node with the items of all of these.
+  // Adds a node that merges the items of all `parents`.
   int AddMerge(std::string name, std::vector<int> parents);
-  // Its store. The same number for the same topic.
+  // Returns the store of a global table: the same index for the same topic.
   int AddGlobalTable(const std::string& topic);
   int AddClock(ClockSpec clock);
-  void Require(bool condition, std::string mistake);
-  // Whether what an operator takes belongs to this program. Numbers of another one mean nothing.
+  void Require(bool condition, std::string message);
+  // Checks that an operator's argument belongs to this topology. Indexes from another topology are
+  // meaningless here.
   bool RequireOwn(const Topology* other, std::string_view name);
 };
 
-// An infinite duration becomes so long that no log lasts longer, and sums do not overflow.
+// Maps an infinite duration to a value that exceeds any log's lifetime but cannot overflow in sums.
 int64_t ToMilliseconds(absl::Duration duration);
 
 }  // namespace eventlog::inline v1::streams_internal

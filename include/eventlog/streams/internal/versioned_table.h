@@ -1,4 +1,4 @@
-// Tables that know the value of a key at a time.
+// Versioned tables, which can look up the value of a key as of a given time.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 namespace eventlog::inline v1 {
 namespace streams_internal {
 
-// One store has the newest values, as that of any table. Another one has the versions before them.
+// One store holds the newest values, as for any table. A second store holds the older versions.
 class Versions {
  public:
   // Checks the retention, and adds both stores.
@@ -26,9 +26,10 @@ class Versions {
 
   int newest() const { return newest_; }
   int history() const { return history_; }
-  // The history does not reach back so far.
+  // Returns whether `time` is older than the retained history.
   bool IsTooOld(const StreamTask& task, int64_t time) const;
-  // The key has this value from `time` to its next version. Returns whether there is none.
+  // Sets the key's value from `time` until its next version. Returns true if this is the newest
+  // one.
   bool Put(StreamTask& task, std::string_view key, std::optional<std::string> value,
            int64_t time) const;
   std::optional<StoredValue> Get(StreamTask& task, std::string_view key, int64_t time) const;

@@ -1,5 +1,5 @@
-// The aggregations of a stream by key and window. They follow Kafka Streams to the order and the
-// times of their results.
+// Aggregations of a stream by key and window. The order and timestamps of their results match Kafka
+// Streams.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +29,7 @@ Windowed<K> WindowOf(K key, const WindowPlan& plan, int64_t start) {
   return {std::move(key), absl::FromUnixMillis(start), absl::FromUnixMillis(plan.EndOf(start))};
 }
 
-// Time has come so far. Tells the results of the windows that it closes, if they are told once.
+// Advances to `time`. With final results only, emits the results of the windows that this closes.
 template <typename K, typename A>
 absl::Status CloseWindows(StreamTask& task, const WindowPlan& plan, int64_t time, Next next) {
   const int64_t before = task.Time(plan.clock);
@@ -56,7 +56,7 @@ absl::Status CloseWindows(StreamTask& task, const WindowPlan& plan, int64_t time
   return task.OfHeldResults(plan.store, std::move(status));
 }
 
-// Adds the record to each of its windows that ends after `closed`. False: not all do.
+// Adds the record to each of its windows that ends after `closed`. Returns false if any is closed.
 template <typename K, typename A, typename F>
 absl::StatusOr<bool> AddToWindows(StreamTask& task, const WindowPlan& plan, int64_t closed,
                                   const Item& item, const F& f, Next next) {
@@ -77,22 +77,22 @@ absl::StatusOr<bool> AddToWindows(StreamTask& task, const WindowPlan& plan, int6
   return is_in_time;
 }
 
-// What a record does to one sliding window.
+// The effect of a record on one sliding window.
 struct SlidingUpdate {
   enum class Kind {
-    kAdd,     // the window is there, and gets the record
-    kCreate,  // it is new, and has the record and `base`
-    kCopy,    // it is new, and has `base` alone: it begins behind the record
+    kAdd,     // the window exists, and the record is added to it
+    kCreate,  // a new window with `base` and the record
+    kCopy,    // a new window with only `base`, because it starts after the record
   };
   Kind kind = Kind::kAdd;
   int64_t start = 0;
   std::optional<StoredValue> base = {};
 };
-// For a record of this key and time, in the order in which Kafka Streams tells them.
+// Returns the updates for a record with this key and time, in Kafka Streams' emit order.
 std::vector<SlidingUpdate> SlidingUpdates(StateStore& store, const WindowPlan& plan,
                                           const std::string& key, int64_t time);
 
-// As AddToWindows.
+// Like AddToWindows, for sliding windows.
 template <typename K, typename A, typename F>
 absl::StatusOr<bool> AddToSlidingWindows(StreamTask& task, const WindowPlan& plan, int64_t closed,
                                          const Item& item, const F& f, Next next) {

@@ -1,4 +1,4 @@
-// Where and when a windowed aggregation works, in milliseconds.
+// The store, clock and window boundaries of a windowed aggregation. Times are in milliseconds.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +16,18 @@ namespace eventlog::inline v1::streams_internal {
 struct WindowPlan {
   // The start of the first window that ends after `time`. None starts before 1970.
   int64_t First(int64_t time) const;
-  // The start of the window after the one that has this start, and the end of that one.
+  // For the window with this start: the start of the next window, and its own end.
   int64_t After(int64_t start) const;
   int64_t EndOf(int64_t start) const;
 
   int store = 0;
   int clock = 0;
-  int64_t size = 0;     // of sessions: the gap
+  int64_t size = 0;     // for sessions: the gap
   int64_t advance = 1;  // sliding windows may start at any time
-  int64_t offset = 0;   // below `advance`
+  int64_t offset = 0;   // less than `advance`
   std::optional<absl::TimeZone> zone = {};
-  int64_t grace = 0;      // of sliding windows with the millisecond of their end
-  bool is_final = false;  // tells only the results of closed windows
+  int64_t grace = 0;      // for sliding windows, plus 1 ms for their inclusive end
+  bool is_final = false;  // emit only the results of closed windows
   int late_topic = -1;    // −1: none
 };
 
@@ -38,7 +38,7 @@ WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryT
                        const SlidingWindows& windows);
 WindowPlan PlanWindows(Topology& topology, const std::string& name, const EntryTypes& types,
                        const SessionWindows& windows);
-// Adds its node. `close` tells what a time without records has closed.
+// Adds the aggregation's node. `close` emits the windows that close during idle time.
 int AddWindows(Topology& topology, std::string_view name, int parent, const WindowPlan& plan,
                Step step, Punctuate close);
 

@@ -20,7 +20,7 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-constexpr absl::Duration kBetweenLooks = absl::Milliseconds(100);
+constexpr absl::Duration kRefreshInterval = absl::Milliseconds(100);
 
 absl::StatusOr<KafkaMirrorOptions> OptionsOf(const MirrorCommand& command) {
   KafkaMirrorOptions options = command.options;
@@ -32,7 +32,8 @@ absl::StatusOr<KafkaMirrorOptions> OptionsOf(const MirrorCommand& command) {
   for (const std::string& config : command.configs) {
     const std::size_t equals = config.find('=');
     if (equals == std::string::npos) {
-      return absl::InvalidArgumentError("--kafka-config " + config + " is not KEY=VALUE");
+      return absl::InvalidArgumentError("invalid --kafka-config " + config +
+                                        ": expected KEY=VALUE");
     }
     options.kafka.configs.emplace_back(config.substr(0, equals), config.substr(equals + 1));
   }
@@ -49,30 +50,31 @@ absl::StatusOr<int> ListObstacles(Log& log, const KafkaMirrorOptions& options, O
   return kExitGood;
 }
 
-// What people have to know, one line each.
+// Returns the mirror's current warnings, one line each.
 std::vector<std::string> TextsOf(const KafkaMirrorDescription& description) {
   std::vector<std::string> texts;
   if (description.connector.state == ConnectorDescription::State::kRetrying) {
-    texts.push_back("tries again: " + std::string(description.connector.error.message()));
+    texts.push_back("retrying: " + std::string(description.connector.error.message()));
   }
   for (const auto& [group, why] : description.groups_left) {
-    texts.push_back(fmt::format("group {} is not moved: {}", group, why));
+    texts.push_back(fmt::format("cannot copy the offsets of group {}: {}", group, why));
   }
   for (const auto& [topic, what] : description.deleted_there) texts.push_back(what);
   for (const TopicPartition& partition : description.expiring) {
-    texts.push_back(
-        fmt::format("retention will soon delete records of {}-{} that the cluster does not have",
-                    partition.topic, partition.partition));
+    texts.push_back(fmt::format(
+        "retention will soon delete records of {}-{} that are not yet copied to the cluster",
+        partition.topic, partition.partition));
   }
   return texts;
 }
 
-// Notes them on standard error when they are new.
-void TellNew(std::vector<std::string> texts, std::vector<std::string>* told) {
+// Prints each warning in `texts` to standard error, unless it is already in *reported. Then
+// replaces *reported with `texts`.
+void ReportNew(std::vector<std::string> texts, std::vector<std::string>* reported) {
   for (const std::string& text : texts) {
-    if (std::find(told->begin(), told->end(), text) == told->end()) Note(text);
+    if (std::find(reported->begin(), reported->end(), text) == reported->end()) Note(text);
   }
-  *told = std::move(texts);
+  *reported = std::move(texts);
 }
 
 }  // namespace
@@ -92,15 +94,17 @@ absl::StatusOr<int> RunMirror(const MirrorCommand& command, Output* output) {
       has_ended = true;
     }));
   }
-  std::vector<std::string> told;
+  std::vector<std::string> reported;
   std::optional<Progress> progress;
   int64_t records = 0;
   while (!StopRequested() && !has_ended) {
     const KafkaMirrorDescription now = mirror.Describe();
-    TellNew(TextsOf(now), &told);
+    ReportNew(TextsOf(now), &reported);
     const int64_t done = now.connector.records;
     if (command.until_end && done > 0) {
-      if (!progress.has_value()) {  // now it knows where the last run has ended
+      // Create the progress bar only after the first records are copied. The total is unknown until
+      // the mirror has found the position from which it resumes.
+      if (!progress.has_value()) {
         progress.emplace(Progress::Work{.what = "copying " + command.directory,
                                         .total = done + now.connector.lag,
                                         .unit = "records"},
@@ -108,7 +112,7 @@ absl::StatusOr<int> RunMirror(const MirrorCommand& command, Output* output) {
       }
       progress->Add(done - std::exchange(records, done));
     }
-    absl::SleepFor(kBetweenLooks);
+    absl::SleepFor(kRefreshInterval);
   }
   progress.reset();
   records = mirror.Describe().connector.records;
@@ -128,7 +132,7 @@ absl::StatusOr<int> RunHandOver(const HandOverCommand& command, Output* output) 
   }
   MirrorCommand mirror = command.mirror;
   if (mirror.options.kafka.bootstrap_servers.empty()) {
-    return absl::InvalidArgumentError("hand-over needs --to, or --cancel");
+    return absl::InvalidArgumentError("hand-over requires --to or --cancel");
   }
   if (mirror.options.groups.empty()) mirror.options.groups = {"*"};
   EVENTLOG_ASSIGN_OR_RETURN(const KafkaMirrorOptions options, OptionsOf(mirror));

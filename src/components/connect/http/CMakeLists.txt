@@ -1,4 +1,4 @@
-# eventlog::http_sinks: Elasticsearch and S3, by libcurl.
+# eventlog::http_sinks: the Elasticsearch and S3 sinks, built on libcurl.
 find_package(nlohmann_json REQUIRED)
 eventlog_connector(http_sinks
   PACKAGES CURL OpenSSL ZLIB

@@ -16,16 +16,17 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 std::string FromEnvironment(const char* name) {
-  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): as others do
+  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): common usage
   return value == nullptr ? "" : value;
 }
 
-bool AreWhole(const AwsCredentials& credentials) {
+bool AreComplete(const AwsCredentials& credentials) {
   return !credentials.access_key_id.empty() && !credentials.secret_access_key.empty();
 }
 
-// [profile]
-// aws_access_key_id = ...
+// Returns the credentials of `profile` from the text of an AWS credentials file:
+//   [profile]
+//   aws_access_key_id = ...
 AwsCredentials ParseProfile(std::string_view text, const std::string& profile) {
   AwsCredentials found;
   bool is_here = false;
@@ -55,7 +56,7 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(std::string file, std::string 
     AwsCredentials given = {FromEnvironment("AWS_ACCESS_KEY_ID"),
                             FromEnvironment("AWS_SECRET_ACCESS_KEY"),
                             FromEnvironment("AWS_SESSION_TOKEN")};
-    if (AreWhole(given)) return given;
+    if (AreComplete(given)) return given;
     elsewhere = "the environment has no AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and ";
   }
   if (file.empty()) file = FromEnvironment("AWS_SHARED_CREDENTIALS_FILE");
@@ -65,7 +66,7 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(std::string file, std::string 
   const absl::StatusOr<std::string> text = ReadSecretFile(file);
   if (text.ok()) {
     AwsCredentials found = ParseProfile(*text, profile);
-    if (AreWhole(found)) return found;
+    if (AreComplete(found)) return found;
   }
   return absl::UnauthenticatedError(fmt::format(
       "{}{} has no profile [{}] with aws_access_key_id and aws_secret_access_key{}", elsewhere,

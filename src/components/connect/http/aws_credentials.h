@@ -1,4 +1,4 @@
-// Finds credentials where Amazon's own programs have them.
+// Finds AWS credentials in the locations that the AWS tools use.
 #pragma once
 
 #include <string>
@@ -8,8 +8,9 @@
 
 namespace eventlog::inline v1::internal {
 
-// Looks into `file` for `profile`; either may be empty (see S3SinkOptions). Unauthenticated: there
-// are none, and the message says where they could be.
+// Reads the credentials of `profile` from `file`. Either argument may be empty, which selects the
+// default (see S3SinkOptions). Fails with Unauthenticated if no credentials are found; the message
+// lists the locations that were searched.
 absl::StatusOr<AwsCredentials> FindAwsCredentials(std::string file, std::string profile);
 
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,4 @@
-// Signs requests to Amazon's services, by AWS Signature Version 4.
+// Signs AWS requests with Signature Version 4.
 #pragma once
 
 #include <map>
@@ -13,26 +13,26 @@ namespace eventlog::inline v1::internal {
 struct AwsCredentials {
   std::string access_key_id = {};
   std::string secret_access_key = {};
-  std::string session_token = {};  // empty: they are for long
+  std::string session_token = {};  // empty for long-term credentials
 };
 
-// What is signed, as it is sent.
+// The parts of an HTTP request that the signature covers, exactly as they are sent.
 struct AwsRequest {
   std::string method = {};
-  std::string host = {};                            // with the port, unless it is the standard one
-  std::string path = {};                            // encoded
-  std::string query = {};                           // encoded, with its parameters in order
-  std::map<std::string, std::string> headers = {};  // more than the signature needs; in lower case
+  std::string host = {};                            // with the port, unless it is the default
+  std::string path = {};                            // URL-encoded
+  std::string query = {};                           // URL-encoded, with sorted parameters
+  std::map<std::string, std::string> headers = {};  // additional headers, with lowercase names
   std::string_view body = {};
 };
 
-// "a b/c" as "a%20b/c".
+// URL-encodes a path: "a b/c" becomes "a%20b/c".
 std::string EncodeAwsPath(std::string_view path);
 
-// The binary hash.
+// Returns the SHA-256 digest as raw bytes.
 std::string Sha256(std::string_view text);
 
-// All headers of the request, with its signature for S3 in this region.
+// Returns all headers of the request, including its signature for S3 in `region`.
 std::vector<std::string> SignAwsRequest(const AwsRequest& request,
                                         const AwsCredentials& credentials,
                                         const std::string& region, absl::Time now);

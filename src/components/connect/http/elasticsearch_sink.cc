@@ -29,21 +29,21 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kMaxIdBytes = 512;
-// What an answer has to say of each document. The rest is long.
+// Limits the bulk response to the fields that the sink needs. The full response is large.
 constexpr std::string_view kBulkPath =
     "/_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason";
 
 bool IsUtf8(std::string_view text) {
   for (std::size_t at = 0; at < text.size();) {
-    const std::size_t bytes = internal::LetterBytes(text, at);
+    const std::size_t bytes = internal::Utf8CharBytes(text, at);
     if (bytes == 0) return false;
     at += bytes;
   }
   return true;
 }
 
-// Null where there is no such member.
-const json& In(const json& object, const char* name) {
+// Returns the member `name` of `object`, or null if it is absent.
+const json& MemberOf(const json& object, const char* name) {
   static const json nothing;
   const auto found = object.find(name);
   return found == object.end() ? nothing : *found;
@@ -51,47 +51,49 @@ const json& In(const json& object, const char* name) {
 
 std::string TextOf(const json& value) { return value.is_string() ? value.get<std::string>() : ""; }
 
-// Of the templates that match the index, the one with the highest priority. Null: none does.
+// Returns the highest-priority index template that matches the name `index`, or null if none
+// matches.
 json TemplateOf(const std::string& index, const json& templates) {
   const auto matches = [&](const json& pattern) {
     return fnmatch(TextOf(pattern).c_str(), index.c_str(), 0) == 0;
   };
   json best;
-  for (const json& named : In(templates, "index_templates")) {
-    const json& each = In(named, "index_template");
-    const json& patterns = In(each, "index_patterns");
-    const bool is_higher = best.is_null() || In(best, "priority") < In(each, "priority");
+  for (const json& named : MemberOf(templates, "index_templates")) {
+    const json& each = MemberOf(named, "index_template");
+    const json& patterns = MemberOf(each, "index_patterns");
+    const bool is_higher =
+        best.is_null() || MemberOf(best, "priority") < MemberOf(each, "priority");
     if (is_higher && std::any_of(patterns.begin(), patterns.end(), matches)) best = each;
   }
   return best;
 }
 
-// "mapper_parsing_exception: failed to parse field [n] of type [long]"
-std::string WhyIn(const json& error) {
-  return absl::StrCat(TextOf(In(error, "type")), ": ", TextOf(In(error, "reason")));
+// Formats an error, such as "mapper_parsing_exception: failed to parse field [n] of type [long]".
+std::string FormatError(const json& error) {
+  return absl::StrCat(TextOf(MemberOf(error, "type")), ": ", TextOf(MemberOf(error, "reason")));
 }
 
-// The errors for which a document alone is at fault. With the same status Elasticsearch refuses all
-// documents of an index that is closed, that may have no further shard, or that nobody may write
-// to: those wait.
+// Describes an Elasticsearch error that is the fault of one document. The HTTP status alone does
+// not identify such errors: Elasticsearch returns the same status if an index is closed, at its
+// shard limit or not writable, and in those cases the documents must be retried.
 struct DocumentError {
   std::string_view type;
-  std::string_view words = {};  // in its reason
+  std::string_view words = {};  // substring of the error's reason
 };
 constexpr DocumentError kDocumentErrors[] = {
     {"document_parsing_exception"},
-    {"mapper_parsing_exception"},  // the same before version 8.8
+    {"mapper_parsing_exception"},  // the name of the error above before Elasticsearch 8.8
     {"strict_dynamic_mapping_exception"},
-    // Version 7 has no better type for these.
+    // Elasticsearch 7 has no specific type for these errors, so match on the reason text.
     {"illegal_argument_exception", "Limit of "},
     {"illegal_argument_exception", "immense term"},
     {"illegal_argument_exception", "cannot be changed from type"},
     {"illegal_argument_exception", "can't merge a non"},
 };
 
-bool IsOfDocument(long status, const json& error) {
-  const std::string type = TextOf(In(error, "type"));
-  const std::string reason = TextOf(In(error, "reason"));
+bool IsDocumentError(long status, const json& error) {
+  const std::string type = TextOf(MemberOf(error, "type"));
+  const std::string reason = TextOf(MemberOf(error, "reason"));
   return status == 400 && std::any_of(std::begin(kDocumentErrors), std::end(kDocumentErrors),
                                       [&](const DocumentError& known) {
                                         return type == known.type &&
@@ -99,7 +101,8 @@ bool IsOfDocument(long status, const json& error) {
                                       });
 }
 
-// The number in "[id]: version conflict, current version [7] is higher or equal to ...". -1: none.
+// Extracts the number from "[id]: version conflict, current version [7] is higher or equal to ...".
+// Returns -1 if there is none.
 int64_t VersionIn(const std::string& reason) {
   constexpr std::string_view kBefore = "current version [";
   const std::size_t before = reason.rfind(kBefore);
@@ -119,19 +122,21 @@ class ElasticsearchTask final : public SinkTask {
         http_(options_.tls) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
-    internal::CheckServer("url", options_.url, options_.tls, &mistakes);
-    mistakes.Require(options_.user.empty() == options_.password_file.empty(),
-                     "a user needs a password_file, and the other way round");
-    return mistakes.Check("ElasticsearchSinkOptions");
+    internal::ValidationErrors errors;
+    internal::CheckServer("url", options_.url, options_.tls, &errors);
+    errors.Require(options_.user.empty() == options_.password_file.empty(),
+                   "user and password_file must be set together");
+    return errors.Check("ElasticsearchSinkOptions");
   }
 
-  // Says at once what would otherwise be found out with the first record. Elasticsearch refuses a
-  // request without documents in its own words, behind the check of the password.
+  // Sends an empty bulk request, so that a wrong URL or password is reported before the first
+  // record. Elasticsearch checks the password first, and then rejects the empty request with HTTP
+  // 400, which is the expected result here.
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override {
     EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result, Send("\n"));
-    const json answer = json::parse(result.body, nullptr, /*allow_exceptions=*/false);
-    if (result.status != 400 || !In(answer, "error").is_object()) return Refusal(result, answer);
+    const json response = json::parse(result.body, nullptr, /*allow_exceptions=*/false);
+    if (result.status != 400 || !MemberOf(response, "error").is_object())
+      return ResponseError(result, response);
     return std::nullopt;
   }
 
@@ -146,25 +151,30 @@ class ElasticsearchTask final : public SinkTask {
     for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(AddDocument(record, &body));
     for (const Record& record : records) EVENTLOG_RETURN_IF_ERROR(CheckIndex(IndexOf(record)));
     EVENTLOG_ASSIGN_OR_RETURN(const internal::HttpResult result, Send(body));
-    if (result.status == 413) {  // the runner finds out what is too large
-      return absl::InvalidArgumentError("Elasticsearch answers 413: the request is too large");
+    // the connector then splits the batch to find the record that is too large
+    if (result.status == 413) {
+      return absl::InvalidArgumentError(
+          "Elasticsearch returned HTTP 413: the request is too large");
     }
-    const json answer = json::parse(result.body, nullptr, /*allow_exceptions=*/false);
-    const json& items = In(answer, "items");
+    const json response = json::parse(result.body, nullptr, /*allow_exceptions=*/false);
+    const json& items = MemberOf(response, "items");
     if (result.status != 200 || !items.is_array() || items.size() != records.size()) {
-      return Refusal(result, answer);
+      return ResponseError(result, response);
     }
     return CheckItems(items, records);
   }
 
-  // A document of this log has the offset of a record as its version. By now all records were put.
+  // Fails if the index contains documents that were written from another log. The Elasticsearch
+  // version of a document is the offset of its record. The sink is idle, so it has sent all
+  // records, and a version at or above the partition's end offset cannot come from this log.
   absl::Status Idle() override {
     for (const auto& [partition, known] : partitions_) {
       if (known.newest_version < known.end) continue;
-      return absl::FailedPreconditionError(fmt::format(
-          "the index has values of another log, or of this one before it was restored, and ignores "
-          "those of {}-{} up to offset {}: use an index of its own",
-          partition.topic, partition.partition, known.newest_version));
+      return absl::FailedPreconditionError(
+          fmt::format("the index contains documents from another log, or from this log before it "
+                      "was restored; their versions are higher, so Elasticsearch ignores the "
+                      "records of {}-{} up to offset {}; use a separate index",
+                      partition.topic, partition.partition, known.newest_version));
     }
     return absl::OkStatus();
   }
@@ -181,7 +191,7 @@ class ElasticsearchTask final : public SinkTask {
     return options_.index.empty() ? record.topic : options_.index;
   }
 
-  // Null unless Elasticsearch answers 200.
+  // Returns the response body, or null unless the HTTP status is 200.
   absl::StatusOr<json> Get(const std::string& path) {
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> headers, Headers());
     const std::string url = fmt::format("{}{}", internal::WithoutSlashes(options_.url), path);
@@ -190,58 +200,63 @@ class ElasticsearchTask final : public SinkTask {
                                 : json();
   }
 
-  // The first document would make a data stream that refuses it, and that keeps its template from
-  // being deleted. A user who may not look at templates learns it from that refusal.
+  // Fails if an index template would create `index` as a data stream. Without this check, sending
+  // the first document would create the stream. The stream would reject the document, and its
+  // existence would prevent the user from deleting the template. If the user may not read
+  // templates, this check passes and the document is rejected later.
   absl::Status CheckIndex(const std::string& index) {
     if (checked_.contains(index)) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(
         const json templates,
         Get("/_index_template?filter_path=**.index_patterns,**.priority,**.data_stream"));
-    if (!In(TemplateOf(index, templates), "data_stream").is_null()) {
+    if (!MemberOf(TemplateOf(index, templates), "data_stream").is_null()) {
       EVENTLOG_ASSIGN_OR_RETURN(const json found,
                                 Get("/_resolve/index/" + internal::EncodeAwsPath(index)));
-      if (In(found, "indices").empty() && In(found, "aliases").empty()) {
-        return absl::FailedPreconditionError(fmt::format(
-            "an index template makes {} a data stream, which takes no documents with versions: "
-            "change the template, or set `index`",
-            index));
+      if (MemberOf(found, "indices").empty() && MemberOf(found, "aliases").empty()) {
+        return absl::FailedPreconditionError(
+            fmt::format("an index template makes {} a data stream, which does not accept versioned "
+                        "documents; change the template or set `index`",
+                        index));
       }
     }
     checked_.insert(index);
     return absl::OkStatus();
   }
 
-  // What came of each document.
+  // Checks the result of each document in a bulk response.
   absl::Status CheckItems(const json& items, absl::Span<const Record> records) {
-    absl::Status refused;
+    absl::Status rejected;
     for (std::size_t i = 0; i < items.size(); ++i) {
       const json& item = items[i];
       const json& result = item.is_object() && !item.empty() ? item.begin().value() : item;
-      const json& error = In(result, "error");
-      const long status = In(result, "status").is_number() ? In(result, "status").get<long>() : 0;
-      if (status == 409) {  // there is a newer one, or the same
+      const json& error = MemberOf(result, "error");
+      const long status =
+          MemberOf(result, "status").is_number() ? MemberOf(result, "status").get<long>() : 0;
+      if (status == 409) {  // the index already has this document, with the same or a newer version
         int64_t& newest = partitions_[{records[i].topic, records[i].partition}].newest_version;
-        newest = std::max(newest, VersionIn(TextOf(In(error, "reason"))));
+        newest = std::max(newest, VersionIn(TextOf(MemberOf(error, "reason"))));
         continue;
       }
       const bool was_gone = status == 404 && error.is_null();
       if ((status >= 200 && status < 300) || was_gone) continue;
-      const std::string why = internal::Words(WhyIn(error));
-      if (!IsOfDocument(status, error)) {
-        return absl::UnavailableError(fmt::format("Elasticsearch answers {}: {}", status, why));
+      const std::string why = internal::PrintableLine(FormatError(error));
+      if (!IsDocumentError(status, error)) {
+        return absl::UnavailableError(
+            fmt::format("Elasticsearch returned HTTP {}: {}", status, why));
       }
-      if (refused.ok()) refused = absl::InvalidArgumentError(why);
+      if (rejected.ok()) rejected = absl::InvalidArgumentError(why);
     }
-    return refused;
+    return rejected;
   }
 
-  absl::Status Refusal(const internal::HttpResult& result, const json& answer) const {
-    const json& error = In(answer, "error");
-    return internal::RefusalOf(options_.url, result.status,
-                               error.is_object() ? WhyIn(error) : result.body);
+  absl::Status ResponseError(const internal::HttpResult& result, const json& response) const {
+    const json& error = MemberOf(response, "error");
+    return internal::HttpError(options_.url, result.status,
+                               error.is_object() ? FormatError(error) : result.body);
   }
 
-  // Two lines: what to do, and the document.
+  // Appends the bulk request lines for `record` to `body`: the action line and, unless the action
+  // deletes a document, the document line.
   absl::Status AddDocument(const Record& record, std::string* body) const {
     EVENTLOG_ASSIGN_OR_RETURN(const std::string id, IdOf(record));
     const bool is_deletion = options_.by_key && !record.value.has_value();
@@ -252,8 +267,9 @@ class ElasticsearchTask final : public SinkTask {
                                                 {"version_type", "external"}};
     absl::StrAppend(body, action.dump(), "\n");
     if (is_deletion) return absl::OkStatus();
-    if (!record.value.has_value()) return absl::InvalidArgumentError("a tombstone is no document");
-    constexpr std::string_view kNoObject = "the value is no JSON object";
+    if (!record.value.has_value())
+      return absl::InvalidArgumentError("a tombstone cannot be indexed as a document");
+    constexpr std::string_view kNoObject = "the value is not a JSON object";
     EVENTLOG_RETURN_IF_ERROR(text::CheckJson(kNoObject, *record.value));
     if (!text::WithoutBlanks(*record.value).starts_with('{')) {
       return absl::InvalidArgumentError(internal::ToAbsl(kNoObject));
@@ -262,8 +278,8 @@ class ElasticsearchTask final : public SinkTask {
     return absl::OkStatus();
   }
 
-  // A record keeps its timestamp, and another one that gets the same offset, after a restore of the
-  // log or in a topic that was made again, has its own.
+  // Returns the document ID. Without by_key it includes the timestamp, to distinguish records that
+  // get the same offset after the log is restored or the topic is recreated.
   absl::StatusOr<std::string> IdOf(const Record& record) const {
     if (!options_.by_key) {
       return fmt::format("{}-{}-{}-{}", record.topic, record.partition, record.offset,
@@ -271,7 +287,8 @@ class ElasticsearchTask final : public SinkTask {
     }
     const std::string id = record.key.value_or("");
     if (!id.empty() && id.size() <= kMaxIdBytes && IsUtf8(id)) return id;
-    return absl::InvalidArgumentError("the key is no id of 1 to 512 bytes of UTF-8");
+    return absl::InvalidArgumentError(
+        "cannot use the key as a document ID: it must be 1 to 512 bytes of UTF-8");
   }
 
   absl::StatusOr<std::vector<std::string>> Headers() const {
@@ -284,17 +301,17 @@ class ElasticsearchTask final : public SinkTask {
     return headers;
   }
 
-  // Of the log, as far as it was put.
+  // What the sink has sent to Elasticsearch from one partition of the log.
   struct Partition {
-    int64_t end = 0;              // behind the last record
-    int64_t newest_version = -1;  // of the documents that were there before
+    int64_t end = 0;              // offset after the last record passed to Put
+    int64_t newest_version = -1;  // highest document version reported in a version conflict
   };
 
   const ElasticsearchSinkOptions options_;
   const std::string url_;
   internal::HttpClient http_;
   std::map<TopicPartition, Partition> partitions_;
-  std::set<std::string> checked_;  // indexes
+  std::set<std::string> checked_;  // indexes that passed CheckIndex
 };
 
 }  // namespace

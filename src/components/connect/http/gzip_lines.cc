@@ -8,7 +8,7 @@
 namespace eventlog::inline v1::internal {
 
 GzipLines::GzipLines(std::string_view compressed) {
-  constexpr int kGzip = 16;  // added to the window size, selects the gzip format
+  constexpr int kGzip = 16;  // zlib selects the gzip format if this is added to the window size
   EVENTLOG_ASSERT(inflateInit2(&stream_, MAX_WBITS + kGzip) == Z_OK);
   stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(compressed.data()));
   stream_.avail_in = static_cast<uInt>(compressed.size());
@@ -17,7 +17,7 @@ GzipLines::GzipLines(std::string_view compressed) {
 GzipLines::~GzipLines() { inflateEnd(&stream_); }
 
 std::optional<std::string_view> GzipLines::Next() {
-  // Exceeds the largest record, 64 MiB, with every byte escaped in JSON.
+  // This limit leaves room for the largest record (64 MiB), even if JSON escapes every byte of it.
   constexpr std::size_t kMaxLineBytes = std::size_t{512} << 20;
   std::size_t end = text_.find('\n', begin_);
   while (end == std::string::npos) {

@@ -19,8 +19,8 @@ class GzipLines {
   GzipLines(const GzipLines&) = delete;
   GzipLines& operator=(const GzipLines&) = delete;
 
-  // Returns the next line, including its newline. The view is valid until the next call. nullopt:
-  // the text has ended, or is malformed from this point on.
+  // Returns the next line, including its newline. The view is valid until the next call. Returns
+  // nullopt at the end of the text, or if the remaining input is malformed.
   std::optional<std::string_view> Next();
 
   // Whether the input is one complete gzip stream with a correct checksum and only complete lines.
@@ -28,9 +28,9 @@ class GzipLines {
 
  private:
   z_stream stream_ = {};
-  int result_ = Z_OK;      // of the last call to inflate
-  std::string text_;       // decompressed
-  std::size_t begin_ = 0;  // of the next line in text_
+  int result_ = Z_OK;      // result of the last call to inflate
+  std::string text_;       // decompressed text
+  std::size_t begin_ = 0;  // start of the next line in text_
 };
 
 }  // namespace eventlog::inline v1::internal

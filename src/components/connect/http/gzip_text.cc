@@ -7,7 +7,7 @@
 namespace eventlog::inline v1::internal {
 
 GzipText::GzipText() {
-  constexpr int kGzip = 16;  // what zlib adds to the size of the window for this format
+  constexpr int kGzip = 16;  // zlib selects the gzip format if this is added to the window size
   constexpr int kMemoryLevel = 8;
   EVENTLOG_ASSERT(deflateInit2(&stream_, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + kGzip,
                                kMemoryLevel, Z_DEFAULT_STRATEGY) == Z_OK);

@@ -1,4 +1,4 @@
-// Compresses text by gzip while it comes.
+// Compresses text incrementally with gzip.
 #pragma once
 
 #include <zlib.h>
@@ -17,9 +17,9 @@ class GzipText {
   GzipText& operator=(const GzipText&) = delete;
 
   void Append(std::string_view text) { Compress(text, Z_NO_FLUSH); }
-  // How long it is, but for the last of the text, which waits for more.
+  // Compressed size so far, excluding input that zlib is still buffering.
   std::size_t size() const { return compressed_.size(); }
-  // All of it. Nothing can be appended any more.
+  // Returns the complete gzip stream. Append must not be called afterwards.
   const std::string& Finish();
 
  private:

@@ -8,8 +8,8 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr long kMaxConnectSeconds = 10;
-constexpr long kMaxSilenceSeconds = 60;
-constexpr int kMaxPollMs = 1000;  // after which libcurl looks at the time
+constexpr long kStallTimeoutSeconds = 60;
+constexpr int kMaxPollMs = 1000;  // libcurl checks its timeouts at least this often
 
 CURLM* NewCalls() {
   StartCurl();
@@ -28,12 +28,13 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   is_woken_.store(false);
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(nullptr,
                                                                       &curl_slist_free_all);
-  // Without "Expect" a long body does not wait for the server's leave.
+  // Suppress the "Expect" header, so that libcurl sends a large body without first waiting for "100
+  // Continue".
   headers.reset(curl_slist_append(nullptr, "Expect:"));
   for (const std::string& header : call.headers) curl_slist_append(headers.get(), header.c_str());
-  CurlAnswer answer = {.max_bytes = call.max_response_bytes};
+  CurlResponse response = {.max_bytes = call.max_response_bytes};
   CURL* const curl = call_.get();
-  curl_easy_reset(curl);  // keeps the connection
+  curl_easy_reset(curl);  // resets the options but keeps the connection open
   curl_easy_setopt(curl, CURLOPT_URL, call.url.c_str());
   curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
@@ -45,20 +46,20 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
   if (proxy_ == Proxy::kNone) curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kMaxConnectSeconds);
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kMaxSilenceSeconds);
-  SetUpCall(curl, tls_, &answer);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kStallTimeoutSeconds);
+  SetUpCall(curl, tls_, &response);
   curl_multi_add_handle(calls_.get(), curl);
   const CURLcode done = Perform();
   curl_multi_remove_handle(calls_.get(), curl);
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr);
   if (done == CURLE_OK) {
-    HttpResult result = {.body = std::move(answer.body)};
+    HttpResult result = {.body = std::move(response.body)};
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &result.status);
     return result;
   }
   const std::string url = call.url.substr(0, call.url.find('?'));
   if (done == CURLE_ABORTED_BY_CALLBACK) return absl::CancelledError(url);
-  return answer.WhyNone(url, done);
+  return response.ToStatus(url, done);
 }
 
 CURLcode HttpClient::Perform() {
@@ -79,17 +80,18 @@ void HttpClient::Wakeup() {
 }
 
 void CheckServer(std::string_view option, const std::string& url, const TlsOptions& tls,
-                 Mistakes* mistakes) {
+                 ValidationErrors* errors) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
-  // Errors name the address, and so a password in it.
+  // Reject credentials in the URL, because error messages include the URL.
   const bool is_server = (url.starts_with("http://") || url.starts_with("https://")) &&
                          url.find_first_of("?#@") == std::string::npos &&
                          curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
-  mistakes->Require(is_server, fmt::format("{} must be an address such as https://10.0.0.1:9200, "
-                                           "without a user",
-                                           option));
-  mistakes->Require(tls.certificate_file.empty() == tls.private_key_file.empty(),
-                    "a certificate_file needs its private_key_file, and the other way round");
+  errors->Require(
+      is_server,
+      fmt::format("{} must be an address such as https://10.0.0.1:9200, without credentials",
+                  option));
+  errors->Require(tls.certificate_file.empty() == tls.private_key_file.empty(),
+                  "certificate_file and private_key_file must be set together");
 }
 
 std::string WithoutSlashes(std::string url) {
@@ -97,8 +99,9 @@ std::string WithoutSlashes(std::string url) {
   return url;
 }
 
-absl::Status RefusalOf(const std::string& url, long status, std::string_view words) {
-  const std::string message = fmt::format("{} answers {}: {}", url, status, Words(words));
+absl::Status HttpError(const std::string& url, long status, std::string_view words) {
+  const std::string message =
+      fmt::format("{} returned HTTP {}: {}", url, status, PrintableLine(words));
   switch (status) {
     case 401:
       return absl::UnauthenticatedError(message);

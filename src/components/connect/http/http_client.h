@@ -1,4 +1,4 @@
-// Sends requests to a server over HTTP, one after another, by libcurl.
+// An HTTP client, built on libcurl, that sends one request at a time.
 #pragma once
 
 #include <atomic>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "base/mistakes.h"
+#include "base/validation_errors.h"
 #include "curl/curl_call.h"
 #include "eventlog/tls_options.h"
 
@@ -19,7 +19,7 @@ struct HttpCall {
   std::string url = {};
   std::vector<std::string> headers = {};  // "Content-Type: application/json"
   std::string_view body = {};
-  std::size_t max_response_bytes = CurlAnswer().max_bytes;
+  std::size_t max_response_bytes = CurlResponse().max_bytes;
 };
 
 struct HttpResult {
@@ -27,19 +27,22 @@ struct HttpResult {
   std::string body = {};
 };
 
-// How to reach a server. By the environment: through HTTPS_PROXY or http_proxy, unless NO_PROXY has
-// the server.
+// Whether to use an HTTP proxy. kFromEnvironment uses the one in HTTPS_PROXY or http_proxy, unless
+// NO_PROXY lists the server.
 enum class Proxy { kNone, kFromEnvironment };
 
-// One thread at a time calls all but Wakeup.
+// One thread at a time may call the methods, except for Wakeup.
 class HttpClient {
  public:
   explicit HttpClient(TlsOptions tls, Proxy proxy = Proxy::kNone);
 
-  // Blocks until the server has answered, whatever it says. Unavailable: it has not, or nothing has
-  // moved for a minute; Unauthenticated: a file of `tls` cannot be used; Cancelled: by Wakeup.
+  // Sends the request and blocks until the server responds. Any HTTP status counts as success.
+  // Errors:
+  // - Unavailable: there was no response, or the transfer stalled for a minute.
+  // - Unauthenticated: a certificate or key file in the TLS options is unusable.
+  // - Cancelled: Wakeup was called.
   absl::StatusOr<HttpResult> Send(const HttpCall& call);
-  // Ends a Send that waits. From any thread.
+  // Interrupts a blocked Send. Thread-safe.
   void Wakeup();
 
  private:
@@ -52,13 +55,13 @@ class HttpClient {
   std::atomic<bool> is_woken_{false};
 };
 
-// Adds what is wrong with the address of a server and with the files for its TLS.
+// Validates the URL of a server and its TLS files, and adds an error for each problem.
 void CheckServer(std::string_view option, const std::string& url, const TlsOptions& tls,
-                 Mistakes* mistakes);
-// The same address without slashes at its end.
+                 ValidationErrors* errors);
+// Returns `url` without trailing slashes.
 std::string WithoutSlashes(std::string url);
 
-// The error for an answer whose status is not that of a success.
-absl::Status RefusalOf(const std::string& url, long status, std::string_view words);
+// Converts an unsuccessful HTTP response to a status.
+absl::Status HttpError(const std::string& url, long status, std::string_view words);
 
 }  // namespace eventlog::inline v1::internal

@@ -21,7 +21,7 @@ constexpr long kHttpConflict = 409;  // a concurrent request has changed the obj
 constexpr long kHttpPreconditionFailed = 412;
 constexpr long kHttpNotImplemented = 501;
 
-// The text between <name> and </name>. Empty: there is no such element.
+// Returns the text between <name> and </name>, or an empty string if the element is absent.
 std::string_view ElementOf(std::string_view xml, std::string_view name) {
   const std::string open = fmt::format("<{}>", name);
   const std::size_t begin = xml.find(open);
@@ -30,7 +30,8 @@ std::string_view ElementOf(std::string_view xml, std::string_view name) {
   return xml.substr(begin + open.size(), std::max(end, begin + open.size()) - begin - open.size());
 }
 
-// Whether this response to a conditional PUT may mean that the store does not support the header.
+// Whether this response to a conditional PUT may mean that the server does not support
+// `If-None-Match`.
 bool IsConditionRejected(const HttpResult& result) {
   const std::string_view code = ElementOf(result.body, "Code");
   return result.status == kHttpNotImplemented ||
@@ -43,7 +44,8 @@ bool IsConditionRejected(const HttpResult& result) {
 S3Bucket::S3Bucket(S3SinkOptions options)
     : options_(std::move(options)),
       http_(options_.tls, options_.endpoint.empty() ? Proxy::kFromEnvironment : Proxy::kNone) {
-  // Amazon's wildcard certificate does not match a bucket name that contains a dot.
+  // Put the bucket name into the host name only if it has no dot, because Amazon's wildcard TLS
+  // certificate would not match such a host name.
   const bool is_in_host =
       options_.endpoint.empty() && options_.bucket.find('.') == std::string::npos;
   url_ = !options_.endpoint.empty()
@@ -59,7 +61,8 @@ S3Bucket::S3Bucket(S3SinkOptions options)
 
 absl::Status S3Bucket::CheckAccess() {
   EVENTLOG_ASSIGN_OR_RETURN(const HttpResult result, Send("GET", "/", "list-type=2&max-keys=0"));
-  // Permission to list is optional. AccessDenied proves that the credentials are valid.
+  // The sink does not need permission to list the bucket. An AccessDenied response still proves
+  // that the credentials are valid.
   const bool is_valid =
       result.status == kHttpOk || ElementOf(result.body, "Code") == "AccessDenied";
   return is_valid ? absl::OkStatus() : ErrorOf("/", result);
@@ -67,13 +70,14 @@ absl::Status S3Bucket::CheckAccess() {
 
 absl::StatusOr<S3Bucket::Creation> S3Bucket::Create(const std::string& name,
                                                     std::string_view body) {
-  constexpr int kMaxAttempts = 3;  // then the connector retries, with backoff
+  constexpr int kMaxAttempts = 3;  // after that, fail; the connector retries with backoff
   for (int attempt = 1;; ++attempt) {
     EVENTLOG_ASSIGN_OR_RETURN(HttpResult read, Send("GET", name, ""));
     if (read.status == kHttpOk && !read.body.empty()) {
       return Creation{Creation::Outcome::kExists, std::move(read.body)};
     }
-    // Without permission to list, S3 also responds with 403 for an object that does not exist.
+    // Only 404 proves that the object is absent. If the user may not list the bucket, S3 responds
+    // with 403 whether or not the object exists.
     const bool is_absent = read.status == kHttpNotFound;
     if (!is_absent && read.status != kHttpForbidden && read.status != kHttpOk) {
       return ErrorOf(name, read);
@@ -110,7 +114,8 @@ absl::StatusOr<HttpResult> S3Bucket::Put(const std::string& name, std::string_vi
 absl::StatusOr<HttpResult> S3Bucket::Send(const std::string& method, const std::string& name,
                                           const std::string& query, std::string_view body,
                                           Condition condition) {
-  // An object exceeds the largest object_bytes, 1 GiB, by at most one poll.
+  // Size limit for a downloaded object. The option object_bytes is at most 1 GiB, and an object
+  // exceeds it by at most the records of one poll.
   constexpr std::size_t kMaxObjectBytes = (std::size_t{2} << 30) - 1;
   EVENTLOG_ASSIGN_OR_RETURN(const AwsCredentials credentials,
                             FindAwsCredentials(options_.credentials_file, options_.profile));
@@ -132,7 +137,7 @@ absl::StatusOr<HttpResult> S3Bucket::Send(const std::string& method, const std::
 }
 
 absl::Status S3Bucket::ErrorOf(const std::string& name, const HttpResult& result) const {
-  return RefusalOf(
+  return HttpError(
       url_ + path_ + name, result.status,
       fmt::format("{}: {}", ElementOf(result.body, "Code"), ElementOf(result.body, "Message")));
 }

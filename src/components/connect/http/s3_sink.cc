@@ -24,19 +24,20 @@
 namespace eventlog::inline v1 {
 namespace {
 
-// The naming scheme with the topic ID in object names. Older connectors continue without the ID.
+// Identifies the naming scheme in which object names include the topic ID. A connector that was
+// first started before this scheme existed keeps using names without the ID.
 constexpr std::string_view kWithTopicId = "topic-id";
 
-// A record as a line of an object.
+// A record, formatted as one JSON line of an S3 object.
 struct ArchiveLine {
   std::string_view text = {};  // including the newline
   int64_t offset = 0;
   absl::Time timestamp = {};
-  std::string_view topic_id = {};  // empty: object names have none
-  absl::Duration received = {};    // on the monotonic clock
+  std::string_view topic_id = {};  // empty if object names do not include the topic ID
+  absl::Duration received = {};    // when the sink got the record (monotonic clock)
 };
 
-// An object that is not uploaded yet.
+// An S3 object that is still being filled in memory and has not been uploaded yet.
 struct OpenObject {
   int64_t first_offset = 0;
   std::string topic_id = {};
@@ -53,11 +54,12 @@ class ExistingObject {
     if (internal::GzipLines::IsValid(body_)) next_ = lines_.Next();
   }
 
-  // Advances past `line` and returns true, or to the end if the rest does not contain it. Lines in
-  // between are those that compaction has removed from the log since the upload.
+  // Searches the remaining lines of the object for `line`. If it is found, advances past it and
+  // returns true; otherwise advances to the end. Skipped lines belong to records that compaction
+  // has removed from the log since the upload.
   bool SkipThrough(std::string_view line) {
     while (next_.has_value()) {
-      // Objects of earlier versions store JSON values without whitespace.
+      // Earlier eventlog releases stored JSON values without whitespace, so accept that form too.
       const bool is_equal = *next_ == line || *next_ == text::CompactJson(line) + '\n';
       next_ = lines_.Next();
       if (!is_equal) continue;
@@ -66,13 +68,15 @@ class ExistingObject {
     }
     return false;
   }
-  // Stops waiting for the remaining records: the log does not contain them.
+  // Stops waiting for the log to deliver the object's remaining records, because the log does not
+  // contain them.
   void StopWaiting() { last_match_ = -absl::InfiniteDuration(); }
 
   const std::string& name() const { return name_; }
   int64_t first_offset() const { return first_offset_; }
   bool at_end() const { return !next_.has_value(); }
-  // Whether the connector may still read the remaining records from the log.
+  // Whether the log may still deliver the object's remaining records. This is assumed for one
+  // minute after the last record that matched.
   bool is_waiting(absl::Duration now) const { return now < last_match_ + absl::Minutes(1); }
 
  private:
@@ -91,28 +95,31 @@ int64_t IntegerIn(std::string_view line, std::string_view pointer) {
   return number;
 }
 
-// After a restart the connector reads again from the committed offset, and may end its objects at
-// other records than before. Each record is still stored once, because:
+// The S3 sink. After a restart, the connector rereads the log from the committed offset, and may
+// split the records into objects at different points than before. Each record is still stored only
+// once, because:
 //
 // - the name of an object depends only on its first record;
-// - the committed offset is always the start of an object, so the first name is the same as before;
-// - the records that an existing object contains are skipped, so the next name is the same, too.
+// - the committed offset is always the start of an object, so the first object after the restart
+//   gets the same name as before;
+// - the sink skips the records that an existing object contains, so the next object also gets the
+//   same name as before.
 class S3Task final : public SinkTask {
  public:
   explicit S3Task(S3SinkOptions options) : options_(std::move(options)), bucket_(options_) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
-    mistakes.Require(!options_.bucket.empty(), "bucket must not be empty");
-    mistakes.Require(!options_.region.empty(), "region must not be empty");
-    internal::CheckServer("endpoint", bucket_.server_url(), options_.tls, &mistakes);
-    mistakes.Require(
+    internal::ValidationErrors errors;
+    errors.Require(!options_.bucket.empty(), "bucket must not be empty");
+    errors.Require(!options_.region.empty(), "region must not be empty");
+    internal::CheckServer("endpoint", bucket_.server_url(), options_.tls, &errors);
+    errors.Require(
         options_.object_bytes >= (int64_t{64} << 10) && options_.object_bytes <= (int64_t{1} << 30),
         "object_bytes must be 64 KiB to 1 GiB");
-    mistakes.Require(
+    errors.Require(
         options_.object_age >= absl::Seconds(1) && options_.object_age <= absl::Hours(24),
         "object_age must be 1 s to 1 day");
-    return mistakes.Check("S3SinkOptions");
+    return errors.Check("S3SinkOptions");
   }
 
   // Reports configuration errors immediately, rather than at the first upload.
@@ -187,7 +194,8 @@ class S3Task final : public SinkTask {
   }
 
   absl::Status Add(const TopicPartition& from, const ArchiveLine& line) {
-    // One producer with a wrong clock must not move all later records into a future folder.
+    // Cap the timestamp at the current time. Otherwise one producer with a wrong clock would move
+    // all later records into the folder of a future date.
     const absl::CivilDay day =
         absl::ToCivilDay(std::min(line.timestamp, now_), absl::UTCTimeZone());
     while (!SkipIfArchived(from, line)) {
@@ -240,8 +248,9 @@ class S3Task final : public SinkTask {
     return absl::OkStatus();
   }
 
-  // Stores at least the first record of the object. If an existing object already contains that
-  // record, the records that it lacks form a new open object.
+  // Uploads an open object, so that at least its first record is stored in S3. If the bucket
+  // already has an object with that record, nothing is uploaded, and the records that the existing
+  // object lacks become a new open object.
   absl::Status Upload(OpenObjects::iterator entry) {
     constexpr int kMaxVersions = 100;
     const auto node = open_.extract(entry);
@@ -277,7 +286,9 @@ class S3Task final : public SinkTask {
     return absl::OkStatus();
   }
 
-  // The fallback when the existing object cannot be compared. It may duplicate records.
+  // Uploads `body` under a name that includes its hash. This is the fallback when an existing
+  // object has the regular name but cannot be compared with `body`. Records may then be stored
+  // twice.
   absl::Status UploadContentAddressed(const std::string& stem, const std::string& body) {
     constexpr std::size_t kHashBytes = 16;
     const std::string name =
@@ -294,9 +305,9 @@ class S3Task final : public SinkTask {
   const S3SinkOptions options_;
   internal::S3Bucket bucket_;
   std::string naming_;
-  absl::Time now_;  // at the last Put
+  absl::Time now_;  // wall-clock time at which the last Put began
   std::string warning_;
-  // A partition is in at most one of these two maps.
+  // A partition has an entry in open_ or in existing_, but never in both.
   OpenObjects open_;
   std::map<TopicPartition, std::unique_ptr<ExistingObject>> existing_;
 };

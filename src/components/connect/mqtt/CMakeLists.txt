@@ -1,4 +1,4 @@
-# eventlog::mqtt: messages of a broker, by src/components/net.
+# eventlog::mqtt: a source for the messages of an MQTT broker, built on src/components/net.
 if(NOT TARGET eventlog_net)
   message(STATUS "eventlog::mqtt is not built: it needs Asio and OpenSSL")
   return()

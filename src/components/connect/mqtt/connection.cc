@@ -14,11 +14,11 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr absl::Duration kPatience = absl::Seconds(10);
+constexpr absl::Duration kIoTimeout = absl::Seconds(10);
 
-absl::Status Lost(const std::error_code& error) {
-  return absl::UnavailableError(
-      error == asio::error::eof ? "the other side has closed the connection" : error.message());
+absl::Status ConnectionError(const std::error_code& error) {
+  return absl::UnavailableError(error == asio::error::eof ? "connection closed by peer"
+                                                          : error.message());
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ absl::Status Connection::Connect(const net::Address& server,
   std::error_code error;
   const auto found =
       tcp::resolver(context_).resolve(server.host, std::to_string(server.port), error);
-  if (error) return Lost(error);
+  if (error) return ConnectionError(error);
   stream_.emplace(context_, std::move(tls));
   net::ConnectSocket(&stream_->tcp(), found, Begin(&writing_));
   EVENTLOG_RETURN_IF_ERROR(Finish(writing_));
@@ -50,7 +50,7 @@ absl::Status Connection::Connect(const net::Address& server,
 absl::Status Connection::Send(std::string_view bytes) {
   stream_->Write(asio::buffer(bytes), Begin(&writing_));
   const absl::Status sent = Finish(writing_);
-  if (!sent.ok()) Close();  // while the bytes are there
+  if (!sent.ok()) Close();  // cancel the write while `bytes` is still valid
   return sent;
 }
 
@@ -67,22 +67,22 @@ absl::Status Connection::Receive() {
   return Finish(reading_);
 }
 
-absl::Status Connection::AwaitNews(absl::Duration timeout) {
+absl::Status Connection::AwaitData(absl::Duration timeout) {
   BeginReading();
-  const bool has_news = Await(reading_, timeout, /*most_wakeups=*/0);
+  const bool has_data = Await(reading_, timeout, /*max_wakeups=*/0);
   wakeups_ = 0;
-  return has_news && reading_.error ? Lost(reading_.error) : absl::OkStatus();
+  return has_data && reading_.error ? ConnectionError(reading_.error) : absl::OkStatus();
 }
 
 absl::Status Connection::Finish(const Operation& operation) {
-  if (Await(operation, kPatience, /*most_wakeups=*/1)) {
-    return operation.error ? Lost(operation.error) : absl::OkStatus();
+  if (Await(operation, kIoTimeout, /*max_wakeups=*/1)) {
+    return operation.error ? ConnectionError(operation.error) : absl::OkStatus();
   }
   if (wakeups_ > 1) return absl::CancelledError("the connector is being closed");
-  return absl::UnavailableError("it does not answer");
+  return absl::UnavailableError("timed out waiting for the broker");
 }
 
-bool Connection::Await(const Operation& operation, absl::Duration timeout, int most_wakeups) {
+bool Connection::Await(const Operation& operation, absl::Duration timeout, int max_wakeups) {
   Clock* const clock = Clock::System();
   const absl::Duration end = clock->Monotonic() + timeout;
   while (true) {
@@ -90,7 +90,7 @@ bool Connection::Await(const Operation& operation, absl::Duration timeout, int m
     context_.poll();
     if (!operation.is_pending) return true;
     const absl::Duration left = end - clock->Monotonic();
-    if (left <= absl::ZeroDuration() || wakeups_ > most_wakeups) return false;
+    if (left <= absl::ZeroDuration() || wakeups_ > max_wakeups) return false;
     context_.run_one_for(absl::ToChronoNanoseconds(left));
   }
 }
@@ -99,7 +99,7 @@ void Connection::Close() {
   if (!stream_.has_value()) return;
   stream_->Close();
   context_.restart();
-  context_.run();  // what was under way ends now
+  context_.run();  // completes the cancelled operations
   stream_.reset();
   received_.clear();
 }

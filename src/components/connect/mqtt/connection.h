@@ -1,4 +1,4 @@
-// A connection over TCP or TLS whose calls wait on the caller's thread.
+// A TCP or TLS connection with blocking calls.
 #pragma once
 
 #include <array>
@@ -17,34 +17,35 @@
 
 namespace eventlog::inline v1::mqtt {
 
-// One thread at a time calls all but Wakeup. Errors of these calls are Unavailable: there is no
-// connection any more, or the other side has not moved for 10 s; and Cancelled: by Wakeup.
+// One thread at a time may call the methods, except for Wakeup. They fail with Unavailable if the
+// connection is lost or the peer is unresponsive for 10 s, and with Cancelled after Wakeup.
 class Connection {
  public:
   bool is_open() const { return stream_.has_value(); }
-  // `tls`: null for none.
+  // Connects to the server. `tls` is null for plain TCP.
   absl::Status Open(const net::Address& server, std::shared_ptr<asio::ssl::context> tls);
   absl::Status Send(std::string_view bytes);
-  // Waits until more bytes have come.
+  // Blocks until more bytes arrive.
   absl::Status Receive();
-  // The same, but does not mind if none come within this time.
-  absl::Status AwaitNews(absl::Duration timeout);
-  // What has come and was not removed.
+  // Like Receive, but returns OK if nothing arrives within `timeout`.
+  absl::Status AwaitData(absl::Duration timeout);
+  // Returns the receive buffer. The caller erases the bytes that it has processed.
   std::string* received() { return &received_; }
   void Close();
 
-  // Ends AwaitNews with OK. The other calls end only when it comes twice: who wants news has them
-  // soon in any case, and who wants to close the connection calls again. From any thread.
+  // Makes AwaitData return OK immediately. Other blocked calls are interrupted only by a second
+  // Wakeup. They normally finish soon, so a caller that only wants new data need not interrupt
+  // them. A caller that wants to close the connection calls Wakeup again. Thread-safe.
   void Wakeup();
 
  private:
-  // Of Asio.
+  // State of an asynchronous Asio operation.
   struct Operation {
     bool is_pending = false;
     std::error_code error = {};
   };
 
-  // The handler that ends it.
+  // Marks the operation as pending and returns its completion handler.
   static auto Begin(Operation* operation) {
     operation->is_pending = true;
     return [operation](const std::error_code& error, const auto&...) {
@@ -53,14 +54,15 @@ class Connection {
   }
   absl::Status Connect(const net::Address& server, std::shared_ptr<asio::ssl::context> tls);
   void BeginReading();
-  // False: the time is over, or there were more calls of Wakeup.
-  bool Await(const Operation& operation, absl::Duration timeout, int most_wakeups);
+  // Waits for `operation` to complete. Returns false on timeout, or after more than `max_wakeups`
+  // calls of Wakeup.
+  bool Await(const Operation& operation, absl::Duration timeout, int max_wakeups);
   absl::Status Finish(const Operation& operation);
 
   asio::io_context context_{1};
-  std::optional<net::Stream> stream_;  // while it is open
+  std::optional<net::Stream> stream_;  // set while the connection is open
   Operation reading_;
-  Operation writing_;  // or connecting
+  Operation writing_;  // also used for connecting
   std::array<char, 16 << 10> piece_ = {};
   std::string received_;
   int wakeups_ = 0;

@@ -26,7 +26,7 @@ void AppendText(std::string_view text, std::string* to) {
   *to += text;
 }
 
-// `first` has the type of the packet and its flags.
+// Encodes a packet. `first` is its first byte, which holds the type and flags.
 std::string Encode(uint8_t first, std::string_view body) {
   std::string packet(1, static_cast<char>(first));
   std::size_t length = body.size();
@@ -38,14 +38,14 @@ std::string Encode(uint8_t first, std::string_view body) {
 
 // --- reading
 
-absl::Status Damaged(std::string_view why) {
+absl::Status MalformedError(std::string_view why) {
   return internal::MakeError(absl::StatusCode::kDataLoss,
-                             fmt::format("this is no MQTT 5: {}", why));
+                             fmt::format("invalid MQTT 5 data: {}", why));
 }
 
 uint16_t ReadNumber(ByteReader* in) { return __builtin_bswap16(in->Read<uint16_t>()); }
 
-// nullopt: it has more than the four bytes that are allowed.
+// Reads a variable-length integer. Returns nullopt if it exceeds the maximum of four bytes.
 std::optional<std::size_t> ReadLength(ByteReader* in) {
   std::size_t length = 0;
   for (int shift = 0; shift < 28; shift += 7) {
@@ -56,12 +56,12 @@ std::optional<std::size_t> ReadLength(ByteReader* in) {
   return std::nullopt;
 }
 
-void PassProperties(ByteReader* in) {
-  // One that is too long is more than there can be.
+void SkipProperties(ByteReader* in) {
+  // An overlong length is treated as larger than any packet, so the read fails.
   in->ReadBytes(ReadLength(in).value_or(kMaxPacketBytes));
 }
 
-// How many bytes a property of this type has; nullopt: it begins with its length.
+// Returns the size of a property of this type, or nullopt if it is length-prefixed.
 std::optional<std::size_t> SizeOfProperty(uint8_t type) {
   constexpr std::string_view kBytes = "\x24\x25\x28\x29\x2a";
   constexpr std::string_view kNumbers = "\x13\x21\x22";
@@ -75,11 +75,12 @@ std::optional<std::size_t> SizeOfProperty(uint8_t type) {
   return std::nullopt;
 }
 
-// How long a broker keeps a session, as the properties of its answer say. kForEver: as long as it
-// was asked to. Those behind a property that cannot be read are passed.
+// Reads the session expiry interval from the CONNACK properties. If the property is absent, returns
+// kNeverExpires, which is the value that the client requested. Stops at the first property that
+// cannot be parsed.
 uint32_t ReadSessionSeconds(ByteReader* in) {
   constexpr uint8_t kSessionExpiry = 0x11;
-  constexpr uint8_t kUserProperty = 0x26;  // two texts
+  constexpr uint8_t kUserProperty = 0x26;  // a pair of strings
   ByteReader properties(in->ReadBytes(ReadLength(in).value_or(kMaxPacketBytes)));
   while (properties.remaining() > 0) {
     const auto type = properties.Read<uint8_t>();
@@ -89,12 +90,12 @@ uint32_t ReadSessionSeconds(ByteReader* in) {
     if (!properties.ok()) break;
     if (type == kSessionExpiry) return __builtin_bswap32(value.Read<uint32_t>());
   }
-  return kForEver;
+  return kNeverExpires;
 }
 
 int QosOf(uint8_t first) { return first >> 1 & 3; }
 
-// Whether a broker sends such packets to a subscriber.
+// Whether a broker may send a packet with this first byte to a subscriber.
 bool IsExpected(uint8_t first) {
   const auto type = static_cast<PacketType>(first >> 4);
   if (type == PacketType::kPublish) return QosOf(first) <= kQos1;
@@ -108,17 +109,17 @@ void ReadPublish(uint8_t first, ByteReader* in, Packet* packet) {
   packet->is_retained = (first & 1) != 0;
   packet->topic = in->ReadBytes(ReadNumber(in));
   if (QosOf(first) == kQos1) packet->id = ReadNumber(in);
-  PassProperties(in);
+  SkipProperties(in);
   packet->payload = in->ReadBytes(in->remaining());
 }
 
-// Whether the body has what it should have.
+// Parses the packet body. Returns false if it is malformed.
 bool ReadBody(uint8_t first, ByteReader* in, Packet* packet) {
   switch (packet->type) {
     case PacketType::kConnack:
       packet->has_session = (in->Read<uint8_t>() & 1) != 0;
       packet->reasons = in->ReadBytes(1);
-      // Brokers that only know MQTT 3 have no properties.
+      // Brokers that support only MQTT 3 send no properties.
       if (in->remaining() > 0) packet->session_seconds = ReadSessionSeconds(in);
       break;
     case PacketType::kPublish:
@@ -127,12 +128,12 @@ bool ReadBody(uint8_t first, ByteReader* in, Packet* packet) {
     case PacketType::kSuback:
     case PacketType::kUnsuback:
       ReadNumber(in);
-      PassProperties(in);
+      SkipProperties(in);
       packet->reasons = in->ReadBytes(in->remaining());
       return in->ok() && !packet->reasons.empty();
     case PacketType::kDisconnect:
       if (in->remaining() > 0) packet->reasons = in->ReadBytes(1);
-      if (in->remaining() > 0) PassProperties(in);
+      if (in->remaining() > 0) SkipProperties(in);
       break;
     case PacketType::kPingresp:
       break;
@@ -146,35 +147,35 @@ struct Reason {
 };
 constexpr Reason kReasons[] = {
     {0x00, "the broker has closed the connection"},
-    {0x01, "the broker does not know MQTT 5"},  // the answer of MQTT 3
-    {0x84, "the broker does not know MQTT 5"},
-    {0x85, "the broker does not take this client_id"},
+    {0x01, "the broker does not support MQTT 5"},  // the code that an MQTT 3 broker returns
+    {0x84, "the broker does not support MQTT 5"},
+    {0x85, "the broker rejected this client_id"},
     {0x86, "bad user name or password"},
     {0x87, "not authorized"},
     {0x88, "the broker is not available"},
     {0x89, "the broker is busy"},
     {0x8a, "the client is banned"},
     {0x8b, "the broker is shutting down"},
-    {0x8d, "the broker has heard nothing for too long"},
+    {0x8d, "keep-alive timeout"},
     {0x8e, "another client has taken over this client_id"},
-    {0x8f, "the broker does not take this subscription"},
-    {0x97, "a quota is used up"},
-    {0x9e, "the broker has no shared subscriptions"},
-    {0xa2, "the broker has no wildcards"},
+    {0x8f, "the broker rejected this subscription"},
+    {0x97, "quota exceeded"},
+    {0x9e, "the broker does not support shared subscriptions"},
+    {0xa2, "the broker does not support wildcard subscriptions"},
 };
 
 }  // namespace
 
 std::string EncodeConnect(std::string_view client_id, std::string_view user,
                           std::string_view password) {
-  constexpr std::string_view kSessionForEver("\x05\x11\xff\xff\xff\xff", 6);  // a property
+  constexpr std::string_view kSessionNeverExpires("\x05\x11\xff\xff\xff\xff", 6);  // MQTT property
   constexpr char kUserAndPassword = '\xc0';
   std::string body;
   AppendText("MQTT", &body);
   body += '\5';
   body += user.empty() ? '\0' : kUserAndPassword;
   AppendNumber(kKeepAliveSeconds, &body);
-  body += kSessionForEver;
+  body += kSessionNeverExpires;
   AppendText(client_id, &body);
   if (!user.empty()) {
     AppendText(user, &body);
@@ -213,22 +214,25 @@ absl::StatusOr<bool> TakePacket(std::string_view* bytes, Packet* packet) {
   ByteReader header(*bytes);
   const auto first = header.Read<uint8_t>();
   if (!header.ok()) return false;
-  // Before anything is waited for, because another protocol may have no more to say.
+  // Check the packet type before waiting for the rest of the packet. If the server does not speak
+  // MQTT, it may never send more bytes.
   if (!IsExpected(first)) {
-    return Damaged(
-        fmt::format("a broker sends no subscriber a packet that begins with {:#04x}", first));
+    return MalformedError(
+        fmt::format("unexpected packet from the broker, with first byte {:#04x}", first));
   }
   const std::optional<std::size_t> length = ReadLength(&header);
   if (!header.ok()) return false;
-  if (!length.has_value()) return Damaged("the length of a packet has more than four bytes");
+  if (!length.has_value())
+    return MalformedError("the packet length is encoded in more than four bytes");
   if (*length > kMaxPacketBytes) {
-    return Damaged(fmt::format("a packet of {} bytes, more than a log takes", *length));
+    return MalformedError(
+        fmt::format("a packet of {} bytes exceeds the maximum record size", *length));
   }
   if (header.remaining() < *length) return false;
   ByteReader body(header.ReadBytes(*length));
   *packet = {.type = static_cast<PacketType>(first >> 4)};
   if (!ReadBody(first, &body, packet)) {
-    return Damaged(fmt::format("a packet of type {} is damaged", first >> 4));
+    return MalformedError(fmt::format("a packet of type {} is malformed", first >> 4));
   }
   bytes->remove_prefix(static_cast<std::size_t>(header.position() - bytes->data()));
   return true;
@@ -238,7 +242,8 @@ std::string DescribeReason(uint8_t reason) {
   const auto* const found = std::find_if(std::begin(kReasons), std::end(kReasons),
                                          [&](const Reason& each) { return each.code == reason; });
   return fmt::format("{} ({:#04x})",
-                     found == std::end(kReasons) ? "the broker refuses" : found->words, reason);
+                     found == std::end(kReasons) ? "the broker rejected the request" : found->words,
+                     reason);
 }
 
 }  // namespace eventlog::inline v1::mqtt

@@ -6,8 +6,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/text.h"
+#include "base/validation_errors.h"
 #include "connect/mqtt/connection.h"
 #include "connect/mqtt/packet.h"
 #include "eventlog/mqtt_source.h"
@@ -23,7 +23,8 @@ using mqtt::PacketType;
 
 constexpr std::string_view kPlain = "mqtt://";
 constexpr std::string_view kWithTls = "mqtts://";
-// One write has no more than this, or one message: it must fit into LogOptions::max_write_bytes.
+// Maximum size of the messages that one poll returns; a single message may be larger. The limit
+// must not exceed LogOptions::max_write_bytes.
 constexpr std::size_t kPollBytes = 16 << 10;
 constexpr uint16_t kUnsubscribeId = 1;
 constexpr uint16_t kSubscribeId = 2;
@@ -33,7 +34,8 @@ bool HasTls(std::string_view server) { return server.starts_with(kWithTls); }
 absl::StatusOr<net::Address> AddressOf(std::string_view server) {
   server.remove_prefix((HasTls(server) ? kWithTls : kPlain).size());
   EVENTLOG_ASSIGN_OR_RETURN(net::Address address, net::ParseAddress(server));
-  if (server.starts_with("localhost:")) address.host = "localhost";  // as its certificate says
+  // Keep the name "localhost" instead of its IP address, to match the TLS certificate.
+  if (server.starts_with("localhost:")) address.host = "localhost";
   return address;
 }
 
@@ -43,13 +45,15 @@ bool IsServer(std::string_view server) {
          AddressOf(server).ok();
 }
 
-// The position has them as lines.
+// Whether `text` is a valid MQTT string without control characters. Newlines are not allowed
+// because they separate the fields of the stored source position.
 bool IsText(std::string_view text) {
   return !text.empty() && text.size() <= mqtt::kMaxTextBytes &&
          std::none_of(text.begin(), text.end(), [](unsigned char c) { return c < ' '; });
 }
 
-// A wildcard is a level of its own, and nothing follows a '#'.
+// Whether `filter` is a valid MQTT topic filter: a wildcard must be a whole level, and '#' must be
+// the last level.
 bool IsFilter(std::string_view filter) {
   if (!IsText(filter)) return false;
   const std::vector<std::string> levels = absl::StrSplit(internal::ToAbsl(filter), '/');
@@ -64,42 +68,46 @@ class MqttTask final : public SourceTask {
   explicit MqttTask(MqttSourceOptions options) : options_(std::move(options)) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
+    internal::ValidationErrors errors;
     const auto& [server, tls, client_id, user, password_file, subscriptions, topic] = options_;
-    mistakes.Require(IsServer(server),
-                     "server must be an address such as mqtt://10.0.0.1:1883 or "
-                     "mqtts://10.0.0.1:8883, without a user");
-    mistakes.Require(tls.certificate_file.empty() == tls.private_key_file.empty(),
-                     "a certificate_file needs its private_key_file, and the other way round");
-    mistakes.Require(HasTls(server) || (tls.certificate_file.empty() && tls.ca_file.empty()),
-                     "tls is for a server that begins with mqtts://");
-    mistakes.Require(IsText(client_id), "client_id must be set, to one line");
-    mistakes.Require(user.empty() == password_file.empty(),
-                     "a user needs a password_file, and the other way round");
-    mistakes.Require(!subscriptions.empty(), "subscriptions must be set");
+    errors.Require(IsServer(server),
+                   "the option 'server' must be an address such as mqtt://10.0.0.1:1883 or "
+                   "mqtts://10.0.0.1:8883, without credentials");
+    errors.Require(tls.certificate_file.empty() == tls.private_key_file.empty(),
+                   "certificate_file and private_key_file must be set together");
+    errors.Require(HasTls(server) || (tls.certificate_file.empty() && tls.ca_file.empty()),
+                   "the TLS options require a server address that begins with mqtts://");
+    errors.Require(IsText(client_id), "client_id must be set to a single line of text");
+    errors.Require(user.empty() == password_file.empty(),
+                   "user and password_file must be set together");
+    errors.Require(!subscriptions.empty(), "the option 'subscriptions' must be set");
     for (const std::string& filter : subscriptions) {
-      mistakes.Require(IsFilter(filter), fmt::format("'{}' is no subscription", filter));
+      errors.Require(IsFilter(filter), fmt::format("'{}' is not a valid topic filter", filter));
     }
-    mistakes.Require(!topic.empty(), "topic must be set");
-    return mistakes.Check("MqttSourceOptions");
+    errors.Require(!topic.empty(), "the option 'topic' must be set");
+    return errors.Check("MqttSourceOptions");
   }
 
-  absl::Status Start(std::string_view position) override { return AtServer(Connect(position)); }
+  absl::Status Start(std::string_view position) override {
+    return AnnotateWithServer(Connect(position));
+  }
 
   absl::Status Poll(absl::Duration timeout, SourceRecords* out) override {
-    return AtServer(Read(timeout, out));
+    return AnnotateWithServer(Read(timeout, out));
   }
 
   absl::Status Commit(std::string_view /*position*/) override {
     is_new_session_ = false;
-    return AtServer(connection_.Send(std::exchange(acknowledgements_, {})));
+    return AnnotateWithServer(connection_.Send(std::exchange(acknowledgements_, {})));
   }
 
   void Stop() override {
-    // For a session that the log does not know, messages would pile up in the broker for ever.
+    // If the log has not stored a position for this MQTT session yet, ask the broker to discard the
+    // session. Otherwise the broker would queue messages for it forever.
     const bool forgets = std::exchange(is_new_session_, false);
     if (connection_.is_open()) {
-      connection_.Send(forgets ? mqtt::kForgetPacket : mqtt::kDisconnectPacket).IgnoreError();
+      connection_.Send(forgets ? mqtt::kDiscardSessionPacket : mqtt::kDisconnectPacket)
+          .IgnoreError();
     }
     connection_.Close();
   }
@@ -107,7 +115,7 @@ class MqttTask final : public SourceTask {
   void Wakeup() override { connection_.Wakeup(); }
 
  private:
-  absl::Status AtServer(const absl::Status& status) const {
+  absl::Status AnnotateWithServer(const absl::Status& status) const {
     return status.ok() ? status : internal::Annotate(status, options_.server);
   }
 
@@ -117,7 +125,8 @@ class MqttTask final : public SourceTask {
       EVENTLOG_ASSIGN_OR_RETURN(password, internal::ReadSecret(options_.password_file));
     }
     if (password.size() > mqtt::kMaxTextBytes) {
-      return absl::FailedPreconditionError(options_.password_file + " has no password for MQTT");
+      return absl::FailedPreconditionError(options_.password_file +
+                                           ": the password exceeds the MQTT limit of 65535 bytes");
     }
     std::shared_ptr<asio::ssl::context> tls;
     if (HasTls(options_.server)) {
@@ -132,7 +141,8 @@ class MqttTask final : public SourceTask {
     return Subscribe(position);
   }
 
-  // With what the position begins.
+  // Returns the server address and client ID, which identify the MQTT session. The stored source
+  // position begins with this text.
   std::string Session() const {
     return absl::StrCat(options_.server, "\n", options_.client_id, "\n");
   }
@@ -142,25 +152,26 @@ class MqttTask final : public SourceTask {
     std::string_view left;
     for (bool is_whole = false; !is_whole;) {
       const absl::Status received = connection_.Receive();
-      if (!received.ok()) return internal::Annotate(received, "no broker of MQTT 5 answers");
+      if (!received.ok()) return internal::Annotate(received, "no response from an MQTT 5 broker");
       left = *connection_.received();
       EVENTLOG_ASSIGN_OR_RETURN(is_whole, mqtt::TakePacket(&left, &packet));
     }
     if (packet.type != PacketType::kConnack) {
-      return absl::DataLossError("the broker does not begin with an answer");
+      return absl::DataLossError("the first packet from the broker is not a CONNACK");
     }
     const auto reason = static_cast<uint8_t>(packet.reasons[0]);
     if (reason != 0) return absl::UnavailableError(mqtt::DescribeReason(reason));
     is_new_session_ = !packet.has_session && !is_known;
     if (!packet.has_session && is_known) {
       Warn(
-          fmt::format("the broker had forgotten client {}: messages since the last connection are "
-                      "lost",
+          fmt::format("the broker has discarded the session of client {}: messages since the last "
+                      "connection are lost",
                       options_.client_id));
     }
     if (packet.session_seconds != std::exchange(session_seconds_, packet.session_seconds)) {
       Warn(fmt::format(
-          "the broker forgets client {} and its messages after {} without a connection",
+          "the broker discards the session of client {} and its messages after {} without a "
+          "connection",
           options_.client_id, absl::FormatDuration(absl::Seconds(packet.session_seconds))));
     }
     KeepOnly(left);
@@ -170,8 +181,9 @@ class MqttTask final : public SourceTask {
     absl::StrAppend(&warning_, warning_.empty() ? "" : "; ", what);
   }
 
-  // The position is what the broker's session subscribes to, so that it can be told what is not
-  // wanted any more. It is told again what is: a broker that was restored may have forgotten it.
+  // Subscribes to the configured topic filters, and unsubscribes from filters that the stored
+  // position lists but the options no longer do. The configured filters are sent on every connect,
+  // because a broker that was restored from a backup may have lost them.
   absl::Status Subscribe(std::string_view position) {
     const std::string session = Session();
     const std::string wanted = session + absl::StrJoin(options_.subscriptions, "\n");
@@ -196,21 +208,22 @@ class MqttTask final : public SourceTask {
     out->warning = std::exchange(warning_, {});
     EVENTLOG_RETURN_IF_ERROR(TakePackets(out));
     if (!out->records.empty()) return absl::OkStatus();
-    // The answer comes behind all messages that the broker has now.
+    // Use a ping to find out whether the source has caught up: the broker sends the response after
+    // all messages that it has queued so far.
     EVENTLOG_RETURN_IF_ERROR(connection_.Send(mqtt::kPingPacket));
     ++pings_;
-    EVENTLOG_RETURN_IF_ERROR(TakePackets(out));  // it may be there already
+    EVENTLOG_RETURN_IF_ERROR(TakePackets(out));  // the response may already be buffered
     while (out->records.empty() && pings_ > 0) {
       EVENTLOG_RETURN_IF_ERROR(connection_.Receive());
       EVENTLOG_RETURN_IF_ERROR(TakePackets(out));
     }
     if (!out->records.empty()) return absl::OkStatus();
-    out->caught_up = true;  // also if a new one comes
-    EVENTLOG_RETURN_IF_ERROR(connection_.AwaitNews(timeout));
+    out->caught_up = true;  // remains set even if AwaitData receives a new message
+    EVENTLOG_RETURN_IF_ERROR(connection_.AwaitData(timeout));
     return TakePackets(out);
   }
 
-  // Those that have come, as far as one write has room for them.
+  // Processes the packets in the receive buffer. Stops before the poll would exceed kPollBytes.
   absl::Status TakePackets(SourceRecords* out) {
     const std::string_view received = *connection_.received();
     std::string_view left = received;
@@ -224,7 +237,7 @@ class MqttTask final : public SourceTask {
     KeepOnly(left);
     return absl::OkStatus();
   }
-  // What is left of received().
+  // Removes everything from received() except the suffix `left`.
   void KeepOnly(std::string_view left) {
     std::string* const received = connection_.received();
     received->erase(0, received->size() - left.size());
@@ -254,7 +267,7 @@ class MqttTask final : public SourceTask {
     Record& record = out->records.emplace_back();
     record.topic = options_.topic;
     record.key = packet.topic;
-    // With an empty message MQTT deletes the one that was retained.
+    // In MQTT an empty payload deletes the retained message, so it becomes a tombstone.
     if (!packet.payload.empty()) record.value = packet.payload;
     if (packet.is_retained) record.headers.Add("mqtt.retained", "true");
     if (packet.is_duplicate) record.headers.Add("mqtt.duplicate", "true");
@@ -263,14 +276,14 @@ class MqttTask final : public SourceTask {
 
   absl::Status CheckSubscriptions(std::string_view reasons) const {
     if (reasons.size() != options_.subscriptions.size()) {
-      return absl::DataLossError("the broker answers to other subscriptions");
+      return absl::DataLossError("the broker's SUBACK does not match the requested subscriptions");
     }
     for (std::size_t i = 0; i < reasons.size(); ++i) {
       const auto reason = static_cast<uint8_t>(reasons[i]);
       if (reason == mqtt::kQos1) continue;
       return absl::UnavailableError(
           fmt::format("{}: {}", options_.subscriptions[i],
-                      reason == 0 ? "the broker would lose messages: it only has QoS 0"
+                      reason == 0 ? "the broker granted only QoS 0, which can lose messages"
                                   : mqtt::DescribeReason(reason)));
     }
     return absl::OkStatus();
@@ -278,12 +291,13 @@ class MqttTask final : public SourceTask {
 
   const MqttSourceOptions options_;
   mqtt::Connection connection_;
-  std::string new_position_;                   // for the next records; empty: the log has it
-  std::string acknowledgements_;               // of the messages that the log is being given
-  int pings_ = 0;                              // without an answer
-  bool is_new_session_ = false;                // the log has no position in it yet
-  uint32_t session_seconds_ = mqtt::kForEver;  // how long the broker keeps it, as was said last
-  std::string warning_;                        // for the next records
+  std::string new_position_;      // position that the next poll returns; empty if unchanged
+  std::string acknowledgements_;  // PUBACKs to send once the log has stored the messages
+  int pings_ = 0;                 // number of pings that await a response
+  bool is_new_session_ = false;   // the log has no position for this session yet
+  uint32_t session_seconds_ =
+      mqtt::kNeverExpires;  // the session expiry last reported by the broker
+  std::string warning_;     // returned by the next poll
 };
 
 }  // namespace

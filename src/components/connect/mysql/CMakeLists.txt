@@ -1,4 +1,4 @@
-# eventlog::mysql: the changes of tables, by libmariadb.
+# eventlog::mysql: change data capture (CDC) from MariaDB, built on libmariadb.
 find_package(nlohmann_json REQUIRED)
 eventlog_connector(mysql
   PACKAGES MariaDB ZLIB

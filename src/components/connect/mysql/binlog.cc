@@ -31,13 +31,14 @@ std::string_view ViewOf(const MARIADB_STRING& text) {
   return text.length == 0 ? std::string_view() : std::string_view(text.str, text.length);
 }
 
-// The last moment of a TIMESTAMP, before MariaDB 11.5 and since. Only history ends earlier.
-bool IsPresent(std::string_view row_end) {
+// Whether a row of a system-versioned table is current rather than historical. The row end of a
+// current row is the maximum TIMESTAMP, which is in 2038 before MariaDB 11.5 and in 2106 since.
+bool IsCurrentRow(std::string_view row_end) {
   return row_end == "\"2038-01-19T03:14:07.999999Z\"" ||
          row_end == "\"2106-02-07T06:28:15.999999Z\"";
 }
 
-// Tables that are none: the server stores a sequence as one.
+// Whether the table is really a sequence, which the server stores as a table.
 bool IsSequence(const Table& table) {
   return table.columns.size() == 8 && table.columns[0] == "next_not_cached_value" &&
          table.columns[7] == "cycle_count";
@@ -52,7 +53,8 @@ absl::StatusOr<std::unique_ptr<Binlog>> Binlog::Open(const MysqlSourceOptions& o
   std::unique_ptr<Binlog> binlog(new Binlog(options, tables, state, types, session));
   EVENTLOG_ASSIGN_OR_RETURN(binlog->stream_, Connect(options));
   MYSQL* const stream = binlog->stream_.get();
-  // Capability 4 means GTIDs; the period is in nanoseconds.
+  // Capability 4 tells the server that this replica supports GTIDs. The heartbeat period is in
+  // nanoseconds.
   EVENTLOG_RETURN_IF_ERROR(
       Execute(stream, fmt::format("SET @mariadb_slave_capability = 4, @slave_connect_state = '{}', "
                                   "@slave_gtid_strict_mode = 1, @slave_gtid_ignore_duplicates = 0, "
@@ -77,12 +79,12 @@ bool Binlog::HasMore() const {
 
 absl::StatusOr<BinlogEvent> Binlog::Next() {
   auto event = Advance();
-  const bool is_for_ever = absl::IsFailedPrecondition(event.status()) ||
-                           absl::IsUnimplemented(event.status()) ||
-                           absl::IsDataLoss(event.status());
-  if (!is_for_ever) return event;
+  const bool is_permanent = absl::IsFailedPrecondition(event.status()) ||
+                            absl::IsUnimplemented(event.status()) ||
+                            absl::IsDataLoss(event.status());
+  if (!is_permanent) return event;
   return absl::Status(event.status().code(),
-                      fmt::format("{}. With skip_transactions = [\"{}\"] it goes on without that",
+                      fmt::format("{}. To skip this transaction, set skip_transactions = [\"{}\"]",
                                   internal::ToStd(event.status().message()), last_));
 }
 
@@ -102,12 +104,13 @@ absl::Status Binlog::FetchError() const {
 absl::Status Binlog::UnreadError(const absl::Status& error) const {
   constexpr std::size_t kTypeOffset = 5;
   const int type = stream_->net.read_pos[kTypeOffset];
-  // The file of a LOAD DATA, whose statement follows and names the table.
+  // These events carry the data file of a LOAD DATA statement. They can be skipped, because the
+  // statement itself follows and names the table.
   const bool is_file = type == BEGIN_LOAD_QUERY_EVENT || type == APPEND_BLOCK_EVENT;
   if (is_file || IsSkipped()) return absl::OkStatus();
   if (type != INCIDENT_EVENT) return absl::UnimplementedError(error.message());
   return absl::DataLossError(fmt::format(
-      "behind transaction {} the server has made changes that are not in its binlog", last_));
+      "after transaction {}, the server has made changes that are not in its binlog", last_));
 }
 
 absl::StatusOr<BinlogEvent> Binlog::Advance() {
@@ -165,8 +168,9 @@ BinlogEvent Binlog::Begin() {
   return {.kind = BinlogEvent::Kind::kBegin, .gtid = id, .time_s = packet_->timestamp};
 }
 
-// One that stands alone is a transaction by itself, such as ALTER TABLE. Others end a transaction,
-// or are what a session with another binlog_format writes in place of rows.
+// Handles a query event, which contains an SQL statement. A standalone statement, such as ALTER
+// TABLE, is a transaction by itself. Any other statement either ends a transaction, or was logged
+// in place of row events by a session whose binlog_format is not ROW.
 absl::StatusOr<std::optional<BinlogEvent>> Binlog::ReadQuery(const MARIADB_STRING& text,
                                                              const MARIADB_STRING& database) {
   const Statement statement = ReadStatement(ViewOf(text), ViewOf(database));
@@ -174,7 +178,7 @@ absl::StatusOr<std::optional<BinlogEvent>> Binlog::ReadQuery(const MARIADB_STRIN
   const bool is_end = is_alone || statement.verb == "COMMIT" || ViewOf(text) == "ROLLBACK";
   if ((flags_ & FL_DDL) != 0) {
     known_.clear();
-    types_->Note(ViewOf(text));
+    types_->OnDdlStatement(ViewOf(text));
   }
   if (!skips_) EVENTLOG_RETURN_IF_ERROR(CheckStatement(statement, is_end));
   if (is_end) return BinlogEvent{.kind = BinlogEvent::Kind::kEnd};
@@ -188,27 +192,28 @@ bool Binlog::Reads(std::string_view table) const {
 absl::Status Binlog::CheckStatement(const Statement& statement, bool is_end) const {
   if (statement.verb == "ROLLBACK" && has_changes_) {
     return absl::FailedPreconditionError(
-        "a transaction was rolled back that has also changed tables without transactions: the "
-        "binlog does not tell which of its changes are left");
+        "cannot determine from the binlog which changes remain after a rollback, because the "
+        "transaction also changed non-transactional tables");
   }
   const auto changed = std::find_if(statement.tables.begin(), statement.tables.end(),
                                     [this](const auto& table) { return Reads(table); });
-  if (changed == statement.tables.end() && (statement.is_clear || is_end)) return absl::OkStatus();
-  return absl::FailedPreconditionError(fmt::format(
-      "the binlog has a statement in place of the rows that it changes{}, from a session with "
-      "another binlog_format than ROW: {}",
-      changed == statement.tables.end() ? "" : " in " + *changed, statement.verb));
+  if (changed == statement.tables.end() && (statement.has_known_tables || is_end))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      fmt::format("cannot capture row changes{}: the binlog contains an SQL statement instead of "
+                  "the changed rows, because a session whose binlog_format is not ROW executed {}",
+                  changed == statement.tables.end() ? "" : " in " + *changed, statement.verb));
 }
 
 absl::Status Binlog::ReadDescription() {
   const std::size_t begin = packet_->raw_data_ofs + kHeaderBytes;
   const std::size_t end = packet_->raw_data_size - (replica_->use_checksum != 0 ? 4 : 0);
-  if (begin > end) return absl::DataLossError("the binlog has half an event");
+  if (begin > end) return absl::DataLossError("the binlog contains a truncated event");
   const std::string_view description(reinterpret_cast<const char*>(packet_->raw_data) + begin,
                                      end - begin);
   const std::string name = NameOfTable(description);
   if (name.empty()) {
-    return absl::DataLossError("the binlog has a description of a table that ends too soon");
+    return absl::DataLossError("the binlog contains a truncated table map event");
   }
   if (skips_ || !Reads(name)) return absl::OkStatus();
   KnownTable& known = known_[name];
@@ -225,17 +230,18 @@ absl::Status Binlog::ReadDescription() {
 absl::Status Binlog::BeginRows() {
   const auto& rows = packet_->event.rows;
   const auto table = numbered_.find(rows.table_id);
-  if (table == numbered_.end()) return absl::OkStatus();  // not one of ours
+  if (table == numbered_.end()) return absl::OkStatus();  // not a captured table
   table_ = table->second;
   has_changes_ = true;
   if ((flags_ & FL_PREPARED_XA) != 0) {
-    return absl::UnimplementedError(fmt::format(
-        "{} was changed by an XA transaction, whose changes are in the binlog before it "
-        "is committed",
-        table_->table.name));
+    return absl::UnimplementedError(
+        fmt::format("{} was changed by an XA transaction, which is unsupported because its changes "
+                    "appear in the binlog before it commits",
+                    table_->table.name));
   }
   if (rows.column_count != table_->columns.size()) {
-    return absl::DataLossError("the binlog has rows that do not fit to " + table_->table.name);
+    return absl::DataLossError("the column count of rows in the binlog does not match table " +
+                               table_->table.name);
   }
   rows_ = internal::ByteReader({static_cast<const char*>(rows.row_data), rows.row_data_size});
   return absl::OkStatus();
@@ -258,19 +264,18 @@ absl::StatusOr<BinlogEvent> Binlog::ReadChange() {
     event.after.emplace();
     EVENTLOG_RETURN_IF_ERROR(read(rows.column_bitmap, &event.after));
   } else if (rows.type == UPDATE_ROWS) {
-    event.after = event.before;  // with FULL_NODUP it has only what has changed
+    event.after = event.before;  // binlog_row_image=FULL_NODUP logs only the changed columns
     EVENTLOG_RETURN_IF_ERROR(read(rows.column_update_bitmap, &event.after));
   }
   const Row& whole = event.before.has_value() ? *event.before : *event.after;
   if (std::find(whole.begin(), whole.end(), "") != whole.end()) {
-    return absl::FailedPreconditionError(
-        fmt::format("the binlog has only parts of rows of {}, from a session with another "
-                    "binlog_row_image than FULL",
-                    table_->table.name));
+    return absl::FailedPreconditionError(fmt::format(
+        "the binlog contains partial rows of {}, from a session whose binlog_row_image is not FULL",
+        table_->table.name));
   }
   if (table_->row_end.has_value()) {
     for (std::optional<Row>* const row : {&event.before, &event.after}) {
-      if (row->has_value() && !IsPresent((**row)[*table_->row_end])) row->reset();
+      if (row->has_value() && !IsCurrentRow((**row)[*table_->row_end])) row->reset();
     }
   }
   return event;

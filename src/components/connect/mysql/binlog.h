@@ -1,9 +1,9 @@
-// Reads the binlog of a MariaDB as a replica does.
+// Reads the binlog of a MariaDB server by connecting as a replica.
 #pragma once
 
 // clang-format off
 #include <mysql.h>
-#include <mariadb_rpl.h>  // needs the one above
+#include <mariadb_rpl.h>  // requires the preceding header
 // clang-format on
 
 #include <cstdint>
@@ -31,38 +31,42 @@
 
 namespace eventlog::inline v1::mysql {
 
-// A transaction is kBegin, a kChange for each changed row of the tables that are read, and kEnd.
+// A transaction consists of kBegin, one kChange for each changed row of a captured table, and kEnd.
 struct BinlogEvent {
   enum class Kind { kNothing, kBegin, kChange, kEnd };
   Kind kind = Kind::kNothing;
-  // Of kBegin.
+  // Set for kBegin.
   Gtid gtid = {};
   int64_t time_s = 0;
-  // Of kChange. Valid until the next event.
+  // Set for kChange. Valid until the next event.
   const Table* table = nullptr;
-  // nullopt: the row is new. Both: this was its history, and nothing has changed.
+  // The row before the change, or nullopt for an insert. If `after` is also nullopt, the change
+  // affected only history rows of a system-versioned table.
   std::optional<Row> before = {};
-  std::optional<Row> after = {};               // nullopt: it was deleted
+  std::optional<Row> after = {};               // row after the change; nullopt for a delete
   absl::Span<const std::string> untyped = {};  // see BinlogTable
 };
 
-// One thread at a time calls the methods.
+// Not thread-safe.
 class Binlog {
  public:
-  // Goes on behind `state`. Asks `session` for what the binlog does not tell, and keeps some of it
-  // in `types`. Both must outlive this.
+  // Starts reading the binlog after the transactions in `state`. Uses `session` to query metadata
+  // that the binlog lacks, and caches some of it in `types`. `session` and `types` must outlive
+  // this object.
   static absl::StatusOr<std::unique_ptr<Binlog>> Open(const MysqlSourceOptions& options,
                                                       const internal::Subscription& tables,
                                                       const GtidState& state, TableTypes* types,
                                                       MYSQL* session);
 
-  // Waits for an event. kNothing: there was none for 100 ms. OutOfRange: the server does not have
-  // what comes behind `state`. FailedPrecondition, Unimplemented: there are changes that the binlog
-  // does not have as rows, or not whole, and the message says why.
+  // Waits for the next event, and returns kNothing after 100 ms without one. Errors:
+  // - OutOfRange: the server does not have the transactions after `state`.
+  // - FailedPrecondition, Unimplemented: the binlog does not contain some changes as complete rows.
+  //   The message explains why.
   absl::StatusOr<BinlogEvent> Next();
-  // Leaves out the changes of the transaction that has just begun, whatever they are.
+  // Skips all changes of the transaction that has just begun.
   void SkipTransaction() { skips_ = true; }
-  // Whether more has arrived. May be false when there is a little more.
+  // Whether more binlog data can be read without blocking. May return false although a small amount
+  // is buffered.
   bool HasMore() const;
   int descriptor() const { return static_cast<int>(mysql_get_socket(stream_.get())); }
 
@@ -87,18 +91,19 @@ class Binlog {
         charsets_(session),
         last_(state.ToText()) {}
   absl::StatusOr<BinlogEvent> Advance();
-  // Why nothing was fetched. OK: it can go on without that.
+  // Called when fetching an event has failed. Returns the error, or OK if the event can be skipped.
   absl::Status FetchError() const;
-  // The error for an event that libmariadb does not know.
+  // Returns the error for an event that libmariadb cannot parse.
   absl::Status UnreadError(const absl::Status& error) const;
-  // Whether the options have the last transaction.
+  // Whether skip_transactions lists the current transaction.
   bool IsSkipped() const;
   absl::StatusOr<std::optional<BinlogEvent>> Read();
   BinlogEvent Begin();
   absl::StatusOr<std::optional<BinlogEvent>> ReadQuery(const MARIADB_STRING& text,
                                                        const MARIADB_STRING& database);
   bool Reads(std::string_view table) const;
-  // Whether the rows are elsewhere that it changes.
+  // Fails if `statement` changes captured tables in a way that the binlog does not record as row
+  // events.
   absl::Status CheckStatement(const Statement& statement, bool is_end) const;
   absl::Status ReadDescription();
   absl::Status BeginRows();
@@ -109,17 +114,18 @@ class Binlog {
   TableTypes* const types_;
   MYSQL* const session_;
   Charsets charsets_;
-  std::string last_;  // the transaction that has begun last; at first, those before the binlog
+  std::string last_;  // GTID of the current transaction; initially the start position
   Session stream_;
   std::unique_ptr<MARIADB_RPL, CloseReplica> replica_;
   std::unique_ptr<MARIADB_RPL_EVENT, FreePacket> packet_;
-  std::map<std::string, KnownTable> known_;                          // by their names
-  std::map<uint64_t, std::shared_ptr<const BinlogTable>> numbered_;  // in this transaction
-  unsigned flags_ = 0;                                               // of this transaction
-  bool skips_ = false;                                               // its changes
-  bool has_changes_ = false;                                         // of tables that are read
-  std::shared_ptr<const BinlogTable> table_;                         // of rows_
-  internal::ByteReader rows_{std::string_view()};                    // of packet_
+  std::map<std::string, KnownTable> known_;  // by table name
+  // Captured tables of this transaction, by binlog table ID.
+  std::map<uint64_t, std::shared_ptr<const BinlogTable>> numbered_;
+  unsigned flags_ = 0;                             // GTID event flags of this transaction
+  bool skips_ = false;                             // this transaction is skipped
+  bool has_changes_ = false;                       // this transaction changed captured tables
+  std::shared_ptr<const BinlogTable> table_;       // table that rows_ belongs to
+  internal::ByteReader rows_{std::string_view()};  // unread rows in packet_
 };
 
 }  // namespace eventlog::inline v1::mysql

@@ -47,7 +47,7 @@ std::string IntegerOf(std::string_view bytes, bool is_unsigned) {
   return fmt::format("{}", static_cast<int64_t>(number << unused) >> unused);
 }
 
-// --- decimals: groups of nine digits, each in four bytes, with the rest at both ends
+// --- decimals: groups of nine digits in four bytes each, with leftover digits at both ends
 
 constexpr unsigned kGroupDigits = 9;
 constexpr std::array<std::size_t, kGroupDigits + 1> kGroupBytes = {0, 1, 1, 2, 2, 3, 3, 4, 4, 4};
@@ -84,13 +84,13 @@ std::string ReadDecimal(const BinlogColumn& column, ByteReader* reader) {
   return NumberToJson(is_negative ? "-" + digits : digits);
 }
 
-// --- times, with the part of a second in up to three bytes
+// --- times, with fractional seconds in up to three bytes
 
 std::size_t FractionBytes(const BinlogColumn& column) {
   return (std::min(column.length, 6U) + 1) / 2;
 }
 
-// ".50" of a column with two digits.
+// Formats fractional seconds, such as ".50" for a column with two digits.
 std::string FractionOf(const BinlogColumn& column, uint64_t fraction) {
   if (column.length == 0) return "";
   const std::string digits = fmt::format("{:0{}}", fraction, 2 * FractionBytes(column));
@@ -132,21 +132,22 @@ std::string ReadTimestamp(const BinlogColumn& column, ByteReader* reader) {
   return TimestampToJson(text + FractionOf(column, fraction));
 }
 
-// --- texts and bytes
+// --- strings and binary data
 
-// A first byte with the way, and the size of the size of the whole, which follows.
+// Decompresses the value of a COMPRESSED column. Its first byte holds the compression method and
+// the width in bytes of the next field, which is the uncompressed size.
 absl::StatusOr<std::string> Uncompress(std::string_view bytes) {
   constexpr int64_t kMaxBytes = int64_t{1} << 30;
-  const absl::Status error = absl::DataLossError("a compressed value cannot be read");
+  const absl::Status error = absl::DataLossError("cannot decompress a compressed value");
   if (bytes.empty()) return std::string();
-  const auto way = static_cast<unsigned char>(bytes[0]);
-  if (way == 0) return std::string(bytes.substr(1));
-  const std::size_t header = 1 + (way & 7);
-  const uint64_t size = BigEndian(bytes.substr(1, way & 7));
-  if (way >> 4 != 8 || bytes.size() < header || size > kMaxBytes) return error;
+  const auto method = static_cast<unsigned char>(bytes[0]);
+  if (method == 0) return std::string(bytes.substr(1));
+  const std::size_t header = 1 + (method & 7);
+  const uint64_t size = BigEndian(bytes.substr(1, method & 7));
+  if (method >> 4 != 8 || bytes.size() < header || size > kMaxBytes) return error;
   std::string whole(size, '\0');
   z_stream stream = {};
-  const bool has_header = (way & 8) == 0;
+  const bool has_header = (method & 8) == 0;
   if (inflateInit2(&stream, has_header ? MAX_WBITS : -MAX_WBITS) != Z_OK) return error;
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data() + header));
   stream.avail_in = static_cast<uInt>(bytes.size() - header);
@@ -178,7 +179,7 @@ absl::StatusOr<std::string> TextOrBytes(const BinlogColumn& column, std::string_
   }
   if (column.type != MYSQL_TYPE_STRING) return BytesToJson(bytes);
   std::string whole(bytes);
-  whole.resize(column.length);  // the binlog leaves out zeros at the end
+  whole.resize(column.length);  // restore the trailing zero bytes that the binlog omits
   if (column.data_type == "uuid") return TextToJson(UuidOf(whole));
   if (column.data_type == "inet4") return TextToJson(AddressOf(AF_INET, whole));
   if (column.data_type == "inet6") return TextToJson(AddressOf(AF_INET6, whole));
@@ -259,9 +260,8 @@ absl::StatusOr<std::string> ReadValue(const BinlogColumn& column, Charsets* char
       return TextOrBytes(column, whole, charsets);
     }
     default:
-      return absl::UnimplementedError(
-          fmt::format("it has a type of an old MariaDB ({}), which ALTER TABLE ... FORCE replaces",
-                      column.type));
+      return absl::UnimplementedError(fmt::format(
+          "obsolete MariaDB column type {}; convert it with ALTER TABLE ... FORCE", column.type));
   }
 }
 
@@ -294,7 +294,7 @@ absl::Status ReadRow(const BinlogTable& table, std::string_view present, Charset
     (*row)[i] = *std::move(value);
   }
   if (reader->ok()) return absl::OkStatus();
-  return absl::DataLossError("the binlog has a row that ends too soon: " + table.table.name);
+  return absl::DataLossError("the binlog contains a truncated row of table " + table.table.name);
 }
 
 }  // namespace eventlog::inline v1::mysql

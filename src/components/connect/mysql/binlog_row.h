@@ -1,4 +1,4 @@
-// The values of a row in the binlog.
+// Decodes the values of a row in the binlog.
 #pragma once
 
 #include <string_view>
@@ -11,9 +11,9 @@
 
 namespace eventlog::inline v1::mysql {
 
-// Reads the next row. `present` has a bit for each column that the row has: the others stay as they
-// are in `*row`. DataLoss: it ends too soon, or has what no MariaDB writes. Unimplemented: a column
-// of a type that MariaDB has replaced by another one.
+// Reads the next row from `reader` into `*row`. The bitmap `present` selects the columns that the
+// binlog contains; other columns of `*row` are left unchanged. Fails with DataLoss if the row is
+// truncated or malformed, and with Unimplemented if a column has an obsolete MariaDB type.
 absl::Status ReadRow(const BinlogTable& table, std::string_view present, Charsets* charsets,
                      internal::ByteReader* reader, Row* row);
 

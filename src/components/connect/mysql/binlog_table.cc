@@ -20,7 +20,7 @@ struct Description {
   std::string_view name;
   std::string_view types;
   std::string_view parameters;
-  std::map<int, std::string_view> fields;  // by their kinds
+  std::map<int, std::string_view> fields;  // by field kind
   bool ok = false;
 };
 
@@ -76,7 +76,7 @@ void ReadParameters(int type, ByteReader* parameters, BinlogColumn* column) {
       break;
     }
     case MYSQL_TYPE_STRING: {
-      // Two bits of the type have, inverted, the highest bits of the length.
+      // Two bits of the type byte hold the highest bits of the length, inverted.
       const unsigned real_type = next();
       column->type = static_cast<int>(real_type | 0x30);
       column->length = next() | ((real_type & 0x30) ^ 0x30) << 4;
@@ -113,8 +113,9 @@ Columns Select(std::vector<BinlogColumn>* columns, bool (*is_one)(const BinlogCo
   return selected;
 }
 
-// One collation for all, then the numbers and collations of those that have others; or one for
-// each.
+// Sets the collations of `columns` from one of two encodings. `common` holds a default collation,
+// followed by the index and collation of each column that differs from it. `each` holds one
+// collation per column.
 void ReadCollations(std::string_view common, std::string_view each, const Columns& columns) {
   ByteReader reader(common);
   if (!common.empty()) {
@@ -144,7 +145,8 @@ absl::Status ReadNames(std::string_view field, const Columns& columns, Charsets*
   return absl::OkStatus();
 }
 
-// `has_prefixes`: each number is followed by how much of the column is in the key.
+// Returns the column indexes of the primary key. If `has_prefixes` is set, each index in `field` is
+// followed by the length of its key prefix.
 std::vector<std::size_t> ReadKey(std::string_view field, bool has_prefixes, std::size_t columns) {
   std::vector<std::size_t> key;
   for (ByteReader reader(field); reader.remaining() > 0;) {
@@ -155,20 +157,22 @@ std::vector<std::size_t> ReadKey(std::string_view field, bool has_prefixes, std:
   return key;
 }
 
-// Whether the server may know it as another type.
-bool IsUnclear(const BinlogColumn& column) {
+// Whether this BINARY column may really be a UUID, INET4 or INET6.
+bool IsAmbiguous(const BinlogColumn& column) {
   return column.type == MYSQL_TYPE_STRING && column.collation == kBinaryCollation &&
          (column.length == 4 || column.length == 16);
 }
 
-// Whether this may be the end of a versioned row, which is in each primary key.
+// Whether `column` may be the ROW END column of a system-versioned table. That column is a
+// TIMESTAMP, and is always part of the primary key if the table has one.
 bool MayBeRowEnd(const BinlogTable& table, std::size_t column) {
   const auto& key = table.table.key;
   return table.columns[column].type == MYSQL_TYPE_TIMESTAMP2 &&
          (key.empty() || std::find(key.begin(), key.end(), column) != key.end());
 }
 
-// Returns whether `types` had all that the table needs.
+// Copies the column types from `types` into `table`. Returns false if `types` lacks a BINARY column
+// that may really be a UUID, INET4 or INET6.
 bool AddTypes(const ColumnTypes& types, BinlogTable* table) {
   table->untyped.clear();
   table->row_end.reset();
@@ -176,7 +180,7 @@ bool AddTypes(const ColumnTypes& types, BinlogTable* table) {
     const std::string& name = table->table.columns[i];
     const auto type = types.find(name);
     if (type == types.end()) {
-      if (IsUnclear(table->columns[i])) table->untyped.push_back(name);
+      if (IsAmbiguous(table->columns[i])) table->untyped.push_back(name);
     } else if (MayBeRowEnd(*table, i)) {
       table->row_end = i;
     } else {
@@ -186,27 +190,28 @@ bool AddTypes(const ColumnTypes& types, BinlogTable* table) {
   return table->untyped.empty();
 }
 
-// What a versioned table has for its history is no part of a row, nor of its key.
+// For a system-versioned table, removes the hidden ROW START and ROW END columns from the list of
+// column names, and removes the ROW END column from the primary key.
 void HideHistory(const ColumnTypes& types, BinlogTable* table) {
   const std::size_t row_end = *table->row_end;
   auto& names = table->table.columns;
   const bool is_hidden = types.at(names[row_end]) == kHiddenRowEnd && row_end > 0 &&
                          row_end + 1 == names.size() &&
                          table->columns[row_end - 1].type == MYSQL_TYPE_TIMESTAMP2;
-  if (is_hidden) names.resize(row_end - 1);  // the column before it has the beginning
+  if (is_hidden) names.resize(row_end - 1);  // the preceding column is the row start
   std::erase(table->table.key, row_end);
 }
 
 absl::Status FindTypes(const Description& description, TableTypes* types, MYSQL* session,
                        BinlogTable* table) {
-  bool is_clear = true;
+  bool is_unambiguous = true;
   for (std::size_t i = 0; i < table->columns.size(); ++i) {
-    is_clear = is_clear && !IsUnclear(table->columns[i]) && !MayBeRowEnd(*table, i);
+    is_unambiguous = is_unambiguous && !IsAmbiguous(table->columns[i]) && !MayBeRowEnd(*table, i);
   }
-  if (is_clear) return absl::OkStatus();
+  if (is_unambiguous) return absl::OkStatus();
   ColumnTypes known = types->Of(table->table.name);
-  const bool is_as_it_was = types->is_current || (!known.empty() && !known.contains(kAltered));
-  if (!AddTypes(known, table) || !is_as_it_was) {
+  const bool is_unchanged = types->is_current || (!known.empty() && !known.contains(kAltered));
+  if (!AddTypes(known, table) || !is_unchanged) {
     EVENTLOG_RETURN_IF_ERROR(types->RefreshOne(description.database, description.name, session));
     known = types->Of(table->table.name);
     AddTypes(known, table);
@@ -250,11 +255,11 @@ absl::StatusOr<BinlogTable> ReadTable(std::string_view bytes, TableTypes* types,
   ByteReader names(fields[COLUMN_NAME]);
   while (names.remaining() > 0) table.table.columns.emplace_back(ReadPackedBytes(&names));
   if (!description.ok || !parameters.ok() || !names.ok()) {
-    return absl::DataLossError("the binlog has a description of a table that ends too soon");
+    return absl::DataLossError("the binlog contains a truncated table map event");
   }
   if (table.table.columns.size() != table.columns.size()) {
     return absl::FailedPreconditionError(
-        fmt::format("the binlog has changes of {} without the names of its columns, from when "
+        fmt::format("the binlog contains changes of {} without column names, written while "
                     "binlog_row_metadata was not FULL",
                     table.table.name));
   }

@@ -1,11 +1,11 @@
-// A table as the binlog describes it, before the first change of each transaction.
+// Parses a table map event, which describes a table before its first change in each transaction.
 //
 //   u48 number | u16 flags | u8 size, database, 0 | u8 size, name, 0 | packed number of columns
 //   u8 type of each column | packed size, parameters of the types | bits: which may be null
 //   fields up to the end: u8 kind | packed size | content
 //
-// A packed number takes one byte, or follows as u16, u24 or u64 behind the byte 252, 253 or 254.
-// libmariadb reads the fields, too, but not all collations.
+// A packed number is one byte, or a u16, u24 or u64 after the byte 252, 253 or 254. libmariadb has
+// its own parser for the trailing fields, but that parser does not handle all collations.
 #pragma once
 
 #include <cstddef>
@@ -23,39 +23,43 @@
 
 namespace eventlog::inline v1::mysql {
 
-// Of columns that are COMPRESSED. libmariadb has no names for them.
+// Type codes of COMPRESSED columns. libmariadb has no names for them.
 inline constexpr int kBlobCompressed = 140;
 inline constexpr int kVarcharCompressed = 141;
 
 struct BinlogColumn {
-  int type = 0;  // enum_field_types, with ENUM and SET in place of STRING
-  // In bytes: the most that a CHAR or VARCHAR has; the size of a BLOB's size; the size of a number.
-  // Digits: of a decimal; of the part of a second in a time.
+  int type = 0;  // an enum_field_types value; ENUM and SET columns have their own type, not STRING
+  // The meaning depends on the column type. It is a number of bytes for the maximum length of a
+  // CHAR or VARCHAR, the width of a BLOB's length prefix, or the size of a number. It is a number
+  // of digits for the precision of a decimal or of fractional seconds.
   unsigned length = 0;
-  unsigned scale = 0;  // the digits of a decimal behind the point
+  unsigned scale = 0;  // digits after the decimal point
   bool is_unsigned = false;
   uint32_t collation = kBinaryCollation;
-  std::vector<std::string> names = {};  // of an ENUM or SET, in UTF-8
-  std::string data_type = {};           // of a BINARY: see ColumnTypes
+  std::vector<std::string> names = {};  // members of an ENUM or SET, in UTF-8
+  std::string data_type = {};           // actual type of a BINARY column; see ColumnTypes
 };
 
 struct BinlogTable {
   Table table = {};
-  std::vector<BinlogColumn> columns = {};  // of the binlog, which may have more at the end
-  // Of columns that may be more than BINARY. The table was gone before anybody could ask.
+  // All columns in the binlog, which may include hidden columns after those of `table`.
+  std::vector<BinlogColumn> columns = {};
+  // Names of BINARY columns whose actual type is unknown, because the table no longer existed when
+  // the server was queried.
   std::vector<std::string> untyped = {};
-  // Of a system-versioned table: the column that tells the present rows from its history.
+  // In a system-versioned table, the column that distinguishes current rows from history rows.
   std::optional<std::size_t> row_end = {};
 };
 
 uint64_t ReadPacked(internal::ByteReader* reader);
 
-// "shop.orders". Empty: this is no description.
+// Returns the table name in a table map event, such as "shop.orders", or an empty string if the
+// event is malformed.
 std::string NameOfTable(std::string_view description);
 
-// Takes from `types` what the description does not have, and asks the server if it is not there.
-// FailedPrecondition: the description has no names, for lack of binlog_row_metadata=FULL. DataLoss:
-// it is none.
+// Parses a table map event. Metadata that the event lacks is taken from `types`, or else queried
+// from the server. Fails with FailedPrecondition if the event has no column names because
+// binlog_row_metadata was not FULL, and with DataLoss if it is malformed.
 absl::StatusOr<BinlogTable> ReadTable(std::string_view bytes, TableTypes* types, MYSQL* session,
                                       Charsets* charsets);
 

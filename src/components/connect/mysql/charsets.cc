@@ -34,7 +34,9 @@ absl::StatusOr<std::string> Charsets::ToUtf8(uint32_t collation, std::string_vie
 absl::StatusOr<const Charsets::Charset*> Charsets::Find(uint32_t collation) {
   const auto known = charsets_.find(collation);
   if (known != charsets_.end()) return &known->second;
-  constexpr uint32_t kFirstOfUca1400 = 2048;  // which have no numbers in COLLATIONS
+  // information_schema.COLLATIONS does not list the IDs of the UCA 14.0.0 collations, which start
+  // here.
+  constexpr uint32_t kFirstOfUca1400 = 2048;
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows rows,
       Query(session_,
@@ -44,7 +46,7 @@ absl::StatusOr<const Charsets::Charset*> Charsets::Find(uint32_t collation) {
                         collation < kFirstOfUca1400 ? "COLLATIONS"
                                                     : "COLLATION_CHARACTER_SET_APPLICABILITY",
                         collation)));
-  if (rows.empty()) return absl::DataLossError(fmt::format("there is no collation {}", collation));
+  if (rows.empty()) return absl::DataLossError(fmt::format("unknown collation ID {}", collation));
   Charset charset = {.name = rows[0][0].value_or("")};
   charset.is_utf8 = charset.name.starts_with("utf8") || charset.name == "ascii";
   if (!charset.is_utf8 && rows[0][1] == "1") {

@@ -1,5 +1,5 @@
-// Turns text of the binlog, which is in the character set of its column, into UTF-8, exactly as the
-// server does it: the server is asked.
+// Converts binlog text from the character set of its column to UTF-8. The server performs the
+// conversion, so the result matches that of a query.
 #pragma once
 
 #include <mysql.h>
@@ -18,7 +18,7 @@ inline constexpr uint32_t kBinaryCollation = 63;
 
 class Charsets {
  public:
-  // The session must outlive this.
+  // `session` must outlive this object.
   explicit Charsets(MYSQL* session) : session_(session) {}
 
   absl::StatusOr<std::string> ToUtf8(uint32_t collation, std::string_view text);
@@ -27,13 +27,13 @@ class Charsets {
   struct Charset {
     std::string name;
     bool is_utf8 = false;
-    std::vector<std::string> letters = {};  // of each byte. Empty: a letter may have several
+    std::vector<std::string> letters = {};  // UTF-8 for each byte; empty for multi-byte charsets
   };
 
   absl::StatusOr<const Charset*> Find(uint32_t collation);
 
   MYSQL* const session_;
-  std::map<uint32_t, Charset> charsets_;  // by their collations
+  std::map<uint32_t, Charset> charsets_;  // by collation ID
 };
 
 }  // namespace eventlog::inline v1::mysql

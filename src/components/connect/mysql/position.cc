@@ -22,12 +22,12 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kMaxTypesBytes = 8 << 10;
 
-// With any bytes in the names.
+// Serializes JSON whose names may contain invalid UTF-8.
 std::string DumpOf(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-// Types that are not of that shape are none.
+// Returns the column types stored in a position. Malformed entries are ignored.
 std::optional<TableTypes> TypesOf(const Json& position) {
   const auto tables = position.find("types");
   if (tables == position.end() || !tables->is_object()) return std::nullopt;
@@ -40,8 +40,8 @@ std::optional<TableTypes> TypesOf(const Json& position) {
   return types;
 }
 
-absl::Status NoPosition(std::string_view text) {
-  return absl::DataLossError(fmt::format("no position in a MariaDB: {}", text));
+absl::Status InvalidPosition(std::string_view text) {
+  return absl::DataLossError(fmt::format("invalid MariaDB position: {}", text));
 }
 
 }  // namespace
@@ -53,7 +53,7 @@ absl::StatusOr<Gtid> Gtid::FromText(std::string_view text) {
   Gtid gtid;
   if (parts.size() != 3 || !absl::SimpleAtoi(parts[0], &gtid.domain) ||
       !absl::SimpleAtoi(parts[1], &gtid.server) || !absl::SimpleAtoi(parts[2], &gtid.sequence)) {
-    return NoPosition(text);
+    return InvalidPosition(text);
   }
   return gtid;
 }
@@ -107,7 +107,7 @@ std::string Position::ToText() const {
 
 absl::StatusOr<Position> Position::FromText(std::string_view text) {
   const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (!json.is_object()) return NoPosition(text);
+  if (!json.is_object()) return InvalidPosition(text);
   const auto text_of = [](const Json& value) {
     return value.is_string() ? value.get<std::string>() : std::string();
   };
@@ -124,13 +124,13 @@ absl::StatusOr<Position> Position::FromText(std::string_view text) {
         PartOfTransaction{gtid, number_of("time", 0), number_of("changes", kAllChanges)};
   }
   if (json.contains("table")) {
-    PlaceInTable& place = position.snapshot.emplace();
+    SnapshotPosition& place = position.snapshot.emplace();
     const std::optional<std::string> table = text::BytesFromHex(text_of(json["table"]));
-    if (!table.has_value()) return NoPosition(text);
+    if (!table.has_value()) return InvalidPosition(text);
     place.table = *table;
     for (const Json& value : json.value("key", Json::array())) {
       const std::optional<std::string> column = text::BytesFromHex(text_of(value));
-      if (!column.has_value()) return NoPosition(text);
+      if (!column.has_value()) return InvalidPosition(text);
       place.key.push_back(*column);
     }
   }

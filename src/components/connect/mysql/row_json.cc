@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "fmt/format.h"
-#include "text/letters.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::mysql {
 namespace {

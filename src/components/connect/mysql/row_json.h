@@ -1,4 +1,5 @@
-// Rows as JSON. A value looks the same whether it comes from the binlog or from a query.
+// Formats MariaDB rows as JSON. A value gets the same JSON text whether it was read from the binlog
+// or from a query result.
 #pragma once
 
 #include <cstddef>
@@ -9,28 +10,29 @@
 
 namespace eventlog::inline v1::mysql {
 
-// The JSON of each value. Empty: the binlog does not have it.
+// One row, as the JSON text of each column's value. An empty string means that the binlog omits the
+// column.
 using Row = std::vector<std::string>;
 
 struct Table {
   std::string name = {};                  // "shop.orders"
-  std::vector<std::string> columns = {};  // their names
-  std::vector<std::size_t> key = {};      // the columns of the primary key, in its order
+  std::vector<std::string> columns = {};  // column names
+  std::vector<std::size_t> key = {};      // indexes of the primary key columns, in key order
 };
 
-// The new row as a flat object.
+// Returns the row as a flat JSON object.
 std::string RowToJson(const Table& table, const Row& row);
-// The primary key, likewise. nullopt: the table has none.
+// Returns the primary key as a flat JSON object, or nullopt if the table has none.
 std::optional<std::string> KeyToJson(const Table& table, const Row& row);
 
 std::string TextToJson(std::string_view utf8);
 std::string BytesToJson(std::string_view bytes);  // base64
-// Digits as MariaDB prints them, with the zeros that ZEROFILL adds.
+// Converts a number as MariaDB prints it, possibly with leading zeros from ZEROFILL.
 std::string NumberToJson(std::string_view digits);
 std::string FloatToJson(float number);
 std::string DoubleToJson(double number);
-std::string BitsToJson(std::string_view big_endian);  // a number
-// As MariaDB prints them: "2026-12-21 09:30:00.5".
+std::string BitsToJson(std::string_view big_endian);  // as an integer
+// These functions convert times as MariaDB prints them: "2026-12-21 09:30:00.5".
 std::string DateTimeToJson(std::string_view text);
 std::string TimestampToJson(std::string_view utc);
 

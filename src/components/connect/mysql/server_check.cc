@@ -23,7 +23,8 @@ absl::Status CheckFormat(MYSQL* session) {
   }
   return absl::FailedPreconditionError(fmt::format(
       "the server needs log_bin, binlog_format=ROW, binlog_row_image=FULL and "
-      "binlog_row_metadata=FULL; it has log_bin={}, {}, {} and {}",
+      "binlog_row_metadata=FULL; it has log_bin={}, binlog_format={}, binlog_row_image={} and "
+      "binlog_row_metadata={}",
       has[0].value_or(""), has[1].value_or(""), has[2].value_or(""), has[3].value_or("")));
 }
 
@@ -39,11 +40,12 @@ absl::Status CheckReplication(MYSQL* session) {
   const bool gets_changes = has[1].value_or("0") != "0" || has[2] == "ON";
   if (has[0] == "1" || !gets_changes) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "the server is a replica or a node of a cluster, and does not write into its binlog what it "
-      "gets from others: it needs log_slave_updates=ON");
+      "the server is a replica or a cluster node that does not write replicated changes to its "
+      "binlog: it needs log_slave_updates=ON");
 }
 
-// Those that a pattern such as "shop.*" names have no table yet, perhaps.
+// Returns the captured databases, including those that a pattern such as "shop.*" names but that
+// have no table yet.
 absl::StatusOr<std::set<std::string>> FindDatabases(const std::vector<std::string>& tables,
                                                     MYSQL* session) {
   std::set<std::string> databases;
@@ -75,7 +77,7 @@ absl::Status CheckFilters(const std::vector<std::string>& tables, MYSQL* session
   for (const std::string& database : databases) {
     if (only.empty() ? !ignored.contains(database) : only.contains(database)) continue;
     return absl::FailedPreconditionError(
-        fmt::format("the server's {} keeps the changes of {} out of its binlog",
+        fmt::format("the server setting {} keeps the changes of database {} out of the binlog",
                     only.empty() ? "binlog_ignore_db" : "binlog_do_db", database));
   }
   return absl::OkStatus();

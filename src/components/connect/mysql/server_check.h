@@ -1,4 +1,4 @@
-// Whether the binlog of a server has all changes of the tables that are read.
+// Checks that the server's binlog contains all changes of the captured tables.
 #pragma once
 
 #include <mysql.h>
@@ -12,14 +12,15 @@
 
 namespace eventlog::inline v1::mysql {
 
-// FailedPrecondition: it has not, because of a setting that the message names. `tables` are those
-// of the options.
+// Fails with FailedPrecondition if a server setting keeps changes out of the binlog; the message
+// names the setting. `tables` is MysqlSourceOptions::tables.
 absl::Status CheckServer(const std::vector<std::string>& tables, MYSQL* session);
 
 struct BinlogEnd {
   GtidState state = {};  // the last transactions in the binlog
-  // The last ones of its primary, on a replica that does not write them there.
-  std::string beside_it = {};
+  // Set only if the server does not write replicated changes to its binlog: the GTIDs of the last
+  // transactions that it has replicated from its primary.
+  std::string unlogged_state = {};
 };
 absl::StatusOr<BinlogEnd> FindEnd(MYSQL* session);
 

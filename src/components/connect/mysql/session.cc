@@ -13,13 +13,13 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "io/secret_file.h"
-#include "text/letters.h"
+#include "text/escape.h"
 
 namespace eventlog::inline v1::mysql {
 namespace {
 
 constexpr unsigned kConnectSeconds = 5;
-constexpr unsigned kSilenceSeconds = 60;
+constexpr unsigned kIoTimeoutSeconds = 60;
 
 Session NewSession() {
   static std::once_flag once;
@@ -29,18 +29,20 @@ Session NewSession() {
 
 const char* OrNull(const std::string& text) { return text.empty() ? nullptr : text.c_str(); }
 
-// Files of this machine are none of the server's business, which could ask for them.
+// Sets the timeouts, character set and TLS options. Also disables LOAD DATA LOCAL, which would let
+// the server request files from this machine.
 void SetOptions(MYSQL* session, const TlsOptions& tls) {
   constexpr unsigned kNoFiles = 0;
   constexpr my_bool kNo = 0;
   constexpr my_bool kYes = 1;
   mysql_options(session, MYSQL_OPT_LOCAL_INFILE, &kNoFiles);
   mysql_options(session, MYSQL_OPT_CONNECT_TIMEOUT, &kConnectSeconds);
-  mysql_options(session, MYSQL_OPT_READ_TIMEOUT, &kSilenceSeconds);
-  mysql_options(session, MYSQL_OPT_WRITE_TIMEOUT, &kSilenceSeconds);
+  mysql_options(session, MYSQL_OPT_READ_TIMEOUT, &kIoTimeoutSeconds);
+  mysql_options(session, MYSQL_OPT_WRITE_TIMEOUT, &kIoTimeoutSeconds);
   mysql_options(session, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   if (tls.ca_file.empty()) {
-    // Otherwise libmariadb 3.4 and later want a certificate that this machine trusts.
+    // No CA file is configured, so turn off certificate verification. By default, libmariadb 3.4
+    // and later require a certificate that this machine trusts.
     mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &kNo);
     return;
   }
@@ -59,7 +61,8 @@ absl::StatusOr<Session> Connect(const MysqlSourceOptions& options) {
     EVENTLOG_ASSIGN_OR_RETURN(password, internal::ReadSecret(options.password_file));
   }
   Session session = NewSession();
-  if (session == nullptr) return absl::ResourceExhaustedError("no memory for a connection");
+  if (session == nullptr)
+    return absl::ResourceExhaustedError("cannot allocate a MariaDB connection");
   SetOptions(session.get(), options.tls);
   const bool is_socket = options.host.starts_with('/');
   if (mysql_real_connect(session.get(), is_socket ? nullptr : options.host.c_str(),
@@ -70,8 +73,8 @@ absl::StatusOr<Session> Connect(const MysqlSourceOptions& options) {
         is_socket ? options.host : fmt::format("{}:{}", options.host, options.port));
   }
   if (mariadb_connection(session.get()) == 0) {
-    return absl::FailedPreconditionError(
-        fmt::format("{} is no MariaDB: the binlog of MySQL is another one", options.host));
+    return absl::FailedPreconditionError(fmt::format(
+        "{} is not a MariaDB server: the binlog format of MySQL is not supported", options.host));
   }
   EVENTLOG_RETURN_IF_ERROR(Execute(session.get(), "SET time_zone = '+00:00'"));
   return session;
@@ -79,7 +82,7 @@ absl::StatusOr<Session> Connect(const MysqlSourceOptions& options) {
 
 absl::Status ErrorOf(MYSQL* session) {
   const unsigned number = mysql_errno(session);
-  if (number == 0) return absl::UnavailableError("MariaDB has ended the connection");
+  if (number == 0) return absl::UnavailableError("MariaDB has closed the connection");
   std::string message = fmt::format("MariaDB: {} ({})", mysql_error(session), number);
   text::ShowControls(0, &message);
   std::replace(message.begin(), message.end(), '\n', ' ');

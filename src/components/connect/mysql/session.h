@@ -1,4 +1,4 @@
-// Connections to MariaDB by libmariadb.
+// Connections to MariaDB, using libmariadb.
 #pragma once
 
 #include <mysql.h>
@@ -20,12 +20,14 @@ struct CloseSession {
 };
 using Session = std::unique_ptr<MYSQL, CloseSession>;
 
-// With UTF-8 and UTC. FailedPrecondition: the server is no MariaDB. Others as ErrorOf, and those of
-// the password's file.
+// Opens a session that uses UTF-8 and the UTC time zone. Fails with FailedPrecondition if the
+// server is not MariaDB. Other errors come from ErrorOf or from reading the password file.
 absl::StatusOr<Session> Connect(const MysqlSourceOptions& options);
 
-// The last error of a session. PermissionDenied: the user or his password is wrong, or he lacks a
-// right; Unavailable: the connection is lost or cannot be made; Internal.
+// Returns the last error of a session, with one of these codes:
+// - PermissionDenied: the user name or password is wrong, or a privilege is missing.
+// - Unavailable: the connection is lost or cannot be made.
+// - Internal: any other error.
 absl::Status ErrorOf(MYSQL* session);
 
 absl::Status Execute(MYSQL* session, const std::string& statement);
@@ -34,10 +36,11 @@ absl::Status Execute(MYSQL* session, const std::string& statement);
 using TextRows = std::vector<std::vector<std::optional<std::string>>>;
 absl::StatusOr<TextRows> Query(MYSQL* session, const std::string& statement);
 
-// Whether "database.table" is the server's own, which no pattern means.
+// Whether `name` ("database.table") is a MariaDB system table. Wildcards in the option `tables`
+// never match system tables.
 bool IsSystemTable(std::string_view name);
 
-// As parts of a statement. A text is written by its bytes, which are UTF-8.
+// Quote an identifier or a UTF-8 string for use in a statement. Strings are written in hex.
 std::string QuotedName(std::string_view name);
 std::string QuotedText(std::string_view text);
 

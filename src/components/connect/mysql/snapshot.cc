@@ -18,7 +18,7 @@
 namespace eventlog::inline v1::mysql {
 namespace {
 
-constexpr std::string_view kBytes = "bytes";  // in place of all types that are no text
+constexpr std::string_view kBytes = "bytes";  // placeholder type name for all binary string types
 
 template <std::size_t N>
 bool IsOneOf(std::string_view type, const std::string_view (&types)[N]) {
@@ -37,7 +37,7 @@ bool IsBytesType(std::string_view type) {
   return IsOneOf(type, kTypes);
 }
 
-// `text` as a query returns it.
+// Converts a value from a query result to JSON.
 std::string ValueToJson(std::string_view type, std::string_view text) {
   if (IsNumberType(type)) return NumberToJson(text);
   if (IsBytesType(type)) return BytesToJson(text);
@@ -49,12 +49,14 @@ std::string ValueToJson(std::string_view type, std::string_view text) {
   return TextToJson(text);
 }
 
-// A FLOAT is printed with six digits, and a DOUBLE with all.
+// Returns the SELECT expression for a column. A FLOAT is cast to DOUBLE, because MariaDB prints a
+// FLOAT with only six digits but a DOUBLE with full precision.
 std::string SelectedColumn(std::string_view type, std::string_view name) {
   return type == "float" ? fmt::format("CAST({} AS DOUBLE)", QuotedName(name)) : QuotedName(name);
 }
 
-// MariaDB sorts these by their numbers and compares them by their names.
+// Returns the ORDER BY expression for a key column. MariaDB sorts ENUM and SET values by number but
+// compares them by name, so they are cast to text to make both orders agree.
 std::string SortedColumn(std::string_view type, std::string_view name) {
   return type == "enum" || type == "set" ? fmt::format("CAST({} AS CHAR)", QuotedName(name))
                                          : QuotedName(name);
@@ -68,9 +70,10 @@ std::string LiteralOf(std::string_view type, std::string_view text) {
   return fmt::format("x'{}'", absl::BytesToHexString(internal::ToAbsl(text)));
 }
 
-// For (a, b) > (1, 2) MariaDB reads all rows, and for this only those that are behind.
-std::string IsBehind(const std::vector<std::string>& columns,
-                     const std::vector<std::string>& values) {
+// Returns an SQL condition that is equivalent to the tuple comparison (a, b) > (1, 2). MariaDB
+// scans the whole table for a tuple comparison, but only the matching rows for this expanded form.
+std::string KeyGreaterThan(const std::vector<std::string>& columns,
+                           const std::vector<std::string>& values) {
   std::string condition;
   for (std::size_t i = columns.size(); i-- > 0;) {
     condition = condition.empty() ? fmt::format("{} > {}", columns[i], values[i])
@@ -89,7 +92,7 @@ std::string WhereIs(const TableName& name) {
                      QuotedText(name.table));
 }
 
-// There are two kinds of history: by time, and by transactions.
+// Rejects a table whose system versioning is based on transaction IDs instead of timestamps.
 absl::Status CheckVersions(const TableName& name, MYSQL* session) {
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows by_transactions,
@@ -98,27 +101,30 @@ absl::Status CheckVersions(const TableName& name, MYSQL* session) {
                                  WhereIs(name))));
   if (by_transactions.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      fmt::format("{} has its history by transactions, and the binlog none of its rows: leave it "
-                  "out of `tables`",
+      fmt::format("{} is versioned by transaction ID, so the binlog does not contain its rows; "
+                  "remove it from `tables`",
                   name.ToText()));
 }
 
 absl::StatusOr<GtidState> BeginSnapshot(MYSQL* session) {
-  // While the log is slow, the server waits.
+  // Keep the server from closing the connection when slow writes to the log delay our reads.
   EVENTLOG_RETURN_IF_ERROR(Execute(session, "SET net_write_timeout = 3600"));
   EVENTLOG_RETURN_IF_ERROR(
       Execute(session, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
   EVENTLOG_RETURN_IF_ERROR(Execute(session, "START TRANSACTION WITH CONSISTENT SNAPSHOT"));
-  EVENTLOG_ASSIGN_OR_RETURN(const TextRows place,
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows position,
                             Query(session,
                                   "SHOW STATUS WHERE Variable_name IN ('Binlog_snapshot_file', "
                                   "'Binlog_snapshot_position')"));
-  if (place.size() != 2) return absl::InternalError("the server has no place of its binlog");
-  EVENTLOG_ASSIGN_OR_RETURN(
-      const TextRows state,
-      Query(session, fmt::format("SELECT BINLOG_GTID_POS({}, {})",
-                                 QuotedText(place[0][1].value_or("")), place[1][1].value_or("0"))));
-  if (!state[0][0].has_value()) return absl::UnavailableError("the binlog has changed its file");
+  if (position.size() != 2)
+    return absl::InternalError("the server did not report the binlog position of the snapshot");
+  EVENTLOG_ASSIGN_OR_RETURN(const TextRows state,
+                            Query(session, fmt::format("SELECT BINLOG_GTID_POS({}, {})",
+                                                       QuotedText(position[0][1].value_or("")),
+                                                       position[1][1].value_or("0"))));
+  if (!state[0][0].has_value())
+    return absl::UnavailableError(
+        "cannot find the GTID of the snapshot: the binlog file has changed");
   EVENTLOG_RETURN_IF_ERROR(Execute(session, "SAVEPOINT eventlog"));
   return GtidState::FromText(*state[0][0]);
 }
@@ -143,7 +149,7 @@ absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
     if (std::none_of(found.begin(), found.end(),
                      [&](const TableName& table) { return table.ToText() == name; })) {
       return absl::NotFoundError(
-          fmt::format("there is no table {}, or the user may not SELECT from it", name));
+          fmt::format("table {} does not exist, or the user has no SELECT privilege on it", name));
     }
   }
   std::sort(found.begin(), found.end(),
@@ -153,7 +159,7 @@ absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
 
 absl::StatusOr<std::unique_ptr<Snapshot>> Snapshot::Open(const MysqlSourceOptions& options,
                                                          const internal::Subscription& tables,
-                                                         const PlaceInTable* place,
+                                                         const SnapshotPosition* position,
                                                          GtidState* state, TableTypes* types) {
   std::unique_ptr<Snapshot> snapshot(new Snapshot());
   EVENTLOG_ASSIGN_OR_RETURN(snapshot->session_, Connect(options));
@@ -161,20 +167,21 @@ absl::StatusOr<std::unique_ptr<Snapshot>> Snapshot::Open(const MysqlSourceOption
   EVENTLOG_ASSIGN_OR_RETURN(snapshot->tables_, FindTables(snapshot->session_.get(), tables));
   auto& left = snapshot->tables_;
   std::reverse(left.begin(), left.end());
-  if (place == nullptr) {
+  if (position == nullptr) {
     *state = now;
     return snapshot;
   }
-  while (!left.empty() && left.back().ToText() < place->table) left.pop_back();
-  if (!left.empty() && left.back().ToText() == place->table) {
-    if (place->key.empty()) left.pop_back();
-    snapshot->behind_ = place->key;
+  while (!left.empty() && left.back().ToText() < position->table) left.pop_back();
+  if (!left.empty() && left.back().ToText() == position->table) {
+    if (position->key.empty()) left.pop_back();
+    snapshot->resume_after_ = position->key;
   }
   EVENTLOG_RETURN_IF_ERROR(snapshot->SkipChanged(options, tables, *state, now, types));
   return snapshot;
 }
 
-// The library would read all rows that are left.
+// If a query is in progress, shuts down the socket first. Otherwise libmariadb would read all
+// remaining rows when the result is freed.
 Snapshot::~Snapshot() {
   if (rows_ != nullptr) shutdown(static_cast<int>(mysql_get_socket(session_.get())), SHUT_RDWR);
 }
@@ -215,7 +222,7 @@ absl::StatusOr<Snapshot::Step> Snapshot::Next() {
   for (;;) {
     if (rows_ == nullptr) {
       if (tables_.empty()) return Step::kEnd;
-      EVENTLOG_RETURN_IF_ERROR(OpenTable(tables_.back(), std::exchange(behind_, {})));
+      EVENTLOG_RETURN_IF_ERROR(OpenTable(tables_.back(), std::exchange(resume_after_, {})));
     }
     char** const values = mysql_fetch_row(rows_.get());
     if (values == nullptr) {
@@ -223,7 +230,7 @@ absl::StatusOr<Snapshot::Step> Snapshot::Next() {
       rows_.reset();
       tables_.pop_back();
       key_.clear();
-      // Lets those go on who wait to ALTER the table.
+      // Release the table's lock, so that a waiting ALTER TABLE can proceed.
       EVENTLOG_RETURN_IF_ERROR(Execute(session_.get(), "ROLLBACK TO SAVEPOINT eventlog"));
       return Step::kEndOfTable;
     }
@@ -235,7 +242,8 @@ absl::StatusOr<Snapshot::Step> Snapshot::Next() {
   }
 }
 
-absl::Status Snapshot::OpenTable(const TableName& name, const std::vector<std::string>& behind) {
+absl::Status Snapshot::OpenTable(const TableName& name,
+                                 const std::vector<std::string>& resume_after) {
   EVENTLOG_RETURN_IF_ERROR(ReadColumns(name));
   std::vector<std::string> selected;
   for (std::size_t i = 0; i < types_.size(); ++i) {
@@ -249,12 +257,12 @@ absl::Status Snapshot::OpenTable(const TableName& name, const std::vector<std::s
       key.push_back(SortedColumn(types_[i], table_.columns[i]));
     }
     absl::StrAppend(&statement, " FORCE INDEX (PRIMARY)");
-    if (behind.size() == key.size()) {
+    if (resume_after.size() == key.size()) {
       std::vector<std::string> values;
       for (std::size_t i = 0; i < key.size(); ++i) {
-        values.push_back(LiteralOf(types_[table_.key[i]], behind[i]));
+        values.push_back(LiteralOf(types_[table_.key[i]], resume_after[i]));
       }
-      absl::StrAppend(&statement, " WHERE ", IsBehind(key, values));
+      absl::StrAppend(&statement, " WHERE ", KeyGreaterThan(key, values));
     }
     absl::StrAppend(&statement, " ORDER BY ", absl::StrJoin(key, ","));
   }

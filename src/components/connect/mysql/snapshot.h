@@ -1,4 +1,4 @@
-// Reads the rows that tables have at one moment.
+// Reads a consistent snapshot of the rows of the captured tables.
 #pragma once
 
 #include <mysql.h>
@@ -29,14 +29,16 @@ struct TableName {
   std::string ToText() const { return database + "." + table; }
 };
 
-// The tables that `tables` includes, sorted by their texts. NotFound: there is none of a name that
-// it has. FailedPrecondition: one cannot be followed.
+// Returns the tables that `tables` includes, sorted by name. Fails with NotFound if an explicitly
+// named table does not exist, and with FailedPrecondition if the changes of a table cannot be
+// captured.
 absl::StatusOr<std::vector<TableName>> FindTables(MYSQL* session,
                                                   const internal::Subscription& tables);
 
-// A connection that is lost takes the moment with it. The next snapshot reads the rest at a later
-// one, but leaves out the rows that were changed in between. So all that it returns was there at
-// the first moment, and whoever reads the binlog from there on gets each change since then.
+// A snapshot reads the tables as of one point in time, which lasts only as long as the connection.
+// After a reconnect, the snapshot reads the remaining rows as of a later time, and omits rows that
+// have changed between the two times. Every returned row therefore existed at the original time,
+// and reading the binlog from that time yields every later change.
 class Snapshot {
  public:
   enum class Step { kRow, kEndOfTable, kEnd };
@@ -45,18 +47,20 @@ class Snapshot {
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
 
-  // Goes on behind `place` in the rows that there were at `*state`. Without a place it begins, and
-  // sets `*state`. `types` are those of Binlog::Open. Errors as FindTables.
+  // Resumes the snapshot that was taken at `*state`, after the row `position`. If `position` is
+  // null, starts a new snapshot and sets `*state`. See Binlog::Open for `types`, and FindTables for
+  // the errors.
   static absl::StatusOr<std::unique_ptr<Snapshot>> Open(const MysqlSourceOptions& options,
                                                         const internal::Subscription& tables,
-                                                        const PlaceInTable* place, GtidState* state,
-                                                        TableTypes* types);
+                                                        const SnapshotPosition* position,
+                                                        GtidState* state, TableTypes* types);
 
   absl::StatusOr<Step> Next();
-  // Of the last step. Another snapshot can go on behind a row only if the table has a key.
+  // These accessors return the results of the last call of Next. A snapshot can resume in the
+  // middle of a table only if the table has a primary key.
   const Table& table() const { return table_; }
   const Row& row() const { return row_; }
-  PlaceInTable place() const { return {table_.name, key_}; }
+  SnapshotPosition position() const { return {table_.name, key_}; }
 
  private:
   using Result = std::unique_ptr<MYSQL_RES, decltype(&mysql_free_result)>;
@@ -64,19 +68,20 @@ class Snapshot {
   Snapshot() = default;
   absl::Status SkipChanged(const MysqlSourceOptions& options, const internal::Subscription& tables,
                            const GtidState& from, const GtidState& to, TableTypes* types);
-  absl::Status OpenTable(const TableName& name, const std::vector<std::string>& behind);
+  absl::Status OpenTable(const TableName& name, const std::vector<std::string>& resume_after);
   absl::Status ReadColumns(const TableName& name);
   void ReadRow(char** values);
 
   Session session_;
-  std::vector<TableName> tables_;       // those that are left, the next one last
-  std::vector<std::string> behind_;     // in the next one
-  std::map<std::string, int> changed_;  // how many rows there are only since `*state`, by their ids
-  Table table_;                         // which is read now
-  std::vector<std::string> types_;      // of its columns
+  std::vector<TableName> tables_;          // remaining tables, in reverse order
+  std::vector<std::string> resume_after_;  // key to resume after in the next table
+  // rows written since the snapshot began, as counts by row ID
+  std::map<std::string, int> changed_;
+  Table table_;                     // the table being read
+  std::vector<std::string> types_;  // column types of table_
   Result rows_{nullptr, &mysql_free_result};
   Row row_;
-  std::vector<std::string> key_;  // of the row, as text
+  std::vector<std::string> key_;  // key of row_, as text
 };
 
 }  // namespace eventlog::inline v1::mysql

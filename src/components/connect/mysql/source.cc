@@ -16,8 +16,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/mutex.h"
+#include "base/validation_errors.h"
 #include "connect/mysql/binlog.h"
 #include "connect/mysql/position.h"
 #include "connect/mysql/row_json.h"
@@ -36,16 +36,17 @@ namespace eventlog::inline v1 {
 namespace mysql {
 namespace {
 
-// A poll that has so much does not wait for more.
+// A poll returns as soon as it reaches one of these limits.
 constexpr int64_t kEnoughBytes = int64_t{1} << 20;
 constexpr int kEnoughTransactions = 1000;
-// What the position takes of a write, and more.
+// Bytes reserved in each log write for the source position, including a safety margin.
 constexpr int64_t kPositionBytes = 16 << 10;
-// A poll of a server that is there takes less.
+// A poll of a responsive server takes less time than this. Wakeup interrupts only calls that have
+// run for longer.
 constexpr absl::Duration kLongCall = absl::Seconds(1);
 
-constexpr std::string_view kBeginAgain =
-    "A connector with another name begins again, with all rows that the tables have";
+constexpr std::string_view kStartOverHint =
+    "To start over with a new snapshot of all rows, use a different connector name";
 
 int64_t BytesOf(const std::vector<Record>& records) {
   int64_t bytes = 0;
@@ -55,12 +56,14 @@ int64_t BytesOf(const std::vector<Record>& records) {
   return bytes;
 }
 
-// Records on their way to the log. It can take those up to a mark, which has their position.
+// Records waiting to be written to the log. Mark sets the source position that follows the records
+// added so far. Records added after the last Mark have no position yet, so they cannot be written.
 class Batch {
  public:
   explicit Batch(int64_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Whether there is room. What is too large by itself is for the log to refuse.
+  // Whether `records` fit into this batch. An empty batch accepts records of any size; the log
+  // rejects them later if they are too large.
   bool Fits(const std::vector<Record>& records) const {
     return records_.empty() || bytes_ + BytesOf(records) <= max_bytes_;
   }
@@ -90,7 +93,7 @@ class Batch {
   std::vector<Record> records_;
   int64_t bytes_ = 0;
   std::optional<Position> mark_;
-  std::size_t marked_ = 0;  // records before the mark
+  std::size_t marked_ = 0;  // number of records that the last Mark covers
 };
 
 class Source final : public SourceTask {
@@ -99,28 +102,27 @@ class Source final : public SourceTask {
       : options_(std::move(options)), tables_(options_.tables) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
-    mistakes.Require(!options_.host.empty(), "host must not be empty");
-    mistakes.Require(!options_.tables.empty(), "tables must have at least one");
-    mistakes.Require(
+    internal::ValidationErrors errors;
+    errors.Require(!options_.host.empty(), "host must not be empty");
+    errors.Require(!options_.tables.empty(), "the option 'tables' must not be empty");
+    errors.Require(
         std::all_of(options_.tables.begin(), options_.tables.end(),
                     [](const std::string& table) { return table.find('.') != table.npos; }),
-        "tables must have names such as database.table");
-    mistakes.Require(options_.tls.certificate_file.empty() == options_.tls.private_key_file.empty(),
-                     "a certificate_file needs its private_key_file, and the other way round");
-    mistakes.Require(options_.tls.certificate_file.empty() || !options_.tls.ca_file.empty(),
-                     "a certificate_file needs a ca_file");
-    mistakes.Require(
-        std::all_of(options_.skip_transactions.begin(), options_.skip_transactions.end(),
-                    [](const std::string& text) {
-                      const auto state = GtidState::FromText(text);
-                      return !text.empty() && state.ok() && state->ToText() == text;
-                    }),
-        "skip_transactions must have ids such as 0-1-7");
-    mistakes.Require(options_.max_write_bytes >= (int64_t{64} << 10) &&
-                         options_.max_write_bytes <= (int64_t{64} << 20),
-                     "max_write_bytes must be 64 KiB to 64 MiB");
-    return mistakes.Check("MysqlSourceOptions");
+        "each entry of the option 'tables' must have the form database.table");
+    errors.Require(options_.tls.certificate_file.empty() == options_.tls.private_key_file.empty(),
+                   "certificate_file and private_key_file must be set together");
+    errors.Require(options_.tls.certificate_file.empty() || !options_.tls.ca_file.empty(),
+                   "certificate_file requires ca_file");
+    errors.Require(std::all_of(options_.skip_transactions.begin(), options_.skip_transactions.end(),
+                               [](const std::string& text) {
+                                 const auto state = GtidState::FromText(text);
+                                 return !text.empty() && state.ok() && state->ToText() == text;
+                               }),
+                   "skip_transactions must contain GTIDs such as 0-1-7");
+    errors.Require(options_.max_write_bytes >= (int64_t{64} << 10) &&
+                       options_.max_write_bytes <= (int64_t{64} << 20),
+                   "max_write_bytes must be 64 KiB to 64 MiB");
+    return errors.Check("MysqlSourceOptions");
   }
 
   absl::Status Start(std::string_view text) override {
@@ -129,7 +131,7 @@ class Source final : public SourceTask {
     EVENTLOG_ASSIGN_OR_RETURN(session_, Connect(options_));
     EVENTLOG_RETURN_IF_ERROR(CheckServer(options_.tables, session_.get()));
     EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get()));
-    beside_binlog_ = end.beside_it;
+    unlogged_state_ = end.unlogged_state;
     Position position = {.state = end.state};
     if (!text.empty()) {
       EVENTLOG_ASSIGN_OR_RETURN(position, Position::FromText(text));
@@ -192,9 +194,9 @@ class Source final : public SourceTask {
     return absl::OkStatus();
   }
 
-  // --- the rows that there are at first
+  // --- initial snapshot
 
-  absl::Status OpenSnapshot(const PlaceInTable* place) {
+  absl::Status OpenSnapshot(const SnapshotPosition* place) {
     EVENTLOG_ASSIGN_OR_RETURN(snapshot_,
                               Snapshot::Open(options_, tables_, place, &state_, &types_));
     return absl::OkStatus();
@@ -211,7 +213,7 @@ class Source final : public SourceTask {
           break;
         }
         if (step == Snapshot::Step::kEndOfTable) {
-          Mark({.state = state_, .snapshot = snapshot_->place()});
+          Mark({.state = state_, .snapshot = snapshot_->position()});
           continue;
         }
         const Table& table = snapshot_->table();
@@ -221,20 +223,21 @@ class Source final : public SourceTask {
       if (!batch_->Fits(next_)) {
         if (batch_->has_mark()) break;
         return absl::FailedPreconditionError(
-            fmt::format("{} has no primary key, and more rows than max_write_bytes allows in one "
-                        "write: give it a key, or begin without the snapshot",
+            fmt::format("{} has no primary key, so its snapshot must fit in one write, but it "
+                        "exceeds max_write_bytes; add a primary key or disable the snapshot",
                         snapshot_->table().name));
       }
       batch_->Add(std::exchange(next_, {}));
       if (snapshot_->table().key.empty()) continue;
-      Mark({.state = state_, .snapshot = snapshot_->place()});
+      Mark({.state = state_, .snapshot = snapshot_->position()});
     }
     return TakeMarked(out);
   }
 
-  // --- the changes
+  // --- binlog changes
 
-  // Reads the last transaction of `position` again, to see whether it is still the same.
+  // Opens the binlog at `position`. Rereads the last transaction that the log has stored, to verify
+  // that the server still has the same transaction under that GTID.
   absl::Status Follow(const Position& position) {
     const auto& last = position.transaction;
     state_ = position.state;
@@ -247,7 +250,8 @@ class Source final : public SourceTask {
     absl::StatusOr<BinlogEvent> event = NextEvent();
     while (event.ok() && event->kind == BinlogEvent::Kind::kNothing) event = NextEvent();
     if (absl::IsOutOfRange(event.status()) && last->changes == kAllChanges) {
-      state_ = known;  // only that one may be gone
+      // The binlog with that transaction was purged, but the later ones may still exist.
+      state_ = known;
       return OpenBinlog();
     }
     EVENTLOG_RETURN_IF_ERROR(event.status());
@@ -259,10 +263,11 @@ class Source final : public SourceTask {
   }
 
   static absl::Status RestoredError(const GtidState& known) {
-    return absl::FailedPreconditionError(fmt::format(
-        "the log has the changes up to transaction {}, which this database does not have: it was "
-        "restored from a backup, has lost its end in a crash, or is a replica that is behind. {}",
-        known.ToText(), kBeginAgain));
+    return absl::FailedPreconditionError(
+        fmt::format("the log contains changes up to transaction {}, which this database does not "
+                    "have: the database was restored from a backup, lost its last transactions in "
+                    "a crash, or is a lagging replica. {}",
+                    known.ToText(), kStartOverHint));
   }
 
   absl::Status OpenBinlog() {
@@ -279,9 +284,8 @@ class Source final : public SourceTask {
     return internal::Annotate(
         event.status(),
         fmt::format(
-            "the server has deleted binlogs that were not read yet, from behind transaction "
-            "{}. {}",
-            state_.ToText(), kBeginAgain));
+            "the server has deleted binlogs that were not read yet, after transaction {}. {}",
+            state_.ToText(), kStartOverHint));
   }
 
   absl::Status ReadChanges(SourceRecords* out) {
@@ -290,14 +294,14 @@ class Source final : public SourceTask {
       if (next_.empty()) {
         const absl::StatusOr<BinlogEvent> event = NextEvent();
         if (!event.ok()) {
-          // The log gets first what is whole.
+          // Return the complete transactions first, and the error in the next poll.
           failure_ = event.status();
           return batch_->has_mark() ? TakeMarked(out) : failure_;
         }
         switch (event->kind) {
           case BinlogEvent::Kind::kNothing: {
             if (batch_->has_mark()) return TakeMarked(out);
-            EVENTLOG_ASSIGN_OR_RETURN(out->caught_up, HasAll());
+            EVENTLOG_ASSIGN_OR_RETURN(out->caught_up, IsCaughtUp());
             if (out->caught_up) return RefreshTypes(out);
             continue;
           }
@@ -308,8 +312,10 @@ class Source final : public SourceTask {
             if (skip_ == 0) {
               next_ = RecordsOf(*event);
               if (!event->untyped.empty()) {
-                warning_ = fmt::format("{} was gone before its types were known: {} may be text",
-                                       event->table->name, absl::StrJoin(event->untyped, ", "));
+                warning_ = fmt::format(
+                    "{} was dropped or renamed before its column types were read: {} may be UUID "
+                    "or INET values",
+                    event->table->name, absl::StrJoin(event->untyped, ", "));
               }
               break;
             }
@@ -334,16 +340,17 @@ class Source final : public SourceTask {
     return TakeMarked(out);
   }
 
-  // Whether there is nothing behind the last transaction that was read.
-  absl::StatusOr<bool> HasAll() {
+  // Whether the last transaction that was read is the last one in the binlog.
+  absl::StatusOr<bool> IsCaughtUp() {
     EVENTLOG_ASSIGN_OR_RETURN(const BinlogEnd end, FindEnd(session_.get()));
-    if (end.beside_it == beside_binlog_) return state_.Covers(end.state);
+    if (end.unlogged_state == unlogged_state_) return state_.Covers(end.state);
     return absl::FailedPreconditionError(
-        "the server has become a replica, and does not write into its binlog what it gets: it "
+        "the server has become a replica that does not write replicated changes to its binlog: it "
         "needs log_slave_updates=ON");
   }
 
-  // The tables are now as the next change finds them.
+  // Reloads the column types from the server. This is called when the source has caught up with the
+  // binlog, so the server's current types are the ones that apply to the next change.
   absl::Status RefreshTypes(SourceRecords* out) {
     if (types_.is_current) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(types_.Refresh(tables_, session_.get()));
@@ -359,7 +366,8 @@ class Source final : public SourceTask {
     state_.Add(transaction_.gtid);
   }
 
-  // Where the key has changed, the old one's last value would stay for ever.
+  // Converts a row change to records. If the primary key has changed, also emits a tombstone for
+  // the old key; otherwise the last value of the old key would remain in the topic forever.
   std::vector<Record> RecordsOf(const BinlogEvent& change) const {
     const Table& table = *change.table;
     std::optional<std::string> old_key;
@@ -400,22 +408,22 @@ class Source final : public SourceTask {
 
   const MysqlSourceOptions options_;
   const internal::Subscription tables_;
-  Session session_;                     // for questions
-  std::unique_ptr<Snapshot> snapshot_;  // null: all of its rows were read
+  Session session_;                     // for metadata queries
+  std::unique_ptr<Snapshot> snapshot_;  // null once the snapshot is complete
   std::unique_ptr<Binlog> binlog_;
   TableTypes types_;
-  std::string beside_binlog_;      // see BinlogEnd
-  std::string warning_;            // for the next records
-  absl::Status failure_;           // of the last call, behind what the log got in its place
-  Position marked_;                // the last one that the log got
-  GtidState state_;                // where the snapshot was, then the last whole transaction
-  PartOfTransaction transaction_;  // which is read now
-  int64_t skip_ = 0;               // changes of it that the log has
-  std::vector<Record> next_;       // of one row, for which the batch may have no room
+  std::string unlogged_state_;     // see BinlogEnd
+  std::string warning_;            // returned with the next records
+  absl::Status failure_;           // error to return after the records that precede it
+  Position marked_;                // position of the last call of Mark
+  GtidState state_;                // GTIDs of the snapshot or the last complete transaction
+  PartOfTransaction transaction_;  // the transaction being read
+  int64_t skip_ = 0;               // changes of transaction_ that the log already has
+  std::vector<Record> next_;       // records of one row that are not in batch_ yet
   std::unique_ptr<Batch> batch_;
 
   internal::Mutex mutex_;
-  int socket_ ABSL_GUARDED_BY(mutex_) = -1;  // of binlog_
+  int socket_ ABSL_GUARDED_BY(mutex_) = -1;  // socket of binlog_
   absl::Duration call_begun_ ABSL_GUARDED_BY(mutex_) = {};
 };
 

@@ -18,8 +18,9 @@ bool IsOfName(char letter) {
          letter == '$' || static_cast<unsigned char>(letter) >= 0x80;
 }
 
-// How much of `text` a space or a comment takes at its beginning. Of a comment that the server
-// executes, only what opens and closes it.
+// Returns the length of the whitespace or comment at the start of `text`. The content of an
+// executable comment is SQL that the server runs, so only its opening or closing delimiter is
+// counted.
 std::size_t SizeOfGap(std::string_view text) {
   const auto up_to = [text](std::string_view end) {
     const std::size_t at = text.find(end, 2);
@@ -34,12 +35,12 @@ std::size_t SizeOfGap(std::string_view text) {
   return !text.empty() && absl::ascii_isspace(static_cast<unsigned char>(text.front())) ? 1 : 0;
 }
 
-// Goes through a statement, whose end may have megabytes of rows that nobody wants to see.
-class Words {
+// Tokenizes a statement lazily, because it may end with megabytes of irrelevant row data.
+class Tokenizer {
  public:
-  Words(std::string_view text, std::string_view database) : rest_(text), database_(database) {}
+  Tokenizer(std::string_view text, std::string_view database) : rest_(text), database_(database) {}
 
-  // False: there is none.
+  // Advances to the next token. Returns false at the end.
   bool Next() {
     keyword_.clear();
     table_.clear();
@@ -66,16 +67,17 @@ class Words {
     return false;
   }
 
-  // Both are empty for a comma and the like.
-  const std::string& keyword() const { return keyword_; }  // "SELECT". Empty: this is a name
-  const std::string& table() const { return table_; }      // "shop.orders", if this is a name
+  // The current token, as a keyword and as a table name. Both are empty if it is punctuation.
+  const std::string& keyword() const { return keyword_; }  // "SELECT"; empty for an identifier
+  const std::string& table() const { return table_; }      // "shop.orders", for an identifier
 
  private:
   void SkipGaps() {
     while (const std::size_t gap = SizeOfGap(rest_)) rest_.remove_prefix(gap);
   }
 
-  // Empty: it was something else. Some sessions have names in ", where others have texts.
+  // Reads the next token and returns it if it is an identifier, or else an empty string. Text in
+  // double quotes counts as an identifier, although some sessions treat it as a string.
   std::string ReadName() {
     if (rest_.empty()) return "";
     const char quote = rest_.front();
@@ -103,8 +105,8 @@ class Words {
   std::string table_;
 };
 
-// The next one, or all up to what says how they are changed.
-std::vector<std::string> ReadTables(Words* words, bool has_several) {
+// Reads the next table name or, if `has_several`, all names up to a clause such as SET or WHERE.
+std::vector<std::string> ReadTables(Tokenizer* words, bool has_several) {
   std::vector<std::string> tables;
   while (words->Next() &&
          !IsAnyOf(words->keyword(), {"SET", "WHERE", "ORDER", "LIMIT", "RETURNING"})) {
@@ -123,9 +125,9 @@ std::vector<std::string> ReadTables(Words* words, bool has_several) {
 }  // namespace
 
 Statement ReadStatement(std::string_view text, std::string_view database) {
-  Words words(text, database);
-  if (!words.Next()) return {.is_clear = true};
-  Statement statement = {.verb = words.keyword(), .is_clear = true};
+  Tokenizer words(text, database);
+  if (!words.Next()) return {.has_known_tables = true};
+  Statement statement = {.verb = words.keyword(), .has_known_tables = true};
   const std::string& verb = statement.verb;
   if (IsAnyOf(verb, {"UPDATE", "DELETE"})) {
     statement.tables = ReadTables(&words, /*has_several=*/true);
@@ -139,7 +141,7 @@ Statement ReadStatement(std::string_view text, std::string_view database) {
     if (words.keyword() == "TABLE") statement.tables = ReadTables(&words, /*has_several=*/false);
     if (!words.SkipTo("SELECT")) statement.tables.clear();  // a new table without rows
   } else {
-    statement.is_clear = IsAnyOf(verb, {"COMMIT", "ROLLBACK", "SAVEPOINT", "XA", "DROP"});
+    statement.has_known_tables = IsAnyOf(verb, {"COMMIT", "ROLLBACK", "SAVEPOINT", "XA", "DROP"});
   }
   return statement;
 }

@@ -1,5 +1,5 @@
-// Which tables a statement changes, as far as its text tells. What its triggers, views and
-// functions do is not there.
+// Determines from the text of a statement which tables it changes. The effects of triggers, views
+// and functions are not detected.
 #pragma once
 
 #include <string>
@@ -9,12 +9,12 @@
 namespace eventlog::inline v1::mysql {
 
 struct Statement {
-  std::string verb = {};  // "INSERT". Empty: it begins with none
-  bool is_clear = false;  // it changes rows of `tables` only. Otherwise its tables are unknown
-  std::vector<std::string> tables = {};  // "shop.orders". Has them all, and perhaps an alias
+  std::string verb = {};          // "INSERT"; empty if the statement does not start with a keyword
+  bool has_known_tables = false;  // whether `tables` lists all tables that it changes
+  std::vector<std::string> tables = {};  // such as "shop.orders"; may also include aliases
 };
 
-// `database` is what a name without one means.
+// `database` is the default database for unqualified names.
 Statement ReadStatement(std::string_view text, std::string_view database);
 
 }  // namespace eventlog::inline v1::mysql

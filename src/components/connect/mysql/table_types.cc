@@ -12,9 +12,10 @@
 namespace eventlog::inline v1::mysql {
 namespace {
 
-// Each table that meets the condition has an entry, be it an empty one.
-absl::StatusOr<std::map<std::string, ColumnTypes>> AskForTypes(const std::string& condition,
-                                                               MYSQL* session) {
+// Queries the column types of each table that matches the SQL `condition`. A table without special
+// columns gets an empty entry.
+absl::StatusOr<std::map<std::string, ColumnTypes>> QueryTypes(const std::string& condition,
+                                                              MYSQL* session) {
   EVENTLOG_ASSIGN_OR_RETURN(
       const TextRows rows,
       Query(session, fmt::format("SELECT TABLE_SCHEMA, TABLE_NAME, 'row_end', "
@@ -31,7 +32,7 @@ absl::StatusOr<std::map<std::string, ColumnTypes>> AskForTypes(const std::string
     ColumnTypes& types = tables[row[0].value_or("") + "." + row[1].value_or("")];
     const std::string column = row[2].value_or("");
     if (row[3] == kHiddenRowEnd) {
-      types.emplace(column, kHiddenRowEnd);  // unless there is one that users see
+      types.emplace(column, kHiddenRowEnd);  // does not replace a visible ROW END column
     } else if (row[3].has_value()) {
       types[column] = *row[3];
     }
@@ -46,7 +47,7 @@ ColumnTypes TableTypes::Of(const std::string& table) const {
   return known == tables.end() ? ColumnTypes() : known->second;
 }
 
-void TableTypes::Note(std::string_view statement) {
+void TableTypes::OnDdlStatement(std::string_view statement) {
   is_current = false;
   const std::string text = absl::AsciiStrToLower(internal::ToAbsl(statement));
   for (auto& [name, types] : tables) {
@@ -56,7 +57,7 @@ void TableTypes::Note(std::string_view statement) {
 }
 
 absl::Status TableTypes::Refresh(const internal::Subscription& wanted, MYSQL* session) {
-  EVENTLOG_ASSIGN_OR_RETURN(tables, AskForTypes("TRUE", session));
+  EVENTLOG_ASSIGN_OR_RETURN(tables, QueryTypes("TRUE", session));
   std::erase_if(tables, [&](const auto& table) {
     return table.second.empty() || IsSystemTable(table.first) || !wanted.Includes(table.first);
   });
@@ -66,9 +67,9 @@ absl::Status TableTypes::Refresh(const internal::Subscription& wanted, MYSQL* se
 absl::Status TableTypes::RefreshOne(std::string_view database, std::string_view table,
                                     MYSQL* session) {
   EVENTLOG_ASSIGN_OR_RETURN(auto found,
-                            AskForTypes(fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}",
-                                                    QuotedText(database), QuotedText(table)),
-                                        session));
+                            QueryTypes(fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}",
+                                                   QuotedText(database), QuotedText(table)),
+                                       session));
   for (auto& [name, types] : found) {
     if (types.empty()) {
       tables.erase(name);

@@ -1,5 +1,6 @@
-// What the binlog does not tell of tables. The server knows it for as long as they are there, but
-// their changes may be read later: so it goes along with the position.
+// Column metadata that the binlog lacks. The server can report it only while the table exists, but
+// the source may read the table's changes after it was dropped. The metadata is therefore stored
+// with the source position.
 #pragma once
 
 #include <mysql.h>
@@ -14,24 +15,28 @@
 
 namespace eventlog::inline v1::mysql {
 
-// By the names of the columns: "uuid", "inet4", "inet6" and "binary", which the binlog all has as
-// BINARY, and these two, of which a system-versioned table has one:
+// Maps column names to "uuid", "inet4", "inet6" or "binary", which all appear as BINARY in the
+// binlog. For a system-versioned table, it also maps the ROW END column to kRowEnd or
+// kHiddenRowEnd.
 using ColumnTypes = std::map<std::string, std::string>;
-inline constexpr std::string_view kRowEnd = "row end";  // until when this row was the present one
-inline constexpr std::string_view kHiddenRowEnd = "hidden row end";  // likewise, but users see none
-// In place of a column: since then a statement has named the table.
+inline constexpr std::string_view kRowEnd = "row end";  // when the row stopped being current
+// A ROW END column that is hidden from users.
+inline constexpr std::string_view kHiddenRowEnd = "hidden row end";
+// A special key in ColumnTypes. It is present if a DDL statement has mentioned the table since its
+// column types were read, so the types may be stale.
 inline constexpr char kAltered[] = "";
 
 struct TableTypes {
-  std::map<std::string, ColumnTypes> tables = {};  // by "shop.orders", without those that have none
-  bool is_current = false;  // there are no others, and no statement has altered tables since
+  std::map<std::string, ColumnTypes> tables = {};  // by "shop.orders"; omits tables without entries
+  bool is_current = false;  // `tables` is complete, and no DDL statement has run since
 
   ColumnTypes Of(const std::string& table) const;
-  // A statement such as ALTER TABLE is behind the position.
-  void Note(std::string_view statement);
-  // Asks for those of all tables that `wanted` includes.
+  // Marks the types as possibly stale. Called when the source reads a DDL statement, such as ALTER
+  // TABLE, from the binlog.
+  void OnDdlStatement(std::string_view statement);
+  // Queries the types of all tables that `wanted` includes.
   absl::Status Refresh(const internal::Subscription& wanted, MYSQL* session);
-  // Asks for those of one table. What is known of it stays if it is gone.
+  // Queries the types of one table. Keeps the known types if the table no longer exists.
   absl::Status RefreshOne(std::string_view database, std::string_view table, MYSQL* session);
 };
 

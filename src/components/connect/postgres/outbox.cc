@@ -1,8 +1,8 @@
-// A table as a queue. Its rows are deleted when the log has them.
+// A source that uses a table as a queue. Rows are deleted once the log has stored them.
 //
-// The position in the log names the rows of the last batch, because a crash may come before they
-// are deleted. It also has the number of that batch, and so has the database: together they show
-// when one side was restored from a backup.
+// The source position in the log lists the rows of the last batch, so that they can still be
+// deleted after a crash. Batches are numbered, and both the position and the database store the
+// last number. A mismatch reveals that the log or the database was restored from a backup.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -13,9 +13,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/mutex.h"
 #include "base/text.h"
+#include "base/validation_errors.h"
 #include "connect/postgres/outbox_schema.h"
 #include "connect/postgres/session.h"
 #include "eventlog/clock.h"
@@ -31,8 +31,8 @@ namespace {
 constexpr int kMaxBatchRows = 1'000;
 constexpr int64_t kMaxBatchBytes = 4 << 20;
 
-// At most $1 rows, and none behind the first $2 bytes. NUMBER is what the table's index begins
-// with.
+// Query for the next batch. It returns at most $1 rows, and stops once their values total $2 bytes.
+// NUMBER is replaced with the first expression of the table's index.
 constexpr char kRead[] = R"(
 SELECT id::text, token::text, number::text, size::text, topic,
        coalesce(key_bytes, convert_to(key, 'UTF8')),
@@ -49,14 +49,15 @@ FROM (SELECT *, sum(size) OVER (ORDER BY number, id) - size AS size_before
             FROM OUTBOX ORDER BY NUMBER, id LIMIT $1) AS next) AS counted
 WHERE size_before < $2 ORDER BY counted.number, counted.id)";
 
-constexpr char kForget[] = R"(
+constexpr char kDeleteBatch[] = R"(
 WITH gone AS (DELETE FROM OUTBOX AS here USING unnest($2::bigint[], $3::uuid[]) AS given(id, token)
               WHERE here.id = given.id AND here.token = given.token)
 SELECT setval('OUTBOX_batches', $1::bigint)::text, set_config('synchronous_commit', 'off', true))";
 
-// What the log keeps, as "NUMBER IDS TOKENS".
+// A batch of outbox rows. The log stores the last one as the source position, in the form "NUMBER
+// IDS TOKENS".
 struct Batch {
-  int64_t number = 0;  // of batches up to this one
+  int64_t number = 0;  // sequence number of this batch, starting at 1
   std::string ids = {};
   std::string tokens = {};
 
@@ -66,7 +67,8 @@ struct Batch {
     Batch batch;
     if (parts.size() != 3 || !absl::SimpleAtoi(parts[0], &batch.number)) {
       return absl::FailedPreconditionError(
-          "a connector of this name has read another source: choose a new name");
+          "the stored position of this connector belongs to another kind of source; choose a new "
+          "connector name");
     }
     batch.ids = parts[1];
     batch.tokens = parts[2];
@@ -79,7 +81,7 @@ std::optional<std::string> BytesField(const Result& rows, int row, int column) {
   return std::string(Field(rows, row, column));
 }
 
-// Names and values in turn, each as "\x6162", or "-" for no value.
+// Parses alternating header names and values, each written as "\x6162", or "-" for a null value.
 absl::StatusOr<Headers> HeadersOf(std::string_view text) {
   Headers headers;
   if (text.empty()) return headers;
@@ -90,7 +92,8 @@ absl::StatusOr<Headers> HeadersOf(std::string_view text) {
     const auto name = text::BytesFromHex(parts[i]);
     const auto value = text::BytesFromHex(has_value ? parts[i + 1] : "");
     if (!name.has_value() || !value.has_value()) {
-      return absl::DataLossError(fmt::format("no headers of an outbox: {}", text));
+      return absl::DataLossError(
+          fmt::format("cannot decode the headers of an outbox row: {}", text));
     }
     headers.Add(*name, has_value ? BytesView(*value) : BytesView());
   }
@@ -102,26 +105,28 @@ class Outbox final : public SourceTask {
   explicit Outbox(PostgresOutboxOptions options) : options_(std::move(options)) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
-    const std::string_view mistake = MistakeIn(options_.connection);
-    mistakes.Require(mistake.empty(), mistake);
-    mistakes.Require(IsPlainName(options_.table),
-                     "table must be a name of small letters, digits and '_', also with its schema");
-    mistakes.Require(options_.poll_interval >= absl::Milliseconds(1) &&
-                         options_.poll_interval <= absl::Minutes(1),
-                     "poll_interval must be 1 ms to 1 min");
-    return mistakes.Check("PostgresOutboxOptions");
+    internal::ValidationErrors errors;
+    const std::string_view problem = ValidateConnection(options_.connection);
+    errors.Require(problem.empty(), problem);
+    errors.Require(IsPlainName(options_.table),
+                   "the option 'table' must be a name of lowercase letters, digits and '_', "
+                   "optionally with a schema");
+    errors.Require(options_.poll_interval >= absl::Milliseconds(1) &&
+                       options_.poll_interval <= absl::Minutes(1),
+                   "poll_interval must be 1 ms to 1 min");
+    return errors.Check("PostgresOutboxOptions");
   }
 
   absl::Status Start(std::string_view position) override {
     position_ = std::string(position);
     EVENTLOG_RETURN_IF_ERROR(session_.Connect(options_.connection));
-    // An upgrade rewrites the table, which looks empty to a snapshot that has waited for it.
+    // Use READ COMMITTED, because a schema upgrade rewrites the outbox table, and the table then
+    // appears empty to a transaction with an older snapshot.
     EVENTLOG_RETURN_IF_ERROR(
         session_.Execute("SET default_transaction_isolation = 'read committed'"));
     EVENTLOG_RETURN_IF_ERROR(session_.Lock(Statement("outbox OUTBOX")));
     EVENTLOG_RETURN_IF_ERROR(FindTable());
-    EVENTLOG_RETURN_IF_ERROR(LookAtTable());
+    EVENTLOG_RETURN_IF_ERROR(InspectTable());
     EVENTLOG_ASSIGN_OR_RETURN(
         const Result counted,
         session_.Query(Statement("SELECT last_value::text FROM OUTBOX_batches")));
@@ -129,7 +134,7 @@ class Outbox final : public SourceTask {
     if (position.empty()) return absl::OkStatus();
     EVENTLOG_ASSIGN_OR_RETURN(const Batch last, Batch::FromPosition(position));
     EVENTLOG_RETURN_IF_ERROR(Compare(last.number));
-    return Forget(last);
+    return DeleteBatch(last);
   }
 
   absl::Status Poll(absl::Duration timeout, SourceRecords* out) override {
@@ -148,7 +153,7 @@ class Outbox final : public SourceTask {
   absl::Status Commit(std::string_view position) override {
     position_ = std::string(position);
     EVENTLOG_ASSIGN_OR_RETURN(const Batch last, Batch::FromPosition(position));
-    return Forget(last);
+    return DeleteBatch(last);
   }
 
   void Stop() override { session_.Close(); }
@@ -163,51 +168,55 @@ class Outbox final : public SourceTask {
  private:
   std::string Statement(absl::string_view text) const { return ForTable(options_.table, text); }
 
-  // Creates the table if there is none, but not where it has been before.
+  // Creates the outbox table if it is missing. Fails instead if the log has a stored position,
+  // because the table must then have been dropped.
   absl::Status FindTable() {
     EVENTLOG_ASSIGN_OR_RETURN(const Result found,
                               session_.Query(Statement("SELECT to_regclass('OUTBOX')::text")));
     if (PQgetisnull(found.get(), 0, 0) == 0) return absl::OkStatus();
     if (position_.empty()) return session_.Execute(PostgresOutboxSchema(options_.table));
     return absl::FailedPreconditionError(
-        Statement("the table OUTBOX, from which the log has events, is gone"));
+        Statement("the table OUTBOX no longer exists, but this connector has read events from it"));
   }
 
-  // The database may have missed the last batch of the log, and nothing else.
+  // Checks that the last batch number in the database matches the one in the log, `in_log`. The
+  // database may be one batch behind, because a batch is stored in the log before it is deleted.
   absl::Status Compare(int64_t in_log) const {
     if (batches_ == in_log || batches_ == in_log - 1) return absl::OkStatus();
     const bool is_old_log = batches_ > in_log;
     return absl::FailedPreconditionError(fmt::format(
-        "{} was restored from a backup: batch {} of {} is the last that the log has, and batch {} "
-        "the last that the database has given. {}. Then SELECT setval('{}_batches', {})",
-        is_old_log ? "another log has read the outbox, or this one" : "the database", in_log,
+        "{} was restored from a backup: batch {} of {} is the last one in the log, but batch {} is "
+        "the last one that the database delivered. {}. Then run SELECT setval('{}_batches', {})",
+        is_old_log ? "another log has read the outbox, or this log" : "the database", in_log,
         FullName(options_.table), batches_,
-        is_old_log ? "Add the events between them again, if you know them"
-                   : "Delete those rows of the table that the log has",
+        is_old_log ? "Insert the missing events again, if you can recover them"
+                   : "Delete the rows that the log already contains",
         FullName(options_.table), in_log));
   }
 
-  // Without the trigger the rows of a quick table would be taken in the order of their ids.
-  absl::Status LookAtTable() {
+  // Detects the table layout and checks the trigger. Without the trigger, the rows of a fast-layout
+  // table would be read in ID order instead of commit order.
+  absl::Status InspectTable() {
     EVENTLOG_ASSIGN_OR_RETURN(const Result found, session_.Query(Statement(kDescribeOutbox)));
-    is_quick_ = Field(found, 0, 0) == "true";
-    if (!is_quick_ || Field(found, 0, 1) == "true") return absl::OkStatus();
+    has_fast_layout_ = Field(found, 0, 0) == "true";
+    if (!has_fast_layout_ || Field(found, 0, 1) == "true") return absl::OkStatus();
     return absl::FailedPreconditionError(
-        Statement("the trigger number_at_commit of OUTBOX is gone or disabled, so its events may "
-                  "be out of order. Execute PostgresOutboxSchema again"));
+        Statement("the trigger number_at_commit of OUTBOX is missing or disabled, so its events "
+                  "may be out of order; execute PostgresOutboxSchema again"));
   }
 
-  // The owner of the table may upgrade it at any time.
+  // Reads the next rows. A schema upgrade may happen at any time, so the query is repeated if the
+  // table layout has changed.
   absl::StatusOr<Result> NextRows() {
     for (;;) {
-      const bool was_quick = is_quick_;
+      const bool had_fast_layout = has_fast_layout_;
       const std::string read = absl::StrReplaceAll(
-          kRead, {{"NUMBER", was_quick ? "coalesce(commit_number, id)" : "commit_number"}});
+          kRead, {{"NUMBER", had_fast_layout ? "coalesce(commit_number, id)" : "commit_number"}});
       EVENTLOG_ASSIGN_OR_RETURN(Result rows,
                                 session_.Query(Statement(read), {std::to_string(kMaxBatchRows),
                                                                  std::to_string(kMaxBatchBytes)}));
-      if (PQntuples(rows.get()) > 0) EVENTLOG_RETURN_IF_ERROR(LookAtTable());
-      if (is_quick_ == was_quick) return rows;
+      if (PQntuples(rows.get()) > 0) EVENTLOG_RETURN_IF_ERROR(InspectTable());
+      if (has_fast_layout_ == had_fast_layout) return rows;
     }
   }
 
@@ -221,7 +230,7 @@ class Outbox final : public SourceTask {
       if (PQgetisnull(rows.get(), row, 2) != 0) {
         return absl::FailedPreconditionError(
             Statement("a row of OUTBOX was added without the trigger number_at_commit. Execute "
-                      "PostgresOutboxSchema again, and UPDATE OUTBOX SET commit_number = "
+                      "PostgresOutboxSchema again, then run UPDATE OUTBOX SET commit_number = "
                       "nextval('OUTBOX_commits') WHERE commit_number IS NULL"));
       }
       EVENTLOG_ASSIGN_OR_RETURN(Headers headers, HeadersOf(Field(rows, row, 8)));
@@ -237,8 +246,9 @@ class Outbox final : public SourceTask {
     return absl::OkStatus();
   }
 
-  // How many rows to take. If there may be more of the last transaction it waits for the next
-  // batch, unless it is the only one.
+  // Returns how many of `rows` go into this batch. If the query hit a limit, its last transaction
+  // may be incomplete, so that transaction is left for the next batch unless it is the only one.
+  // Sets `*all` if no limit was hit.
   static int WholeTransactions(const Result& rows, bool* all) {
     const int count = PQntuples(rows.get());
     int64_t bytes = 0;
@@ -250,24 +260,25 @@ class Outbox final : public SourceTask {
     return whole == 0 ? count : whole;
   }
 
-  // With synchronous_commit=off a crash of the server takes back transactions that others have seen
-  // already. This commit syncs all before it, so the log gets no event of one that never was.
+  // Makes the rows that were just read durable in PostgreSQL. With synchronous_commit=off, a server
+  // crash can lose transactions that were already visible. A synchronous commit flushes all earlier
+  // transactions, so the log never stores an event of a lost transaction.
   absl::Status MakeDurable() {
     return session_.Execute(
         "SELECT set_config('synchronous_commit', 'on', true), "
         "pg_logical_emit_message(true, 'eventlog', '')");
   }
 
-  // Needs no sync of its own: the next batch syncs it, and after a crash before that Start repeats
-  // it.
-  absl::Status Forget(const Batch& batch) {
+  // Deletes the rows of a batch, with an asynchronous commit. The next batch makes the deletion
+  // durable. If a crash loses the deletion before that, Start repeats it.
+  absl::Status DeleteBatch(const Batch& batch) {
     EVENTLOG_RETURN_IF_ERROR(session_.Query(
-        Statement(kForget), {std::to_string(batch.number), batch.ids, batch.tokens}));
+        Statement(kDeleteBatch), {std::to_string(batch.number), batch.ids, batch.tokens}));
     batches_ = batch.number;
     return absl::OkStatus();
   }
 
-  // Returns false when Wakeup was called, now or before.
+  // Sleeps for `time`. Returns false if Wakeup was called before or during the sleep.
   bool Pause(absl::Duration time) {
     internal::MutexLock lock(&mutex_);
     if (!woken_) changed_.WaitFor(&mutex_, time);
@@ -276,9 +287,9 @@ class Outbox final : public SourceTask {
 
   const PostgresOutboxOptions options_;
   Session session_;
-  std::string position_;   // the last that the log has
-  int64_t batches_ = 0;    // that the database has given
-  bool is_quick_ = false;  // see outbox_schema.h
+  std::string position_;          // the last position that the log has stored
+  int64_t batches_ = 0;           // number of batches that the database has delivered
+  bool has_fast_layout_ = false;  // see outbox_schema.h
   internal::Mutex mutex_;
   internal::CondVar changed_;
   bool woken_ ABSL_GUARDED_BY(mutex_) = false;
@@ -295,8 +306,9 @@ absl::Status AppendToOutbox(pg_conn* connection, std::string_view topic,
                             const ProducerRecord& record, std::string_view table) {
   if (record.partition != kAnyPartition || record.expected_version != kAnyOffset ||
       record.expected_offset != kAnyOffset) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "a record for an outbox names a partition or expects something");
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        "outbox records must not set partition, expected_version or expected_offset");
   }
   const auto bytes = [](const BytesView& view) {
     return view.is_null() ? std::nullopt : std::optional(postgres::Bytes(view.view()));

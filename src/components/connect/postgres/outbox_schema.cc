@@ -11,7 +11,8 @@ namespace eventlog::inline v1 {
 namespace postgres {
 namespace {
 
-// PostgreSQL parses the CHECK of a table for each statement, and that of a domain once a session.
+// The column checks are defined as domains because that is faster: PostgreSQL parses a table's
+// CHECK constraints for every statement, but a domain's only once per session.
 constexpr char kDomains[] = R"(
 IF to_regtype('OUTBOX_topic') IS NULL THEN
   CREATE DOMAIN OUTBOX_topic AS text
@@ -21,7 +22,8 @@ IF to_regtype('OUTBOX_topic') IS NULL THEN
 END IF;
 )";
 
-// After a failover or a restore ids may come again, so a row also has a token.
+// Row IDs may be reused after a PostgreSQL failover or restore, so each row also has a random token
+// that identifies it.
 constexpr char kTable[] = R"(CREATE TABLE OUTBOX (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   token uuid NOT NULL DEFAULT gen_random_uuid(),
@@ -37,8 +39,10 @@ constexpr char kTable[] = R"(CREATE TABLE OUTBOX (
 );
 )";
 
-// The sequence of the ids gets the name of the old one for numbers. So the order stays right when a
-// program of 022beb8 executes its schema, which brings back the old function.
+// Creates the index of the fast layout, and renames the ID sequence to the name of the old commit
+// number sequence. An application built from eventlog commit 022beb8 may still execute its own
+// schema, which restores the old trigger function. The rename makes that function use the ID
+// sequence, so the order stays correct.
 constexpr char kOrder[] = R"(CREATE UNIQUE INDEX ON OUTBOX (coalesce(commit_number, id), id);
 BEGIN
   DROP SEQUENCE IF EXISTS OUTBOX_commits;
@@ -48,8 +52,8 @@ EXCEPTION WHEN dependent_objects_still_exist THEN  -- it is that of a table that
 END;
 )";
 
-// It drops its own constraints only, and knows them by what they say: their names may be of a
-// table that was renamed.
+// The upgrade drops only eventlog's own constraints. It identifies them by definition, because
+// their names may derive from an earlier table name.
 constexpr char kAlteration[] = R"(FOR old IN
   SELECT conname FROM pg_constraint, pg_get_constraintdef(oid) AS says
   WHERE conrelid = 'OUTBOX'::regclass AND (says = 'UNIQUE (commit_number, id)' OR
@@ -66,10 +70,11 @@ PERFORM setval(ids, greatest(nextval(ids), (SELECT max(commit_number) FROM OUTBO
 FROM pg_get_serial_sequence('OUTBOX', 'id') AS ids;
 )";
 
-// Both functions find the row by its place: a search by id would let SERIALIZABLE transactions
-// fail. This one runs with the search_path of whoever adds an event, because to set one takes a
-// fifth of the time. So every name in it has its schema, also those of types and operators.
-constexpr char kQuickFunction[] = R"(EXECUTE format($function$
+// The trigger function of the fast layout. Like the old function, it finds the row by ctid, because
+// a search by ID would make SERIALIZABLE transactions fail. It runs with the search_path of the
+// inserting session, because setting its own would take a fifth of the time. Every name in it is
+// therefore schema-qualified, including types and operators.
+constexpr char kFastFunction[] = R"(EXECUTE format($function$
 CREATE OR REPLACE FUNCTION OUTBOX_number() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 #variable_conflict use_variable
 DECLARE
@@ -120,11 +125,12 @@ CREATE CONSTRAINT TRIGGER number_at_commit AFTER INSERT ON OUTBOX
   DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION OUTBOX_number();
 )";
 
-std::string IsQuick() {
+std::string HasFastLayout() {
   return absl::StrCat("(SELECT is_quick::bool FROM (", kDescribeOutbox, ") AS it)");
 }
 
-// One statement, so that it is made whole or not at all, however it is executed.
+// Wraps the statements in one DO block, so that they are atomic even if the caller does not use a
+// transaction.
 std::string InOneBlock(std::string_view table, const std::string& statements) {
   return ForTable(table, absl::StrCat("DO $outbox$\nDECLARE old name;\nBEGIN\n", statements,
                                       kTrigger, "END $outbox$;\n"));
@@ -146,16 +152,16 @@ std::string ForTable(std::string_view table, absl::string_view statement) {
 std::string PostgresOutboxSchema(std::string_view table) {
   using namespace postgres;
   return InOneBlock(table, absl::StrCat("IF to_regclass('OUTBOX') IS NULL THEN", kDomains, kTable,
-                                        kOrder, "END IF;\nIF ", IsQuick(), " THEN\n",
-                                        kQuickFunction, "ELSE\n", kOldFunction, "END IF;\n"));
+                                        kOrder, "END IF;\nIF ", HasFastLayout(), " THEN\n",
+                                        kFastFunction, "ELSE\n", kOldFunction, "END IF;\n"));
 }
 
 std::string PostgresOutboxUpgrade(std::string_view table) {
   using namespace postgres;
-  // With the lock no transaction with events is under way.
+  // The table lock ensures that no open transaction has inserted outbox rows.
   return InOneBlock(
-      table, absl::StrCat("LOCK TABLE OUTBOX IN ACCESS EXCLUSIVE MODE;\nIF NOT ", IsQuick(),
-                          " THEN", kDomains, kAlteration, kOrder, "END IF;\n", kQuickFunction));
+      table, absl::StrCat("LOCK TABLE OUTBOX IN ACCESS EXCLUSIVE MODE;\nIF NOT ", HasFastLayout(),
+                          " THEN", kDomains, kAlteration, kOrder, "END IF;\n", kFastFunction));
 }
 
 }  // namespace eventlog::inline v1

@@ -1,13 +1,15 @@
-// The table of an outbox, and the trigger that orders its events.
+// The outbox table, and the trigger that orders its events.
 //
-// Ids are not in the order of commits, so a deferred trigger numbers the rows of a transaction when
-// it commits. If that could see the changes of another, the other one has a lower number. There are
-// two kinds of tables, which differ in their index:
+// Row IDs are not assigned in commit order, so a deferred trigger gives the rows of a transaction a
+// commit number when the transaction commits. If transaction B could see the changes of transaction
+// A, then A has the lower commit number. There are two table layouts, which differ in their index:
 //
-// - A quick one takes the numbers from the sequence of its ids. A row behind which nobody has added
-//   another is not written again: its id is its number. The order is coalesce(commit_number, id).
-// - One that was made by 022beb8 or before has a sequence for the numbers, and each row gets one.
-//   It stays so until its owner executes PostgresOutboxUpgrade.
+// - The fast layout takes commit numbers from the ID sequence. If a row still has the newest ID at
+//   commit time, the trigger does not update the row, and its ID serves as its commit number. Rows
+//   are ordered by coalesce(commit_number, id).
+// - Tables created by eventlog commit 022beb8 or earlier have a separate sequence for commit
+//   numbers, and every row gets one. They keep this layout until the table's owner executes
+//   PostgresOutboxUpgrade.
 #pragma once
 
 #include <string>
@@ -17,12 +19,13 @@
 
 namespace eventlog::inline v1::postgres {
 
-// With its schema, so that nobody's search_path matters.
+// Returns the schema-qualified name, which is independent of the search_path.
 std::string FullName(std::string_view table);
-// Puts the table's full name in the place of OUTBOX.
+// Replaces OUTBOX in the statement with the table's full name.
 std::string ForTable(std::string_view table, absl::string_view statement);
 
-// For ForTable. Returns as text whether the table is a quick one, and whether its trigger works.
+// A query to pass through ForTable. It returns two booleans as text: whether the table has the fast
+// layout, and whether its trigger is enabled.
 inline constexpr char kDescribeOutbox[] = R"(
 SELECT EXISTS (SELECT FROM pg_index WHERE indrelid = 'OUTBOX'::regclass AND
                pg_get_expr(indexprs, indrelid) = 'COALESCE(commit_number, id)')::text AS is_quick,

@@ -1,4 +1,4 @@
-// The connection of a connector to PostgreSQL, by libpq.
+// A connector's connection to PostgreSQL, using libpq.
 #pragma once
 
 #include <libpq-fe.h>
@@ -12,38 +12,38 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "connect/postgres/answer.h"
+#include "connect/postgres/result.h"
 #include "connect/postgres/values.h"
 
 namespace eventlog::inline v1::postgres {
 
-// What is wrong with the text for libpq; empty: nothing. Does not repeat any of it, because it may
-// have a password.
-std::string_view MistakeIn(const std::string& connection);
+// Returns what is wrong with a libpq connection string, or an empty string if it is valid. Never
+// quotes the string, because it may contain a password.
+std::string_view ValidateConnection(const std::string& connection);
 
-// One thread at a time calls all but Wakeup. Errors are those of StatusOf. A statement may take its
-// time, but no call waits for a server that is gone: then it is Unavailable, and the session has
-// ended.
+// One thread at a time may call the methods, except for Wakeup. Errors are those of StatusOf.
+// Statements have no timeout, but if the server becomes unreachable, the call fails with
+// Unavailable and the session ends.
 class Session {
  public:
   Session() = default;  // not connected
 
-  // From then on no statement waits for long for a lock. FailedPrecondition: a pooler gives the
-  // session to other clients, too.
+  // Connects and sets a lock timeout for all statements. Fails with FailedPrecondition if a
+  // connection pooler shares the session with other clients.
   absl::Status Connect(const std::string& connection);
   void Close();
-  // Ends a call that has waited for some seconds, and the session with it: Cancelled. From any
-  // thread, at any time.
+  // Cancels the current call if it has been waiting for the server for several seconds. The call
+  // then fails with Cancelled, and the session ends. Thread-safe, and allowed at any time.
   void Wakeup() { woken_ = true; }
 
   // Executes statements without parameters.
   absl::Status Execute(const std::string& statements);
-  // Executes one statement. All columns of its result are of type text or bytea.
+  // Executes one statement. All columns of its result must be of type text or bytea.
   absl::StatusOr<Result> Query(const std::string& statement, const Parameters& parameters = {});
-  // Executes a COPY FROM STDIN with what `next` returns, piece by piece until one is empty.
+  // Executes a COPY FROM STDIN with the chunks that `next` returns, until one is empty.
   absl::Status Copy(const std::string& statement, absl::FunctionRef<std::string()> next);
 
-  // Waits until no other session has this name, and has it until the end of the session.
+  // Acquires the advisory lock with this name, and holds it until the session ends.
   absl::Status Lock(const std::string& name);
 
  private:
@@ -53,22 +53,23 @@ class Session {
   using Connection = std::unique_ptr<PGconn, Finish>;
 
   static Connection Open(const std::string& connection);
-  absl::Status CheckIsOwn(const std::string& connection);
+  absl::Status CheckNotShared(const std::string& connection);
   absl::Status Begin();
-  // The last answer to what was sent, or the first of a COPY.
-  absl::StatusOr<Result> Answer(bool was_sent);
+  // Waits for the statements that were sent, and returns the last result. If a statement starts a
+  // COPY, returns as soon as the COPY has started.
+  absl::StatusOr<Result> AwaitResult(bool was_sent);
   absl::Status Flush();
   absl::Status Await(short events);
-  bool IsServerThere() const;
+  bool IsServerAlive() const;
   absl::Status End(absl::Status why);
 
   Connection connection_;
-  // OK as long as the session lasts.
-  absl::Status ended_ = absl::UnavailableError("there is no connection");
+  // Why the session has ended. OK while it is connected.
+  absl::Status ended_ = absl::UnavailableError("not connected to PostgreSQL");
   absl::Duration longest_wait_ = absl::InfiniteDuration();
-  std::atomic<bool> woken_ = false;  // since the call began
-  absl::Duration heard_;             // when the server has last said or taken something
-  absl::Duration seen_;              // when it was last known to be there
+  std::atomic<bool> woken_ = false;  // Wakeup was called during the current call
+  absl::Duration last_activity_;     // when the server last sent or accepted data
+  absl::Duration last_alive_;        // when the server was last known to be alive
 };
 
 }  // namespace eventlog::inline v1::postgres

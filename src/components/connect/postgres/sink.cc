@@ -1,7 +1,8 @@
-// The records and their offsets are one transaction of the target.
+// A sink that stores records and their offsets in one PostgreSQL transaction.
 //
-// A COMMIT may end after its client was killed, when a successor is there already. So Open locks
-// the offsets that it reads, and Put moves them only from where this sink has left them.
+// PostgreSQL may complete the COMMIT of a killed sink after a new instance of the sink has started.
+// To be safe against that, Open locks the offset rows when it reads them, and Put updates them only
+// if they still hold the values that this sink last read or wrote.
 #include <cstdint>
 #include <map>
 #include <set>
@@ -9,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/text.h"
+#include "base/validation_errors.h"
 #include "connect/postgres/session.h"
 #include "eventlog/postgres_sink.h"
 #include "eventlog/status_macros.h"
@@ -30,7 +31,8 @@ CREATE TABLE public.eventlog_offsets (
   PRIMARY KEY (connector, topic, partition)
 ))";
 
-// What the statement reads. Bytes become text and JSON only where it uses them.
+// The temporary table and views that the user's SQL statement reads. The views convert bytes to
+// text or JSON only for the columns that the statement uses.
 constexpr char kRelations[] = R"(
 CREATE TEMP TABLE eventlog_put (
   topic text, partition int, "offset" bigint, timestamp timestamptz, key bytea, value bytea,
@@ -53,7 +55,8 @@ constexpr char kReadOffsets[] = R"(
 SELECT topic, partition::text, next_offset::text, leader_epoch::text, metadata
 FROM public.eventlog_offsets WHERE connector = $1 FOR UPDATE)";
 
-// $7 has where this sink has left them; null: nowhere.
+// Updates the stored offsets with compare-and-set. $7 holds the expected current offsets, or NULL
+// for a partition that should have no stored offset yet.
 constexpr char kMoveOffsets[] = R"(
 WITH next AS (
   SELECT * FROM unnest($2::text[], $3::int[], $4::bigint[], $5::int[], $6::text[], $7::bigint[])
@@ -90,11 +93,11 @@ class CopyRows {
     AppendNumber(number);
   }
   void End() { AppendNumber(int16_t{-1}); }
-  // What was added since the last call.
+  // Returns the bytes that were added since the last call.
   std::string Take() { return std::exchange(bytes_, {}); }
 
  private:
-  // The highest byte comes first.
+  // Appends the number in big-endian byte order.
   template <typename Number>
   void AppendNumber(Number number) {
     for (int shift = 8 * static_cast<int>(sizeof number); shift > 0;) {
@@ -111,12 +114,12 @@ class Sink final : public SinkTask {
   explicit Sink(PostgresSinkOptions options) : options_(std::move(options)) {}
 
   absl::Status CheckOptions() const override {
-    internal::Mistakes mistakes;
-    const std::string_view mistake = MistakeIn(options_.connection);
-    mistakes.Require(mistake.empty(), mistake);
-    mistakes.Require(!options_.name.empty(), "name must be set");
-    mistakes.Require(!options_.statement.empty(), "statement must be set");
-    return mistakes.Check("PostgresSinkOptions");
+    internal::ValidationErrors errors;
+    const std::string_view problem = ValidateConnection(options_.connection);
+    errors.Require(problem.empty(), problem);
+    errors.Require(!options_.name.empty(), "name must be set");
+    errors.Require(!options_.statement.empty(), "the option 'statement' must be set");
+    return errors.Check("PostgresSinkOptions");
   }
 
   absl::StatusOr<std::optional<std::vector<TopicPartitionOffset>>> Open() override {
@@ -137,12 +140,13 @@ class Sink final : public SinkTask {
     if (stored.ok()) stored = MoveOffsets(next);
     if (stored.ok()) stored = session_.Execute("COMMIT");
     if (!stored.ok()) {
-      // InvalidArgument promises that nothing was stored, and the next Put needs the session.
+      // Roll back, because returning InvalidArgument promises that nothing was stored, and because
+      // the next Put cannot run in an aborted transaction.
       const absl::Status undone = session_.Execute("ROLLBACK");
       return undone.ok() ? stored : undone;
     }
     for (const TopicPartitionOffset& offset : next) {
-      left_[{offset.topic, offset.partition}] = offset.offset;
+      expected_offsets_[{offset.topic, offset.partition}] = offset.offset;
     }
     return absl::OkStatus();
   }
@@ -151,7 +155,7 @@ class Sink final : public SinkTask {
   void Wakeup() override { session_.Wakeup(); }
 
  private:
-  // Creates the table if there is none. Another sink may do the same at this moment.
+  // Creates the table if it is missing. Another sink may create it concurrently.
   absl::Status FindOffsetsTable() {
     EVENTLOG_ASSIGN_OR_RETURN(const bool exists, HasOffsetsTable());
     if (exists) return absl::OkStatus();
@@ -170,27 +174,30 @@ class Sink final : public SinkTask {
   absl::StatusOr<std::vector<TopicPartitionOffset>> ReadOffsets() {
     EVENTLOG_ASSIGN_OR_RETURN(const Result rows, session_.Query(kReadOffsets, {options_.name}));
     std::vector<TopicPartitionOffset> offsets;
-    left_.clear();
+    expected_offsets_.clear();
     for (int row = 0; row < PQntuples(rows.get()); ++row) {
       offsets.push_back({.topic = std::string(Field(rows, row, 0)),
                          .partition = static_cast<int32_t>(NumberField(rows, row, 1)),
                          .offset = NumberField(rows, row, 2),
                          .leader_epoch = static_cast<int32_t>(NumberField(rows, row, 3)),
                          .metadata = std::string(Field(rows, row, 4))});
-      left_[{offsets.back().topic, offsets.back().partition}] = offsets.back().offset;
+      expected_offsets_[{offsets.back().topic, offsets.back().partition}] = offsets.back().offset;
     }
     return offsets;
   }
 
-  // Shows a missing table before there is a record, and a COMMIT in the statement before it can do
-  // harm. An error about data says nothing, because there is none.
+  // Runs the user's statement once without records. This detects a missing table early, and detects
+  // a COMMIT in the statement before it can do harm. Data errors are ignored, because there is no
+  // data yet.
   absl::Status TryStatement() {
     EVENTLOG_RETURN_IF_ERROR(session_.Execute("BEGIN; SAVEPOINT eventlog"));
     absl::Status tried = session_.Execute(options_.statement);
     if (tried.ok()) {
       tried = session_.Execute("RELEASE eventlog");
       if (absl::IsInternal(tried)) {
-        tried = absl::FailedPreconditionError("the statement must not end the transaction");
+        tried = absl::FailedPreconditionError(
+            "the SQL in the option 'statement' must not end the transaction with COMMIT or "
+            "ROLLBACK");
       }
     }
     const bool is_about_data = absl::IsInvalidArgument(tried) || absl::IsOutOfRange(tried);
@@ -216,7 +223,7 @@ class Sink final : public SinkTask {
     rows->Add(std::string_view(record.topic));
     rows->AddNumber(record.partition);
     rows->AddNumber(record.offset);
-    if (record.timestamp == absl::InfinitePast()) {  // as a transform may leave it
+    if (record.timestamp == absl::InfinitePast()) {  // a transform may have unset it
       rows->AddNull();
     } else {
       rows->AddNumber((absl::ToUnixMillis(record.timestamp) - kPostgresEpochMs) * 1000);
@@ -227,7 +234,8 @@ class Sink final : public SinkTask {
     rows->AddNumber(static_cast<int8_t>(is_latest));
   }
 
-  // Records without a key replace none.
+  // Returns, for each record, whether it is the last one with its topic and key in `records`. The
+  // result is always true for a record without a key.
   static std::vector<bool> FindLatest(absl::Span<const Record> records) {
     std::vector<bool> is_latest(records.size());
     std::set<std::pair<std::string_view, std::string_view>> seen;
@@ -246,8 +254,8 @@ class Sink final : public SinkTask {
       offsets.Add(offset.offset);
       epochs.Add(offset.leader_epoch);
       metadata.Add(offset.metadata);
-      const auto left = left_.find({offset.topic, offset.partition});
-      if (left == left_.end()) {
+      const auto left = expected_offsets_.find({offset.topic, offset.partition});
+      if (left == expected_offsets_.end()) {
         previous.AddNull();
       } else {
         previous.Add(left->second);
@@ -259,12 +267,14 @@ class Sink final : public SinkTask {
                        {options_.name, topics.text(), partitions.text(), offsets.text(),
                         epochs.text(), metadata.text(), previous.text()}));
     if (NumberField(moved, 0, 0) == static_cast<int64_t>(next.size())) return absl::OkStatus();
-    return absl::AbortedError("somebody else has moved the offsets of sink " + options_.name);
+    return absl::AbortedError("another client has changed the stored offsets of sink " +
+                              options_.name);
   }
 
   const PostgresSinkOptions options_;
   Session session_;
-  std::map<TopicPartition, int64_t> left_;  // the offsets, where this sink has left them
+  std::map<TopicPartition, int64_t>
+      expected_offsets_;  // the offsets that this sink last read or wrote
 };
 
 }  // namespace

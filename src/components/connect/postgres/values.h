@@ -1,4 +1,4 @@
-// Values and names as the text of PostgreSQL, for parameters and statements.
+// Formats values and names as PostgreSQL text, for parameters and statements.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,11 @@
 namespace eventlog::inline v1::postgres {
 
 using Parameters = std::vector<std::optional<std::string>>;
-// As libpq takes them. Valid as long as they are.
+// Returns the parameters as the array of C strings that libpq takes. The pointers are valid as long
+// as `parameters` is.
 std::vector<const char*> PointersTo(const Parameters& parameters);
 
-// The text of an array, element by element.
+// Builds an array literal element by element.
 class Array {
  public:
   void Add(std::string_view element);
@@ -28,12 +29,12 @@ class Array {
   std::string elements_;
 };
 
-// A parameter of type bytea.
+// Formats a parameter of type bytea.
 std::string Bytes(std::string_view bytes);
-// One of type bytea[]: the names and values in turn.
+// Formats headers as a parameter of type bytea[], with alternating names and values.
 std::string NamesAndValues(HeadersView headers);
 
-// Whether this names a table without quotes: "outbox", "shop.outbox".
+// Whether `name` is a table name that needs no quotes, such as "outbox" or "shop.outbox".
 bool IsPlainName(std::string_view name);
 
 }  // namespace eventlog::inline v1::postgres

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/mistakes.h"
 #include "base/mutex.h"
+#include "base/validation_errors.h"
 #include "connect/shared_log.h"
 #include "connect/source_transfer.h"
 #include "connect/sqlite/outbox_reader.h"
@@ -17,33 +17,35 @@ namespace eventlog::inline v1 {
 
 using internal::Mutex;
 using internal::MutexLock;
-using sqlite::OutboxPlace;
+using sqlite::OutboxPosition;
 using sqlite::OutboxReader;
 using sqlite::Statement;
 
 namespace {
 
-// After an Append it looks this often, for one poll_interval: the commit comes soon.
-constexpr absl::Duration kSoon = absl::Milliseconds(1);
+// After an Append, the application is about to commit its transaction. The relay thread therefore
+// polls the table at this short interval for the duration of one poll_interval.
+constexpr absl::Duration kFastPollInterval = absl::Milliseconds(1);
 
 absl::Status CheckOutboxOptions(const SqliteOutboxOptions& options) {
-  internal::Mistakes mistakes;
-  mistakes.Require(!options.database.empty(), "database must not be empty");
-  mistakes.Require(!options.name.empty(), "name must not be empty");
-  mistakes.Require(
+  internal::ValidationErrors errors;
+  errors.Require(!options.database.empty(), "the option 'database' must not be empty");
+  errors.Require(!options.name.empty(), "name must not be empty");
+  errors.Require(
       options.poll_interval >= absl::Milliseconds(1) && options.poll_interval <= absl::Minutes(1),
       "poll_interval must be 1 ms to 1 min");
-  return mistakes.Check("SqliteOutboxOptions");
+  return errors.Check("SqliteOutboxOptions");
 }
 
-// What the threads that append and the one that relays share.
+// State shared between the threads that call Append and the relay thread, which copies outbox rows
+// to the log.
 class Relay {
  public:
   explicit Relay(absl::Duration poll_interval) : poll_interval_(poll_interval) {}
 
   void NoteAppend() {
     MutexLock lock(&mutex_);
-    looks_soon_ = poll_interval_ / kSoon;
+    fast_polls_left_ = poll_interval_ / kFastPollInterval;
     changed_.NotifyAll();
   }
   void Wakeup() {
@@ -51,34 +53,34 @@ class Relay {
     woken_ = true;
     changed_.NotifyAll();
   }
-  // Waits until it is time to look again, up to `timeout`. Returns what is left of that.
+  // Waits until the next poll is due, at most for `timeout`. Returns the remaining timeout.
   absl::Duration Wait(absl::Duration timeout) {
     MutexLock lock(&mutex_);
     if (std::exchange(woken_, false)) return absl::ZeroDuration();
-    const bool soon = looks_soon_ > 0;
-    if (soon) --looks_soon_;
-    const absl::Duration wait = std::min(timeout, soon ? kSoon : poll_interval_);
+    const bool soon = fast_polls_left_ > 0;
+    if (soon) --fast_polls_left_;
+    const absl::Duration wait = std::min(timeout, soon ? kFastPollInterval : poll_interval_);
     changed_.WaitFor(&mutex_, wait);
     return std::exchange(woken_, false) ? absl::ZeroDuration() : timeout - wait;
   }
 
-  // The last row that the log has.
-  void SetPlace(const OutboxPlace& place) {
+  // Sets the position of the last outbox row that the log has stored.
+  void SetPosition(const OutboxPosition& stored_position) {
     MutexLock lock(&mutex_);
-    place_ = place;
+    position_ = stored_position;
   }
-  OutboxPlace place() {
+  OutboxPosition stored_position() {
     MutexLock lock(&mutex_);
-    return place_;
+    return position_;
   }
 
  private:
   const absl::Duration poll_interval_;
   Mutex mutex_;
   internal::CondVar changed_;
-  int64_t looks_soon_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t fast_polls_left_ ABSL_GUARDED_BY(mutex_) = 0;
   bool woken_ ABSL_GUARDED_BY(mutex_) = false;
-  OutboxPlace place_ ABSL_GUARDED_BY(mutex_);
+  OutboxPosition position_ ABSL_GUARDED_BY(mutex_);
 };
 
 class OutboxSource : public SourceTask {
@@ -87,7 +89,7 @@ class OutboxSource : public SourceTask {
       : options_(options), max_bytes_(max_bytes), relay_(std::move(relay)) {}
 
   absl::Status Start(std::string_view position) override {
-    EVENTLOG_ASSIGN_OR_RETURN(place_, OutboxPlace::FromText(position));
+    EVENTLOG_ASSIGN_OR_RETURN(position_, OutboxPosition::FromText(position));
     return OpenReader();
   }
   void Stop() override { reader_.reset(); }
@@ -97,15 +99,15 @@ class OutboxSource : public SourceTask {
         reader_.reset();
         EVENTLOG_RETURN_IF_ERROR(OpenReader());
       }
-      EVENTLOG_RETURN_IF_ERROR(reader_->Read(max_bytes_, &place_, out));
+      EVENTLOG_RETURN_IF_ERROR(reader_->Read(max_bytes_, &position_, out));
       if (!out->records.empty() || timeout <= absl::ZeroDuration()) break;
       timeout = relay_->Wait(timeout);
     }
-    if (place_.id > 0) out->position = place_.ToText();
+    if (position_.id > 0) out->position = position_.ToText();
     return absl::OkStatus();
   }
   absl::Status Commit(std::string_view /*position*/) override {
-    relay_->SetPlace(place_);
+    relay_->SetPosition(position_);
     return absl::OkStatus();
   }
   void Wakeup() override { relay_->Wakeup(); }
@@ -115,8 +117,8 @@ class OutboxSource : public SourceTask {
     if (!reader_.has_value()) {
       EVENTLOG_ASSIGN_OR_RETURN(reader_, OutboxReader::Open(options_.database, options_.name));
     }
-    EVENTLOG_RETURN_IF_ERROR(reader_->Check(place_));
-    relay_->SetPlace(place_);
+    EVENTLOG_RETURN_IF_ERROR(reader_->Check(position_));
+    relay_->SetPosition(position_);
     return absl::OkStatus();
   }
 
@@ -124,7 +126,7 @@ class OutboxSource : public SourceTask {
   const int64_t max_bytes_;
   const std::shared_ptr<Relay> relay_;
   std::optional<OutboxReader> reader_;
-  OutboxPlace place_;
+  OutboxPosition position_;
 };
 
 }  // namespace
@@ -145,7 +147,7 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   EVENTLOG_ASSIGN_OR_RETURN(const std::string position,
                             internal::StoredPosition(&state.log, options.name));
   state.relay = std::make_shared<Relay>(options.poll_interval);
-  // Half of what one Log::Write takes: the rest is for what the log adds.
+  // Use half of the size limit of Log::Write, and leave the rest for the log's overhead.
   auto source = std::make_unique<OutboxSource>(options, state.log->options().max_write_bytes / 2,
                                                state.relay);
   EVENTLOG_RETURN_IF_ERROR(source->Start(position));
@@ -164,12 +166,13 @@ absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
   if (state_ == nullptr) return internal::MakeError(ErrorReason::kClosed, "the outbox is closed");
   if (record.partition != kAnyPartition || record.expected_version != kAnyOffset ||
       record.expected_offset != kAnyOffset) {
-    return internal::MakeError(ErrorReason::kInvalidOption,
-                               "a record in an outbox has no partition and expects nothing");
+    return internal::MakeError(
+        ErrorReason::kInvalidOption,
+        "outbox records must not set partition, expected_version or expected_offset");
   }
   EVENTLOG_RETURN_IF_ERROR(state_->log.Check(topic, record));
   EVENTLOG_RETURN_IF_ERROR(DeleteRelayed(database));
-  // The host reads the id of its own last row.
+  // Preserve last_insert_rowid, which the application may read for its own last row.
   const sqlite3_int64 last_row = sqlite3_last_insert_rowid(database);
   const std::string headers = sqlite::EncodeHeaders(record.headers);
   EVENTLOG_ASSIGN_OR_RETURN(
@@ -193,15 +196,16 @@ absl::Status SqliteOutbox::Append(sqlite3* database, std::string_view topic,
 
 absl::Status SqliteOutbox::DeleteRelayed(sqlite3* database) {
   if (state_ == nullptr) return internal::MakeError(ErrorReason::kClosed, "the outbox is closed");
-  // The token keeps it from touching the outbox of another database.
+  // Delete the rows before the last one that the log has stored. Matching that row's random token
+  // ensures that nothing is deleted if `database` is a different database.
   EVENTLOG_ASSIGN_OR_RETURN(
       Statement remove,
       Statement::Prepare(database,
                          "DELETE FROM eventlog_outbox WHERE id < "
                          "(SELECT id FROM eventlog_outbox WHERE id = ? AND token = ?)"));
-  const OutboxPlace place = state_->relay->place();
-  remove.Bind(0, place.id);
-  remove.BindBlob(1, place.token);
+  const OutboxPosition stored_position = state_->relay->stored_position();
+  remove.Bind(0, stored_position.id);
+  remove.BindBlob(1, stored_position.token);
   return remove.Step().status();
 }
 

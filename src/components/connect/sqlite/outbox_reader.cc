@@ -23,10 +23,11 @@ namespace {
 using internal::ToAbsl;
 
 constexpr absl::Duration kWaitForWriters = absl::Seconds(5);
-constexpr int kMaxRows = 1000;  // in one write
+constexpr int kMaxRows = 1000;  // maximum number of rows per write to the log
 
-// Ids are in the order of commits: SQLite has one writer at a time, and AUTOINCREMENT never gives
-// out an id again. What the log would refuse is refused here, where somebody can see it.
+// Row IDs are in commit order, because SQLite has one writer at a time and AUTOINCREMENT never
+// reuses an ID. The constraints reject rows that the log would reject, so that the application gets
+// the error from its INSERT.
 constexpr char kSchema[] = R"(CREATE TABLE IF NOT EXISTS eventlog_outbox(
   id INTEGER PRIMARY KEY AUTOINCREMENT,
   topic TEXT NOT NULL CHECK (length(topic) BETWEEN 1 AND 249
@@ -40,17 +41,18 @@ constexpr char kSchema[] = R"(CREATE TABLE IF NOT EXISTS eventlog_outbox(
   token BLOB NOT NULL DEFAULT (randomblob(8))
 ))";
 
-constexpr char kPlace[] =
+constexpr char kPositionQuery[] =
     "SELECT (SELECT token FROM eventlog_outbox WHERE id = ?), "
     "(SELECT seq FROM sqlite_sequence WHERE name = 'eventlog_outbox')";
 
-// Tables of older versions take a text as the timestamp, such as CURRENT_TIMESTAMP.
+// Selects the next rows. Converts text timestamps, such as CURRENT_TIMESTAMP, which tables created
+// by older eventlog releases accept.
 constexpr char kRows[] = R"(SELECT id, topic, key, value, headers,
   CASE WHEN typeof(timestamp) IN ('integer', 'real') THEN timestamp
        ELSE CAST(round((julianday(timestamp) - 2440587.5) * 86400000) AS INTEGER) END,
   token FROM eventlog_outbox WHERE id > ? ORDER BY id LIMIT ?)";
 
-// Of a header's value, between its key and its bytes.
+// Values of the byte between a header's key and its value, which marks whether the value is null.
 constexpr char kNullValue = 0;
 constexpr char kHasValue = 1;
 
@@ -60,7 +62,8 @@ absl::StatusOr<Headers> DecodeHeaders(std::string_view bytes) {
     const std::string_view key = reader.ReadString();
     const bool is_null = reader.Read<char>() == kNullValue;
     const std::string_view value = reader.ReadString();
-    if (!reader.ok()) return absl::DataLossError("the headers of an event are no headers");
+    if (!reader.ok())
+      return absl::DataLossError("cannot decode the headers of an outbox row: data is truncated");
     headers.Add(key, is_null ? BytesView() : BytesView(value));
   }
   return headers;
@@ -74,26 +77,27 @@ absl::Status CreateTable(const std::string& path) {
 
 }  // namespace
 
-std::string OutboxPlace::ToText() const {
+std::string OutboxPosition::ToText() const {
   return absl::StrCat(id, " ", absl::BytesToHexString(ToAbsl(token)));
 }
 
-absl::StatusOr<OutboxPlace> OutboxPlace::FromText(std::string_view text) {
-  OutboxPlace place;
-  if (text.empty()) return place;
+absl::StatusOr<OutboxPosition> OutboxPosition::FromText(std::string_view text) {
+  OutboxPosition position;
+  if (text.empty()) return position;
   const std::vector<std::string> parts = absl::StrSplit(ToAbsl(text), ' ');
   const std::optional<std::string> token = text::BytesFromHex(parts.back());
-  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &place.id) || !token.has_value()) {
-    return absl::DataLossError(fmt::format("no place in an outbox: {}", text));
+  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &position.id) || !token.has_value()) {
+    return absl::DataLossError(fmt::format("invalid outbox position: {}", text));
   }
-  place.token = *token;
-  return place;
+  position.token = *token;
+  return position;
 }
 
 absl::StatusOr<OutboxReader> OutboxReader::Open(const std::string& path, std::string group) {
   OutboxReader reader;
   reader.group_ = std::move(group);
-  reader.Watch(internal::AbsolutePath(path));  // before it is opened: no other comes between
+  // Record the file's identity before opening it, so that no replacement of the file is missed.
+  reader.Watch(internal::AbsolutePath(path));
   EVENTLOG_ASSIGN_OR_RETURN(reader.database_,
                             OpenDatabase(path, SQLITE_OPEN_READONLY, kWaitForWriters));
   sqlite3* const database = reader.database_.get();
@@ -111,11 +115,11 @@ absl::StatusOr<OutboxReader> OutboxReader::Open(const std::string& path, std::st
     EVENTLOG_ASSIGN_OR_RETURN(const bool exists, table.Step());
     if (!exists) EVENTLOG_RETURN_IF_ERROR(CreateTable(path));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(reader.place_, Statement::Prepare(database, kPlace));
+  EVENTLOG_ASSIGN_OR_RETURN(reader.position_query_, Statement::Prepare(database, kPositionQuery));
   EVENTLOG_ASSIGN_OR_RETURN(reader.rows_, Statement::Prepare(database, kRows));
-  reader.Watch(reader.path_);  // without links
+  reader.Watch(reader.path_);  // with symbolic links resolved
   reader.Watch(reader.path_ + "-wal");
-  // The application may have made the -wal file just now, and synced nothing.
+  // The application may have just created the -wal file without syncing its directory.
   const std::string directory = reader.path_.substr(0, reader.path_.rfind('/') + 1);
   EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->SyncDirectory(directory));
   return reader;
@@ -126,49 +130,52 @@ void OutboxReader::Watch(std::string path) {
   names_.push_back({std::move(path), file});
 }
 
-// As long as the database is open, SQLite neither deletes nor renames any of them.
+// SQLite itself never deletes or renames the database or its -wal file while the database is open,
+// so any change of identity was made externally.
 bool OutboxReader::IsReplaced() const {
   return std::any_of(names_.begin(), names_.end(),
                      [](const Name& name) { return internal::IdentityOf(name.path) != name.file; });
 }
 
-absl::Status OutboxReader::Check(const OutboxPlace& place, bool may_be_deleted) {
-  if (place.id == 0) return absl::OkStatus();
-  place_.Reset();
-  place_.Bind(0, place.id);
-  EVENTLOG_RETURN_IF_ERROR(place_.Step().status());
-  const bool is_there = place_.Bytes(0) == place.token;
-  const bool was_deleted = place_.IsNull(0) && place_.Integer(1) >= place.id;
-  place_.Reset();
-  if (is_there || (was_deleted && may_be_deleted)) return absl::OkStatus();
+absl::Status OutboxReader::Check(const OutboxPosition& position, bool may_be_deleted) {
+  if (position.id == 0) return absl::OkStatus();
+  position_query_.Reset();
+  position_query_.Bind(0, position.id);
+  EVENTLOG_RETURN_IF_ERROR(position_query_.Step().status());
+  const bool token_matches = position_query_.Bytes(0) == position.token;
+  const bool was_deleted = position_query_.IsNull(0) && position_query_.Integer(1) >= position.id;
+  position_query_.Reset();
+  if (token_matches || (was_deleted && may_be_deleted)) return absl::OkStatus();
   return absl::FailedPreconditionError(fmt::format(
-      "{}: the log has the events up to id {}, but {}. To send all events that the outbox has now, "
-      "also those that the log has already, close it and delete the group {} (Log::DeleteGroup, "
-      "eventlog group delete)",
-      path_, place.id,
+      "{}: the log contains the events up to id {}, but {}. To send all events now in the outbox, "
+      "including any that the log already contains, close the outbox and delete the group {} "
+      "(Log::DeleteGroup, eventlog group delete)",
+      path_, position.id,
       was_deleted
-          ? "that row was deleted: the log is from a backup, or somebody has emptied the table"
-          : "the database is older: it is from a backup, or has lost its end",
+          ? "that row was deleted: the log was restored from a backup, or the table was emptied"
+          : "the database is older: it was restored from a backup, or lost its last transactions",
       group_));
 }
 
-absl::Status OutboxReader::Read(int64_t max_bytes, OutboxPlace* place, SourceRecords* out) {
-  // One read transaction: while it lasts, no checkpoint replaces what has to be synced.
+absl::Status OutboxReader::Read(int64_t max_bytes, OutboxPosition* position, SourceRecords* out) {
+  // Read and fsync within one read transaction, so that a SQLite checkpoint cannot overwrite the
+  // rows' data before it is fsynced.
   EVENTLOG_RETURN_IF_ERROR(Execute(database_.get(), "BEGIN"));
-  OutboxPlace end = *place;
-  absl::Status read = Check(*place, /*may_be_deleted=*/true);
+  OutboxPosition end = *position;
+  absl::Status read = Check(*position, /*may_be_deleted=*/true);
   if (read.ok()) read = ReadRows(max_bytes, &end, out);
   if (read.ok() && !out->records.empty()) read = Sync();
   const absl::Status ended = Execute(database_.get(), "COMMIT");
   EVENTLOG_RETURN_IF_ERROR(read);
   EVENTLOG_RETURN_IF_ERROR(ended);
-  *place = std::move(end);
+  *position = std::move(end);
   return absl::OkStatus();
 }
 
-absl::Status OutboxReader::ReadRows(int64_t max_bytes, OutboxPlace* place, SourceRecords* out) {
+absl::Status OutboxReader::ReadRows(int64_t max_bytes, OutboxPosition* position,
+                                    SourceRecords* out) {
   rows_.Reset();
-  rows_.Bind(0, place->id);
+  rows_.Bind(0, position->id);
   rows_.Bind(1, kMaxRows);
   const auto optional = [this](int column) {
     return rows_.IsNull(column) ? std::nullopt : std::optional(std::string(rows_.Bytes(column)));
@@ -185,10 +192,10 @@ absl::Status OutboxReader::ReadRows(int64_t max_bytes, OutboxPlace* place, Sourc
     record.key = optional(2);
     record.value = optional(3);
     EVENTLOG_ASSIGN_OR_RETURN(record.headers, HeadersOf(rows_, 4));
-    // A text that is no time that a log can have gets the time of now.
+    // If a text timestamp is invalid or out of range, the record gets the current time.
     const int64_t time_ms = rows_.Integer(5);
     if (!rows_.IsNull(5) && time_ms >= 0) record.timestamp = absl::FromUnixMillis(time_ms);
-    *place = {rows_.Integer(0), std::string(rows_.Bytes(6))};
+    *position = {rows_.Integer(0), std::string(rows_.Bytes(6))};
     bytes += static_cast<int64_t>(rows_.Bytes(2).size() + rows_.Bytes(3).size() +
                                   rows_.Bytes(4).size() + record.topic.size());
   }
@@ -211,7 +218,8 @@ absl::StatusOr<Headers> OutboxReader::HeadersOf(const Statement& row, int column
   }
 }
 
-// With synchronous=FULL there is nothing left to write.
+// Fsyncs the database and its WAL. If the application uses synchronous=FULL, the data is already
+// durable and there is nothing to flush.
 absl::Status OutboxReader::Sync() {
   for (const int which : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
     sqlite3_file* file = nullptr;

@@ -1,4 +1,4 @@
-// Reads the table of an outbox, and never writes to it.
+// Reads the outbox table without writing to it.
 #pragma once
 
 #include <cstdint>
@@ -15,52 +15,58 @@
 
 namespace eventlog::inline v1::sqlite {
 
-// A place in the outbox: the last row that the log has. After a restore of the database another row
-// may get its id, but not its token.
-struct OutboxPlace {
+// A position in the outbox: the last row that the log has stored. After the database is restored
+// from a backup, another row may reuse the ID, so the position also includes the row's random
+// token.
+struct OutboxPosition {
   int64_t id = 0;  // 0: before the first row
   std::string token = {};
 
   std::string ToText() const;
-  // DataLoss: it is no place.
-  static absl::StatusOr<OutboxPlace> FromText(std::string_view text);
+  // DataLoss: `text` is not a valid position.
+  static absl::StatusOr<OutboxPosition> FromText(std::string_view text);
 };
 
 class OutboxReader {
  public:
-  // Creates the table if there is none. The group has the place in the outbox, and messages say
-  // what to do with it. FailedPrecondition: no WAL mode.
+  // Opens the database, and creates the outbox table if it is missing. `group` is the consumer
+  // group that stores the outbox position; error messages name it. Fails with FailedPrecondition if
+  // the database is not in WAL mode.
   static absl::StatusOr<OutboxReader> Open(const std::string& path, std::string group);
 
-  // Whether the open files are gone, or others have taken their place, to which programs write now.
+  // Whether the database files that this reader has open were deleted or replaced. Applications
+  // then write to files that the reader does not see.
   bool IsReplaced() const;
-  // FailedPrecondition: the database is older than this place, or its row was deleted.
-  absl::Status Check(const OutboxPlace& place, bool may_be_deleted = false);
-  // Reads what comes behind `*place`, moves that, and makes durable what it has read. Sets
-  // `caught_up` of `out`. FailedPrecondition: the database has become older.
-  absl::Status Read(int64_t max_bytes, OutboxPlace* place, SourceRecords* out);
+  // Checks that the database contains the row at `position`. Fails with FailedPrecondition if the
+  // database is older than the position, or if the row was deleted and `may_be_deleted` is false.
+  absl::Status Check(const OutboxPosition& position, bool may_be_deleted = false);
+  // Reads the rows after `*position`, fsyncs the database so that they are durable, and advances
+  // `*position`. Sets `out->caught_up`. Fails with FailedPrecondition if the database has reverted
+  // to an older state.
+  absl::Status Read(int64_t max_bytes, OutboxPosition* position, SourceRecords* out);
 
  private:
   struct Name {
     std::string path;
-    std::optional<internal::FileIdentity> file;  // that it has led to
+    std::optional<internal::FileIdentity> file;  // the file at `path` when Watch was called
   };
 
   OutboxReader() = default;
   void Watch(std::string path);
-  absl::Status ReadRows(int64_t max_bytes, OutboxPlace* place, SourceRecords* out);
+  absl::Status ReadRows(int64_t max_bytes, OutboxPosition* position, SourceRecords* out);
   absl::StatusOr<Headers> HeadersOf(const Statement& row, int column);
   absl::Status Sync();
 
   std::string path_;
   std::string group_;
-  std::vector<Name> names_;  // of the files
+  std::vector<Name> names_;  // the watched database files
   Database database_;
-  Statement place_;  // the token of its row, and the highest id that a row ever had
+  Statement position_query_;  // selects the token of a row, and the highest ID ever assigned
   Statement rows_;
 };
 
-// The headers of a row that SqliteOutbox::Append writes. Other rows have a JSON object.
+// Encodes headers in the binary format that SqliteOutbox::Append stores. Rows that an application
+// inserts with SQL have their headers as a JSON object instead.
 std::string EncodeHeaders(const HeadersView& headers);
 
 }  // namespace eventlog::inline v1::sqlite

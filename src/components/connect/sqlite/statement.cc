@@ -55,7 +55,7 @@ void Statement::BindText(int parameter, std::string_view text) {
 }
 
 void Statement::BindBlob(int parameter, const BytesView& bytes) {
-  if (bytes.is_null()) return;  // as a parameter without a value
+  if (bytes.is_null()) return;  // an unbound parameter is NULL
   sqlite3_bind_blob64(statement_.get(), parameter + 1, bytes.view().data(), bytes.view().size(),
                       SQLITE_STATIC);
 }
@@ -80,7 +80,7 @@ int64_t Statement::Integer(int column) const {
 }
 
 std::string_view Statement::Bytes(int column) const {
-  // A database may keep its texts as UTF-16.
+  // Convert text to UTF-8, because the database may store it as UTF-16.
   const void* const bytes = IsBlob(column) ? sqlite3_column_blob(statement_.get(), column)
                                            : sqlite3_column_text(statement_.get(), column);
   const int size = sqlite3_column_bytes(statement_.get(), column);

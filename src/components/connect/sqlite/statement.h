@@ -1,4 +1,4 @@
-// Connections to SQLite and their statements.
+// Wrappers for SQLite connections and prepared statements.
 #pragma once
 
 #include <sqlite3.h>
@@ -20,32 +20,35 @@ struct CloseDatabase {
 };
 using Database = std::unique_ptr<sqlite3, CloseDatabase>;
 
-// Opens a database that exists. It never moves the WAL into the database when it is closed.
-// NotFound; other errors as ErrorOf.
+// Opens an existing database. The connection does not checkpoint the WAL when it is closed. Fails
+// with NotFound if the file cannot be opened; see ErrorOf for other errors.
 absl::StatusOr<Database> OpenDatabase(const std::string& path, int flags, absl::Duration busy);
-// The last error of a connection. Unavailable: somebody else writes; ResourceExhausted: the disk is
-// full; InvalidArgument: a constraint; Internal.
+// Returns the last error of a connection, with one of these codes:
+// - Unavailable: another connection is writing.
+// - ResourceExhausted: the disk is full.
+// - InvalidArgument: a constraint is violated.
+// - Internal: any other error.
 absl::Status ErrorOf(sqlite3* database);
 absl::Status Execute(sqlite3* database, const char* sql);
 
-// Columns and parameters are counted from 0. What a column returns is valid until the next Step.
+// Columns and parameters are numbered from 0. Column values are valid until the next Step.
 class Statement {
  public:
   static absl::StatusOr<Statement> Prepare(sqlite3* database, std::string_view sql);
 
-  // The bytes must live until the statement has ended.
+  // Bound bytes must remain valid until the statement has finished.
   void Bind(int parameter, int64_t value);
   void BindText(int parameter, std::string_view text);
   void BindBlob(int parameter, const BytesView& bytes);
-  // Whether there is another row.
+  // Executes the statement up to its next row. Returns false if there is none.
   absl::StatusOr<bool> Step();
-  // For the next execution. Ends the read transaction that the statement may be.
+  // Prepares for the next execution, and ends the statement's implicit read transaction, if any.
   void Reset() { sqlite3_reset(statement_.get()); }
 
   bool IsNull(int column) const;
   bool IsBlob(int column) const;
   int64_t Integer(int column) const;
-  std::string_view Bytes(int column) const;  // of a blob, or of a text or a number as UTF-8
+  std::string_view Bytes(int column) const;  // a blob, or text or a number as UTF-8
 
  private:
   struct Finalize {

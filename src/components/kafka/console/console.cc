@@ -18,13 +18,15 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kMaxSeenBytes = 8 << 20;  // 10,000 partitions take some 150 KB
-constexpr int64_t kMostFound = 1000;            // records in an answer
-constexpr int64_t kMostWaitMs = 60'000;
-constexpr absl::Duration kMostSearch = absl::Seconds(1);
-constexpr absl::Duration kBetweenLooks = absl::Milliseconds(100);
+// Maximum size of a search cursor. The cursor for 10,000 partitions takes about 150 KB.
+constexpr std::size_t kMaxSeenBytes = 8 << 20;
+constexpr int64_t kMaxResults = 1000;  // records per response
+constexpr int64_t kMaxWaitMs = 60'000;
+constexpr absl::Duration kMaxSearchTime = absl::Seconds(1);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 
-// The parameters of a request for records. InvalidArgument names a wrong one.
+// Parses the parameters of a request for records. Fails with InvalidArgument, whose message names
+// the invalid parameter.
 absl::StatusOr<RecordQuery> ParseQuery(const net::HttpRequest::Fields& parameters,
                                        int64_t* wait_ms) {
   RecordQuery query;
@@ -47,11 +49,12 @@ absl::StatusOr<RecordQuery> ParseQuery(const net::HttpRequest::Fields& parameter
     } else if (name == "time_ms" && number.has_value()) {
       query.time_ms = *number;
     } else if (name == "limit" && number.value_or(0) > 0) {
-      query.limit = static_cast<std::size_t>(std::min(*number, kMostFound));
+      query.limit = static_cast<std::size_t>(std::min(*number, kMaxResults));
     } else if (name == "wait_ms" && number.has_value()) {
-      *wait_ms = std::min(*number, kMostWaitMs);
+      *wait_ms = std::min(*number, kMaxWaitMs);
     } else {
-      return absl::InvalidArgumentError(fmt::format("{} cannot be {}", name, value));
+      return absl::InvalidArgumentError(
+          fmt::format("unknown parameter or invalid value: {}={}", name, value));
     }
   }
   if (query.whole) query.limit = 1;
@@ -63,12 +66,12 @@ absl::StatusOr<RecordQuery> ParseQuery(const net::HttpRequest::Fields& parameter
 std::vector<net::HttpRoute> Console::Routes() {
   using Request = net::HttpRequest;
   using Reply = net::HttpReply;
-  // All of them may block.
-  const auto aside = [this](std::function<void(const Request&, Reply)> answer) {
+  // Wraps a handler that may block: checks access, then runs it off the loop thread.
+  const auto blocking = [this](std::function<void(const Request&, Reply)> answer) {
     return [this, answer = std::move(answer)](Request request, Reply reply) {
-      if (may_look_ && !may_look_(request.user)) {
+      if (has_access_ && !has_access_(request.user)) {
         return reply(
-            Refuse(403, "only super users may see everything, and " + request.user + " is none"));
+            Refuse(403, "the console requires a super user, and " + request.user + " is not one"));
       }
       loop_->RunBlocking(
           [answer, request = std::move(request), reply = std::move(reply)]() mutable {
@@ -78,18 +81,19 @@ std::vector<net::HttpRoute> Console::Routes() {
   };
   return {
       {"GET", "/", [](const Request& /*request*/, Reply reply) { reply(ConsolePage()); }},
-      {"POST", "/console/log", aside([this](const Request& request, Reply reply) {
+      {"POST", "/console/log", blocking([this](const Request& request, Reply reply) {
          reply(DescribeLog(&log_, request.parameters));
        }),
        0},
-      {"POST", "/console/records", aside([this](const Request& request, Reply reply) {
+      {"POST", "/console/records", blocking([this](const Request& request, Reply reply) {
          FindRecords(request, std::move(reply));
        }),
        kMaxSeenBytes},
-      {"POST", "/console/plan",
-       aside([this](const Request& request, Reply reply) { reply(PlanMove(&log_, request.body)); }),
+      {"POST", "/console/plan", blocking([this](const Request& request, Reply reply) {
+         reply(PlanMove(&log_, request.body));
+       }),
        kMaxMoveBytes},
-      {"POST", "/console/move", aside([this](const Request& request, Reply reply) {
+      {"POST", "/console/move", blocking([this](const Request& request, Reply reply) {
          reply(MoveGroup(&log_, request.body));
        }),
        kMaxMoveBytes},
@@ -102,10 +106,10 @@ absl::StatusOr<std::string> ProxyOrigin(const std::string& console_url) {
       re2::RE2::FullMatch(console_url, "(https?://[^/@\\s]+)(?:/.*)?", &origin)) {
     return origin;
   }
-  return internal::MakeError(
-      ErrorReason::kInvalidOption,
-      fmt::format("console_url is {}; it must be what a browser shows: https://log.example",
-                  console_url));
+  return internal::MakeError(ErrorReason::kInvalidOption,
+                             fmt::format("invalid console_url '{}': expected the console's URL as "
+                                         "the browser shows it, such as https://log.example",
+                                         console_url));
 }
 
 void Console::FindRecords(const net::HttpRequest& request, net::HttpReply reply) {
@@ -115,25 +119,25 @@ void Console::FindRecords(const net::HttpRequest& request, net::HttpReply reply)
   auto search = std::make_unique<RecordSearch>(&log_, *std::move(query));
   const absl::Status resumed = search->Resume(request.body);
   if (!resumed.ok()) return reply(Refuse(resumed));
-  Look({std::move(search), Clock::System()->Monotonic() + absl::Milliseconds(wait_ms),
+  Poll({std::move(search), Clock::System()->Monotonic() + absl::Milliseconds(wait_ms),
         std::move(reply)});
 }
 
-void Console::Look(Wait wait) {
-  const absl::Status status = wait.search->Run(kMostSearch);
+void Console::Poll(Wait wait) {
+  const absl::Status status = wait.search->Run(kMaxSearchTime);
   if (!status.ok()) return wait.reply(Refuse(status));
   if (!wait.search->may_wait() || Clock::System()->Monotonic() >= wait.ends) {
     return wait.reply({200, wait.search->ToJson()});
   }
-  loop_->Post([this, wait = std::move(wait)]() mutable { LookAgain(std::move(wait)); });
+  loop_->Post([this, wait = std::move(wait)]() mutable { SchedulePoll(std::move(wait)); });
 }
 
-void Console::LookAgain(Wait wait) {
+void Console::SchedulePoll(Wait wait) {
   waits_.push_back(std::move(wait));
   if (waits_.size() > 1) return;
-  timer_ = loop_->After(kBetweenLooks, [this] {
+  timer_ = loop_->After(kPollInterval, [this] {
     for (Wait& each : std::exchange(waits_, {})) {
-      loop_->RunBlocking([this, each = std::move(each)]() mutable { Look(std::move(each)); });
+      loop_->RunBlocking([this, each = std::move(each)]() mutable { Poll(std::move(each)); });
     }
   });
 }

@@ -1,8 +1,8 @@
-// The console: a page for browsers that shows a log while it is in use. docs/operations.md says
-// what it can do.
+// The web console: a browser page that shows a log while it is in use. See docs/operations.md.
 //
-// All requests for data are POST, because only then every browser says which page has sent them. So
-// the server can refuse those of a foreign page, even if its name leads to this machine.
+// All data requests use POST, because browsers always send the Origin header with a POST. The
+// server uses that header to reject requests from other websites, even if their host name resolves
+// to this machine.
 #pragma once
 
 #include <functional>
@@ -21,18 +21,19 @@ namespace eventlog::inline v1::kafka {
 
 class Console {
  public:
-  // Whether a user who has logged in may see everything. Null: nobody has to log in.
-  using MayLook = std::function<bool(const std::string& user)>;
+  // Returns whether an authenticated user may see all data. The function is null if the console
+  // requires no login.
+  using AccessCheck = std::function<bool(const std::string& user)>;
 
-  // `loop` must outlive it, and run no task of it any more when it is destroyed.
-  Console(net::Loop* loop, std::shared_ptr<internal::Engine> log, MayLook may_look)
-      : loop_(loop), log_(std::move(log)), may_look_(std::move(may_look)) {}
+  // `loop` must outlive the console, and must not run its tasks after the console is destroyed.
+  Console(net::Loop* loop, std::shared_ptr<internal::Engine> log, AccessCheck has_access)
+      : loop_(loop), log_(std::move(log)), has_access_(std::move(has_access)) {}
 
-  // They use this object.
+  // The returned routes reference this object.
   std::vector<net::HttpRoute> Routes();
 
  private:
-  // A page that wants to know when there are new records.
+  // A long-poll request that waits for new records.
   struct Wait {
     std::unique_ptr<RecordSearch> search = {};
     absl::Duration ends = {};
@@ -40,19 +41,21 @@ class Console {
   };
 
   void FindRecords(const net::HttpRequest& request, net::HttpReply reply);
-  // Replies, or tries again in a moment.
-  void Look(Wait wait);
-  void LookAgain(Wait wait);
+  // Runs the search and replies. If the search finds nothing and the request's wait time has not
+  // elapsed, schedules a retry instead.
+  void Poll(Wait wait);
+  void SchedulePoll(Wait wait);
 
   net::Loop* const loop_;
   ConsoleLog log_;
-  const MayLook may_look_;
-  std::vector<Wait> waits_;  // this and the timer: for the loop's thread
+  const AccessCheck has_access_;
+  std::vector<Wait> waits_;  // Only the event loop thread accesses waits_ and timer_.
   std::unique_ptr<net::Loop::Planned> timer_;
 };
 
-// The beginning of the address at which a proxy has the console, "https://log.example" of
-// "https://log.example/shop/". Empty for none. InvalidArgument (kInvalidOption).
+// Returns the origin of the console's proxy URL: "https://log.example" for
+// "https://log.example/shop/". Returns an empty string if `console_url` is empty. Fails with
+// InvalidArgument (kInvalidOption) if the URL is invalid.
 absl::StatusOr<std::string> ProxyOrigin(const std::string& console_url);
 
 }  // namespace eventlog::inline v1::kafka

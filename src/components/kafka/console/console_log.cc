@@ -24,7 +24,7 @@ absl::StatusOr<std::vector<ConsoleLog::Topic>> ConsoleLog::Topics() {
   std::vector<Topic> topics;
   for (const std::string& name : engine_->topics().Names()) {
     const auto state = engine_->topics().Find(name);
-    if (!state.ok()) continue;  // it was deleted since
+    if (!state.ok()) continue;  // the topic was deleted concurrently
     Topic topic = {name, (*state)->id()};
     for (const auto& partition : (*state)->partitions()) {
       topic.partitions.push_back({partition->log_start_offset(), partition->last_stable_offset()});
@@ -54,7 +54,7 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
   std::vector<Group> groups;
   for (const std::string& name : engine_->groups()->ListAll()) {
     auto description = engine_->groups()->Describe(name);
-    if (!description.ok()) continue;  // it has ended meanwhile
+    if (!description.ok()) continue;  // the group was deleted concurrently
     std::optional<bool> is_active;
     if (!engine_->is_read_only()) {
       is_active = !description->members.empty() || engine_->offsets()->IsActive(name);
@@ -92,7 +92,9 @@ absl::Status ConsoleLog::Move(const std::string& group,
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   if (engine_->is_read_only()) {
-    return absl::PermissionDeniedError("only the program that has the log open can move a group");
+    return absl::PermissionDeniedError(
+        "cannot reset offsets in a read-only log: use the process that has the log open for "
+        "writing");
   }
   return engine_->groups()->Alter(group, offsets);
 }

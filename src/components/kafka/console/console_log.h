@@ -1,5 +1,5 @@
-// What the console asks of a log, which this process has open, perhaps only to read it. All
-// functions block, and may be called from any thread.
+// The console's view of a log that this process has open, possibly read-only. All functions block
+// and are thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -22,44 +22,45 @@ namespace eventlog::inline v1::kafka {
 class ConsoleLog {
  public:
   struct Partition {
-    int64_t start = 0;  // the first offset that can be read
-    int64_t end = 0;    // behind the last one
+    int64_t start = 0;  // first readable offset
+    int64_t end = 0;    // offset after the last readable record
   };
   struct Topic {
     std::string name = {};
-    int32_t id = 0;  // a new topic of the same name has another one
+    int32_t id = 0;  // changes if the topic is deleted and recreated
     std::vector<Partition> partitions = {};
   };
   struct Group {
     GroupDescription description = {};
-    // Whether it has consumers, though `description` need not know who they are. nullopt: only the
-    // process that writes the log knows.
+    // Whether the group has consumers, even if `description` does not list them. It is nullopt in a
+    // read-only log, because only the process that writes the log tracks consumers.
     std::optional<bool> is_active = {};
   };
 
   explicit ConsoleLog(std::shared_ptr<internal::Engine> engine) : engine_(std::move(engine)) {}
 
-  // The directory. Empty: it is in memory.
+  // Returns the directory, or an empty string for a memory log.
   std::string Name() const;
-  // No other log has this text, which has no blanks.
+  // Returns the log's unique id. It contains no spaces.
   std::string Id() const;
-  // Sorted by name, without the log's own.
+  // Returns the topics sorted by name, without internal topics.
   absl::StatusOr<std::vector<Topic>> Topics();
-  // Whether some offsets of the topic may have no record, because a segment was compacted or the
-  // log is used for transactions. Partitions do not track the markers of committed transactions, so
-  // one transactional producer makes this true for all topics. Offsets that a repair has skipped
-  // are not detected: that would take a scan of all batch headers.
+  // Returns whether some offsets of the topic may have no record, because of compaction or
+  // transaction markers. Partitions do not track the markers of committed transactions, so this is
+  // true for all topics once any producer uses transactions. Offsets that a repair has skipped are
+  // not detected, because that would require a scan of all batch headers.
   bool MayHaveGaps(const std::string& topic);
-  // Sorted by name.
+  // Returns the groups sorted by name.
   absl::StatusOr<std::vector<Group>> Groups();
-  // The offset of the first record of this time or later; the end when there is none. NotFound
-  // (kUnknownTopic, kUnknownPartition).
+  // Returns the offset of the first record with a timestamp of at least `time_ms`, or the end
+  // offset if there is none. Fails with NotFound (kUnknownTopic, kUnknownPartition).
   absl::StatusOr<int64_t> FindTime(const TopicPartition& partition, int64_t time_ms);
-  // Calls `take` with the committed records of the offsets `begin` to `end` - 1, until it returns
-  // false. NotFound as above.
+  // Calls `take` for each committed record with an offset in [begin, end), until `take` returns
+  // false. Fails with NotFound (kUnknownTopic, kUnknownPartition).
   absl::Status Read(const TopicPartition& partition, int64_t begin, int64_t end,
                     absl::FunctionRef<bool(const text::RecordFields& record)> take);
-  // As Log::AlterOffsets. PermissionDenied: the log is only read.
+  // Sets the group's committed offsets, like Log::AlterOffsets. Fails with PermissionDenied if the
+  // log is read-only.
   absl::Status Move(const std::string& group, absl::Span<const TopicPartitionOffset> offsets);
 
  private:

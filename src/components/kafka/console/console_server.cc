@@ -13,8 +13,9 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kMostConsoleBytes = std::size_t{256} << 20;  // one record can take 100 MB
-constexpr absl::Duration kMostConsoleIdle = absl::Minutes(10);
+// Memory limit for the console's connections. A single record can take 100 MB.
+constexpr std::size_t kMaxConsoleBytes = std::size_t{256} << 20;
+constexpr absl::Duration kMaxConsoleIdle = absl::Minutes(10);
 
 }  // namespace
 
@@ -22,7 +23,7 @@ ConsoleServer::ConsoleServer(Log log, std::string proxy_origin)
     : log_(std::move(log)),
       console_(&loop_, internal::HandleAccess::State(log_), nullptr),
       http_(&loop_, {.routes = console_.Routes(),
-                     .max_idle = kMostConsoleIdle,
+                     .max_idle = kMaxConsoleIdle,
                      .proxy_origin = std::move(proxy_origin)}) {}
 
 ConsoleServer::~ConsoleServer() { loop_.Close(); }
@@ -35,8 +36,8 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
   if (!net::CheckProtected(address, {}, /*insecure_plaintext=*/false, "").ok()) {
     return internal::MakeError(
         ErrorReason::kInvalidOption,
-        fmt::format("other machines may reach {}, and nobody has to log in: listen on 127.0.0.1, "
-                    "which they reach by `ssh -L`",
+        fmt::format("other machines may reach {}, and the console has no authentication: listen on "
+                    "127.0.0.1 and forward the port with `ssh -L`",
                     address.ToString()));
   }
   std::unique_ptr<ConsoleServer> server;
@@ -45,8 +46,8 @@ absl::StatusOr<std::unique_ptr<ConsoleServer>> ConsoleServer::Start(Log log,
   net::FrameServerOptions sockets;
   sockets.host = address.host;
   sockets.port = address.port;
-  sockets.max_memory_bytes = kMostConsoleBytes;
-  sockets.max_idle = kMostConsoleIdle;
+  sockets.max_memory_bytes = kMaxConsoleBytes;
+  sockets.max_idle = kMaxConsoleIdle;
   sockets.http = &server->http_;
   const auto refuse = [](const net::Peer& /*peer*/, const net::PinnedBytes& /*frame*/,
                          net::FrameServer::Reply reply) { reply(std::nullopt); };

@@ -1,4 +1,4 @@
-// Serves the console and nothing else.
+// An HTTP server that serves only the console.
 #pragma once
 
 #include <memory>
@@ -15,18 +15,20 @@ namespace eventlog::inline v1::kafka {
 
 class ConsoleServer {
  public:
-  // Listens on an address of this machine alone, because nobody has to log in: "127.0.0.1:0" for
-  // any free port. `url` is where a proxy has it; empty: nowhere. InvalidArgument (kInvalidOption):
-  // one of them is wrong. FailedPrecondition: the port is taken. ResourceExhausted: no descriptor
-  // or thread is left.
+  // Listens on `listen`, which must be a loopback address because no login is required.
+  // "127.0.0.1:0" picks a free port. `url` is the console's proxy URL, or empty without a proxy.
+  // Fails with InvalidArgument (kInvalidOption) if either argument is invalid, FailedPrecondition
+  // if the port is in use, and ResourceExhausted if the process is out of file descriptors or
+  // threads.
   static absl::StatusOr<std::unique_ptr<ConsoleServer>> Start(Log log, const std::string& listen,
                                                               const std::string& url);
-  // Closes all connections. Waits for requests that read the log.
+  // Closes all connections, and waits for the requests that are still reading the log.
   ~ConsoleServer();
   ConsoleServer(const ConsoleServer&) = delete;
   ConsoleServer& operator=(const ConsoleServer&) = delete;
 
-  const std::string& address() const { return address_; }  // "127.0.0.1:8080"
+  // Returns the listening address, such as "127.0.0.1:8080".
+  const std::string& address() const { return address_; }
 
  private:
   ConsoleServer(Log log, std::string proxy_origin);

@@ -1,4 +1,4 @@
-// Moves a group to another place of a topic, after somebody has seen what that means.
+// Resets a group's offsets in a topic, in two steps: preview, then apply.
 #pragma once
 
 #include <cstddef>
@@ -9,19 +9,22 @@
 
 namespace eventlog::inline v1::kafka {
 
-inline constexpr std::size_t kMaxMoveBytes = 1 << 20;  // a topic has up to 10,000 partitions
+// Maximum size of a request body. It can list up to 10,000 partitions of a topic.
+inline constexpr std::size_t kMaxMoveBytes = 1 << 20;
 
-// Both block. Says where the group stands in each partition, and where it would stand:
+// Previews an offset reset: returns the group's current and proposed offset for each partition.
+// This call blocks. Example request and response:
 //
 //   {"group": "billing", "topic": "orders", "to": "time", "value": 1795277280000}
 //   {"partitions": [[0, 120, 80], [1, null, 0]]}
 //
-// `to` can also be "beginning", "end", "offset" and "newest", which is so many records before the
-// end. Null: the group has committed nothing there.
-net::HttpAnswer PlanMove(ConsoleLog* log, std::string_view body);
-// Does what PlanMove has said, unless the group has read on meanwhile:
+// `to` can also be "beginning", "end", "offset" or "newest" (`value` records before the end). A
+// null offset means that the group has no commit for that partition.
+net::HttpResponse PlanMove(ConsoleLog* log, std::string_view body);
+// Applies the offset reset that PlanMove previewed, unless the group's offsets have changed since
+// the preview. This call blocks. Example request:
 //
 //   {"group": "billing", "topic": "orders", "partitions": [[0, 120, 80], [1, null, 0]]}
-net::HttpAnswer MoveGroup(ConsoleLog* log, std::string_view body);
+net::HttpResponse MoveGroup(ConsoleLog* log, std::string_view body);
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,21 +14,23 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t kMostListed = 200;  // topics, and groups
+// Maximum number of topics, and separately of groups, in a response.
+constexpr std::size_t kMaxListed = 200;
 
 Json IsActive(const ConsoleLog::Group& group) {
   return group.is_active.has_value() ? Json(*group.is_active) : Json(nullptr);
 }
 
-int64_t Behind(const GroupDescription::Partition& partition) {
+int64_t Lag(const GroupDescription::Partition& partition) {
   return std::max<int64_t>(partition.lag, 0);
 }
 
-// Null for a group that has committed nothing: nobody knows where it would begin.
-Json Behind(const GroupDescription& group) {
+// Returns the group's total lag. Returns null if the group has no committed offsets, because its
+// start position is then unknown.
+Json Lag(const GroupDescription& group) {
   if (group.partitions.empty()) return nullptr;
   int64_t behind = 0;
-  for (const auto& partition : group.partitions) behind += Behind(partition);
+  for (const auto& partition : group.partitions) behind += Lag(partition);
   return behind;
 }
 
@@ -39,7 +41,8 @@ bool HasConsumerOf(const std::string& topic, const GroupDescription& group) {
   });
 }
 
-// Record counts are differences of offsets. `gaps` marks those that are only an upper bound.
+// Record counts are computed as end offset minus start offset. Adds "gaps" to the JSON if some
+// offsets may have no record, which makes the counts upper bounds.
 Json WithGaps(Json counts, bool may_have_gaps) {
   if (may_have_gaps) counts["gaps"] = true;
   return counts;
@@ -49,7 +52,7 @@ Json ListTopics(ConsoleLog* log, const std::vector<ConsoleLog::Topic>& topics,
                 const std::string& find) {
   bool any_gaps = false;
   int64_t all_records = 0;
-  int64_t all_end = 0;  // grows with every record, whatever is deleted
+  int64_t all_end = 0;  // sum of end offsets; unaffected by record deletion
   std::size_t found = 0;
   Json shown = Json::array();
   for (const ConsoleLog::Topic& topic : topics) {
@@ -63,7 +66,7 @@ Json ListTopics(ConsoleLog* log, const std::vector<ConsoleLog::Topic>& topics,
     all_end += end;
     const bool gaps = records > 0 && log->MayHaveGaps(topic.name);
     any_gaps = any_gaps || gaps;
-    if (topic.name.find(find) == std::string::npos || ++found > kMostListed) continue;
+    if (topic.name.find(find) == std::string::npos || ++found > kMaxListed) continue;
     shown.push_back(WithGaps({{"name", topic.name}, {"records", records}, {"end", end}}, gaps));
   }
   return WithGaps({{"all", topics.size()},
@@ -79,14 +82,14 @@ Json ListGroups(const std::vector<ConsoleLog::Group>& groups, const std::string&
   Json shown = Json::array();
   for (const ConsoleLog::Group& group : groups) {
     const std::string& name = group.description.name;
-    if (name.find(find) == std::string::npos || ++found > kMostListed) continue;
+    if (name.find(find) == std::string::npos || ++found > kMaxListed) continue;
     shown.push_back(
-        {{"name", name}, {"behind", Behind(group.description)}, {"active", IsActive(group)}});
+        {{"name", name}, {"behind", Lag(group.description)}, {"active", IsActive(group)}});
   }
   return {{"all", groups.size()}, {"found", found}, {"shown", shown}};
 }
 
-// With the groups that read it.
+// Describes a topic and the groups that consume it.
 Json DescribeTopic(const ConsoleLog::Topic& topic, const std::vector<ConsoleLog::Group>& groups) {
   Json partitions = Json::array();
   for (const auto& [start, end] : topic.partitions) partitions.push_back({start, end});
@@ -98,8 +101,8 @@ Json DescribeTopic(const ConsoleLog::Topic& topic, const std::vector<ConsoleLog:
       if (partition.committed.topic != topic.name) continue;
       places.push_back({{"partition", partition.committed.partition},
                         {"next", partition.committed.offset},
-                        {"behind", Behind(partition)}});
-      behind += Behind(partition);
+                        {"behind", Lag(partition)}});
+      behind += Lag(partition);
     }
     if (places.empty() && !HasConsumerOf(topic.name, group)) continue;
     readers.push_back({{"name", group.name},
@@ -119,7 +122,7 @@ Json DescribeGroup(const ConsoleLog::Group& group) {
     for (const TopicPartition& partition : member.partitions) {
       Json& place = places[partition];
       if (place.is_null()) place = {{"next", nullptr}, {"behind", 0}};
-      // A consumer that does not share its partitions has no id.
+      // An exclusive consumer (the only one allowed in its group) has no member id.
       place["consumer"] = member.member_id.empty() ? "the only one" : member.member_id;
     }
   }
@@ -131,16 +134,16 @@ Json DescribeGroup(const ConsoleLog::Group& group) {
   return {{"name", group.description.name},
           {"active", IsActive(group)},
           {"consumers", group.description.members.size()},
-          {"behind", Behind(group.description)},
+          {"behind", Lag(group.description)},
           {"partitions", partitions}};
 }
 
 }  // namespace
 
-net::HttpAnswer DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
+net::HttpResponse DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& parameters) {
   std::map<std::string, std::string> wanted = {{"find", ""}, {"topic", ""}, {"group", ""}};
   for (const auto& [name, value] : parameters) {
-    if (!wanted.contains(name)) return Refuse(400, "there is no parameter " + name);
+    if (!wanted.contains(name)) return Refuse(400, "unknown parameter: " + name);
     wanted[name] = value;
   }
   const auto topics = log->Topics();

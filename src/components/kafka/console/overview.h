@@ -1,4 +1,4 @@
-// What the console says of a log's topics and groups.
+// The console's summary of a log's topics and groups.
 #pragma once
 
 #include "kafka/console/console_log.h"
@@ -6,8 +6,9 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Numbers for all of the log, and the first topics and groups whose names have the text `find`.
-// Describes the topic `topic` and the group `group`, where there are such. Blocks.
-net::HttpAnswer DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
+// Returns totals for the log, and the first topics and groups whose names contain the request
+// parameter `find`. If the parameter `topic` or `group` names an existing topic or group, adds its
+// details. This call blocks.
+net::HttpResponse DescribeLog(ConsoleLog* log, const net::HttpRequest::Fields& parameters);
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,7 +14,8 @@ constexpr std::string_view kPage =
 #include "console_page.inc"
     ;
 
-// 'sha256-...' of what is between the tags.
+// Returns the 'sha256-...' Content-Security-Policy hash of the page's text between the tags `begin`
+// and `end`.
 std::string PolicyHash(std::string_view begin, std::string_view end) {
   const std::size_t from = kPage.find(begin) + begin.size();
   const std::string_view text = kPage.substr(from, kPage.find(end, from) - from);
@@ -23,13 +24,13 @@ std::string PolicyHash(std::string_view begin, std::string_view end) {
 
 }  // namespace
 
-net::HttpAnswer ConsolePage() {
+net::HttpResponse ConsolePage() {
   static const std::string policy = absl::StrCat(
       "default-src 'none'; script-src ", PolicyHash("<script type=module>", "</script>"),
       "; style-src ", PolicyHash("<style>", "</style>"),
       "; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors "
       "'none'");
-  net::HttpAnswer answer = {200, std::string(kPage), "text/html; charset=utf-8"};
+  net::HttpResponse answer = {200, std::string(kPage), "text/html; charset=utf-8"};
   answer.headers = {{"Content-Security-Policy", policy},
                     {"X-Content-Type-Options", "nosniff"},
                     {"Referrer-Policy", "no-referrer"},

@@ -1,4 +1,4 @@
-# The console's page, with its style and its scripts in it, as one string of C++.
+# Embeds the console's page, with its CSS and scripts inlined, in one C++ string.
 set(page ${CMAKE_CURRENT_LIST_DIR}/page)
 file(READ ${page}/console.html html)
 foreach(part console.css text.js log.js partitions.js records.js group.js console.js)

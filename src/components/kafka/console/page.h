@@ -1,11 +1,11 @@
-// The console's page. Its source is in page/, from which the build makes one file.
+// The console's HTML page. The build combines the sources in page/ into one file.
 #pragma once
 
 #include "net/http_message.h"
 
 namespace eventlog::inline v1::kafka {
 
-// The page, with a policy that lets browsers run nothing but its own script.
-net::HttpAnswer ConsolePage();
+// Returns the page, with a Content-Security-Policy that allows only its own script.
+net::HttpResponse ConsolePage();
 
 }  // namespace eventlog::inline v1::kafka

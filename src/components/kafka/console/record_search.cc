@@ -16,14 +16,16 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kShownBytes = 2048;  // of a key, a value, and all headers together
-constexpr std::size_t kShownBefore = 200;  // the text that was searched for
-constexpr int64_t kFirstPiece = 64;        // offsets, because records can be large
+// Maximum bytes shown in the record list for a key, for a value, and for all headers together.
+constexpr std::size_t kShownBytes = 2048;
+constexpr std::size_t kShownBefore = 200;  // bytes of context before a search match
+// Number of offsets in the first read of a search. It is small because records can be large.
+constexpr int64_t kFirstChunk = 64;
 constexpr absl::Duration kQuick = absl::Milliseconds(25);
 
 absl::Duration MonotonicNow() { return Clock::System()->Monotonic(); }
 
-// Takes the number with which the text begins, and this letter behind it.
+// Consumes a leading non-negative number and the separator `letter` after it.
 template <typename Number>
 bool TakeNumber(std::string_view* text, char letter, Number* number) {
   const char* const end = text->data() + text->size();
@@ -33,8 +35,9 @@ bool TakeNumber(std::string_view* text, char letter, Number* number) {
   return true;
 }
 
-// Cuts it to what a list shows, from shortly before `place` on and between two letters of UTF-8.
-// Returns how many bytes are missing in front.
+// Shortens `bytes` to an excerpt for the record list. The excerpt starts shortly before the byte
+// position `place`, and does not split UTF-8 characters. Returns the number of bytes omitted from
+// the start.
 std::size_t Shorten(std::size_t place, BytesView* bytes) {
   const std::string_view all = bytes->view();
   if (all.size() <= kShownBytes) return 0;
@@ -49,7 +52,7 @@ std::size_t Shorten(std::size_t place, BytesView* bytes) {
   return begin;
 }
 
-// The record as the tool's JSON, cut if it is long.
+// Returns the record in the CLI's JSON format, truncated if it is long.
 std::string ShortJson(text::RecordFields record, const TextSearch& search) {
   std::size_t header_bytes = 0;
   for (const Header& header : record.headers) {
@@ -77,11 +80,11 @@ std::string ShortJson(text::RecordFields record, const TextSearch& search) {
 
 }  // namespace
 
-// The next records of a partition that the page has not seen. Only their offsets and times: few of
-// them are among the newest of all partitions.
+// The next records of a partition that the browser has not seen. Only their offsets and timestamps
+// are kept, because most of them will not be selected when the partitions are merged by timestamp.
 class RecordSearch::Unseen {
  public:
-  // Reads so many offsets at first.
+  // `size` is the number of offsets in the first read.
   Unseen(RecordSearch* search, Range* range, int64_t size)
       : search_(search),
         older_(search->query_.older),
@@ -89,7 +92,7 @@ class RecordSearch::Unseen {
         seen_(older_ ? range->from : range->to),
         size_(size) {}
 
-  // Looks for the next record, unless there is none.
+  // Reads until it finds the next record or reaches the end.
   absl::Status Find() {
     while (places_.empty() && range_->Left(older_) > 0) {
       const int64_t piece = std::min(size_, range_->Left(older_));
@@ -101,20 +104,20 @@ class RecordSearch::Unseen {
           }));
       if (!older_) std::reverse(places_.begin(), places_.end());
       end_ = older_ ? begin : begin + piece;
-      if (places_.empty()) MarkSeen(end_);  // compaction has deleted them
+      if (places_.empty()) MarkSeen(end_);  // compaction has deleted all records of this chunk
       size_ *= 2;
     }
     return absl::OkStatus();
   }
   bool empty() const { return places_.empty(); }
-  // Of the next record. The highest of all partitions is first.
+  // Merge priority of the next record. The partition with the highest rank is taken first.
   int64_t rank() const { return older_ ? places_.back().time_ms : -places_.back().time_ms; }
   void Take() {
     const int64_t offset = places_.back().offset;
     places_.pop_back();
     MarkSeen(places_.empty() ? end_ : offset + (older_ ? 0 : 1));
   }
-  // Adds the records that were taken to what was found.
+  // Reads the records selected with Take and adds them to the results.
   absl::Status AddTaken() {
     const int64_t now = older_ ? range_->from : range_->to;
     if (now == seen_) return absl::OkStatus();
@@ -136,23 +139,26 @@ class RecordSearch::Unseen {
   RecordSearch* const search_;
   const bool older_;
   Range* const range_;
-  const int64_t seen_;         // where the page has stopped
-  int64_t size_;               // of the next piece
-  int64_t end_ = 0;            // of what was read
-  std::vector<Place> places_;  // the next one is last
+  // the offset at which the seen range ended, in the search direction, before this request
+  const int64_t seen_;
+  int64_t size_;               // number of offsets to read in the next chunk
+  int64_t end_ = 0;            // the offset at which the last chunk ended, in the search direction
+  std::vector<Place> places_;  // the next record is at the back
 };
 
 absl::Status RecordSearch::Resume(std::string_view seen) {
   is_new_ = seen.empty();
   const std::string id = log_->Id() + " ";
-  if (!seen.starts_with(id)) return absl::OkStatus();  // of another log, so all records are new
+  // The cursor belongs to another log, so treat all records as unseen.
+  if (!seen.starts_with(id)) return absl::OkStatus();
   seen.remove_prefix(id.size());
   while (!seen.empty()) {
     Ranges::key_type key;
     Range range;
     const bool good = TakeNumber(&seen, ':', &key.first) && TakeNumber(&seen, ':', &key.second) &&
                       TakeNumber(&seen, '-', &range.from) && TakeNumber(&seen, ' ', &range.to);
-    if (!good || range.from > range.to) return absl::InvalidArgumentError("seen is damaged");
+    if (!good || range.from > range.to)
+      return absl::InvalidArgumentError("the search cursor is malformed");
     ranges_[key] = std::move(range);
   }
   return absl::OkStatus();
@@ -187,17 +193,18 @@ absl::Status RecordSearch::Refresh() {
   if (!ranges_.empty() || query_.topic.empty()) return absl::OkStatus();
   if (!has_topic) {
     return internal::MakeError(ErrorReason::kUnknownTopic,
-                               fmt::format("there is no topic {}", query_.topic));
+                               fmt::format("topic {} does not exist", query_.topic));
   }
   return internal::MakeError(
       ErrorReason::kUnknownPartition,
-      fmt::format("{} has no partition {}", query_.topic, query_.partition.value_or(0)));
+      fmt::format("topic {} has no partition {}", query_.topic, query_.partition.value_or(0)));
 }
 
-// Where to begin in a partition of which the page has seen nothing.
+// Returns the start offset for a partition that is not in the cursor.
 absl::StatusOr<int64_t> RecordSearch::Begin(const TopicPartition& partition,
                                             const ConsoleLog::Partition& now) const {
-  if (!is_new_) return now.start;  // it has come meanwhile, so all of its records are new
+  // The partition was created after the previous request, so all its records are new.
+  if (!is_new_) return now.start;
   if (query_.time_ms.has_value()) return log_->FindTime(partition, *query_.time_ms);
   return query_.offset.value_or(now.end);
 }
@@ -207,7 +214,7 @@ std::vector<RecordSearch::Range*> RecordSearch::Unfinished() {
   for (auto& [key, range] : ranges_) {
     if (range.Left(query_.older) > 0) ranges.push_back(&range);
   }
-  // Where the time is too short for all, those that were neglected come first.
+  // Put the least searched partitions first, in case the deadline is too short for all of them.
   std::stable_sort(ranges.begin(), ranges.end(), [](const Range* a, const Range* b) {
     return a->to - a->from < b->to - b->from;
   });
@@ -218,7 +225,7 @@ absl::Status RecordSearch::Run(absl::Duration most) {
   const absl::Duration deadline = MonotonicNow() + most;
   EVENTLOG_RETURN_IF_ERROR(Refresh());
   const absl::Status done = query_.is_filtered() ? Search(deadline) : Browse(deadline);
-  // A topic that was deleted meanwhile is missing the next time.
+  // Ignore a concurrently deleted topic. The next request will no longer list it.
   if (!done.ok() && ReasonOf(done) != ErrorReason::kUnknownTopic) return done;
   std::sort(found_.begin(), found_.end(), [](const Found& a, const Found& b) {
     return std::tie(b.timestamp_ms, *a.partition, b.offset) <
@@ -227,7 +234,8 @@ absl::Status RecordSearch::Run(absl::Duration most) {
   return absl::OkStatus();
 }
 
-// Goes on in all partitions at the same time, to the one whose next record is nearest in time.
+// Merges the records of all partitions by timestamp. Each step takes the newest remaining record
+// when browsing backwards, and the oldest when browsing forwards.
 absl::Status RecordSearch::Browse(absl::Duration deadline) {
   const std::vector<Range*> ranges = Unfinished();
   const auto size = static_cast<int64_t>(1 + query_.limit / (1 + ranges.size()));
@@ -254,11 +262,11 @@ absl::Status RecordSearch::Browse(absl::Duration deadline) {
   return absl::OkStatus();
 }
 
-// Looks at a piece of one partition after the other, and at larger ones as long as that is quick.
+// Searches the partitions round-robin in chunks, doubling the chunk size while reads are fast.
 absl::Status RecordSearch::Search(absl::Duration deadline) {
   struct Part {
     Range* range = nullptr;
-    int64_t size = kFirstPiece;
+    int64_t size = kFirstChunk;
   };
   std::vector<Part> parts;
   for (Range* const range : Unfinished()) parts.push_back({range});
@@ -266,17 +274,18 @@ absl::Status RecordSearch::Search(absl::Duration deadline) {
     for (auto& [range, size] : parts) {
       const absl::Duration begin = MonotonicNow();
       if (begin >= deadline || found_.size() >= query_.limit) return absl::OkStatus();
-      EVENTLOG_ASSIGN_OR_RETURN(const bool is_done, Look(range, size, deadline));
-      size = is_done && MonotonicNow() - begin < kQuick ? 2 * size : kFirstPiece;
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_done, SearchChunk(range, size, deadline));
+      size = is_done && MonotonicNow() - begin < kQuick ? 2 * size : kFirstChunk;
     }
     std::erase_if(parts, [this](const Part& part) { return part.range->Left(query_.older) == 0; });
   }
   return absl::OkStatus();
 }
 
-// Looks at the next offsets of a partition. False: a large piece took too long or has too much, and
-// counts for nothing.
-absl::StatusOr<bool> RecordSearch::Look(Range* range, int64_t size, absl::Duration deadline) {
+// Searches the next `size` offsets of a partition. Returns false, and discards the results, if a
+// large chunk exceeds the deadline or has too many matches.
+absl::StatusOr<bool> RecordSearch::SearchChunk(Range* range, int64_t size,
+                                               absl::Duration deadline) {
   const int64_t piece = std::min(size, range->Left(query_.older));
   const int64_t begin = query_.older ? range->from - piece : range->to;
   const std::size_t before = found_.size();
@@ -286,7 +295,7 @@ absl::StatusOr<bool> RecordSearch::Look(Range* range, int64_t size, absl::Durati
       log_->Read(range->partition, begin, begin + piece, [&](const text::RecordFields& record) {
         ++searched;
         if (Matches(record)) Add(*range, record);
-        is_done = piece <= kFirstPiece ||
+        is_done = piece <= kFirstChunk ||
                   (found_.size() <= before + query_.limit && MonotonicNow() < deadline);
         return is_done;
       }));

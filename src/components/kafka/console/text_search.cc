@@ -12,11 +12,11 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kEscapeBytes = 6;  // of \u00fc
+constexpr std::size_t kEscapeBytes = 6;  // length of an escape such as \u00fc
 
 re2::StringPiece ToPiece(std::string_view text) { return {text.data(), text.size()}; }
 
-// The number of such an escape behind its backslash; 0: this is none.
+// Parses a \uXXXX escape whose backslash was already consumed. Returns 0 if there is none.
 uint32_t EscapedNumber(std::string_view text) {
   const std::string_view digits = text.substr(0, kEscapeBytes - 1);
   if (digits.size() < kEscapeBytes - 1 || digits[0] != 'u') return 0;
@@ -26,11 +26,11 @@ uint32_t EscapedNumber(std::string_view text) {
   return error == std::errc() && after == end ? number : 0;
 }
 
-// Takes one letter from a text that begins with a backslash, and appends what it means.
+// Consumes one escape sequence from the start of `text` and appends the decoded character.
 void TakeEscaped(std::string_view* text, std::string* plain) {
   constexpr std::string_view kNames = "bfnrt";
   constexpr std::string_view kMeanings = "\b\f\n\r\t";
-  // JSON in a string of JSON has several, and so on.
+  // Each level of JSON nested in a JSON string adds backslashes.
   const std::size_t slashes = std::min(text->find_first_not_of('\\'), text->size());
   text->remove_prefix(slashes);
   const uint32_t first = EscapedNumber(*text);
@@ -43,14 +43,14 @@ void TakeEscaped(std::string_view* text, std::string* plain) {
   }
   text->remove_prefix(kEscapeBytes - 1);
   if (first >> 10 != 0xd800 >> 10) return internal::AppendUtf8(first, plain);
-  // The second half of a letter above U+FFFF.
+  // The escape was a high surrogate, so decode the low surrogate that follows it.
   text->remove_prefix(std::min(text->find_first_not_of('\\'), text->size()));
   const uint32_t second = EscapedNumber(*text);
   internal::AppendUtf8(0x10000 + ((first & 0x3ff) << 10) + (second & 0x3ff), plain);
   text->remove_prefix(second == 0 ? 0 : kEscapeBytes - 1);
 }
 
-// Undoes the escapes of JSON until `plain` has so many bytes, or all. Returns how many were read.
+// Decodes JSON escapes until `plain` has `most` bytes or the text ends. Returns the bytes consumed.
 std::size_t Unescape(std::string_view text, std::size_t most, std::string* plain) {
   std::string_view rest = text;
   while (!rest.empty() && plain->size() < most) {

@@ -1,5 +1,5 @@
-// Finds a text as somebody means it who has typed it: capital letters are the same as small ones,
-// and JSON may have letters as escapes, "M\u00fcller", also where JSON is in a string of JSON.
+// Case-insensitive substring search that also matches JSON escapes such as "M\u00fcller", even in
+// JSON nested inside a JSON string.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +11,10 @@ namespace eventlog::inline v1::kafka {
 
 class TextSearch {
  public:
-  // `wanted` is UTF-8.
+  // `wanted` is the text to search for, in UTF-8.
   explicit TextSearch(std::string_view wanted);
 
-  // Where the text begins; npos: nowhere.
+  // Returns the position of the first match, or npos.
   std::size_t Find(std::string_view in) const;
 
  private:

@@ -49,7 +49,7 @@ bool ClassicGroup::HasCommonProtocol(const JoinGroupRequest& request) const {
       });
 }
 
-// Each member votes for the first of its protocols that all others know too.
+// Each member votes for the first of its protocols that all members support.
 std::string ClassicGroup::ChooseProtocol() const {
   std::map<std::string, int> votes;
   for (const auto& [id, member] : members_) {
@@ -74,7 +74,7 @@ ClassicGroup::Members::iterator ClassicGroup::FindInstance(
                       [&](const auto& member) { return member.second.instance_id == instance_id; });
 }
 
-// A static member whose place another client has taken is told so.
+// Returns kFencedInstanceId for a static member that another client has replaced.
 ErrorCode ClassicGroup::CheckMember(const std::string& member_id,
                                     const std::optional<std::string>& instance_id) const {
   if (instance_id.has_value()) {
@@ -99,15 +99,16 @@ void ClassicGroup::Join(const JoinGroupRequest& request, int16_t version,
   }
   if (request.member_id.empty()) {
     const std::string id = make_id_(client);
-    constexpr int16_t kAsksForId = 4;
-    if (version >= kAsksForId && !request.group_instance_id.has_value()) {
-      // A client whose first answer gets lost would else leave a dead member behind.
-      invited_[id] = now + absl::Milliseconds(request.session_timeout_ms);
+    constexpr int16_t kRequiresMemberId = 4;
+    if (version >= kRequiresMemberId && !request.group_instance_id.has_value()) {
+      // Make the client join again with the new id. If it became a member now and this response
+      // were lost, its retry would leave a dead member in the group.
+      pending_members_[id] = now + absl::Milliseconds(request.session_timeout_ms);
       return reply(JoinError(ErrorCode::kMemberIdRequired, id));
     }
     return Rejoin(members_.try_emplace(id).first, request, client, now, std::move(reply));
   }
-  if (invited_.erase(request.member_id) > 0) {
+  if (pending_members_.erase(request.member_id) > 0) {
     const auto added = members_.try_emplace(request.member_id).first;
     return Rejoin(added, request, client, now, std::move(reply));
   }
@@ -116,14 +117,14 @@ void ClassicGroup::Join(const JoinGroupRequest& request, int16_t version,
   Rejoin(members_.find(request.member_id), request, client, now, std::move(reply));
 }
 
-// A static member that was restarted takes its old place without a rebalance, unless the group
-// would choose another protocol. As in Kafka, new topics of its subscription wait for the next
-// rebalance.
+// A restarted static member resumes its membership without a rebalance, unless the group would
+// choose another protocol. As in Kafka, newly subscribed topics wait for the next rebalance.
 void ClassicGroup::JoinStatic(Members::iterator known, const JoinGroupRequest& request,
                               int16_t version, const ClientIdentity& client, absl::Duration now,
                               JoinReply reply) {
   const std::string old_id = known->first;
-  // What it says of itself may have changed: Java's members name their last generation there.
+  // The member's protocol metadata may differ after a restart, because Java clients include their
+  // last generation in it. So compare only the protocol that the group would choose.
   auto protocols = std::exchange(known->second.protocols, request.protocols);
   const bool unchanged = state_ == State::kStable && ChooseProtocol() == protocol_;
   known->second.protocols = std::move(protocols);
@@ -135,10 +136,11 @@ void ClassicGroup::JoinStatic(Members::iterator known, const JoinGroupRequest& r
   const auto renamed = members_.insert(std::move(moved)).position;
   const bool leads = leader_ == old_id;
   if (state_ == State::kCompletingRebalance) {
-    // The leader divides the partitions between members of whom one has another name now.
+    // The group leader is computing an assignment that uses this member's old id, so restart the
+    // rebalance.
     Update(renamed, request, client, now, std::move(reply));
     PrepareRebalance(now);
-    return CompleteJoinIfAllThere(now);
+    return CompleteJoinIfAllJoined(now);
   }
   if (!unchanged) {
     if (leads) leader_ = renamed->first;
@@ -151,14 +153,16 @@ void ClassicGroup::JoinStatic(Members::iterator known, const JoinGroupRequest& r
   if (leads && version >= kSkipsAssignment) {
     response.skip_assignment = true;
   } else if (leads) {
-    // An old client that believed to lead would divide the partitions again.
+    // An old client does not support skip_assignment. Do not tell it that it is the group leader,
+    // because it would reassign the partitions.
     response.leader = old_id;
     response.members.clear();
   }
   reply(std::move(response));
 }
 
-// Also for a member that was just added and has no protocols yet.
+// Handles a JoinGroup request from an existing member, or from a member that was just added and has
+// no protocols yet.
 void ClassicGroup::Rejoin(Members::iterator member, const JoinGroupRequest& request,
                           const ClientIdentity& client, absl::Duration now, JoinReply reply) {
   const bool unchanged = SameProtocols(member->second, request);
@@ -170,7 +174,7 @@ void ClassicGroup::Rejoin(Members::iterator member, const JoinGroupRequest& requ
   }
   Update(member, request, client, now, std::move(reply));
   if (state_ != State::kPreparingRebalance) PrepareRebalance(now);
-  CompleteJoinIfAllThere(now);
+  CompleteJoinIfAllJoined(now);
 }
 
 void ClassicGroup::Update(Members::iterator member, const JoinGroupRequest& request,
@@ -184,7 +188,7 @@ void ClassicGroup::Update(Members::iterator member, const JoinGroupRequest& requ
                              : absl::Milliseconds(request.rebalance_timeout_ms);
   to.protocols = request.protocols;
   to.expires = now + to.session_timeout;
-  // The client has given up on its earlier request.
+  // If an earlier JoinGroup request of this member is still pending, the client has abandoned it.
   if (to.join) to.join(JoinError(ErrorCode::kRebalanceInProgress, member->first));
   to.join = std::move(reply);
 }
@@ -213,21 +217,21 @@ absl::Duration ClassicGroup::LongestRebalance() const {
 }
 
 void ClassicGroup::PrepareRebalance(absl::Duration now) {
-  AnswerSyncs(ErrorCode::kRebalanceInProgress);
+  CompleteSyncs(ErrorCode::kRebalanceInProgress);
   state_ = State::kPreparingRebalance;
   deadline_ = now + LongestRebalance();
 }
 
-void ClassicGroup::CompleteJoinIfAllThere(absl::Duration now) {
-  const bool all_there =
-      invited_.empty() && std::all_of(members_.begin(), members_.end(), [](const auto& member) {
-        return static_cast<bool>(member.second.join);
-      });
-  if (all_there) CompleteJoin(now);
+void ClassicGroup::CompleteJoinIfAllJoined(absl::Duration now) {
+  const bool all_joined = pending_members_.empty() &&
+                          std::all_of(members_.begin(), members_.end(), [](const auto& member) {
+                            return static_cast<bool>(member.second.join);
+                          });
+  if (all_joined) CompleteJoin(now);
 }
 
 void ClassicGroup::CompleteJoin(absl::Duration now) {
-  // Static members may be away for a while: they keep their places until their sessions end.
+  // Static members that have not rejoined remain in the group until their sessions expire.
   std::erase_if(members_, [](const auto& member) {
     return !member.second.join && !member.second.instance_id.has_value();
   });
@@ -280,10 +284,10 @@ void ClassicGroup::Sync(const SyncGroupRequest& request, absl::Duration now, Syn
     state_ = State::kStable;
     deadline_ = absl::InfiniteDuration();
   }
-  AnswerSyncs(ErrorCode::kNone);
+  CompleteSyncs(ErrorCode::kNone);
 }
 
-void ClassicGroup::AnswerSyncs(ErrorCode code) {
+void ClassicGroup::CompleteSyncs(ErrorCode code) {
   for (auto& [id, member] : members_) {
     if (!member.sync) continue;
     SyncGroupResponse response = SyncError(code);
@@ -306,12 +310,12 @@ ErrorCode ClassicGroup::Heartbeat(const HeartbeatRequest& request, absl::Duratio
 }
 
 ErrorCode ClassicGroup::Leave(const LeaveGroupRequest::Member& leaving, absl::Duration now) {
-  // An administrator names static members by their instance only.
+  // An admin client identifies static members only by their instance id.
   const bool by_instance = leaving.member_id.empty() && leaving.group_instance_id.has_value();
   auto member = by_instance ? FindInstance(leaving.group_instance_id) : members_.end();
   if (!by_instance) {
-    if (invited_.erase(leaving.member_id) > 0) {
-      if (state_ == State::kPreparingRebalance) CompleteJoinIfAllThere(now);
+    if (pending_members_.erase(leaving.member_id) > 0) {
+      if (state_ == State::kPreparingRebalance) CompleteJoinIfAllJoined(now);
       return ErrorCode::kNone;
     }
     const ErrorCode code = CheckMember(leaving.member_id, leaving.group_instance_id);
@@ -334,11 +338,11 @@ void ClassicGroup::Remove(Members::iterator member, ErrorCode why) {
 
 void ClassicGroup::AfterRemoval(absl::Duration now) {
   if (state_ == State::kStable || state_ == State::kCompletingRebalance) PrepareRebalance(now);
-  if (state_ == State::kPreparingRebalance) CompleteJoinIfAllThere(now);
+  if (state_ == State::kPreparingRebalance) CompleteJoinIfAllJoined(now);
 }
 
 ErrorCode ClassicGroup::CheckCommit(const OffsetCommitRequest& request) const {
-  // A consumer that chooses its partitions itself has no generation.
+  // A consumer with manually assigned partitions has no generation.
   if (request.generation_id < 0 && members_.empty()) return ErrorCode::kNone;
   const ErrorCode code = CheckMember(request.member_id, request.group_instance_id);
   if (code != ErrorCode::kNone) return code;
@@ -354,8 +358,9 @@ void ClassicGroup::Renew(const std::string& member_id, absl::Duration now) {
 }
 
 void ClassicGroup::Tick(absl::Duration now) {
-  const std::size_t invited = invited_.size();
-  std::erase_if(invited_, [now](const auto& invitation) { return invitation.second <= now; });
+  const std::size_t invited = pending_members_.size();
+  std::erase_if(pending_members_,
+                [now](const auto& invitation) { return invitation.second <= now; });
   bool removed = false;
   const bool late_syncs = state_ == State::kCompletingRebalance && deadline_ <= now;
   for (auto member = members_.begin(); member != members_.end();) {
@@ -368,14 +373,15 @@ void ClassicGroup::Tick(absl::Duration now) {
     member = next;
   }
   if (removed) AfterRemoval(now);
-  const bool waits_for_less = invited_.size() < invited && state_ == State::kPreparingRebalance;
-  if (waits_for_less) CompleteJoinIfAllThere(now);
+  const bool waits_for_less =
+      pending_members_.size() < invited && state_ == State::kPreparingRebalance;
+  if (waits_for_less) CompleteJoinIfAllJoined(now);
   if (state_ == State::kPreparingRebalance && deadline_ <= now) CompleteJoin(now);
 }
 
 absl::Duration ClassicGroup::NextDeadline() const {
   absl::Duration next = deadline_;
-  for (const auto& [id, expires] : invited_) next = std::min(next, expires);
+  for (const auto& [id, expires] : pending_members_) next = std::min(next, expires);
   for (const auto& [id, member] : members_) {
     if (!member.join && !member.sync) next = std::min(next, member.expires);
   }
@@ -439,7 +445,7 @@ std::vector<GroupDescription::Member> ClassicGroup::Readers() const {
     reader.member_id = id;
     if (state_ != State::kStable || protocol_type_ != kConsumerProtocol) continue;
     ConsumerProtocolAssignment assignment;
-    // Others are for the member alone to understand.
+    // An assignment in any other format is opaque to the coordinator.
     if (!DecodeConsumerProtocol(member.assignment, &assignment)) continue;
     for (const auto& [topic, partitions] : assignment.assigned_partitions) {
       for (const int32_t partition : partitions) reader.partitions.push_back({topic, partition});

@@ -1,11 +1,11 @@
-// One consumer group by Kafka's classic protocol: its members join, the coordinator makes one of
-// them the leader, the leader divides the partitions, and each member fetches its share.
+// One consumer group of Kafka's classic protocol. The members join, the coordinator elects a
+// leader, the leader assigns the partitions, and each member fetches its assignment.
 //
 //   Empty -> PreparingRebalance -> CompletingRebalance -> Stable
-//            (members join)        (the leader divides)
+//            (members join)        (the leader assigns)
 //
-// Each change of the members leads back to PreparingRebalance. A pure state machine: the caller
-// passes the time, any clock that never goes back, and answers are given by callbacks.
+// Every membership change returns to PreparingRebalance. This is a pure state machine: the caller
+// passes the time from any monotonic clock, and responses are delivered through callbacks.
 #pragma once
 
 #include <cstdint>
@@ -30,54 +30,55 @@ class ClassicGroup {
  public:
   using JoinReply = absl::AnyInvocable<void(JoinGroupResponse)>;
   using SyncReply = absl::AnyInvocable<void(SyncGroupResponse)>;
-  // Names a new member, so that no other has this id.
+  // Generates a unique id for a new member.
   using MakeId = absl::AnyInvocable<std::string(const ClientIdentity&)>;
 
   explicit ClassicGroup(MakeId make_id) : make_id_(std::move(make_id)) {}
 
-  // Answers when all members have joined, or with an error.
+  // Replies when all members have joined, or with an error.
   void Join(const JoinGroupRequest& request, int16_t version, const ClientIdentity& client,
             absl::Duration now, JoinReply reply);
-  // Answers when the leader has divided the partitions, or with an error.
+  // Replies when the leader has sent the assignment, or with an error.
   void Sync(const SyncGroupRequest& request, absl::Duration now, SyncReply reply);
   ErrorCode Heartbeat(const HeartbeatRequest& request, absl::Duration now);
   ErrorCode Leave(const LeaveGroupRequest::Member& leaving, absl::Duration now);
-  // Whether this member may commit offsets.
+  // Checks whether this member may commit offsets.
   ErrorCode CheckCommit(const OffsetCommitRequest& request) const;
 
-  // Gives the member, and the step that all take, the whole time again: the clock has jumped.
+  // Restarts the member's session timeout and the rebalance timeout, after a test has advanced the
+  // clock.
   void Renew(const std::string& member_id, absl::Duration now);
-  // Removes members whose time is up, and goes on without those that do not join. Call it when
-  // NextDeadline has come.
+  // Removes expired members, and completes a timed-out rebalance without the members that have not
+  // joined. Call it when NextDeadline is reached.
   void Tick(absl::Duration now);
-  // Infinite: nothing is waited for.
+  // Returns an infinite duration if no timeout is pending.
   absl::Duration NextDeadline() const;
 
   bool has_members() const { return !members_.empty(); }
-  // Whether it can be forgotten: nobody is in it, and nobody is about to join.
-  bool is_idle() const { return members_.empty() && invited_.empty(); }
-  // Whether it has ever had members.
+  // Returns whether the group can be removed from memory: it has no members and no pending members.
+  bool is_idle() const { return members_.empty() && pending_members_.empty(); }
+  // Returns whether the group has ever had members.
   bool has_formed() const { return generation_ > 0; }
   std::string_view StateName() const;
   const std::string& protocol_type() const { return protocol_type_; }
   DescribeGroupsResponse::Group Describe() const;
-  // The topics that the members ask for. nullopt: they say it in a way of their own.
+  // Returns the topics that the members subscribe to, or nullopt if they use a custom format.
   std::optional<std::set<std::string>> Subscriptions() const;
-  // The partitions of each member, as far as the leader has said it.
+  // Returns the members, with their partitions if the leader has assigned them.
   std::vector<GroupDescription::Member> Readers() const;
 
  private:
   enum class State { kEmpty, kPreparingRebalance, kCompletingRebalance, kStable };
   struct Member {
-    std::optional<std::string> instance_id = {};  // of a static member
+    std::optional<std::string> instance_id = {};  // set for a static member
     ClientIdentity client = {};
     absl::Duration session_timeout = {};
     absl::Duration rebalance_timeout = {};
     std::vector<JoinGroupRequest::Protocol> protocols = {};
     std::string assignment = {};
     absl::Duration expires = {};
-    JoinReply join = {};  // set while the member waits for the others
-    SyncReply sync = {};  // set while it waits for the leader
+    JoinReply join = {};  // set while the member waits for the other members to join
+    SyncReply sync = {};  // set while the member waits for the group leader's assignment
   };
   using Members = std::map<std::string, Member>;
 
@@ -95,22 +96,24 @@ class ClassicGroup {
               const ClientIdentity& client, absl::Duration now, JoinReply reply);
   JoinGroupResponse CurrentGeneration(const std::string& member_id) const;
   void PrepareRebalance(absl::Duration now);
-  void CompleteJoinIfAllThere(absl::Duration now);
+  void CompleteJoinIfAllJoined(absl::Duration now);
   void CompleteJoin(absl::Duration now);
   void Remove(Members::iterator member, ErrorCode why);
   void AfterRemoval(absl::Duration now);
-  void AnswerSyncs(ErrorCode code);
+  void CompleteSyncs(ErrorCode code);
   absl::Duration LongestRebalance() const;
 
   MakeId make_id_;
   State state_ = State::kEmpty;
   int32_t generation_ = 0;
   std::string protocol_type_;
-  std::string protocol_;  // that all members understand
+  std::string protocol_;  // the chosen protocol, which all members support
   std::string leader_;
   Members members_;
-  std::map<std::string, absl::Duration> invited_;  // ids that were given out, until they expire
-  absl::Duration deadline_ = absl::InfiniteDuration();  // of the step that all members take
+  // Member ids that were issued but have not joined yet, with their expiry times.
+  std::map<std::string, absl::Duration> pending_members_;
+  // when the current rebalance phase times out
+  absl::Duration deadline_ = absl::InfiniteDuration();
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -16,13 +16,15 @@ namespace {
 // Kafka's defaults.
 constexpr int64_t kSessionMs = 45'000;
 constexpr int32_t kHeartbeatMs = 5000;
-// Members hear of changes only when they ask. Those that have something to expect ask more often.
-constexpr int32_t kSoonMs = 1000;
-constexpr int32_t kSoonInTestMs = 100;  // tests wait for rebalances
+// Heartbeat interval for members whose assignment is about to change. It is shorter because members
+// receive new assignments only in heartbeat responses.
+constexpr int32_t kFastHeartbeatMs = 1000;
+// for memory logs, so that rebalances in tests finish quickly
+constexpr int32_t kTestHeartbeatMs = 100;
 
 constexpr int32_t kJoins = 0;
 constexpr int32_t kLeaves = -1;
-constexpr int32_t kLeavesForAWhile = -2;
+constexpr int32_t kLeavesTemporarily = -2;
 
 bool Contains(const std::vector<TopicPartition>& partitions, const TopicPartition& partition) {
   return std::find(partitions.begin(), partitions.end(), partition) != partitions.end();
@@ -49,30 +51,30 @@ ErrorCode ConsumerGroups::Check(const ConsumerGroupHeartbeatRequest& request, st
     *why = text;
     return code;
   };
-  if (request.group_id.empty()) return refuse(ErrorCode::kInvalidRequest, "no group is named");
-  if (request.member_epoch < kLeavesForAWhile) {
+  if (request.group_id.empty()) return refuse(ErrorCode::kInvalidRequest, "the group id is empty");
+  if (request.member_epoch < kLeavesTemporarily) {
     return refuse(ErrorCode::kInvalidRequest, "the member epoch is below -2");
   }
-  if (request.member_epoch == kLeavesForAWhile && !request.instance_id.has_value()) {
+  if (request.member_epoch == kLeavesTemporarily && !request.instance_id.has_value()) {
     return refuse(ErrorCode::kInvalidRequest,
-                  "only a member with an instance id leaves for a while");
+                  "member epoch -2 (a temporary leave) requires an instance id");
   }
   if (!re2::RE2(request.subscribed_topic_regex.value_or(""), re2::RE2::Quiet).ok()) {
-    return refuse(ErrorCode::kInvalidRegularExpression, "the topics' pattern cannot be read");
+    return refuse(ErrorCode::kInvalidRegularExpression, "the subscribed topic regex is invalid");
   }
   const auto& assignor = request.server_assignor;
   if (assignor.has_value() && *assignor != kUniform && *assignor != kRange) {
-    return refuse(ErrorCode::kUnsupportedAssignor, "the assignors are uniform and range");
+    return refuse(ErrorCode::kUnsupportedAssignor, "unsupported assignor: use uniform or range");
   }
   if (request.member_epoch != kJoins) return ErrorCode::kNone;
   if (request.rebalance_timeout_ms <= 0) {
-    return refuse(ErrorCode::kInvalidRequest, "a member that joins needs a rebalance timeout");
+    return refuse(ErrorCode::kInvalidRequest, "a joining member must set a rebalance timeout");
   }
   if (!request.subscribed_topic_names.has_value() && !request.subscribed_topic_regex.has_value()) {
-    return refuse(ErrorCode::kInvalidRequest, "a member that joins needs topics");
+    return refuse(ErrorCode::kInvalidRequest, "a joining member must subscribe to topics");
   }
   if (request.topic_partitions.has_value() && !request.topic_partitions->empty()) {
-    return refuse(ErrorCode::kInvalidRequest, "a member that joins has no partitions yet");
+    return refuse(ErrorCode::kInvalidRequest, "a joining member must not own partitions");
   }
   return ErrorCode::kNone;
 }
@@ -128,7 +130,7 @@ ConsumerGroupHeartbeatResponse ConsumerGroups::Heartbeat(
   const ErrorCode subscribed = SubscribeWithOthers(&group->second, &member);
   if (subscribed != ErrorCode::kNone) return refuse(subscribed, "");
   const bool has_changed = Follow(request, now, &member);
-  // A client that tells everything wants to be told everything.
+  // As in Kafka, a heartbeat that sets all optional fields always receives the full assignment.
   const bool is_full = request.rebalance_timeout_ms > 0 && request.topic_partitions.has_value() &&
                        request.subscribed_topic_names.has_value();
   if (has_changed || is_full || request.member_epoch == kJoins) {
@@ -147,7 +149,7 @@ ErrorCode ConsumerGroups::Join(const ConsumerGroupHeartbeatRequest& request,
     for (auto& [id, member] : known->second) {
       if (member.instance_id != request.instance_id || id == member_id) continue;
       if (!member.is_away) return ErrorCode::kUnreleasedInstanceId;
-      // It goes on with the partitions of the one that has left.
+      // The new member inherits the partitions of the static member that left.
       auto moved = known->second.extract(id);
       moved.key() = member_id;
       moved.mapped().is_away = false;
@@ -156,13 +158,12 @@ ErrorCode ConsumerGroups::Join(const ConsumerGroupHeartbeatRequest& request,
       return ErrorCode::kNone;
     }
   }
-  // One that joins again has lost everything, or has not got the answer.
+  // A member that rejoins has lost its state, or did not receive the previous response.
   Remove(request.group_id, member_id);
   const bool is_shared = !engine_->shares()->CheckHasOffsets(request.group_id).ok();
   if (is_shared) return ErrorCode::kGroupIdNotFound;
   auto membership = engine_->memberships()->Join(request.group_id, Assignor::kUniform);
-  // It belongs to members of the classic protocol, or to a consumer of this process that does not
-  // share it.
+  // Fails if the group is used by classic-protocol members or by an exclusive in-process consumer.
   if (!membership.ok()) return CodeOfJoin(membership.status(), ErrorCode::kGroupMaxSizeReached);
   engine_->groups()->NoteMember();
   Member& member = groups_[request.group_id][member_id];
@@ -192,8 +193,9 @@ ErrorCode ConsumerGroups::CheckEpoch(const Member& member,
                                      const ConsumerGroupHeartbeatRequest& request) {
   if (member.is_away) return ErrorCode::kUnknownMemberId;
   if (request.member_epoch == member.epoch) return ErrorCode::kNone;
-  // The answer with the newest epoch may have been lost. But a member that still reads what others
-  // have by now has missed more than that.
+  // Accept the previous member epoch, because the response with the current epoch may have been
+  // lost. However, fence a member that still claims partitions that are no longer assigned to it:
+  // it has missed more than one response.
   const bool is_previous =
       request.member_epoch == member.previous_epoch && request.topic_partitions.has_value();
   const bool is_known =
@@ -225,7 +227,7 @@ ErrorCode ConsumerGroups::SubscribeWithOthers(Members* members, Member* member) 
   if (!has_changed.ok()) return CodeOf(has_changed.status());
   if (!*has_changed || member->regex.empty()) return ErrorCode::kNone;
   for (auto& [id, other] : *members) {
-    // An error is for its own heartbeat.
+    // Ignore errors here: the other member receives its error in its own heartbeat response.
     if (&other != member && !other.regex.empty()) Subscribe(&other).IgnoreError();
   }
   return ErrorCode::kNone;
@@ -243,11 +245,12 @@ absl::StatusOr<bool> ConsumerGroups::Subscribe(Member* member) {
   }
   std::sort(topics.begin(), topics.end());
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
-  const internal::Division division =
-      member->assignor == kRange ? internal::Division::kRanges : internal::Division::kUniform;
-  const bool is_known = topics == member->topics && division == member->membership->division();
+  const internal::AssignmentStrategy strategy = member->assignor == kRange
+                                                    ? internal::AssignmentStrategy::kRanges
+                                                    : internal::AssignmentStrategy::kUniform;
+  const bool is_known = topics == member->topics && strategy == member->membership->strategy();
   if (member->epoch != 0 && is_known) return false;
-  member->membership->set_division(division);
+  member->membership->set_strategy(strategy);
   EVENTLOG_RETURN_IF_ERROR(
       engine_->topics()
           .Subscribe(member->membership.get(), internal::Subscription::ToNames(topics))
@@ -258,7 +261,8 @@ absl::StatusOr<bool> ConsumerGroups::Subscribe(Member* member) {
 
 bool ConsumerGroups::StillReads(const ConsumerGroupHeartbeatRequest& request,
                                 const TopicPartition& partition) {
-  if (!request.topic_partitions.has_value()) return true;  // as before
+  // the heartbeat omits the partitions if they have not changed
+  if (!request.topic_partitions.has_value()) return true;
   return std::any_of(
       request.topic_partitions->begin(), request.topic_partitions->end(), [&](const auto& topic) {
         const TopicFinder::Found found = topics_->ById(topic.topic_id);
@@ -277,7 +281,7 @@ bool ConsumerGroups::Follow(const ConsumerGroupHeartbeatRequest& request, absl::
                    [&](const TopicPartition& partition) { return StillReads(request, partition); });
   if (gives_up) released = std::exchange(member->revoked, {});
   if (!member->revoked.empty()) return false;
-  if (released.empty() && !member->membership->has_news()) return false;
+  if (released.empty() && !member->membership->has_updates()) return false;
 
   const std::vector<TopicPartition> before = member->assigned;
   const internal::GroupChange change = member->membership->Follow(released);
@@ -337,9 +341,10 @@ absl::Duration ConsumerGroups::SessionTimeout(const std::string& group) const {
 }
 
 int32_t ConsumerGroups::HeartbeatMs(const std::string& group, const Member& member) const {
-  // One without partitions waits for a topic, or for what others give up.
+  // Use a shorter interval if the assignment is likely to change. A member without partitions is
+  // waiting for a topic to be created, or for other members to release partitions.
   const bool expects_some = member.assigned.empty() || !engine_->memberships()->IsSettled(group);
-  const int32_t soon = engine_->options().memory ? kSoonInTestMs : kSoonMs;
+  const int32_t soon = engine_->options().memory ? kTestHeartbeatMs : kFastHeartbeatMs;
   const int32_t standard = expects_some ? soon : kHeartbeatMs;
   return static_cast<int32_t>(configs_->OfGroup(group, kHeartbeatConfig).value_or(standard));
 }
@@ -390,7 +395,7 @@ std::optional<ErrorCode> ConsumerGroups::CheckCommit(const OffsetCommitRequest& 
   if (found == known->second.end()) return ErrorCode::kUnknownMemberId;
   const Member& member = found->second;
   if (request.generation_id == member.epoch) return ErrorCode::kNone;
-  // With the epoch before, it may not know yet what it has given away.
+  // A member with the previous epoch may commit only for partitions that it still owns.
   const auto has_all = [&](const OffsetCommitRequest::Topic& topic) {
     const TopicFinder::Found named = topics_->Find(topic);
     return named.topic == nullptr ||
@@ -420,7 +425,7 @@ ConsumerGroupDescribeResponse ConsumerGroups::Describe(
     group.group_id = name;
     const auto members = engine_->memberships()->Describe(name, engine_->clock()->Now());
     const auto known = groups_.find(name);
-    if (members.empty() && known == groups_.end()) {  // a client then asks for a classic group
+    if (members.empty() && known == groups_.end()) {  // the client then tries DescribeGroups
       group.error_code = ErrorCode::kGroupIdNotFound;
       continue;
     }
@@ -436,7 +441,8 @@ ConsumerGroupDescribeResponse ConsumerGroups::Describe(
     for (const GroupDescription::Member& each : members) {
       ConsumerGroupDescribeResponse::Member& member = group.members.emplace_back();
       member.member_id = each.member_id;
-      member.client_id = "eventlog";  // a consumer of this process, unless it is found below
+      // the name for in-process consumers; overwritten below for Kafka clients
+      member.client_id = "eventlog";
       member.assignment = Described(each.partitions);
       const auto target = targets.find(each.member_id);
       member.target_assignment =

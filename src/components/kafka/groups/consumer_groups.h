@@ -1,9 +1,10 @@
-// Consumer groups by the newer protocol (KIP-848): the coordinator divides the partitions, and
-// tells each member in the answers to its heartbeats what it shall read. Consumers of this process
-// are members of the same groups (group/memberships.h).
+// Consumer groups of the newer protocol (KIP-848). The coordinator assigns the partitions and sends
+// each member its assignment in heartbeat responses. In-process consumers are members of the same
+// groups (group/memberships.h).
 //
-// A member that shall give partitions up gets an assignment without them. When its heartbeat no
-// longer names them, they are free, and it gets what others have freed.
+// To revoke partitions, the coordinator sends the member an assignment without them. They become
+// free when the member's heartbeat no longer lists them. Only then does this member receive
+// partitions that other members have released.
 #pragma once
 
 #include <cstdint>
@@ -30,35 +31,38 @@ namespace eventlog::inline v1::kafka {
 // Not thread-safe.
 class ConsumerGroups {
  public:
-  // When there are more, those without members are forgotten.
+  // When there are more groups than this, groups without members are removed from memory.
   static constexpr std::size_t kMaxGroups = 1000;
 
   ConsumerGroups(internal::Engine* engine, TopicFinder* topics, const Configs* configs,
                  const Acls* acls)
       : engine_(engine), topics_(topics), configs_(configs), acls_(acls) {}
 
-  // `now`: any clock that never goes back.
+  // Handles a heartbeat. `now` is the current time of any monotonic clock.
   ConsumerGroupHeartbeatResponse Heartbeat(const ConsumerGroupHeartbeatRequest& request,
                                            const ClientIdentity& client, const Principal& sender,
                                            absl::Duration now);
   ConsumerGroupDescribeResponse Describe(const ConsumerGroupDescribeRequest& request) const;
-  // Whether a member may commit offsets; nullopt: the group has none of this protocol.
+  // Checks whether a member may commit offsets. Returns nullopt if the group has no KIP-848
+  // members.
   std::optional<ErrorCode> CheckCommit(const OffsetCommitRequest& request) const;
-  // Removes a member that an administrator names.
+  // Removes a member at the request of an admin client.
   ErrorCode Leave(const std::string& group, const LeaveGroupRequest::Member& member);
-  // Whether the group has members, or has had some.
+  // Whether the group currently has members.
   bool Has(std::string_view group) const;
-  // Of a group with members: "Reconciling" while they have not all that they shall have.
+  // Returns the state of a non-empty group: "Reconciling" until every member has its target
+  // assignment, and then "Stable".
   std::string_view StateName(std::string_view group) const {
     return engine_->memberships()->IsSettled(group) ? "Stable" : "Reconciling";
   }
   bool Knows(std::string_view group) const { return groups_.find(group) != groups_.end(); }
   void AddNames(std::set<std::string>* names) const;
-  // Does nothing to a group with members.
+  // Removes the group from memory, unless it has members.
   void Forget(const std::string& group);
-  // Gives the member the whole time again: the clock has jumped.
+  // Restarts the member's timeouts after a test has advanced the clock.
   void Renew(const std::string& group, const std::string& member_id, absl::Duration now);
-  // Removes members that have not been heard of, or that do not give up what they have to.
+  // Removes members whose session has expired, or that have not released revoked partitions in
+  // time.
   void Tick(absl::Duration now);
   bool has_members() const;
   void Clear() { groups_.clear(); }
@@ -71,40 +75,43 @@ class ConsumerGroups {
     std::unique_ptr<internal::Membership> membership;
     ClientIdentity client = {};
     Principal sender = {};
-    std::optional<std::string> instance_id = {};  // of a static member
-    bool is_away = false;  // a static member that has left for a while; another one may take over
-    std::vector<std::string> names = {};  // of the topics that it asks for
-    std::string regex = {};               // and of those that match this
+    std::optional<std::string> instance_id = {};  // set for a static member
+    bool is_away = false;  // a static member that left temporarily and may be replaced
+    std::vector<std::string> names = {};  // topics subscribed by name
+    std::string regex = {};               // topics subscribed by pattern
     std::string assignor = std::string(kUniform);
-    std::vector<std::string> topics = {};  // all of them, as the group knows them
+    // the topics from `names` and `regex`, as last reported to the group
+    std::vector<std::string> topics = {};
     absl::Duration rebalance_timeout = {};
     int32_t epoch = 0;
     int32_t previous_epoch = 0;
-    std::vector<TopicPartition> assigned = {};      // sorted
-    std::map<std::string, int32_t> topic_ids = {};  // of these: a new topic can have the same name
-    std::vector<TopicPartition> revoked = {};       // that the client may still read
+    std::vector<TopicPartition> assigned = {};  // sorted
+    // ids of the topics in `assigned`, to detect recreated topics
+    std::map<std::string, int32_t> topic_ids = {};
+    std::vector<TopicPartition> revoked = {};  // revoked, but not yet released by the client
     absl::Duration expires = {};
     absl::Duration revoked_until = absl::InfiniteDuration();
   };
   using Members = std::map<std::string, Member>;
   using Response = ConsumerGroupHeartbeatResponse;
 
-  // kNone: the request is a good one, whatever the state of the group.
+  // Validates the request independently of the group's state. Returns kNone if it is valid.
   static ErrorCode Check(const ConsumerGroupHeartbeatRequest& request, std::string* why);
   ErrorCode Join(const ConsumerGroupHeartbeatRequest& request, const ClientIdentity& client,
                  const std::string& member_id);
   ErrorCode Leave(const ConsumerGroupHeartbeatRequest& request, absl::Duration now);
-  // kFencedInstanceId: another member has the instance id of this one.
+  // Returns kFencedInstanceId if another member holds this instance id.
   static ErrorCode CheckInstance(const Members& members, const std::string& member_id,
                                  const std::optional<std::string>& instance_id);
   ErrorCode CheckEpoch(const Member& member, const ConsumerGroupHeartbeatRequest& request);
-  // The topics that match the member's pattern change with those that there are and that the client
-  // may see. Returns whether they have changed.
+  // Updates the member's subscription, matching its pattern against the existing topics that the
+  // client may describe. Returns whether the subscription changed.
   absl::StatusOr<bool> Subscribe(Member* member);
-  // Subscribes the member, and with it all others that have a pattern: a new topic would else go to
-  // the first one that asks, and then again to the others.
+  // Updates the subscription of this member, and of all other members that subscribe by pattern.
+  // Otherwise all partitions of a new topic would be assigned to the first member that sends a
+  // heartbeat, and then be reassigned.
   ErrorCode SubscribeWithOthers(Members* members, Member* member);
-  // Follows what the group has decided. Returns whether the assignment has changed.
+  // Reconciles the member with its target assignment. Returns whether its assignment changed.
   bool Follow(const ConsumerGroupHeartbeatRequest& request, absl::Duration now, Member* member);
   bool HasAssigned(const Member& member, const Response::Topic& read);
   bool StillReads(const ConsumerGroupHeartbeatRequest& request, const TopicPartition& partition);
@@ -112,7 +119,7 @@ class ConsumerGroups {
   ConsumerGroupDescribeResponse::Assignment Described(
       const std::vector<TopicPartition>& partitions) const;
   void Remove(const std::string& group, const std::string& member_id);
-  // How long a member may be silent, and how often it shall ask for changes.
+  // Return the group's session timeout and the member's heartbeat interval.
   absl::Duration SessionTimeout(const std::string& group) const;
   int32_t HeartbeatMs(const std::string& group, const Member& member) const;
 
@@ -120,7 +127,7 @@ class ConsumerGroups {
   TopicFinder* const topics_;
   const Configs* const configs_;
   const Acls* const acls_;
-  std::map<std::string, Members, std::less<>> groups_;  // a group without members is not forgotten
+  std::map<std::string, Members, std::less<>> groups_;  // includes empty groups
   int64_t last_member_ = 0;
 };
 

@@ -14,9 +14,10 @@ namespace eventlog::inline v1::kafka {
 namespace {
 
 constexpr int32_t kMaxSessionMs = 1'800'000;
-constexpr std::size_t kMaxMetadataBytes = 4096;  // of a committed offset, as in Kafka
+// Maximum size of the metadata of a committed offset, as in Kafka.
+constexpr std::size_t kMaxMetadataBytes = 4096;
 
-// The answer about a topic, without partitions yet. It names the topic as the request does.
+// Returns a topic response without partitions, identified by name or id as in the request.
 template <typename Response, typename Known>
 Response TopicLike(const Known& topic) {
   return Response{topic.name, topic.topic_id, {}};
@@ -40,8 +41,8 @@ OffsetCommitRequest ToOffsetCommit(const TxnOffsetCommitRequest& request) {
   return commit;
 }
 
-// KafkaJS resets a group by a commit of −1, the end, or −2, the beginning. Kafka stores the number
-// and leaves it to each client what it makes of that.
+// KafkaJS resets a group by committing −1 (the end) or −2 (the beginning). Kafka stores the number
+// and leaves its interpretation to each client; we resolve it to an offset.
 int64_t PositionOf(const internal::Partition& partition, int64_t committed) {
   constexpr int64_t kEnd = -1;
   constexpr int64_t kBeginning = -2;
@@ -49,7 +50,7 @@ int64_t PositionOf(const internal::Partition& partition, int64_t committed) {
   return committed == kBeginning ? partition.log_start_offset() : committed;
 }
 
-// What a client may do with a group, as bits: everything.
+// The authorized_operations bits with all group operations set.
 constexpr int32_t kAllOfGroup = 0b1101'0100'1000;
 
 template <typename Group>
@@ -57,8 +58,8 @@ void Authorize(bool is_asked, Group* group) {
   if (is_asked && group->error_code == ErrorCode::kNone) group->authorized_operations = kAllOfGroup;
 }
 
-// Java's consumers end with an exception at any other code than those that Kafka's coordinators
-// give.
+// Maps a commit error to a code that Kafka's coordinators return. Java consumers throw a fatal
+// exception on any other code.
 ErrorCode CodeOfCommit(const absl::Status& status) {
   const ErrorCode code = CodeOf(status);
   switch (code) {
@@ -79,7 +80,7 @@ ErrorCode CodeOfCommit(const absl::Status& status) {
 
 void Groups::Change(const std::string& name, const std::function<void(ClassicGroup*)>& change) {
   const auto make_id = [this](const ClientIdentity& client) {
-    // Of no earlier process either.
+    // The timestamp makes the id unique across restarts.
     return fmt::format("{}-{:x}-{}", client.id, engine_->log_time().Now().wall_ms, ++last_member_);
   };
   const auto found = groups_.try_emplace(name, make_id).first;
@@ -91,11 +92,11 @@ void Groups::Change(const std::string& name, const std::function<void(ClassicGro
   ScheduleTick();
 }
 
-void Groups::TellReaders(const std::string& name) {
+void Groups::PublishMembers(const std::string& name) {
   const auto known = groups_.find(name);
-  engine_->memberships()->SetOthers(name, known == groups_.end()
-                                              ? std::vector<GroupDescription::Member>()
-                                              : known->second.Readers());
+  engine_->memberships()->SetClassicMembers(name, known == groups_.end()
+                                                      ? std::vector<GroupDescription::Member>()
+                                                      : known->second.Readers());
 }
 
 void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
@@ -128,7 +129,7 @@ void Groups::Join(Exchange exchange, const JoinGroupRequest& request) {
   const auto joined = groups_.find(request.group_id);
   const bool has_members = joined != groups_.end() && joined->second.has_members();
   if (!is_held && !has_members) engine_->offsets()->Leave(request.group_id);
-  TellReaders(request.group_id);
+  PublishMembers(request.group_id);
 }
 
 void Groups::Sync(Exchange exchange, const SyncGroupRequest& request) {
@@ -137,10 +138,11 @@ void Groups::Sync(Exchange exchange, const SyncGroupRequest& request) {
     group->Sync(request, now(),
                 [waiting](SyncGroupResponse response) { waiting->Answer(std::move(response)); });
   });
-  TellReaders(request.group_id);
+  PublishMembers(request.group_id);
 }
 
-void Groups::FollowGroup(Exchange exchange, const ConsumerGroupHeartbeatRequest& request) {
+void Groups::ConsumerGroupHeartbeat(Exchange exchange,
+                                    const ConsumerGroupHeartbeatRequest& request) {
   const auto classic = groups_.find(request.group_id);
   if (classic != groups_.end() && classic->second.is_idle()) groups_.erase(classic);
   exchange.Answer(
@@ -148,7 +150,7 @@ void Groups::FollowGroup(Exchange exchange, const ConsumerGroupHeartbeatRequest&
   ScheduleTick();
 }
 
-void Groups::FollowShareGroup(Exchange exchange, const ShareGroupHeartbeatRequest& request) {
+void Groups::ShareGroupHeartbeat(Exchange exchange, const ShareGroupHeartbeatRequest& request) {
   exchange.Answer(share_members_.Heartbeat(request, exchange.client(), now()));
   ScheduleTick();
 }
@@ -176,7 +178,7 @@ LeaveGroupResponse Groups::Leave(const LeaveGroupRequest& request, int16_t versi
     response.members.push_back({member.member_id, member.group_instance_id, code});
     if (is_old) response.error_code = code;
   }
-  TellReaders(request.group_id);
+  PublishMembers(request.group_id);
   return response;
 }
 
@@ -188,15 +190,17 @@ ErrorCode Groups::CheckCommit(const OffsetCommitRequest& request) {
   if (checked.has_value()) return *checked;
   const auto group = groups_.find(request.group_id);
   if (group != groups_.end()) return group->second.CheckCommit(request);
-  // After a restart the consumer joins again, whatever its protocol.
+  // The coordinator does not know the group, for example after a restart. UNKNOWN_MEMBER_ID makes a
+  // consumer rejoin, with both the classic and the KIP-848 protocol.
   return request.generation_id < 0 ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
 }
 
-// A producer may also say nothing of the consumer whose offsets these are.
+// A producer may omit the identity of the consumer whose offsets it commits.
 ErrorCode Groups::CheckCommit(const TxnOffsetCommitRequest& request) {
   const bool names_member = request.generation_id >= 0 || !request.member_id.empty();
   const ErrorCode code = names_member ? CheckCommit(ToOffsetCommit(request)) : ErrorCode::kNone;
-  // As in Kafka: a transaction may commit during a rebalance, and producers do not know epochs.
+  // As in Kafka, a transaction may commit offsets during a rebalance. A stale member epoch is
+  // reported as ILLEGAL_GENERATION, because producers do not know member epochs.
   if (code == ErrorCode::kRebalanceInProgress) return ErrorCode::kNone;
   return code == ErrorCode::kStaleMemberEpoch ? ErrorCode::kIllegalGeneration : code;
 }
@@ -236,7 +240,8 @@ OffsetCommitResponse Groups::Commit(
 
 OffsetCommitResponse Groups::Commit(const OffsetCommitRequest& request, ErrorCode checked) {
   return Commit(request, checked, [&](const internal::OffsetCommits& commits) {
-    // Others than members may commit only while nobody is in the group, also of this process.
+    // A client that is not a member may commit only while the group has no members. In-process
+    // consumers count as members.
     const bool is_member = request.generation_id >= 0;
     return CodeOfCommit(is_member ? engine_->groups()->Commit(commits)
                                   : engine_->groups()->Alter(commits.group, commits.offsets));
@@ -317,7 +322,7 @@ OffsetFetchResponse Groups::FetchOffsets(const OffsetFetchRequest& request, int1
 }
 
 DescribeGroupsResponse Groups::Describe(const DescribeGroupsRequest& request, int16_t version) {
-  constexpr int16_t kTellsUnknown = 6;
+  constexpr int16_t kReportsUnknownGroup = 6;
   DescribeGroupsResponse response;
   for (const std::string& name : request.groups) {
     const auto known = groups_.find(name);
@@ -327,7 +332,7 @@ DescribeGroupsResponse Groups::Describe(const DescribeGroupsRequest& request, in
     } else {
       const bool exists = HasOffsets(name);
       group.group_state = exists ? "Empty" : "Dead";
-      if ((!exists || consumer_groups_.Knows(name)) && version >= kTellsUnknown) {
+      if ((!exists || consumer_groups_.Knows(name)) && version >= kReportsUnknownGroup) {
         group.error_code = ErrorCode::kGroupIdNotFound;
       }
     }
@@ -344,8 +349,8 @@ ConsumerGroupDescribeResponse Groups::DescribeNew(const ConsumerGroupDescribeReq
     Authorize(request.include_authorized_operations, &group);
     if (group.error_code != ErrorCode::kGroupIdNotFound) continue;
     const bool exists = groups_.contains(group.group_id) || HasOffsets(group.group_id);
-    group.error_message =
-        exists ? "the group has no member of this protocol" : "there is no group of this name";
+    group.error_message = exists ? "the group has no members that use the consumer protocol"
+                                 : "the group does not exist";
   }
   return response;
 }
@@ -388,7 +393,7 @@ ListGroupsResponse Groups::List(const ListGroupsRequest& request) {
   for (const std::string& name : others) {
     if (groups_.contains(name)) continue;
     const bool is_new = active.contains(name) || consumer_groups_.Knows(name);
-    // A group that only commits, without members, has no protocol.
+    // A group that has committed offsets but never had members has no protocol type.
     add(name, is_new ? kConsumerProtocol : "",
         active.contains(name) ? consumer_groups_.StateName(name) : "Empty",
         is_new ? "consumer" : "classic");
@@ -457,9 +462,9 @@ OffsetDeleteResponse Groups::DeleteOffsets(
   } else if (has_readers) {
     internal::OffsetCommits unread = {group, {}};
     for (const TopicPartition& partition : partitions) {
-      const bool is_there =
+      const bool is_present =
           engine_->offsets()->Committed({group, partition.topic, partition.partition}).has_value();
-      if (is_there) unread.offsets.push_back({partition.topic, partition.partition});
+      if (is_present) unread.offsets.push_back({partition.topic, partition.partition});
     }
     response.error_code = CodeOf(engine_->groups()->Delete(absl::MakeConstSpan(&unread, 1)));
   } else {
@@ -482,12 +487,12 @@ void Groups::Tick() {
   }
   for (const std::string& name : names) {
     Change(name, [this](ClassicGroup* group) { group->Tick(now()); });
-    TellReaders(name);
+    PublishMembers(name);
   }
   ScheduleTick();
 }
 
-// A look from time to time costs less than a timer that each heartbeat moves.
+// A periodic check is cheaper than rescheduling a timer on every heartbeat.
 void Groups::ScheduleTick() {
   const bool is_idle =
       groups_.empty() && !consumer_groups_.has_members() && !share_members_.has_members();
@@ -507,7 +512,7 @@ void Groups::Clear() {
   timer_.reset();
   for (const auto& [name, group] : groups_) {
     if (group.has_members()) engine_->offsets()->Leave(name);
-    engine_->memberships()->SetOthers(name, {});
+    engine_->memberships()->SetClassicMembers(name, {});
   }
   groups_.clear();
   consumer_groups_.Clear();

@@ -1,5 +1,5 @@
-// The consumer groups of Kafka's clients. Their offsets are those that the log has; who is in a
-// group is forgotten with the process.
+// The group coordinator for Kafka clients. Offsets are stored in the log. Membership is held only
+// in memory and is lost on restart.
 #pragma once
 
 #include <functional>
@@ -26,7 +26,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All of its functions are for the loop's thread, except those that are marked.
+// Call all functions on the loop thread, unless they are marked as thread-safe.
 class Groups {
  public:
   Groups(internal::Engine* engine, TopicFinder* topics, const Configs* configs, const Acls* acls,
@@ -37,7 +37,7 @@ class Groups {
         loop_(loop),
         consumer_groups_(engine, topics, configs, acls),
         share_members_(engine, topics, configs) {}
-  // Every group is given back to the log.
+  // Removes all Kafka clients from their groups in the log.
   ~Groups() { Clear(); }
   Groups(const Groups&) = delete;
   Groups& operator=(const Groups&) = delete;
@@ -46,51 +46,52 @@ class Groups {
   void Sync(Exchange exchange, const SyncGroupRequest& request);
   HeartbeatResponse Heartbeat(const HeartbeatRequest& request);
   LeaveGroupResponse Leave(const LeaveGroupRequest& request, int16_t version);
-  void FollowGroup(Exchange exchange, const ConsumerGroupHeartbeatRequest& request);
+  void ConsumerGroupHeartbeat(Exchange exchange, const ConsumerGroupHeartbeatRequest& request);
   DescribeGroupsResponse Describe(const DescribeGroupsRequest& request, int16_t version);
   ConsumerGroupDescribeResponse DescribeNew(const ConsumerGroupDescribeRequest& request);
-  void FollowShareGroup(Exchange exchange, const ShareGroupHeartbeatRequest& request);
+  void ShareGroupHeartbeat(Exchange exchange, const ShareGroupHeartbeatRequest& request);
   ShareGroupDescribeResponse DescribeShared(const ShareGroupDescribeRequest& request);
   ListGroupsResponse List(const ListGroupsRequest& request);
-  // kNone: it may commit.
+  // Returns kNone if the sender may commit.
   ErrorCode CheckCommit(const OffsetCommitRequest& request);
   ErrorCode CheckCommit(const TxnOffsetCommitRequest& request);
-  // The topics that members of the classic protocol ask for. nullopt: there are none, or they do
-  // not say it.
+  // Returns the topics that classic-protocol members subscribe to. nullopt if there are no such
+  // members, or their subscriptions cannot be decoded.
   std::optional<std::set<std::string>> SubscriptionsOf(const std::string& group) const;
-  // Forgets a group that nobody is in, so that Delete can delete its offsets. Otherwise returns why
-  // not.
+  // Removes an empty group from memory, so that Delete can delete its offsets. Returns an error
+  // code if the group has members.
   ErrorCode Forget(const std::string& group, bool* was_known);
 
-  // These are thread-safe and may block on the disk.
+  // The following functions are thread-safe and may block on disk I/O.
   OffsetCommitResponse Commit(const OffsetCommitRequest& request, ErrorCode checked);
   TxnOffsetCommitResponse Commit(const TxnOffsetCommitRequest& request, int16_t version,
                                  ErrorCode checked);
   OffsetFetchResponse FetchOffsets(const OffsetFetchRequest& request, int16_t version);
   ErrorCode Delete(const std::string& group);
-  // `subscriptions`: of the group.
+  // `subscriptions` is the result of SubscriptionsOf for the group.
   OffsetDeleteResponse DeleteOffsets(const OffsetDeleteRequest& request,
                                      const std::optional<std::set<std::string>>& subscriptions);
 
-  // Gives a member the whole time for its next heartbeat, when a test has moved time.
+  // Restarts a member's session timeout after a test has advanced the clock.
   void Renew(const LiveMembers::Member& member);
-  // Ends all requests that wait, without an answer.
+  // Removes all groups from memory. Pending requests are abandoned without a response.
   void Clear();
-  // Removes the members that have been silent for too long. The loop calls it all the time.
+  // Removes members whose sessions have expired. The event loop calls this periodically.
   void Tick();
 
  private:
-  // Whether there is a group of this name, also if all of its offsets were deleted. Thread-safe.
+  // Whether the group has offsets, or had some before OffsetDelete removed them all. Thread-safe.
   bool HasOffsets(const std::string& group) const;
-  // Commits by `store` what can be committed, and answers for each partition.
+  // Commits the valid offsets by calling `store`, and returns a result for each partition.
   OffsetCommitResponse Commit(const OffsetCommitRequest& request, ErrorCode checked,
                               absl::FunctionRef<ErrorCode(const internal::OffsetCommits&)> store);
   OffsetFetchResponse::Group OffsetsOf(const OffsetFetchRequest::Group& request,
                                        bool require_stable);
-  // Calls `change` with the group, and does afterwards what follows from it.
+  // Calls `change` with the group. If the group has become empty, unregisters it from the offset
+  // store, and may remove it from memory.
   void Change(const std::string& name, const std::function<void(ClassicGroup*)>& change);
-  // Tells the log who is in the group. Call it when that may have changed.
-  void TellReaders(const std::string& name);
+  // Reports the group's members to the engine. Call it whenever they may have changed.
+  void PublishMembers(const std::string& name);
   absl::Duration now() const { return engine_->clock()->Monotonic(); }
   void ScheduleTick();
 
@@ -100,11 +101,12 @@ class Groups {
   net::Loop* const loop_;
   ConsumerGroups consumer_groups_;
   ShareMembers share_members_;
-  std::map<std::string, ClassicGroup, std::less<>> groups_;  // of the classic protocol
+  std::map<std::string, ClassicGroup, std::less<>> groups_;  // classic-protocol groups
   std::unique_ptr<net::Loop::Planned> timer_;
   int64_t last_member_ = 0;
   mutable internal::Mutex mutex_;
-  std::set<std::string> emptied_ ABSL_GUARDED_BY(mutex_);  // their offsets were deleted, not they
+  // Groups that still exist although OffsetDelete has removed all their offsets.
+  std::set<std::string> emptied_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,7 +14,9 @@ namespace {
 // Clients send a heartbeat every 3 s by default.
 constexpr absl::Duration kMaxSilence = absl::Seconds(5);
 
-bool IsLate(absl::Duration heard) { return Clock::System()->Monotonic() - heard > kMaxSilence; }
+bool IsLate(absl::Duration heartbeat) {
+  return Clock::System()->Monotonic() - heartbeat > kMaxSilence;
+}
 
 bool IsSame(const ClientIdentity& a, const ClientIdentity& b) {
   return a.id == b.id && a.host == b.host;
@@ -23,21 +25,21 @@ bool IsSame(const ClientIdentity& a, const ClientIdentity& b) {
 }  // namespace
 
 template <typename Request>
-void LiveMembers::Hear(const Exchange& exchange) {
+void LiveMembers::RecordHeartbeat(const Exchange& exchange) {
   Request request;
   if (!exchange.Decode(&request)) return;
   const uint64_t connection = exchange.peer().connection;
-  bool stays = !request.member_id.empty();  // else it joins, and learns its name only then
+  bool stays = !request.member_id.empty();  // a joining member has no id yet
   if constexpr (requires { request.member_epoch; }) stays = stays && request.member_epoch > 0;
   if (!stays) return Forget(connection);
-  Heard& heard = heard_[{request.group_id, request.member_id}];
-  heard.client = exchange.client();
-  heard.connection = connection;
-  heard.at = Clock::System()->Monotonic();
+  LastHeartbeat& heartbeat = heartbeats_[{request.group_id, request.member_id}];
+  heartbeat.client = exchange.client();
+  heartbeat.connection = connection;
+  heartbeat.at = Clock::System()->Monotonic();
 }
 
 void LiveMembers::Forget(uint64_t connection) {
-  std::erase_if(heard_,
+  std::erase_if(heartbeats_,
                 [connection](const auto& each) { return each.second.connection == connection; });
 }
 
@@ -58,16 +60,18 @@ void LiveMembers::Note(const Exchange& exchange) {
   if (key == api::kFetch.key) NoteFetch(exchange);
   if (key == api::kListOffsets.key) begun_.insert(exchange.peer().connection);
   if (key == api::kLeaveGroup.key) Forget(exchange.peer().connection);
-  if (key == api::kJoinGroup.key) Hear<JoinGroupRequest>(exchange);
-  if (key == api::kSyncGroup.key) Hear<SyncGroupRequest>(exchange);
-  if (key == api::kHeartbeat.key) Hear<HeartbeatRequest>(exchange);
-  if (key == api::kConsumerGroupHeartbeat.key) Hear<ConsumerGroupHeartbeatRequest>(exchange);
-  if (key == api::kShareGroupHeartbeat.key) Hear<ShareGroupHeartbeatRequest>(exchange);
+  if (key == api::kJoinGroup.key) RecordHeartbeat<JoinGroupRequest>(exchange);
+  if (key == api::kSyncGroup.key) RecordHeartbeat<SyncGroupRequest>(exchange);
+  if (key == api::kHeartbeat.key) RecordHeartbeat<HeartbeatRequest>(exchange);
+  if (key == api::kConsumerGroupHeartbeat.key)
+    RecordHeartbeat<ConsumerGroupHeartbeatRequest>(exchange);
+  if (key == api::kShareGroupHeartbeat.key) RecordHeartbeat<ShareGroupHeartbeatRequest>(exchange);
 }
 
 void LiveMembers::Disconnect(uint64_t connection) {
-  // After a reset some clients connect again before they send the next heartbeat.
-  std::erase_if(heard_, [connection](const auto& each) {
+  // Keep the entries of members that a broker reset has removed from their groups, because some
+  // clients reconnect before their next heartbeat.
+  std::erase_if(heartbeats_, [connection](const auto& each) {
     return each.second.connection == connection && !each.second.is_forgotten;
   });
   readers_.erase(connection);
@@ -76,19 +80,19 @@ void LiveMembers::Disconnect(uint64_t connection) {
 
 std::vector<LiveMembers::Member> LiveMembers::List() const {
   std::vector<Member> members;
-  for (const auto& [member, heard] : heard_) {
-    if (!heard.is_forgotten && !IsLate(heard.at)) members.push_back(member);
+  for (const auto& [member, heartbeat] : heartbeats_) {
+    if (!heartbeat.is_forgotten && !IsLate(heartbeat.at)) members.push_back(member);
   }
   return members;
 }
 
 void LiveMembers::Reset() {
-  std::erase_if(heard_, [](const auto& each) { return IsLate(each.second.at); });
-  for (auto& [member, heard] : heard_) {
-    heard.is_forgotten = true;
-    heard.was_at_beginning =
-        std::any_of(readers_.begin(), readers_.end(), [&heard = heard](const auto& each) {
-          return each.second.is_at_beginning && IsSame(each.second.client, heard.client);
+  std::erase_if(heartbeats_, [](const auto& each) { return IsLate(each.second.at); });
+  for (auto& [member, heartbeat] : heartbeats_) {
+    heartbeat.is_forgotten = true;
+    heartbeat.was_at_beginning =
+        std::any_of(readers_.begin(), readers_.end(), [&heartbeat = heartbeat](const auto& each) {
+          return each.second.is_at_beginning && IsSame(each.second.client, heartbeat.client);
         });
   }
   begun_.clear();
@@ -97,14 +101,15 @@ void LiveMembers::Reset() {
 bool LiveMembers::IsTooEarly(const Exchange& exchange) {
   const uint64_t connection = exchange.peer().connection;
   const bool fetches = exchange.api().key == api::kFetch.key;
-  const bool goes_on = exchange.api().key == api::kOffsetForLeaderEpoch.key;
-  if ((!fetches && !goes_on) || begun_.contains(connection)) return false;
-  // A reader that begins after the reset asks for an offset before, or reads from the first one.
+  const bool resumes = exchange.api().key == api::kOffsetForLeaderEpoch.key;
+  if ((!fetches && !resumes) || begun_.contains(connection)) return false;
+  // A consumer that starts after the reset first sends ListOffsets, or fetches from offset 0.
   const bool may_begin = fetches && readers_[connection].is_at_beginning;
-  const bool is_early = std::any_of(heard_.begin(), heard_.end(), [&](const auto& each) {
-    const Heard& heard = each.second;
-    return heard.is_forgotten && !IsLate(heard.at) && IsSame(heard.client, exchange.client()) &&
-           (!may_begin || heard.was_at_beginning);
+  const bool is_early = std::any_of(heartbeats_.begin(), heartbeats_.end(), [&](const auto& each) {
+    const LastHeartbeat& heartbeat = each.second;
+    return heartbeat.is_forgotten && !IsLate(heartbeat.at) &&
+           IsSame(heartbeat.client, exchange.client()) &&
+           (!may_begin || heartbeat.was_at_beginning);
   });
   if (!is_early && fetches) begun_.insert(connection);
   return is_early;

@@ -1,5 +1,5 @@
-// Which members of groups are alive, for a test that moves time or begins anew. Both would take
-// members that send their heartbeats for silent ones.
+// Tracks which group members are alive, for tests that advance the clock or reset the broker.
+// Without it, both operations would treat members that still send heartbeats as expired.
 #pragma once
 
 #include <cstdint>
@@ -14,44 +14,47 @@
 
 namespace eventlog::inline v1::kafka {
 
-// For the loop's thread.
+// Use only on the event loop thread.
 class LiveMembers {
  public:
-  using Member = std::pair<std::string, std::string>;  // a group, and the member's id
+  using Member = std::pair<std::string, std::string>;  // group name and member id
 
-  // Call these with each request, and when a connection has closed.
+  // Call Note for each request, and Disconnect when a connection closes.
   void Note(const Exchange& exchange);
   void Disconnect(uint64_t connection);
 
-  // Those that are connected and have sent a heartbeat in the last seconds of real time.
+  // Returns the connected members that sent a heartbeat in the last few seconds of real time.
   std::vector<Member> List() const;
-  // The groups have forgotten all members, which learn it from their next heartbeats.
+  // Records that a broker reset has removed all members from their groups. Each member finds this
+  // out from its next heartbeat.
   void Reset();
-  // Whether a client that has not learned it yet goes on reading. It would read the same records
-  // again when it has joined.
+  // Returns whether the request is a read by a consumer that has not yet noticed the broker reset.
+  // If the read were served, the consumer would read the same records again after rejoining its
+  // group.
   bool IsTooEarly(const Exchange& exchange);
 
  private:
-  struct Heard {
+  struct LastHeartbeat {
     ClientIdentity client = {};
     uint64_t connection = 0;
-    absl::Duration at = {};         // in real time
-    bool is_forgotten = false;      // by its group
-    bool was_at_beginning = false;  // and had read nothing by then
+    absl::Duration at = {};         // when the heartbeat was received, on the system clock
+    bool is_forgotten = false;      // a broker reset has removed the member from its group
+    bool was_at_beginning = false;  // the member had read no records before that reset
   };
   struct Reader {
     ClientIdentity client = {};
-    bool is_at_beginning = false;  // of all its partitions
+    bool is_at_beginning = false;  // the client fetches from offset 0 in all its partitions
   };
 
   template <typename Request>
-  void Hear(const Exchange& exchange);
+  void RecordHeartbeat(const Exchange& exchange);
   void Forget(uint64_t connection);
   void NoteFetch(const Exchange& exchange);
 
-  std::map<Member, Heard> heard_;
-  std::map<uint64_t, Reader> readers_;  // by connection, which is another one than for heartbeats
-  std::set<uint64_t> begun_;            // connections that have begun to read since the reset
+  std::map<Member, LastHeartbeat> heartbeats_;
+  // Keyed by the connection used for fetches. Clients send heartbeats on a different connection.
+  std::map<uint64_t, Reader> readers_;
+  std::set<uint64_t> begun_;  // connections that started reading after the reset
 };
 
 }  // namespace eventlog::inline v1::kafka

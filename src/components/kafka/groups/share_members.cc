@@ -13,7 +13,8 @@ namespace {
 constexpr int32_t kJoinsShare = 0;
 constexpr int32_t kLeavesShare = -1;
 constexpr int64_t kShareSessionMs = 45'000;  // as in Kafka
-// Members hear of new topics and partitions only when they ask, and tests wait for that.
+// Heartbeat intervals. They are short because members learn of new topics and partitions only from
+// heartbeat responses, and tests have to wait for those responses.
 constexpr int32_t kShareHeartbeatMs = 1000;
 constexpr int32_t kTestShareHeartbeatMs = 100;
 
@@ -29,13 +30,13 @@ ErrorCode ShareMembers::Check(const ShareGroupHeartbeatRequest& request, std::st
   const bool has_topics =
       request.subscribed_topic_names.has_value() && !request.subscribed_topic_names->empty();
   if (request.group_id.empty()) {
-    *why = "no group is named";
+    *why = "the group id is empty";
   } else if (request.member_id.empty()) {
-    *why = "no member is named";
+    *why = "the member id is empty";
   } else if (request.member_epoch < kLeavesShare) {
     *why = "the member epoch is below -1";
   } else if (request.member_epoch == kJoinsShare && !has_topics) {
-    *why = "a member that joins needs topics";
+    *why = "a joining member must subscribe to topics";
   }
   return why->empty() ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
 }
@@ -67,7 +68,7 @@ ShareGroupHeartbeatResponse ShareMembers::Heartbeat(const ShareGroupHeartbeatReq
     member.topics = std::move(topics);
     member.previous_epoch = std::exchange(member.epoch, ++group.epoch);
   }
-  // A client that tells everything wants to be told everything.
+  // As in Kafka, a heartbeat that lists the subscribed topics always receives the full assignment.
   if (has_changed || request.subscribed_topic_names.has_value()) {
     response.assignment = Response::Assignment();
     for (const auto& [name, topic] : member.topics) {
@@ -89,11 +90,11 @@ ErrorCode ShareMembers::Join(const ShareGroupHeartbeatRequest& request,
                        !known->second.members.contains(request.member_id);
   if (is_full) return ErrorCode::kGroupMaxSizeReached;
   auto membership = std::make_unique<ShareMembership>(engine_->shares(), request.group_id);
-  // The name is that of a group that divides partitions.
+  // Joining fails if the group name is in use by a consumer group.
   if (!membership->status().ok()) {
     return CodeOfJoin(membership->status(), ErrorCode::kGroupIdNotFound);
   }
-  // One that joins again has lost everything, or has not got the answer.
+  // A member that rejoins has lost its state, or did not receive the previous response.
   Member& member = groups_[request.group_id].members[request.member_id];
   member = {std::move(membership), client, request.rack_id};
   return ErrorCode::kNone;
@@ -104,7 +105,8 @@ ErrorCode ShareMembers::CheckMember(const ShareGroupHeartbeatRequest& request) c
   if (group == groups_.end()) return ErrorCode::kUnknownMemberId;
   const auto member = group->second.members.find(request.member_id);
   if (member == group->second.members.end()) return ErrorCode::kUnknownMemberId;
-  // The answer with the newest epoch may have been lost.
+  // Accept the previous member epoch, because the response with the current epoch may have been
+  // lost.
   const bool is_known = request.member_epoch == member->second.epoch ||
                         request.member_epoch == member->second.previous_epoch;
   const bool leaves = request.member_epoch == kLeavesShare;
@@ -164,7 +166,7 @@ ShareGroupDescribeResponse ShareMembers::Describe(const ShareGroupDescribeReques
     group.group_id = name;
     if (!names.contains(name)) {
       group.error_code = ErrorCode::kGroupIdNotFound;
-      group.error_message = "there is no share group of this name";
+      group.error_message = "the share group does not exist";
       continue;
     }
     group.assignor_name = "simple";

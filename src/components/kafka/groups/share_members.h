@@ -1,6 +1,6 @@
-// The members of share groups whose clients speak Kafka's protocol (KIP-932). All members read all
-// partitions of their topics, so nothing is divided or given up. Workers of this process use the
-// same queues and are no members.
+// Share group membership for Kafka clients (KIP-932). Every member reads all partitions of its
+// topics, so nothing is balanced or revoked. In-process workers use the same queues but are not
+// members.
 #pragma once
 
 #include <cstddef>
@@ -26,21 +26,21 @@ namespace eventlog::inline v1::kafka {
 // Not thread-safe.
 class ShareMembers {
  public:
-  static constexpr std::size_t kMaxMembers = 200;  // of a group, as in Kafka
+  static constexpr std::size_t kMaxMembers = 200;  // per group, as in Kafka
 
   ShareMembers(internal::Engine* engine, TopicFinder* topics, const Configs* configs)
       : engine_(engine), topics_(topics), configs_(configs) {}
 
-  // `now`: any clock that never goes back.
+  // Handles a heartbeat. `now` is the current time of any monotonic clock.
   ShareGroupHeartbeatResponse Heartbeat(const ShareGroupHeartbeatRequest& request,
                                         const ClientIdentity& client, absl::Duration now);
   ShareGroupDescribeResponse Describe(const ShareGroupDescribeRequest& request) const;
   bool Has(std::string_view group) const { return groups_.find(group) != groups_.end(); }
-  // All share groups, also those without members.
+  // Returns all share groups, including those without members.
   std::set<std::string> Names() const;
-  // Gives the member its whole time again, from now on.
+  // Restarts the member's session timeout at `now`.
   void Renew(const std::string& group, const std::string& member_id, absl::Duration now);
-  // Removes members that have not been heard of.
+  // Removes members whose sessions have expired.
   void Tick(absl::Duration now);
   bool has_members() const { return !groups_.empty(); }
   void Clear() { groups_.clear(); }
@@ -49,7 +49,7 @@ class ShareMembers {
   using Response = ShareGroupHeartbeatResponse;
   struct Topic {
     Uuid id = {};
-    int32_t partitions = 0;  // their number: members read all of them
+    int32_t partitions = 0;  // partition count; members read all of them
     friend bool operator==(const Topic&, const Topic&) = default;
   };
   using Topics = std::map<std::string, Topic>;  // by name
@@ -57,8 +57,8 @@ class ShareMembers {
     std::unique_ptr<ShareMembership> membership = {};
     ClientIdentity client = {};
     std::optional<std::string> rack_id = {};
-    std::vector<std::string> names = {};  // of the topics that it asks for
-    Topics topics = {};                   // those of them that exist
+    std::vector<std::string> names = {};  // subscribed topics
+    Topics topics = {};                   // subscribed topics that exist
     int32_t epoch = 0;
     int32_t previous_epoch = 0;
     absl::Duration expires = {};
@@ -68,7 +68,7 @@ class ShareMembers {
     int32_t epoch = 0;
   };
 
-  // kNone: the request is a good one, whatever the state of the group.
+  // Validates the request independently of the group's state. Returns kNone if it is valid.
   static ErrorCode Check(const ShareGroupHeartbeatRequest& request, std::string* why);
   ErrorCode Join(const ShareGroupHeartbeatRequest& request, const ClientIdentity& client);
   ErrorCode CheckMember(const ShareGroupHeartbeatRequest& request) const;
@@ -78,7 +78,7 @@ class ShareMembers {
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   const Configs* const configs_;
-  std::map<std::string, Group, std::less<>> groups_;  // those with members
+  std::map<std::string, Group, std::less<>> groups_;  // only groups with members
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,7 +14,7 @@ namespace {
 
 using OffsetsOfPartition = DescribeShareGroupOffsetsResponse::Partition;
 
-// Finds where the group is. A partition that it does not know has no start.
+// Fills in the group's start offset and lag for one partition.
 void DescribeQueue(const internal::TopicState& topic, internal::ShareQueue* queue,
                    OffsetsOfPartition* answer) {
   const internal::Partition& partition = *topic.partition(queue->key.partition);
@@ -41,7 +41,7 @@ DescribeShareGroupOffsetsResponse ShareOffsets::Describe(
     if (wanted.topics.has_value()) topics = *wanted.topics;
     if (!wanted.topics.has_value()) {
       for (const TopicPartitionOffset& offset : engine_->groups()->Committed(wanted.group_id)) {
-        if (queues.empty()) break;  // a group that commits offsets
+        if (queues.empty()) break;  // a consumer group, not a share group
         if (topics.empty() || topics.back().name != offset.topic)
           topics.push_back({offset.topic, {}});
         topics.back().partitions.push_back(offset.partition);

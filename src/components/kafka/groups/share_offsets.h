@@ -1,4 +1,4 @@
-// How far share groups are, as administrators see and change it.
+// Admin requests that describe, alter and delete the offsets of share groups.
 #pragma once
 
 #include "engine/engine.h"
@@ -8,14 +8,14 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Thread-safe. What changes offsets blocks on the disk.
+// Thread-safe. Functions that change offsets block on disk I/O.
 class ShareOffsets {
  public:
   ShareOffsets(internal::Engine* engine, TopicFinder* topics, ShareRecords* records)
       : engine_(engine), topics_(topics), records_(records) {}
 
   DescribeShareGroupOffsetsResponse Describe(const DescribeShareGroupOffsetsRequest& request);
-  // Both need a group that nobody is in.
+  // Alter and Delete require a group without members.
   AlterShareGroupOffsetsResponse Alter(const AlterShareGroupOffsetsRequest& request);
   DeleteShareGroupOffsetsResponse Delete(const DeleteShareGroupOffsetsRequest& request);
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "catalog/topic_config.h"
-#include "client/set_aside.h"
+#include "client/dead_letter_writer.h"
 #include "engine/acknowledgements.h"
 #include "engine/call.h"
 #include "engine/write_batch_state.h"
@@ -21,13 +21,14 @@ namespace {
 
 using internal::ShareRange;
 
-// Others can have a record as soon as a client gives it back, as in Kafka.
-constexpr internal::ShareRetries kAtOnce = {.backoff_ms = 0};
-constexpr int64_t kBackoffAfterErrorMs = 1000;  // it has nothing to do with the client
+// As in Kafka, a released record is available again immediately.
+constexpr internal::ShareRetries kNoBackoff = {.backoff_ms = 0};
+constexpr int64_t kBackoffAfterErrorMs = 1000;  // redelivery delay after a server-side error
 constexpr int64_t kReadBytes = 256 << 10;
-// When there are more, those that nobody uses are forgotten.
+// When there are more groups than this, unused groups are removed from memory.
 constexpr std::size_t kMaxKnownGroups = 1000;
-constexpr int64_t kOwners = 2;  // of a queue that nobody uses: ShareRecords and the log
+// An idle queue is referenced only by ShareRecords and by the engine.
+constexpr int64_t kIdleUseCount = 2;
 
 std::vector<ShareFetchResponse::AcquiredRecords> AcquiredOf(
     const std::vector<ShareRange>& records) {
@@ -45,8 +46,8 @@ std::vector<ShareFetchResponse::AcquiredRecords> AcquiredOf(
   return acquired;
 }
 
-// The dead letters of a group. One whose name cannot be in that of a topic shares a topic with
-// others.
+// Returns the name of the group's dead-letter topic. If the group's name would make an invalid
+// topic name, returns the common topic "dead-letters".
 std::string DeadLetterTopicFor(std::string_view group) {
   std::string name = DeadLetter::TopicOf(group);
   return internal::CheckUserTopicName(name).ok() ? name : "dead-letters";
@@ -93,18 +94,18 @@ void ShareLocks::Release(const std::vector<int64_t>& offsets) {
   internal::MutexLock lock(&of_.queue->mutex);
   for (const int64_t offset : offsets) {
     ends_.erase(offset);
-    of_.queue->records.Drop(offset, holder_, kAtOnce);
+    of_.queue->records.Drop(offset, holder_, kNoBackoff);
   }
   of_.queue->waiters.NotifyLocked(&wakeups);
 }
 
-void ShareLocks::Apply(const ShareVerdicts& verdicts, absl::Duration renewed_until) {
-  for (const int64_t offset : verdicts.accepted) ends_.erase(offset);
-  for (const int64_t offset : verdicts.rejected) ends_.erase(offset);
-  for (const int64_t offset : verdicts.renewed) {
+void ShareLocks::Apply(const ShareAcks& acks, absl::Duration renewed_until) {
+  for (const int64_t offset : acks.accepted) ends_.erase(offset);
+  for (const int64_t offset : acks.rejected) ends_.erase(offset);
+  for (const int64_t offset : acks.renewed) {
     if (ends_.contains(offset)) Lock(offset, renewed_until);
   }
-  if (!verdicts.released.empty()) Release(verdicts.released);
+  if (!acks.released.empty()) Release(acks.released);
 }
 
 void ShareLocks::ReleaseExpired(absl::Duration now) {
@@ -123,8 +124,8 @@ void ShareLocks::ReleaseExpired(absl::Duration now) {
 
 // --- acknowledgements
 
-ErrorCode ReadVerdicts(const std::vector<AcknowledgementBatch>& batches, bool can_renew,
-                       const ShareLocks* locks, ShareVerdicts* verdicts) {
+ErrorCode ParseAcks(const std::vector<AcknowledgementBatch>& batches, bool can_renew,
+                    const ShareLocks* locks, ShareAcks* acks) {
   int64_t last = -1;
   for (const AcknowledgementBatch& batch : batches) {
     if (batch.first_offset <= last || !IsWellFormed(batch, can_renew)) {
@@ -137,7 +138,7 @@ ErrorCode ReadVerdicts(const std::vector<AcknowledgementBatch>& batches, bool ca
   internal::MutexLock lock(&queue->mutex);
   const int64_t start = queue->records.start();
   for (const AcknowledgementBatch& batch : batches) {
-    // What is finished for good may be acknowledged again.
+    // Records that are already finished may be acknowledged again.
     const int64_t first = std::max(batch.first_offset, start);
     if (first > batch.last_offset) continue;
     const auto count = static_cast<std::size_t>(batch.last_offset - first) + 1;
@@ -152,16 +153,16 @@ ErrorCode ReadVerdicts(const std::vector<AcknowledgementBatch>& batches, bool ca
       switch (types[at]) {
         case AcknowledgeType::kGap:
         case AcknowledgeType::kAccept:
-          verdicts->accepted.push_back(offset);
+          acks->accepted.push_back(offset);
           break;
         case AcknowledgeType::kRelease:
-          verdicts->released.push_back(offset);
+          acks->released.push_back(offset);
           break;
         case AcknowledgeType::kReject:
-          verdicts->rejected.push_back(offset);
+          acks->rejected.push_back(offset);
           break;
         case AcknowledgeType::kRenew:
-          verdicts->renewed.push_back(offset);
+          acks->renewed.push_back(offset);
           break;
       }
     }
@@ -172,7 +173,7 @@ ErrorCode ReadVerdicts(const std::vector<AcknowledgementBatch>& batches, bool ca
 absl::Status ShareRecords::Accept(const Settled* first, const Settled* end) {
   internal::WriteBatchState batch;
   for (const Settled* partition = first; partition != end; ++partition) {
-    for (const int64_t offset : partition->verdicts.accepted) {
+    for (const int64_t offset : partition->acks.accepted) {
       batch.Accept({partition->of.topic, partition->of.queue, offset, partition->holder});
     }
   }
@@ -183,15 +184,16 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
   const internal::Call call(engine_);
   std::vector<ErrorCode> codes(partitions.size(), CodeOf(call.status()));
   if (!call.status().ok()) return codes;
-  // All with one sync. A partition that fails must not be in the way of the others.
+  // Write the acknowledgements of all partitions with one fsync. If that fails, retry each
+  // partition separately, so that one failing partition does not fail the others.
   const Settled* const begin = partitions.data();
   const bool is_done = Accept(begin, begin + partitions.size()).ok();
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const Settled& partition = partitions[i];
     absl::Status status = is_done ? absl::OkStatus() : Accept(begin + i, begin + i + 1);
-    for (const int64_t offset : partition.verdicts.rejected) {
+    for (const int64_t offset : partition.acks.rejected) {
       if (!status.ok()) break;
-      status = internal::SetAside(
+      status = internal::WriteDeadLetter(
           engine_, {partition.of.topic, partition.of.queue, offset, partition.holder},
           DeadLetterTopicFor(partition.of.queue->key.group), "rejected by a client");
     }
@@ -200,9 +202,9 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
   return codes;
 }
 
-// --- taking
+// --- acquiring records
 
-// Reads whole batches of one partition, as clients get them.
+// Reads whole batches of one partition in Kafka's wire format.
 class ShareRecords::Batches final : public internal::ShareReader {
  public:
   Batches(internal::Partition* partition, const Limits& limits)
@@ -221,7 +223,7 @@ class ShareRecords::Batches final : public internal::ShareReader {
     }
     return at;
   }
-  // All that a record was taken from.
+  // Returns the concatenated batches that contain an acquired record.
   std::string Join() const {
     std::string all;
     for (const auto& [offset, batch] : added_) all += batch;
@@ -229,8 +231,8 @@ class ShareRecords::Batches final : public internal::ShareReader {
   }
 
  private:
-  // The first record at `offset` or behind it; nullopt: there is none. Quick when each is behind
-  // the one before.
+  // Returns the offset of the first record at or after `offset`, or nullopt. Fast when the offsets
+  // of successive calls increase.
   absl::StatusOr<std::optional<int64_t>> Find(int64_t offset) {
     if (offset < next_) {
       batches_.clear();
@@ -265,13 +267,13 @@ class ShareRecords::Batches final : public internal::ShareReader {
     ++current_;
     if (current_ < batches_.size()) left_ = batches_[current_].records;
   }
-  // Whether there is room for the batch of the record that was found last, which is then among
-  // those for the client.
+  // Adds the batch of the record that Find last returned to the response. Returns false if it does
+  // not fit.
   bool AddBatch() {
     const internal::StoredBatch& batch = batches_[current_];
     if (added_.contains(batch.header.base_offset)) return true;
     const auto size = static_cast<int64_t>(BatchBytes(batch));
-    const bool is_first = limits_.takes_any && bytes_ == 0;
+    const bool is_first = limits_.allow_oversized && bytes_ == 0;
     if (bytes_ + size > limits_.max_bytes && !is_first) return false;
     bytes_ += size;
     AppendBatch(batch, &added_[batch.header.base_offset]);
@@ -283,17 +285,18 @@ class ShareRecords::Batches final : public internal::ShareReader {
   internal::FetchCursor cursor_;
   std::vector<internal::StoredBatch> batches_;
   std::size_t current_ = 0;
-  std::string_view left_;                 // of the current batch
-  int64_t next_ = 0;                      // records before it were passed
-  std::map<int64_t, std::string> added_;  // by their first offset, as clients read them
-  int64_t bytes_ = 0;                     // of these
+  std::string_view left_;                 // unread part of the current batch
+  int64_t next_ = 0;                      // offset after the last decoded record
+  std::map<int64_t, std::string> added_;  // wire-format batches by base offset
+  int64_t bytes_ = 0;                     // total size of added_
 };
 
 absl::Status ShareRecords::Open(const std::string& group, const internal::TopicState& topic,
                                 absl::Time from) {
   const internal::Call call(engine_);
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  internal::MutexLock lock(&mutex_);  // so that of two that open a topic one finds it known
+  // serializes concurrent calls, so that only one initializes the topic
+  internal::MutexLock lock(&mutex_);
   const auto queues = engine_->shares()->QueuesOf(group);
   const bool is_known = std::any_of(queues.begin(), queues.end(), [&topic](const auto& queue) {
     return queue->key.topic_id == topic.id();
@@ -317,11 +320,13 @@ absl::Status ShareRecords::Open(const std::string& group, const internal::TopicS
       internal::MutexLock queue_lock(&queue->mutex);
       queue->records.Skip(0, start);
     }
-    // It must be known after a restart, too. A checkpoint in between has what was skipped.
+    // Persist the group's start offset so that it survives a restart. If a checkpoint is made
+    // between the Skip above and this write, it already includes the skipped range.
     status.Update(
         engine_->queues()->CountDeliveries(*queue, {{0, start, ShareRange::kFinished, 0}}));
   }
-  if (!status.ok()) {  // the group does not know the topic
+  // roll back, so that the next call initializes the group's start offsets again
+  if (!status.ok()) {
     for (const auto& queue : queues_of_topic) {
       internal::MutexLock queue_lock(&queue->mutex);
       queue->records = internal::SharePartition();
@@ -384,7 +389,7 @@ void ShareRecords::ForgetIdle() {
   for (auto group = known_.begin(); group != known_.end();) {
     const Queues& queues = group->second;
     const bool is_idle = std::all_of(queues.begin(), queues.end(), [](const auto& queue) {
-      return queue.use_count() <= kOwners;
+      return queue.use_count() <= kIdleUseCount;
     });
     const std::string name = group->first;
     group = is_idle ? known_.erase(group) : std::next(group);
@@ -392,24 +397,24 @@ void ShareRecords::ForgetIdle() {
   }
 }
 
-std::vector<ShareRecords::Taken> ShareRecords::Take(const std::vector<Wish>& wishes,
+std::vector<ShareRecords::Taken> ShareRecords::Take(const std::vector<Source>& sources,
                                                     internal::ShareHolder holder, Limits limits) {
   std::vector<Taken> all;
-  internal::ShareRoom room(limits.max_records);
-  for (const Wish& wish : wishes) {
+  internal::ShareBudget room(limits.max_records);
+  for (const Source& source : sources) {
     if (room.left() == 0 || limits.max_bytes <= 0) break;
-    Taken taken = TakeFrom(wish, holder, limits, &room);
+    Taken taken = TakeFrom(source, holder, limits, &room);
     if (taken.acquired.empty() && taken.error_code == ErrorCode::kNone) continue;
     limits.max_bytes -= static_cast<int64_t>(taken.records.size());
-    limits.takes_any = limits.takes_any && taken.records.empty();
+    limits.allow_oversized = limits.allow_oversized && taken.records.empty();
     all.push_back(std::move(taken));
   }
   return all;
 }
 
-ShareRecords::Taken ShareRecords::TakeFrom(const Wish& wish, internal::ShareHolder holder,
-                                           const Limits& limits, internal::ShareRoom* room) {
-  const SharedPartition& from = wish.from;
+ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::ShareHolder holder,
+                                           const Limits& limits, internal::ShareBudget* room) {
+  const SharedPartition& from = source.from;
   Taken taken = {ShareLocks(from, holder)};
   const internal::Call call(engine_);
   absl::Status status = call.status();
@@ -423,8 +428,8 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Wish& wish, internal::ShareHold
   const std::string dead_letter_topic = DeadLetterTopicFor(from.queue->key.group);
   const absl::Duration lock_end = engine_->clock()->Monotonic() + limits.lock_duration;
   Batches batches(from.partition(), limits);
-  const auto records = internal::ShareTaker(engine_, from, retries, dead_letter_topic)
-                           .Take(holder, wish.max_records, &batches, room);
+  const auto records = internal::ShareAcquirer(engine_, from, retries, dead_letter_topic)
+                           .Take(holder, source.max_records, &batches, room);
   taken.error_code = CodeOf(records.status());
   if (!records.ok() || records->empty()) return taken;
   for (const ShareRange& record : *records) taken.locks.Lock(record.begin, lock_end);

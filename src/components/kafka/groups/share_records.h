@@ -1,5 +1,5 @@
-// The records of work queues that clients have. Clients and the share consumers of the process take
-// them from the same queues (group/share_groups.h).
+// Acquires and acknowledges work queue records for Kafka clients. They use the same queues as
+// in-process share consumers (group/share_groups.h).
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "client/share_taker.h"
+#include "client/share_acquirer.h"
 #include "engine/acknowledgements.h"
 #include "engine/engine.h"
 #include "engine/topic_state.h"
@@ -29,23 +29,23 @@ namespace eventlog::inline v1::kafka {
 
 using internal::SharedPartition;
 
-// The end of what members with this isolation level may have.
+// Returns the offset up to which members with this isolation level may read.
 inline int64_t EndOf(const internal::Partition& partition, IsolationLevel level) {
   return level == IsolationLevel::kReadCommitted ? partition.last_stable_offset()
                                                  : partition.high_watermark();
 }
 
-// What a member says of records that it has.
-struct ShareVerdicts {
+// A member's acknowledgements of acquired records, by type.
+struct ShareAcks {
   std::vector<int64_t> accepted = {};
   std::vector<int64_t> rejected = {};
   std::vector<int64_t> released = {};
   std::vector<int64_t> renewed = {};
 };
 
-// Records of one partition that a member has, and until when. Those that are not acknowledged by
-// then go back to the queue, and so does everything when this object ends. Does not block. Not
-// thread-safe.
+// A member's acquisition locks in one partition, with their expiry times. Records return to the
+// queue when their lock expires unacknowledged, or when this object is destroyed. Does not block.
+// Not thread-safe.
 class ShareLocks {
  public:
   ShareLocks(SharedPartition of, internal::ShareHolder holder)
@@ -61,33 +61,35 @@ class ShareLocks {
   const SharedPartition& of() const { return of_; }
   internal::ShareHolder holder() const { return holder_; }
   std::size_t size() const { return ends_.size(); }
-  // How many of the records from `first` to `last` it has.
+  // Returns the number of locked records from `first` to `last`, inclusive.
   std::size_t CountBetween(int64_t first, int64_t last) const;
 
-  // Locks a record that the holder has, or renews its lock.
+  // Locks a record that the holder has acquired, or renews its lock.
   void Lock(int64_t offset, absl::Duration end);
-  // Takes over the locks of the same holder.
+  // Moves the locks of `more`, which must belong to the same holder, into this object.
   void Merge(ShareLocks more);
-  // Does what the verdicts say, after ShareRecords::Settle.
-  void Apply(const ShareVerdicts& verdicts, absl::Duration renewed_until);
+  // Updates the locks according to the acknowledgements. Call it after ShareRecords::Settle.
+  void Apply(const ShareAcks& acks, absl::Duration renewed_until);
   void ReleaseExpired(absl::Duration now);
 
  private:
-  // Gives records back. Others can have them at once.
+  // Returns records to the queue, where they are available immediately.
   void Release(const std::vector<int64_t>& offsets);
 
   SharedPartition of_;
   internal::ShareHolder holder_;
-  std::map<int64_t, absl::Duration> ends_;                  // by offset
-  absl::Duration earliest_end_ = absl::InfiniteDuration();  // none ends before
+  std::map<int64_t, absl::Duration> ends_;  // lock expiry by offset
+  // no lock in ends_ expires before this time
+  absl::Duration earliest_end_ = absl::InfiniteDuration();
 };
 
-// Reads acknowledgements for a partition of which the member has `locks`; null: none. Either all of
-// them are good, or it returns the code for the client.
-ErrorCode ReadVerdicts(const std::vector<AcknowledgementBatch>& batches, bool can_renew,
-                       const ShareLocks* locks, ShareVerdicts* verdicts);
+// Parses the acknowledgements for one partition. `locks` are the member's acquisition locks in that
+// partition, or null if it has none. If any acknowledgement is invalid, returns the error code for
+// the client.
+ErrorCode ParseAcks(const std::vector<AcknowledgementBatch>& batches, bool can_renew,
+                    const ShareLocks* locks, ShareAcks* acks);
 
-// Keeps the name of a group for those who share its records.
+// Reserves a group name as a share group for the lifetime of this object.
 class ShareMembership {
  public:
   ShareMembership(internal::ShareGroups* groups, std::string_view group)
@@ -98,7 +100,7 @@ class ShareMembership {
   ShareMembership(const ShareMembership&) = delete;
   ShareMembership& operator=(const ShareMembership&) = delete;
 
-  // Errors as ShareGroups::Join.
+  // The result of ShareGroups::Join.
   const absl::Status& status() const { return status_; }
 
  private:
@@ -107,23 +109,23 @@ class ShareMembership {
   const absl::Status status_;
 };
 
-// Thread-safe. All functions may block on the disk.
+// Thread-safe. All functions may block on disk I/O.
 class ShareRecords {
  public:
   struct Limits {
     std::size_t max_records = 0;
     int64_t max_bytes = 0;
-    bool takes_any = true;  // a first batch, even if it is larger
+    bool allow_oversized = true;  // return a first batch even if it exceeds max_bytes
     int32_t delivery_count_limit = 0;
     absl::Duration lock_duration = {};
     IsolationLevel isolation_level = IsolationLevel::kReadUncommitted;
   };
-  // A partition to take records from.
-  struct Wish {
+  // A partition to acquire records from.
+  struct Source {
     SharedPartition from = {};
     std::size_t max_records = 0;
   };
-  // What came of it: records as clients read them, or an error.
+  // The result for one partition: records in Kafka's wire format, or an error.
   struct Taken {
     ShareLocks locks;
     ErrorCode error_code = ErrorCode::kNone;
@@ -134,26 +136,30 @@ class ShareRecords {
   struct Settled {
     SharedPartition of = {};
     internal::ShareHolder holder = 0;
-    ShareVerdicts verdicts = {};
+    ShareAcks acks = {};
   };
 
   explicit ShareRecords(internal::Engine* engine) : engine_(engine) {}
 
-  // Call it before the group takes records of the topic. A group that does not know the topic
-  // begins with the first record whose time is `from` or later. That may be infinite.
+  // Prepares the group to read the topic, and must be called before it acquires records. If the
+  // group has not read the topic before, it starts at the first record with a timestamp of at least
+  // `from`, which may be the infinite past or future.
   absl::Status Open(const std::string& group, const internal::TopicState& topic, absl::Time from);
-  // Sets where a group begins that nobody is in. FailedPrecondition (kGroupActive: somebody is;
-  // kInconsistentGroupProtocol).
+  // Sets the start offsets of an empty share group. Fails with FailedPrecondition: kGroupActive if
+  // the group has members, or kInconsistentGroupProtocol if it is not a share group.
   absl::Status Reset(const std::string& group, std::vector<TopicPartitionOffset> offsets);
-  // Makes the group forget what it has done in these partitions.
+  // Deletes the group's progress in these partitions.
   absl::Status Delete(const std::string& group, const std::vector<TopicPartition>& partitions);
-  // Forgets a group that has done nothing. Returns whether there was one. Does not block.
+  // Removes a group that has made no progress from memory. Returns whether it existed. Does not
+  // block.
   bool Forget(const std::string& group);
-  // Takes records that nobody has. Returns nothing for partitions that have none.
-  std::vector<Taken> Take(const std::vector<Wish>& wishes, internal::ShareHolder holder,
+  // Acquires available records. Partitions that have no available records are omitted from the
+  // result.
+  std::vector<Taken> Take(const std::vector<Source>& sources, internal::ShareHolder holder,
                           Limits limits);
-  // Writes down which records nobody gets again. Those that were rejected go to the dead letters.
-  // Returns a code for each partition.
+  // Persists the acknowledgements of accepted and rejected records, so that these records are not
+  // redelivered. Rejected records go to the dead-letter topic. Returns an error code for each
+  // partition.
   std::vector<ErrorCode> Settle(const std::vector<Settled>& partitions);
 
  private:
@@ -162,13 +168,14 @@ class ShareRecords {
 
   void ForgetIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  Taken TakeFrom(const Wish& wish, internal::ShareHolder holder, const Limits& limits,
-                 internal::ShareRoom* room);
+  Taken TakeFrom(const Source& source, internal::ShareHolder holder, const Limits& limits,
+                 internal::ShareBudget* room);
   absl::Status Accept(const Settled* first, const Settled* end);
 
   internal::Engine* const engine_;
   internal::Mutex mutex_;
-  // The log forgets a group that has done nothing. These keep its topics known to it.
+  // The engine discards a queue that has made no progress once nothing references it. These
+  // references keep such queues alive, so that the engine remembers which topics a group reads.
   std::map<std::string, Queues> known_ ABSL_GUARDED_BY(mutex_);  // by group
 };
 

@@ -14,10 +14,10 @@ constexpr int32_t kClosesSession = -1;
 // Kafka's defaults.
 constexpr int64_t kLockMs = 30'000;
 constexpr int64_t kDeliveryLimit = 5;
-constexpr int64_t kMaxLocks = 2000;                         // of a member in one partition
-constexpr int64_t kMaxShareFetchBytes = int64_t{64} << 20;  // whatever the client asks for
+constexpr int64_t kMaxLocks = 2000;                         // per member and partition
+constexpr int64_t kMaxShareFetchBytes = int64_t{64} << 20;  // caps the client's max_bytes
 
-// Groups answers by topic. Their keys begin with its id.
+// Groups partition responses by topic. The map's keys start with the topic id.
 template <typename Topic, typename Answers>
 std::vector<Topic> TopicsOf(Answers answers) {
   std::vector<Topic> topics;
@@ -43,9 +43,12 @@ bool HasAcknowledgements(const std::vector<ShareFetchRequest::Topic>& topics) {
 // A partition of a session.
 struct ShareSessions::Part {
   ShareLocks locks;
-  bool is_fetched = true;  // false: the member only acknowledges what it has
+  // false if the partition is kept in the session only so that the member can acknowledge its
+  // records
+  bool is_fetched = true;
 
-  // `most`: locks.
+  // Returns whether the member may acquire more records here. `most` is the maximum number of
+  // acquisition locks.
   bool HasRoom(std::size_t most) const { return is_fetched && locks.size() < most; }
 };
 
@@ -62,7 +65,7 @@ struct ShareSessions::Session {
   const uint64_t connection;
   const ShareMembership membership;
   const internal::ShareHolder holder;
-  int32_t epoch = 1;  // of the next request
+  int32_t epoch = 1;  // the session epoch that the next request must have
   bool is_open = true;
   std::map<PartitionId, Part> parts = {};
   std::size_t fetches = 0;
@@ -74,9 +77,9 @@ struct ShareSessions::Waiting {
   std::shared_ptr<Session> session;
   absl::Duration deadline;
   std::map<PartitionId, ShareFetchResponse::Partition> answers = {};
-  bool has_news = false;  // it has something to answer
-  // While it waits for news:
-  std::vector<SharedPartition> watched = {};  // own the wait sets
+  bool has_news = false;  // the response has content and can be sent
+  // The following fields are set while the fetch waits for records.
+  std::vector<SharedPartition> watched = {};  // keeps the wait sets of these queues alive
   std::unique_ptr<internal::WaitRegistration> registration = {};
   std::unique_ptr<net::Loop::Planned> timer = {};
 
@@ -125,7 +128,7 @@ ErrorCode ShareSessions::Enter(const Exchange& exchange, const std::optional<std
     if (known != sessions_.end()) End(known->second.get());
     if (sessions_.size() >= kMaxSessions) return ErrorCode::kShareSessionLimitReached;
     *session = std::make_shared<Session>(name, exchange, engine_->shares());
-    // The name is that of a group that divides partitions.
+    // Joining fails if the group name is in use by a consumer group.
     const absl::Status& joined = (*session)->membership.status();
     if (!joined.ok()) return CodeOfJoin(joined, ErrorCode::kGroupIdNotFound);
     sessions_.emplace(name, *session);
@@ -162,7 +165,7 @@ void ShareSessions::Clear() {
   while (!sessions_.empty()) End(sessions_.begin()->second.get());
 }
 
-// A look from time to time costs less than a timer for each lock.
+// A periodic check is cheaper than a timer for each lock.
 void ShareSessions::ScheduleTick() {
   if (timer_ != nullptr || sessions_.empty()) return;
   timer_ = loop_->After(absl::Milliseconds(100), [this] { Tick(); });
@@ -189,13 +192,13 @@ void ShareSessions::Settle(const std::shared_ptr<Session>& session, const Topics
       const PartitionId id = {topic.topic_id.bytes, partition.index};
       const auto part = session->parts.find(id);
       const ShareLocks* const locks = part == session->parts.end() ? nullptr : &part->second.locks;
-      ShareVerdicts verdicts;
-      codes[id] = ReadVerdicts(partition.acknowledgement_batches, can_renew, locks, &verdicts);
+      ShareAcks acks;
+      codes[id] = ParseAcks(partition.acknowledgement_batches, can_renew, locks, &acks);
       const bool is_unknown = locks == nullptr && topics_->ById(topic.topic_id).topic == nullptr;
       if (is_unknown) codes[id] = ErrorCode::kUnknownTopicId;
       if (codes[id] != ErrorCode::kNone) continue;
       ids.push_back(id);
-      settled.push_back({locks->of(), session->holder, std::move(verdicts)});
+      settled.push_back({locks->of(), session->holder, std::move(acks)});
     }
   }
   if (settled.empty()) return then(std::move(codes));
@@ -216,7 +219,7 @@ void ShareSessions::Settle(const std::shared_ptr<Session>& session, const Topics
           codes[ids[i]] = result.codes[i];
           const auto part = session->parts.find(ids[i]);
           if (result.codes[i] != ErrorCode::kNone || part == session->parts.end()) continue;
-          part->second.locks.Apply(result.settled[i].verdicts, renewed_until);
+          part->second.locks.Apply(result.settled[i].acks, renewed_until);
         }
         then(std::move(codes));
       });
@@ -317,7 +320,8 @@ void ShareSessions::OpenTopics(const std::shared_ptr<Waiting>& fetch) {
       });
 }
 
-// What the request names belongs to the session from now on, except what it forgets.
+// Adds the request's partitions to the session, and stops fetching the partitions in the request's
+// forgotten_topics.
 void ShareSessions::AddPartitions(Waiting* fetch) {
   Session* const session = fetch->session.get();
   if (!session->is_open) return;
@@ -358,34 +362,35 @@ void ShareSessions::Try(const std::shared_ptr<Waiting>& fetch) {
   limits.lock_duration = absl::Milliseconds(LockMs(session->name.group));
   limits.isolation_level = IsolationOf(session->name.group);
   const std::size_t max_locks = MaxLocks(session->name.group);
-  std::vector<ShareRecords::Wish> wishes;
+  std::vector<ShareRecords::Source> sources;
   for (const auto& [id, part] : session->parts) {
     if (!part.HasRoom(max_locks)) continue;
-    // Both may have changed since it was added.
+    // The partition's leader and the ACLs may have changed since the partition was added to the
+    // session.
     const std::string& topic = *part.locks.of().topic->name();
     const bool is_led = brokers_->LeaderOf(topic, id.second) == session->name.broker;
     if (is_led && acls_->Allow(session->owner, AclOperation::kRead, AclResource::kTopic, topic)) {
-      wishes.push_back({part.locks.of(), max_locks - part.locks.size()});
+      sources.push_back({part.locks.of(), max_locks - part.locks.size()});
       continue;
     }
     fetch->AnswerOf(id)->error_code =
         is_led ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kNotLeaderOrFollower;
     fetch->has_news = true;
   }
-  // Another partition is first each time, so that none has to wait for the others to be empty.
-  if (!wishes.empty()) {
-    const auto first = static_cast<std::ptrdiff_t>(session->fetches++ % wishes.size());
-    std::rotate(wishes.begin(), wishes.begin() + first, wishes.end());
+  // Rotate the first partition on each fetch, so that no partition starves.
+  if (!sources.empty()) {
+    const auto first = static_cast<std::ptrdiff_t>(session->fetches++ % sources.size());
+    std::rotate(sources.begin(), sources.begin() + first, sources.end());
   }
-  Run([this, wishes = std::move(wishes), holder = session->holder,
-       limits] { return records_->Take(wishes, holder, limits); },
+  Run([this, sources = std::move(sources), holder = session->holder,
+       limits] { return records_->Take(sources, holder, limits); },
       [this, fetch](std::vector<ShareRecords::Taken> taken) { Finish(fetch, std::move(taken)); });
 }
 
 void ShareSessions::Finish(const std::shared_ptr<Waiting>& fetch,
                            std::vector<ShareRecords::Taken> taken) {
   Session* const session = fetch->session.get();
-  if (!session->is_open) {  // and what was taken goes back
+  if (!session->is_open) {  // destroying `taken` releases its records
     ShareFetchResponse late;
     late.error_code = ErrorCode::kShareSessionNotFound;
     return fetch->exchange.Answer(std::move(late));
@@ -414,11 +419,11 @@ void ShareSessions::Answer(Waiting* fetch) {
 }
 
 void ShareSessions::Wait(const std::shared_ptr<Waiting>& fetch) {
-  if (news_ == nullptr) {
+  if (records_ready_ == nullptr) {
     absl::StatusOr<internal::EventFd> fd = internal::EventFd::Create();
-    if (!fd.ok()) return Answer(fetch.get());  // the client asks again
+    if (!fd.ok()) return Answer(fetch.get());  // the client will retry
     const int number = fd->fd();
-    news_ = std::make_unique<internal::Event>(*std::move(fd));
+    records_ready_ = std::make_unique<internal::Event>(*std::move(fd));
     watch_ = loop_->WhenReadable(number, [this] { TryAll(); });
   }
   const std::size_t max_locks = MaxLocks(fetch->session->name.group);
@@ -431,29 +436,31 @@ void ShareSessions::Wait(const std::shared_ptr<Waiting>& fetch) {
     sets.push_back(partition.partition()->waiters());
     sets.push_back(&partition.queue->waiters);
   }
-  fetch->registration = std::make_unique<internal::WaitRegistration>(news_.get(), std::move(sets));
+  fetch->registration =
+      std::make_unique<internal::WaitRegistration>(records_ready_.get(), std::move(sets));
   waiting_.push_back(fetch);
-  // What has come between the look and the registration has notified nobody. Nobody notifies either
-  // when a record has waited long enough after a failure.
+  // Check the queues again: records that became available before we registered triggered no wakeup.
+  // Also compute when the next retry backoff ends. That triggers no wakeup either, so it needs a
+  // timer.
   const internal::LogMoment moment = engine_->log_time().Now();
   const IsolationLevel level = IsolationOf(fetch->session->name.group);
   absl::Duration until_due = absl::InfiniteDuration();
   for (const SharedPartition& partition : fetch->watched) {
     internal::ShareQueue* const queue = partition.queue.get();
     internal::MutexLock lock(&queue->mutex);
-    if (queue->records.HasNext(moment, EndOf(*partition.partition(), level))) news_->Set();
+    if (queue->records.HasNext(moment, EndOf(*partition.partition(), level))) records_ready_->Set();
     until_due = std::min(until_due, queue->records.UntilDue(moment));
   }
   const absl::Duration left = fetch->deadline - now();
   fetch->timer =
       loop_->After(std::min(left, until_due), [this, raw = fetch.get(), ends = left <= until_due] {
         if (ends) raw->deadline = absl::ZeroDuration();
-        news_->Set();
+        records_ready_->Set();
       });
 }
 
 void ShareSessions::TryAll() {
-  news_->Clear();
+  records_ready_->Clear();
   for (const auto& fetch : std::exchange(waiting_, {})) {
     fetch->registration.reset();
     fetch->timer.reset();

@@ -1,6 +1,6 @@
-// The sessions in which clients take records of work queues and acknowledge them (KIP-932). A
-// member has one, which ends with its connection and then gives its records back. A fetch that
-// finds nothing waits, without a thread.
+// Share sessions (KIP-932), in which clients acquire and acknowledge work queue records. Each
+// member has a session, which ends with its connection and then releases its records. A fetch that
+// finds no records waits without occupying a thread.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All of its functions are for the loop's thread.
+// Use only on the event loop thread.
 class ShareSessions {
  public:
   static constexpr std::size_t kMaxSessions = 2000;  // as in Kafka
@@ -48,25 +48,24 @@ class ShareSessions {
   ShareSessions(const ShareSessions&) = delete;
   ShareSessions& operator=(const ShareSessions&) = delete;
 
-  // Answers when there are records, an error, or when max_wait_ms have passed.
+  // Responds when records are available, an error occurs, or max_wait_ms has elapsed.
   void Fetch(Exchange exchange, const ShareFetchRequest& request);
   void Acknowledge(Exchange exchange, const ShareAcknowledgeRequest& request);
-  // Ends the sessions of a connection that is closed.
+  // Ends the sessions of a closed connection.
   void Disconnect(uint64_t connection);
-  // Gives back the records that a member has held for too long. The loop calls it all the
-  // time.
+  // Releases records whose acquisition locks have expired. The event loop calls this periodically.
   void Tick();
-  // Ends all sessions, and all requests that wait without an answer.
+  // Ends all sessions. Pending requests are abandoned without a response.
   void Clear();
 
  private:
   struct Name {
     std::string group = {};
     std::string member = {};
-    int32_t broker = 0;  // as in Kafka, a member has a session with each
+    int32_t broker = 0;  // as in Kafka, a member has one session per broker
     friend auto operator<=>(const Name&, const Name&) = default;
   };
-  // Topic id and number.
+  // Topic id and partition number.
   using PartitionId = std::pair<std::array<char, 16>, int32_t>;
   struct Part;
   struct Session;
@@ -74,14 +73,14 @@ class ShareSessions {
   using Codes = std::map<PartitionId, ErrorCode>;
   using Topics = std::vector<ShareFetchRequest::Topic>;
 
-  // Finds the session of a request, or opens it. Moves it to the next epoch.
+  // Finds or opens the session of a request, and increments its epoch.
   ErrorCode Enter(const Exchange& exchange, const std::optional<std::string>& group,
                   const std::optional<std::string>& member, int32_t epoch,
                   std::shared_ptr<Session>* session);
-  // Gives back what the member has.
+  // Closes the session and releases its records.
   void End(Session* session);
 
-  // The steps of a fetch, after Settle.
+  // The steps of a ShareFetch request that run after Settle has applied its acknowledgements.
   void OpenTopics(const std::shared_ptr<Waiting>& fetch);
   void AddPartitions(Waiting* fetch);
   void Try(const std::shared_ptr<Waiting>& fetch);
@@ -90,10 +89,10 @@ class ShareSessions {
   void TryAll();
   void Answer(Waiting* fetch);
 
-  // Does what a member says of its records, and then calls `then` with a code for each partition.
+  // Applies a member's acknowledgements, then calls `then` with an error code for each partition.
   void Settle(const std::shared_ptr<Session>& session, const Topics& topics, bool can_renew,
               absl::AnyInvocable<void(Codes)> then);
-  // Runs `work` where it may block, and then `then` with its result on the loop's thread.
+  // Runs `work` on a thread that may block, then calls `then` with its result on the loop thread.
   template <typename Work, typename Then>
   void Run(Work work, Then then);
 
@@ -112,7 +111,8 @@ class ShareSessions {
   net::Loop* const loop_;
   std::map<Name, std::shared_ptr<Session>> sessions_;
   std::unique_ptr<net::Loop::Planned> timer_;
-  std::unique_ptr<internal::Event> news_;  // one for all: queues with records set it
+  std::unique_ptr<internal::Event>
+      records_ready_;  // shared by all fetches; set when a queue has records
   std::unique_ptr<net::Loop::Planned> watch_;
   std::list<std::shared_ptr<Waiting>> waiting_;
 };

@@ -21,41 +21,44 @@ namespace {
 
 constexpr absl::string_view kLines = "application/x-ndjson";
 
-// What the sender wants besides the values.
-struct Wishes {
-  std::string_view key = {};  // where it is in a value, as a JSON pointer. Empty: there is none
+// The key and headers that the query parameters request for each record.
+struct RecordOptions {
+  std::string_view key = {};  // JSON pointer into the value; empty for no key
   Headers headers = {};
 };
 
-absl::StatusOr<Wishes> ReadWishes(const net::HttpRequest& request) {
-  Wishes wishes;
+absl::StatusOr<RecordOptions> ParseRecordOptions(const net::HttpRequest& request) {
+  RecordOptions record_options;
   for (const auto& [name, value] : request.parameters) {
     if (name == "key") {
       if (!value.starts_with('/')) {
-        return absl::InvalidArgumentError("key is no JSON pointer such as /customer/id: " + value);
+        return absl::InvalidArgumentError(
+            "the parameter 'key' must be a JSON pointer such as /customer/id, not " + value);
       }
-      wishes.key = value;
+      record_options.key = value;
     } else if (name == "header") {
       const std::string header = absl::AsciiStrToLower(value);
       if (header == "authorization") {
-        return absl::InvalidArgumentError("the header Authorization never gets into a record");
+        return absl::InvalidArgumentError(
+            "the Authorization header cannot be copied into a record");
       }
       const std::string* const found = request.Header(header);
-      if (found != nullptr) wishes.headers.Add(value, *found);
+      if (found != nullptr) record_options.headers.Add(value, *found);
     } else {
-      return absl::InvalidArgumentError("there is no parameter " + name + " (key, header)");
+      return absl::InvalidArgumentError("unknown parameter '" + name +
+                                        "': expected 'key' or 'header'");
     }
   }
-  return wishes;
+  return record_options;
 }
 
-// The parts of the body that have a JSON value each.
+// Splits the body into JSON values: one per line for NDJSON, otherwise the whole body.
 std::vector<std::string_view> SplitValues(const net::HttpRequest& request) {
   const std::string* const type = request.Header("content-type");
   if (type == nullptr || !absl::StartsWithIgnoreCase(*type, kLines)) return {request.body};
   std::vector<std::string_view> lines;
   std::string_view left = request.body;
-  while (!left.empty() && lines.size() <= kMostRecords) {
+  while (!left.empty() && lines.size() <= kMaxRequestRecords) {
     const std::size_t end = std::min(left.find('\n'), left.size());
     const std::string_view line = text::WithoutBlanks(left.substr(0, end));
     if (!line.empty()) lines.push_back(line);
@@ -69,33 +72,34 @@ absl::StatusOr<std::string> FindKey(std::string_view value, std::string_view poi
   if (part.has_value() && part->starts_with('"')) return text::StringOf(*part);
   if (part.has_value() && part->find_first_of("{[n") != 0) return std::string(*part);
   return absl::InvalidArgumentError(
-      absl::StrCat("there is neither a string nor a number at ", internal::ToAbsl(pointer)));
+      absl::StrCat("cannot find the record key in the event: expected a string or a number at ",
+                   internal::ToAbsl(pointer)));
 }
 
-net::HttpAnswer AppendEvents(const net::HttpRequest& request,
-                             const std::shared_ptr<internal::Engine>& engine,
-                             const std::string& name, int32_t num_partitions) {
+net::HttpResponse AppendEvents(const net::HttpRequest& request,
+                               const std::shared_ptr<internal::Engine>& engine,
+                               const std::string& name, int32_t num_partitions) {
   if (request.Header("content-encoding") != nullptr) {
     return Refuse(415, "the body is compressed; send it without Content-Encoding");
   }
-  const absl::StatusOr<Wishes> wishes = ReadWishes(request);
-  if (!wishes.ok()) return Refuse(wishes.status());
+  const absl::StatusOr<RecordOptions> record_options = ParseRecordOptions(request);
+  if (!record_options.ok()) return Refuse(record_options.status());
   const std::vector<std::string_view> values = SplitValues(request);
-  if (values.size() > kMostRecords) {
-    return Refuse(413, absl::StrCat("there are more than ", kMostRecords, " lines"));
+  if (values.size() > kMaxRequestRecords) {
+    return Refuse(413, absl::StrCat("the request has more than ", kMaxRequestRecords, " lines"));
   }
   std::vector<std::string> keys(values.size());
-  std::vector<ProducerRecord> records;  // views
+  std::vector<ProducerRecord> records;  // these point into `values` and `keys`
   for (std::size_t i = 0; i < values.size(); ++i) {
-    const absl::Status good = text::CheckJson("this is not one JSON value", values[i]);
+    const absl::Status good = text::CheckJson("the event is not a single JSON value", values[i]);
     if (!good.ok() && values.size() == 1) {
       return Refuse(
-          400, absl::StrCat(good.message(), " (lines of JSON need Content-Type: ", kLines, ")"));
+          400, absl::StrCat(good.message(), " (JSON Lines requires Content-Type: ", kLines, ")"));
     }
     if (!good.ok()) return Refuse(AtRecord(i, values.size(), good));
-    ProducerRecord record = {.value = values[i], .headers = wishes->headers.view()};
-    if (!wishes->key.empty()) {
-      absl::StatusOr<std::string> key = FindKey(values[i], wishes->key);
+    ProducerRecord record = {.value = values[i], .headers = record_options->headers.view()};
+    if (!record_options->key.empty()) {
+      absl::StatusOr<std::string> key = FindKey(values[i], record_options->key);
       if (!key.ok()) return Refuse(AtRecord(i, values.size(), key.status()));
       keys[i] = *std::move(key);
       record.key = keys[i];
@@ -106,9 +110,10 @@ net::HttpAnswer AppendEvents(const net::HttpRequest& request,
   return topic.ok() ? AppendAll(records, *topic) : Refuse(topic.status());
 }
 
-// A sender that can be told nothing but an address has the token in it, as a password:
+// Returns whether the request has the token, either as a bearer token or as the password of Basic
+// authentication. The latter is for senders that can be configured only with a URL:
 // https://events:TOKEN@shop.example/topics/clicks.
-bool KnowsToken(const net::HttpRequest& head, const std::string& token) {
+bool HasValidToken(const net::HttpRequest& head, const std::string& token) {
   constexpr absl::string_view kBearer = "bearer ";
   const std::string* const given = head.Header("authorization");
   if (given == nullptr) return false;
@@ -117,19 +122,20 @@ bool KnowsToken(const net::HttpRequest& head, const std::string& token) {
          IsSameSecret(given->substr(kBearer.size()), token);
 }
 
-// Lets in who knows the token, also from web pages of other servers: their browser does not know it
-// unless they do.
-void Guard(const std::string& token, std::vector<net::HttpRoute>* routes) {
+// Makes the last route in `routes` require the token, and allows cross-origin requests to it.
+// Cross-origin requests are safe because, unlike a cookie, a browser never sends the token
+// automatically.
+void RequireToken(const std::string& token, std::vector<net::HttpRoute>* routes) {
   net::HttpRoute& post = routes->back();
   post.headers = {{"Access-Control-Allow-Origin", "*"}};
-  post.refuse = [token](const net::HttpRequest& head) -> std::optional<net::HttpAnswer> {
-    if (KnowsToken(head, token)) return std::nullopt;
-    net::HttpAnswer refusal =
-        Refuse(401, "this topic needs its token: Authorization: Bearer TOKEN");
+  post.refuse = [token](const net::HttpRequest& head) -> std::optional<net::HttpResponse> {
+    if (HasValidToken(head, token)) return std::nullopt;
+    net::HttpResponse refusal =
+        Refuse(401, "this topic requires a token: send Authorization: Bearer TOKEN");
     refusal.headers = {{"WWW-Authenticate", "Bearer"}};
     return refusal;
   };
-  // A browser asks first whether a page may send these headers.
+  // The CORS preflight request, which asks whether a page may send these headers.
   net::HttpRoute ask = {
       "OPTIONS", post.path,
       [](const net::HttpRequest& /*request*/, net::HttpReply reply) { reply(Done()); }};
@@ -152,14 +158,14 @@ std::vector<net::HttpRoute> EventRoutes(const std::map<std::string, std::string>
     const auto append = [=, name = topic](net::HttpRequest request, net::HttpReply reply) {
       const Principal who = {request.user, request.host};
       if (!has_token && !acls->Allow(who, AclOperation::kWrite, AclResource::kTopic, name)) {
-        return reply(Refuse(403, "this user may not Write to topic " + name));
+        return reply(Refuse(403, "this user lacks the Write permission on topic " + name));
       }
       loop->RunBlocking([=, request = std::move(request), reply = std::move(reply)]() mutable {
         reply(AppendEvents(request, engine, name, num_partitions));
       });
     };
     routes.push_back({"POST", "/topics/" + topic, append, kMaxAppendBytes});
-    if (has_token) Guard(token, &routes);
+    if (has_token) RequireToken(token, &routes);
   }
   return routes;
 }

@@ -1,5 +1,5 @@
-// Takes events over HTTP, for the topics that the server's options name. docs/kafka.md lists what a
-// sender can ask for.
+// HTTP ingestion endpoints for the topics listed in the server's options. docs/kafka.md describes
+// the request parameters.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,9 @@
 
 namespace eventlog::inline v1::kafka {
 
-// `tokens`: what senders have to know, by the topic's name. `num_partitions`: of a topic that there
-// is not yet. `loop` and `acls` must outlive the routes.
+// Returns the ingestion routes. `tokens` maps each topic to the token that senders must present.
+// `num_partitions` applies to topics that are created on demand. `loop` and `acls` must outlive the
+// routes.
 std::vector<net::HttpRoute> EventRoutes(const std::map<std::string, std::string>& tokens,
                                         const std::shared_ptr<internal::Engine>& engine,
                                         int32_t num_partitions, const Acls* acls, net::Loop* loop);

@@ -7,7 +7,7 @@ namespace {
 
 using AnyJson = nlohmann::json;
 
-// What clients send need not be UTF-8.
+// Serializes the JSON. Invalid UTF-8, which may come from clients, becomes replacement characters.
 std::string ToText(const AnyJson& json) {
   return json.dump(-1, ' ', false, AnyJson::error_handler_t::replace);
 }
@@ -31,13 +31,13 @@ int HttpStatusOf(const absl::Status& error) {
 
 }  // namespace
 
-net::HttpAnswer Done(const AnyJson& answer) { return {200, ToText(answer)}; }
+net::HttpResponse Done(const AnyJson& answer) { return {200, ToText(answer)}; }
 
-net::HttpAnswer Refuse(int status, const std::string& why) {
+net::HttpResponse Refuse(int status, const std::string& why) {
   return {status, ToText({{"error", why}})};
 }
 
-net::HttpAnswer Refuse(const absl::Status& error) {
+net::HttpResponse Refuse(const absl::Status& error) {
   return Refuse(HttpStatusOf(error), std::string(error.message()));
 }
 

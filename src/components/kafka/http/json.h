@@ -1,4 +1,4 @@
-// What those who answer requests of HTTP by JSON have in common.
+// Helpers for HTTP handlers that read and return JSON.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@
 
 namespace eventlog::inline v1::kafka {
 
-// The answer to what was done.
-net::HttpAnswer Done(const nlohmann::json& answer = nlohmann::json::object());
-// An answer that says what is wrong.
-net::HttpAnswer Refuse(int status, const std::string& why);
-// Refuses because of an error of the library, with the status of HTTP that fits it.
-net::HttpAnswer Refuse(const absl::Status& error);
+// Returns a 200 response with this JSON body.
+net::HttpResponse Done(const nlohmann::json& answer = nlohmann::json::object());
+// Returns an error response with this status and message.
+net::HttpResponse Refuse(int status, const std::string& why);
+// Returns an error response for a library error, with the matching HTTP status.
+net::HttpResponse Refuse(const absl::Status& error);
 
-// Whether the value has this type, and fits into it.
+// Whether the JSON value has type T and is within its range.
 template <typename T>
 bool Fits(const nlohmann::json& json) {
   if constexpr (std::is_same_v<T, std::string>) {
@@ -33,8 +33,8 @@ bool Fits(const nlohmann::json& json) {
   }
 }
 
-// Sets `*to` if the object has this field, and removes the field. False: it has another type, and
-// *wrong names the field.
+// If the object has the field `name`, moves it into `*to` and removes it. Returns false, with the
+// name in `*wrong`, if the field has the wrong type.
 template <typename T>
 bool Take(nlohmann::json* fields, const char* name, T* to, std::string* wrong) {
   const auto found = fields->find(name);

@@ -1,4 +1,4 @@
-// What Prometheus asks for. docs/operations.md says what it gets.
+// The Prometheus metrics endpoint. docs/operations.md lists the metrics.
 #pragma once
 
 #include <memory>

@@ -23,13 +23,15 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kMaxTopicLineBytes = 64 << 10;  // parsed JSON may take sixty times as much
+// Maximum size of a line that defines a topic. Parsed JSON can take 60 times as much memory as its
+// text.
+constexpr std::size_t kMaxTopicLineBytes = 64 << 10;
 
 struct Line {
   std::size_t number = 0;
   std::string_view text = {};
   std::string topic = {};
-  std::optional<text::JsonRecord> record = {};  // nullopt: it describes the topic
+  std::optional<text::JsonRecord> record = {};  // nullopt: the line defines a topic
 };
 
 absl::Status AtLine(std::size_t number, const absl::Status& error) {
@@ -37,12 +39,12 @@ absl::Status AtLine(std::size_t number, const absl::Status& error) {
 }
 
 absl::Status ParseLine(Line* line) {
-  EVENTLOG_RETURN_IF_ERROR(text::CheckJson("it is no JSON", line->text));
+  EVENTLOG_RETURN_IF_ERROR(text::CheckJson("invalid JSON", line->text));
   const auto topic =
       line->text.starts_with('{') ? text::JsonAt(line->text, "/topic") : std::nullopt;
   if (!topic.has_value() || !topic->starts_with('"')) {
     return absl::InvalidArgumentError(
-        R"(each line is an object that names its topic: {"topic": "orders", "value": "placed"})");
+        R"(each line must be an object with a topic: {"topic": "orders", "value": "placed"})");
   }
   line->topic = text::StringOf(*topic);
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(line->topic));
@@ -70,9 +72,11 @@ absl::StatusOr<std::vector<Line>> ParseLines(std::string_view file) {
 
 absl::Status CreateTopicOf(const Line& line, internal::Engine* engine, int32_t num_partitions) {
   auto fields = nlohmann::json::parse(line.text, nullptr, /*allow_exceptions=*/false);
-  if (!fields.is_object()) return absl::InvalidArgumentError("a number is too large");
+  if (!fields.is_object())
+    return absl::InvalidArgumentError("a number in the topic definition is too large");
   fields.erase("topic");
-  // As a saved file has it, and the broker may have such a topic from its beginning.
+  // SaveLines writes topic definitions with only a partition count. Accept such a definition if the
+  // topic already exists with that count.
   const nlohmann::json as_it_is = {{"partitions", CountPartitions(engine, line.topic).value_or(0)}};
   if (fields == as_it_is && as_it_is["partitions"] != 0) return absl::OkStatus();
   fields["name"] = line.topic;
@@ -85,7 +89,8 @@ absl::Status LoadLines(std::string file, const std::shared_ptr<internal::Engine>
                        int32_t num_partitions) {
   EVENTLOG_RETURN_IF_ERROR(text::TextDecoder().Decode(/*all=*/true, 0, &file));
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<Line> lines, ParseLines(file));
-  std::map<std::string, int32_t> partitions;  // that the records need
+  // for each topic, the partition count that its records need
+  std::map<std::string, int32_t> partitions;
   for (const Line& line : lines) {
     int32_t& needed = partitions.emplace(line.topic, num_partitions).first->second;
     if (!line.record.has_value() || line.record->partition >= internal::kMaxPartitions) continue;
@@ -113,7 +118,8 @@ absl::StatusOr<std::string> SaveLines(std::vector<std::string> topics,
   }
   std::string file;
   for (const std::string& topic : topics) {
-    // With another number, keys would choose other partitions. A name needs no escapes.
+    // Save the partition count, because it determines the partition of each key. Topic names need
+    // no JSON escaping.
     EVENTLOG_ASSIGN_OR_RETURN(const int32_t partitions, CountPartitions(engine.get(), topic));
     if (partitions > 1)
       file += fmt::format("{{\"topic\":\"{}\",\"partitions\":{}}}\n", topic, partitions);

@@ -1,4 +1,4 @@
-// The topics and records of a test as JSON Lines. docs/kafka.md describes the file.
+// Loads and saves a test's topics and records as JSON Lines. docs/kafka.md describes the format.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,16 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Creates the topics and appends the records of a file, in any encoding that text::TextDecoder
-// reads. `num_partitions`: the least of a topic that no line describes. An error names its line;
-// one in the file's syntax is found before anything is done.
+// Creates the topics and appends the records of a JSON Lines file, in any encoding that
+// text::TextDecoder supports. A topic that no line defines is created with at least
+// `num_partitions` partitions. Errors include the line number. Syntax errors are detected before
+// anything is changed.
 absl::Status LoadLines(std::string file, const std::shared_ptr<internal::Engine>& engine,
                        int32_t num_partitions);
 
-// The committed records of these topics, or of all without any, by topic, partition and offset.
-// A topic with several partitions begins with a line that says how many. NotFound (kUnknownTopic).
+// Returns the committed records of `topics` (of all topics if it is empty) as JSON Lines, ordered
+// by topic, partition and offset. A topic with several partitions starts with a line that states
+// its partition count. Fails with NotFound (kUnknownTopic).
 absl::StatusOr<std::string> SaveLines(std::vector<std::string> topics,
                                       const std::shared_ptr<internal::Engine>& engine);
 

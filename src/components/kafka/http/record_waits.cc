@@ -16,7 +16,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr int64_t kMostWaitMs = 3'600'000;
+constexpr int64_t kMaxWaitMs = 3'600'000;
 constexpr std::size_t kShownTopics = 10;
 
 absl::Duration RealTime() { return Clock::System()->Monotonic(); }
@@ -28,7 +28,7 @@ std::string Shown(BytesView bytes) {
   std::string shown = "\"";
   std::size_t at = 0;
   while (at < std::min(all.size(), kShownBytes)) {
-    const std::size_t size = std::max<std::size_t>(internal::LetterBytes(all, at), 1);
+    const std::size_t size = std::max<std::size_t>(internal::Utf8CharBytes(all, at), 1);
     const std::string letter(all.substr(at, size));
     shown += size > 1 || letter == "\"" ? letter : absl::CHexEscape(letter);
     at += size;
@@ -36,7 +36,7 @@ std::string Shown(BytesView bytes) {
   return shown + (at < all.size() ? "\"..." : "\"");
 }
 
-// How many records a topic has, and the first of them in a line each.
+// The record count of a topic, and its first records, one per line.
 struct Sample {
   int64_t count = 0;
   std::string lines = {};
@@ -54,7 +54,7 @@ Sample SampleOf(const std::shared_ptr<internal::Engine>& engine, const std::stri
                                 record.offset(), Shown(fields.key), Shown(fields.value));
     return true;
   };
-  VisitCommitted(engine, topic, add).IgnoreError();  // a topic that is not there has none
+  VisitCommitted(engine, topic, add).IgnoreError();  // a missing topic counts as empty
   return sample;
 }
 
@@ -67,27 +67,27 @@ void RecordWaits::Add(std::string_view body, net::HttpReply reply) {
   const bool good = fields.is_object() && Take(&fields, "topic", &wait.topic, &wrong) &&
                     Take(&fields, "count", &wait.count, &wrong) &&
                     Take(&fields, "timeout_ms", &wait.timeout_ms, &wrong) && fields.empty();
-  if (!good || wait.count < 1 || wait.timeout_ms < 0 || wait.timeout_ms > kMostWaitMs) {
+  if (!good || wait.count < 1 || wait.timeout_ms < 0 || wait.timeout_ms > kMaxWaitMs) {
     return reply(Refuse(400,
-                        "a wait has a topic, a count of 1 or more, and a timeout_ms of at most an "
-                        "hour"));
+                        "a wait requires a 'topic', a 'count' of 1 or more, and a 'timeout_ms' of "
+                        "at most one hour"));
   }
   wait.deadline = RealTime() + absl::Milliseconds(wait.timeout_ms);
   wait.reply = std::move(reply);
   waits_.push_back(std::move(wait));
-  Look();
+  CheckWaits();
 }
 
-void RecordWaits::Look() {
+void RecordWaits::CheckWaits() {
   const absl::Duration begun = RealTime();
-  waits_.remove_if([this](Wait& wait) { return Ends(&wait); });
+  waits_.remove_if([this](Wait& wait) { return TryComplete(&wait); });
   if (waits_.empty()) return;
-  // Counting takes at most a tenth of the time from the clients.
+  // Pause long enough that counting records takes at most a tenth of the event loop's time.
   const absl::Duration pause = std::max(absl::Milliseconds(5), (RealTime() - begun) * 10);
-  next_look_ = loop_->After(pause, [this] { Look(); });
+  next_check_ = loop_->After(pause, [this] { CheckWaits(); });
 }
 
-bool RecordWaits::Ends(Wait* wait) const {
+bool RecordWaits::TryComplete(Wait* wait) const {
   int64_t count = 0;
   const absl::Status read = VisitCommitted(
       engine_, wait->topic, [&](const RecordView&) { return ++count < wait->count; });
@@ -96,17 +96,17 @@ bool RecordWaits::Ends(Wait* wait) const {
   } else if (count == wait->count) {
     wait->reply(Done());
   } else if (RealTime() >= wait->deadline) {
-    wait->reply(Refuse(408, WhatCameInstead(*wait)));
+    wait->reply(Refuse(408, TimeoutMessage(*wait)));
   } else {
     return false;
   }
   return true;
 }
 
-std::string RecordWaits::WhatCameInstead(const Wait& wait) const {
+std::string RecordWaits::TimeoutMessage(const Wait& wait) const {
   const Sample wanted = SampleOf(engine_, wait.topic, 5);
-  std::string said = fmt::format("{} has {} after {} ms, not {}{}", wait.topic, wanted.Counted(),
-                                 wait.timeout_ms, wait.count, wanted.lines);
+  std::string said = fmt::format("{} has {} after {} ms, expected {}{}", wait.topic,
+                                 wanted.Counted(), wait.timeout_ms, wait.count, wanted.lines);
   std::size_t others = 0;
   for (const std::string& topic : TopicNames(engine_.get()).value_or(std::vector<std::string>())) {
     const Sample other = topic == wait.topic ? Sample() : SampleOf(engine_, topic, 1);
@@ -114,8 +114,8 @@ std::string RecordWaits::WhatCameInstead(const Wait& wait) const {
     said += fmt::format("\n{} has {}{}", topic, other.Counted(), other.lines);
   }
   if (others > kShownTopics)
-    said += fmt::format("\n{} more topics have some", others - kShownTopics);
-  return others == 0 ? said + "\nno other topic has any" : said;
+    said += fmt::format("\n{} more topics have records", others - kShownTopics);
+  return others == 0 ? said + "\nno other topic has records" : said;
 }
 
 }  // namespace eventlog::inline v1::kafka

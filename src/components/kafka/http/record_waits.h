@@ -1,5 +1,5 @@
-// Tests that wait until a topic has so many records. The broker waits for them, so it works in
-// every language alike, and also where a test has stopped its own clocks.
+// Lets a test wait until a topic has a given number of records. The broker does the waiting, so it
+// works the same in every language, even if the test uses fake timers.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,15 @@
 
 namespace eventlog::inline v1::kafka {
 
-// For the loop's thread, and for a log in memory.
+// Use only on the event loop thread. Requires a memory log.
 class RecordWaits {
  public:
   RecordWaits(net::Loop* loop, std::shared_ptr<internal::Engine> engine)
       : loop_(loop), engine_(std::move(engine)) {}
 
-  // `body`: {"topic": "orders", "count": 3, "timeout_ms": 10000}. Replies when the topic has at
-  // least so many committed records; after the timeout with 408 and what has come instead.
+  // Starts a wait. `body` is JSON such as {"topic": "orders", "count": 3, "timeout_ms": 10000}.
+  // Replies when the topic has at least `count` committed records. On timeout, replies with status
+  // 408 and a sample of the records that exist.
   void Add(std::string_view body, net::HttpReply reply);
 
  private:
@@ -35,15 +36,15 @@ class RecordWaits {
     net::HttpReply reply = {};
   };
 
-  void Look();
-  // False: it goes on.
-  bool Ends(Wait* wait) const;
-  std::string WhatCameInstead(const Wait& wait) const;
+  void CheckWaits();
+  // Replies if the wait has succeeded, failed or timed out. Returns false if it is still pending.
+  bool TryComplete(Wait* wait) const;
+  std::string TimeoutMessage(const Wait& wait) const;
 
   net::Loop* const loop_;
   const std::shared_ptr<internal::Engine> engine_;
   std::list<Wait> waits_;
-  std::unique_ptr<net::Loop::Planned> next_look_;
+  std::unique_ptr<net::Loop::Planned> next_check_;
 };
 
 }  // namespace eventlog::inline v1::kafka

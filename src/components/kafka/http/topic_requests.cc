@@ -20,22 +20,23 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kPieceBytes = 256 << 10;  // of an answer
+constexpr std::size_t kPieceBytes = 256 << 10;  // size of one response chunk
 
-// {"cleanup.policy": "compact", "retention.ms": 60000}
+// Parses topic configs from JSON such as {"cleanup.policy": "compact", "retention.ms": 60000}.
 absl::StatusOr<std::vector<Config>> ReadConfigs(const json& object) {
-  if (!object.is_object()) return absl::InvalidArgumentError("configs is no object");
+  if (!object.is_object())
+    return absl::InvalidArgumentError("the field 'configs' must be a JSON object");
   std::vector<Config> configs;
   for (const auto& [name, value] : object.items()) {
     if (!value.is_string() && !value.is_number() && !value.is_boolean()) {
-      return absl::InvalidArgumentError(name + " is neither a text nor a number");
+      return absl::InvalidArgumentError(name + " must be a string, a number or a boolean");
     }
     configs.push_back({name, value.is_string() ? value.get<std::string>() : value.dump()});
   }
   return configs;
 }
 
-// `texts` have the JSON of a record each.
+// Each of `texts` is the JSON of one record.
 absl::StatusOr<std::vector<text::JsonRecord>> ParseRecords(
     const std::vector<std::string_view>& texts) {
   std::vector<text::JsonRecord> records;
@@ -48,12 +49,12 @@ absl::StatusOr<std::vector<text::JsonRecord>> ParseRecords(
   return records;
 }
 
-// Writes records as one JSON array, piece by piece.
+// Writes records as one JSON array, in chunks.
 class RecordArray {
  public:
   RecordArray(CommittedRecords records, int64_t limit) : left_(limit), from_(std::move(records)) {}
 
-  // Empty: that was all.
+  // Returns the next chunk, or an empty string at the end.
   std::string Next() {
     std::string piece;
     while (!has_ended_ && piece.size() < kPieceBytes) AddRecord(&piece);
@@ -75,7 +76,7 @@ class RecordArray {
     } else if (status.ok()) {
       to->append(before_ == kBegin ? "[]\n" : "]\n");
     } else {
-      // Nobody takes a part for the whole, because this is no JSON.
+      // Emit invalid JSON, so that the client cannot mistake a partial result for a complete one.
       absl::StrAppend(to, "\nerror: ", status.message(), "\n");
     }
   }
@@ -85,7 +86,7 @@ class RecordArray {
   int64_t left_;
   CommittedRecords from_;
   ConsumerRecords records_;
-  std::size_t next_ = 0;  // of them
+  std::size_t next_ = 0;  // index into records_
   std::string_view before_ = kBegin;
   bool has_ended_ = false;
 };
@@ -93,18 +94,23 @@ class RecordArray {
 }  // namespace
 
 absl::Status CreateTopic(json fields, internal::Engine* engine, int32_t num_partitions) {
-  if (!fields.is_object()) return absl::InvalidArgumentError("a topic is a JSON object");
+  if (!fields.is_object())
+    return absl::InvalidArgumentError("a topic definition must be a JSON object");
   CreateTopicsRequest::Topic topic;
   std::string wrong;
   const bool good = Take(&fields, "name", &topic.name, &wrong) &&
                     Take(&fields, "partitions", &topic.num_partitions, &wrong);
-  if (!good) return absl::InvalidArgumentError(wrong + " has the wrong type or size");
+  if (!good) {
+    return absl::InvalidArgumentError("the field " + wrong +
+                                      " has the wrong type or is out of range");
+  }
   if (const auto configs = fields.find("configs"); configs != fields.end()) {
     EVENTLOG_ASSIGN_OR_RETURN(topic.configs, ReadConfigs(*configs));
     fields.erase(configs);
   }
   if (!fields.empty()) {
-    return absl::InvalidArgumentError("a topic has no field " + fields.items().begin().key());
+    return absl::InvalidArgumentError("unknown field in the topic definition: " +
+                                      fields.items().begin().key());
   }
   const internal::Call call(engine);
   EVENTLOG_RETURN_IF_ERROR(call.status());
@@ -112,7 +118,7 @@ absl::Status CreateTopic(json fields, internal::Engine* engine, int32_t num_part
   const auto created = TopicAdmin(engine, &topics, num_partitions).CreateTopics({{topic}});
   const auto& answer = created.topics.front();
   if (answer.error_code == ErrorCode::kNone) return absl::OkStatus();
-  const std::string why = answer.error_message.value_or("the topic is refused");
+  const std::string why = answer.error_message.value_or("the topic cannot be created");
   const bool exists = answer.error_code == ErrorCode::kTopicAlreadyExists;
   return exists ? absl::AlreadyExistsError(why) : absl::InvalidArgumentError(why);
 }
@@ -122,7 +128,7 @@ absl::Status AtRecord(std::size_t index, std::size_t count, const absl::Status& 
   return internal::Annotate(error, fmt::format("record {} of {}", index + 1, count));
 }
 
-net::HttpAnswer AppendAll(absl::Span<const ProducerRecord> records, const Topic& topic) {
+net::HttpResponse AppendAll(absl::Span<const ProducerRecord> records, const Topic& topic) {
   std::vector<RecordMetadata> appended;
   const absl::Status status = topic.AppendAll(records, &appended);
   if (const auto failed = FailedIndex(status)) {
@@ -136,22 +142,22 @@ net::HttpAnswer AppendAll(absl::Span<const ProducerRecord> records, const Topic&
   return Done(places);
 }
 
-net::HttpAnswer AppendRecords(std::string_view body,
-                              absl::FunctionRef<absl::StatusOr<Topic>()> find_topic) {
-  const auto texts = text::SplitRecords(body, kMostRecords);
+net::HttpResponse AppendRecords(std::string_view body,
+                                absl::FunctionRef<absl::StatusOr<Topic>()> find_topic) {
+  const auto texts = text::SplitRecords(body, kMaxRequestRecords);
   if (!texts.ok()) return Refuse(texts.status());
   const auto parsed = ParseRecords(*texts);
   if (!parsed.ok()) return Refuse(parsed.status());
   const absl::StatusOr<Topic> topic = find_topic();
   if (!topic.ok()) return Refuse(topic.status());
-  std::vector<ProducerRecord> records;  // views
+  std::vector<ProducerRecord> records;  // these point into `parsed`
   records.reserve(parsed->size());
   for (const text::JsonRecord& record : *parsed) records.push_back(record.ToProducerRecord());
   return AppendAll(records, *topic);
 }
 
-net::HttpAnswer ReadRecords(const net::HttpRequest::Fields& parameters,
-                            const std::shared_ptr<internal::Engine>& engine, net::Loop* loop) {
+net::HttpResponse ReadRecords(const net::HttpRequest::Fields& parameters,
+                              const std::shared_ptr<internal::Engine>& engine, net::Loop* loop) {
   std::string topic;
   CommittedRecords::Range range;
   int64_t limit = std::numeric_limits<int64_t>::max();
@@ -165,7 +171,7 @@ net::HttpAnswer ReadRecords(const net::HttpRequest::Fields& parameters,
       return Refuse(400, "/records has no parameter " + name);
     }
     if (!number.has_value() || (name == "partition" && !std::in_range<int32_t>(*number))) {
-      return Refuse(400, name + " is no whole number: " + value);
+      return Refuse(400, name + " must be an integer, not " + value);
     }
     if (name == "partition") range.partition = static_cast<int32_t>(*number);
     if (name == "offset") range.offset = *number;
@@ -173,10 +179,10 @@ net::HttpAnswer ReadRecords(const net::HttpRequest::Fields& parameters,
   }
   if (topic.empty()) return Refuse(400, "/records needs a topic: /records?topic=orders");
   auto records = CommittedRecords::Open(engine, topic, range);
-  // A test that expects no record need not know whether there is a topic.
+  // Treat a missing topic as empty, so that a test that expects no records need not create it.
   if (ReasonOf(records.status()) == ErrorReason::kUnknownTopic) return Done(json::array());
   if (!records.ok()) return Refuse(records.status());
-  net::HttpAnswer answer;
+  net::HttpResponse answer;
   answer.more = [loop, array = std::make_shared<RecordArray>(*std::move(records), limit)](
                     net::HttpSendPiece send) {
     loop->RunBlocking([array, send = std::move(send)]() mutable { send(array->Next()); });

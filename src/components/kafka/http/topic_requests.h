@@ -1,5 +1,5 @@
-// Creates, fills and reads topics by JSON over HTTP. Who may do that with which topic is up to the
-// caller. All functions block. docs/kafka.md lists the requests.
+// Creates, appends to and reads topics with JSON over HTTP. The caller is responsible for
+// authorization. All functions block. docs/kafka.md lists the requests.
 #pragma once
 
 #include <cstddef>
@@ -19,31 +19,33 @@
 
 namespace eventlog::inline v1::kafka {
 
-// A record of the largest size that logs have by default fits, whatever bytes it has.
+// Maximum size of an append request. It fits a record of the default maximum size, even if every
+// byte is escaped in JSON.
 inline constexpr std::size_t kMaxAppendBytes = 8 << 20;
 
-// Creates the topic that the JSON describes, as for a client. `num_partitions`: if it names none.
-// InvalidArgument; AlreadyExists.
+// Creates the topic that the JSON describes, like a CreateTopics request. `num_partitions` is the
+// default partition count. Fails with InvalidArgument or AlreadyExists.
 absl::Status CreateTopic(nlohmann::json fields, internal::Engine* engine, int32_t num_partitions);
 
-// The most in one request: each takes more memory than its text.
-inline constexpr std::size_t kMostRecords = 10'000;
+// Maximum records per request. The size limit alone is not enough, because a parsed record needs
+// more memory than its JSON text.
+inline constexpr std::size_t kMaxRequestRecords = 10'000;
 
-// Appends all of the records or none. Answers with their places when they are as durable as the
-// topic demands.
-net::HttpAnswer AppendAll(absl::Span<const ProducerRecord> records, const Topic& topic);
+// Appends the records atomically. Responds with their partitions and offsets once they are as
+// durable as the topic requires.
+net::HttpResponse AppendAll(absl::Span<const ProducerRecord> records, const Topic& topic);
 
-// An error of one of `count` records, whose message then says which one.
+// Annotates `error` with the position of the failed record in the request: "record 2 of 5".
 absl::Status AtRecord(std::size_t index, std::size_t count, const absl::Status& error);
 
-// Appends the record of the body, or all or none of an array. Answers with their places when they
-// are as durable as the topic demands. `find_topic` is called when the body is good.
-net::HttpAnswer AppendRecords(std::string_view body,
-                              absl::FunctionRef<absl::StatusOr<Topic>()> find_topic);
+// Like AppendAll, for a body with one JSON record or an array of them. Calls `find_topic` only if
+// the body is valid.
+net::HttpResponse AppendRecords(std::string_view body,
+                                absl::FunctionRef<absl::StatusOr<Topic>()> find_topic);
 
-// Reads the committed records that the parameters choose. The answer is as long as they are, and
-// goes on as fast as the client takes it. It uses `loop`, which must outlive it.
-net::HttpAnswer ReadRecords(const net::HttpRequest::Fields& parameters,
-                            const std::shared_ptr<internal::Engine>& engine, net::Loop* loop);
+// Streams the committed records that the parameters select. The response has no size limit and is
+// produced as fast as the client reads it. `loop` must outlive the response.
+net::HttpResponse ReadRecords(const net::HttpRequest::Fields& parameters,
+                              const std::shared_ptr<internal::Engine>& engine, net::Loop* loop);
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,5 +1,4 @@
-// The messages about ACLs: who may do what. Names and versions are those of Kafka's protocol guide;
-// see wire.h for how to read a list of fields.
+// ACL messages. Names and versions follow Kafka's protocol guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +12,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// What an ACL is about. kAny is for filters.
+// The resource type of an ACL. kAny is only for filters.
 enum class AclResource : int8_t {
   kAny = 1,
   kTopic = 2,
@@ -24,8 +23,8 @@ enum class AclResource : int8_t {
   kUser = 7,
 };
 
-// How an ACL names it. kAny and kMatch are for filters: those of any pattern, or that apply to the
-// name.
+// How an ACL's resource name is matched. kAny and kMatch are valid only in filters: kAny selects
+// ACLs of any pattern type, and kMatch selects all ACLs that apply to the name.
 enum class AclPattern : int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4 };
 
 enum class AclOperation : int8_t {
@@ -63,7 +62,7 @@ struct Acl {
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
-// What is not set fits every ACL.
+// An unset field matches every ACL.
 struct AclFilter {
   AclResource resource_type = AclResource::kAny;
   std::optional<std::string> resource_name = {};

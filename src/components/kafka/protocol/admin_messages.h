@@ -1,5 +1,5 @@
-// The messages that create, change and delete topics. Names and versions are those of Kafka's
-// protocol guide; see wire.h for how to read a list of fields.
+// Messages that create, alter and delete topics. Names and versions follow Kafka's protocol guide;
+// wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -138,7 +138,7 @@ struct CreatePartitionsResponse {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(throttle_time_ms, results); }
 };
 
-// What has configs.
+// The kinds of resource that have configs.
 enum class ResourceType : int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
 
 struct DescribeConfigsRequest {
@@ -146,7 +146,7 @@ struct DescribeConfigsRequest {
   struct Resource {
     ResourceType type = {};
     std::string name = {};
-    std::optional<std::vector<std::string>> configuration_keys = {};  // null or none: all
+    std::optional<std::vector<std::string>> configuration_keys = {};  // null or empty: all configs
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(type, name, configuration_keys); }
   };
   std::vector<Resource> resources = {};
@@ -222,7 +222,7 @@ struct IncrementalAlterConfigsRequest {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(resources, validate_only); }
 };
 
-// Sets these configs and gives all others their defaults.
+// Sets the given configs and resets all others to their defaults.
 struct AlterConfigsRequest {
   static constexpr Api kApi = api::kAlterConfigs;
   struct Resource {
@@ -236,7 +236,7 @@ struct AlterConfigsRequest {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(resources, validate_only); }
 };
 
-// The answer to both of them.
+// The response to both AlterConfigs and IncrementalAlterConfigs.
 struct AlterConfigsResponse {
   struct Result {
     ErrorCode error_code = ErrorCode::kNone;
@@ -252,7 +252,7 @@ struct AlterConfigsResponse {
 
 struct ListConfigResourcesRequest {
   static constexpr Api kApi = api::kListConfigResources;
-  std::vector<ResourceType> resource_types = {};  // none: all
+  std::vector<ResourceType> resource_types = {};  // empty: all resource types
   void Fields(FieldVisitor& fields) {
     if (fields.Since(1)) KAFKA_FIELDS(resource_types);
   }

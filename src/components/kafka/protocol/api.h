@@ -1,4 +1,4 @@
-// The requests that are served, with their versions: what ApiVersions advertises.
+// The supported APIs and their version ranges, as advertised by ApiVersions.
 #pragma once
 
 #include <cstdint>
@@ -10,15 +10,15 @@ struct Api {
   int16_t key = 0;
   int16_t min_version = 0;
   int16_t max_version = 0;
-  int16_t flexible_from = 0;  // see wire.h
+  int16_t flexible_from = 0;  // first version with the flexible encoding; see wire.h
   std::string_view name = {};
 };
 
 constexpr int16_t kNeverFlexible = INT16_MAX;
 
 namespace api {
-// Clients silently send uncompressed batches when versions 0 to 2 are not advertised. They are
-// answered as any version that does not exist.
+// Produce versions 0 to 2 are advertised only because clients otherwise silently stop compressing
+// their batches. Requests with those versions are still rejected as unsupported.
 constexpr Api kProduce = {0, 0, 13, 9, "Produce"};
 constexpr Api kFetch = {1, 4, 18, 12, "Fetch"};
 constexpr Api kListOffsets = {2, 1, 11, 6, "ListOffsets"};

@@ -11,8 +11,8 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kLengthEnd = 12;  // the length counts from here on
-constexpr std::size_t kCrcEnd = 21;     // the CRC counts from here on
+constexpr std::size_t kLengthEnd = 12;  // the length field counts the bytes from this position on
+constexpr std::size_t kCrcEnd = 21;     // the CRC covers the bytes from this position on
 constexpr std::size_t kHeaderEnd = 61;
 constexpr int8_t kMagic = 2;
 constexpr int64_t kNoTimestamp = -1;
@@ -38,20 +38,21 @@ struct WireHeader {
   }
 };
 
-// Sets *why to what is wrong with a header whose bytes have arrived unharmed. Null: nothing.
-const char* FindFault(const WireHeader& header) {
+// Validates a header that has passed the CRC check. Returns an error message, or null if valid.
+const char* ValidateHeader(const WireHeader& header) {
   const bool is_idempotent = header.producer_id >= 0;
-  if (header.base_offset != 0) return "the base offset is not 0";
-  if ((header.attributes & internal::kControlBatch) != 0) return "clients send no control batches";
+  if (header.base_offset != 0) return "the base offset of a produced batch must be 0";
+  if ((header.attributes & internal::kControlBatch) != 0)
+    return "clients must not send control batches";
   if (header.record_count <= 0) return "the batch has no records";
   if (header.last_offset_delta != header.record_count - 1) {
-    return "the last offset does not fit the number of records";
+    return "the last offset delta does not match the record count";
   }
   if (is_idempotent && (header.producer_epoch < 0 || header.base_sequence < 0)) {
-    return "an idempotent batch has no epoch or no sequence";
+    return "a batch with a producer id must have a producer epoch and a base sequence";
   }
   if ((header.attributes & internal::kTransactional) != 0 && !is_idempotent) {
-    return "a transactional batch has no producer";
+    return "a transactional batch has no producer id";
   }
   return nullptr;
 }
@@ -66,7 +67,8 @@ ErrorCode Refuse(ErrorCode code, const char* text, std::string* why) {
   return code;
 }
 
-// Checks every record. Makes no views of them, because hardly any topic needs these.
+// Validates every record of the batch, and computes the timestamp range. Does not keep the decoded
+// records, because few topics need them.
 bool CheckSection(const WireHeader& header, std::string_view section, int64_t* min_timestamp_ms,
                   int64_t* max_timestamp_ms) {
   const char* at = section.data();
@@ -94,18 +96,20 @@ ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t no
   Decoder decoder(bytes, 0, false);
   WireHeader sent;
   decoder(sent);
-  if (!decoder.ok()) return Refuse(ErrorCode::kCorruptMessage, "the batch is cut short", why);
+  if (!decoder.ok()) return Refuse(ErrorCode::kCorruptMessage, "the batch is truncated", why);
   if (sent.magic != kMagic) {
     return Refuse(sent.magic < kMagic ? ErrorCode::kInvalidRecord : ErrorCode::kCorruptMessage,
-                  "only batches of version 2 are taken", why);
+                  "only record batches of version 2 are supported", why);
   }
   if (sent.length < 0 || static_cast<std::size_t>(sent.length) != bytes.size() - kLengthEnd) {
-    return Refuse(ErrorCode::kInvalidRecord, "a partition gets exactly one batch", why);
+    return Refuse(ErrorCode::kInvalidRecord,
+                  "a produce request must contain exactly one batch per partition", why);
   }
   if (Crc32c(bytes.substr(kCrcEnd)) != sent.crc) {
-    return Refuse(ErrorCode::kCorruptMessage, "the CRC is wrong", why);
+    return Refuse(ErrorCode::kCorruptMessage, "the CRC of the batch does not match its contents",
+                  why);
   }
-  if (const char* const fault = FindFault(sent)) {
+  if (const char* const fault = ValidateHeader(sent)) {
     return Refuse(ErrorCode::kInvalidRecord, fault, why);
   }
   batch->body = decoder.left();
@@ -113,21 +117,23 @@ ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t no
   const internal::Codec codec = internal::CodecOf(sent.attributes);
   if (codec == internal::Codec::kLz4 && HasLinkedBlocks(section)) {
     return Refuse(ErrorCode::kUnknownServerError,
-                  "LZ4 with linked blocks is refused: Java's consumers cannot read it", why);
+                  "LZ4 with linked blocks is not supported, because Java consumers cannot read it",
+                  why);
   }
   if (codec != internal::Codec::kNone) {
     const ErrorCode code = Uncompress(codec, section, most, &batch->uncompressed);
     if (code != ErrorCode::kNone) return Refuse(code, "the records cannot be decompressed", why);
     section = batch->uncompressed;
   }
-  // Records have their time as a difference from the batch's, so this gives it to all of them.
+  // If the batch has no timestamp, use the current time. Record timestamps are deltas from the base
+  // timestamp, so setting the base is enough.
   const bool has_time = sent.base_timestamp_ms != kNoTimestamp;
   if (!has_time) sent.base_timestamp_ms = now_ms;
   internal::BatchHeader& header = batch->header;
   batch->records = section;
   batch->min_timestamp_ms = header.max_timestamp_ms = sent.base_timestamp_ms;
   if (!CheckSection(sent, section, &batch->min_timestamp_ms, &header.max_timestamp_ms)) {
-    return Refuse(ErrorCode::kInvalidRecord, "the records do not fit the batch's header", why);
+    return Refuse(ErrorCode::kInvalidRecord, "the records do not match the batch header", why);
   }
   header.base_timestamp_ms = sent.base_timestamp_ms;
   header.attributes = sent.attributes & (internal::kCompressionMask | internal::kTransactional);
@@ -139,7 +145,8 @@ ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t no
     header.writer = {sent.producer_id, sent.producer_epoch};
     header.base_sequence = sent.base_sequence;
   }
-  // Some clients send a sequence although their producer has no id.
+  // Reuse the client's CRC only if the stored header equals the one sent. It does not, for example,
+  // when a client sends a sequence number without a producer id.
   const bool is_anonymous =
       sent.producer_id == -1 && sent.producer_epoch == -1 && sent.base_sequence == -1;
   const bool is_unchanged = has_time && header.max_timestamp_ms == sent.max_timestamp_ms &&
@@ -148,7 +155,7 @@ ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t no
   return ErrorCode::kNone;
 }
 
-// Records have their time as a difference from the batch's, so they are encoded anew, without one.
+// Record timestamps are deltas from the base timestamp, so re-encode the records with a delta of 0.
 void StampBatch(int64_t now_ms, ClientBatch* batch) {
   const auto stamped = std::make_shared<std::string>();
   std::string& body = *stamped;
@@ -180,7 +187,7 @@ char* StoreBatch(const internal::StoredBatch& batch, char* to) {
       .base_offset = stored.base_offset,
       .length = static_cast<int32_t>(kHeaderEnd - kLengthEnd + body.size()),
       .leader_epoch = stored.leader_epoch,
-      .crc = stored.kafka_crc,  // the client's, over bytes that are the same
+      .crc = stored.kafka_crc,  // the producer's CRC, if the bytes are unchanged
       .attributes = stored.attributes,
       .last_offset_delta = stored.last_offset_delta,
       .base_timestamp_ms = stored.base_timestamp_ms,

@@ -5,7 +5,7 @@
 //   43 producer id i64 | 51 producer epoch i16    | 53 base sequence i32  | 57 record count i32
 //   61 records section, as in our own batches
 //
-// The length counts from the leader epoch on, the CRC from the attributes on.
+// The length covers the bytes from the leader epoch on, and the CRC those from the attributes on.
 #pragma once
 
 #include <cstddef>
@@ -20,30 +20,30 @@
 
 namespace eventlog::inline v1::kafka {
 
-// A batch that a client has sent.
+// A batch received from a producer.
 struct ClientBatch {
-  // As it is stored, but for base offset and leader epoch. Its writer has no sequence if the
-  // producer is not idempotent.
+  // The header to store. Its base offset and leader epoch are not set yet. It has no sequence
+  // number if the producer is not idempotent.
   internal::BatchHeader header = {};
-  std::string_view body = {};     // in the client's bytes
-  std::string_view records = {};  // the same, uncompressed
-  int64_t min_timestamp_ms = 0;   // of a record; none is later than the header says
+  std::string_view body = {};     // points into the request
+  std::string_view records = {};  // the body, uncompressed
+  int64_t min_timestamp_ms = 0;   // the maximum timestamp is in `header`
   std::string uncompressed = {};
-  std::shared_ptr<const void> pin = {};  // owns the body
+  std::shared_ptr<const void> pin = {};  // keeps the memory of `body` alive
 };
 
-// Decodes and checks what a client has sent for one partition, which must be exactly one batch, of
-// at most `most` bytes when it is decompressed. Records without a time get `now_ms`. Otherwise
-// returns the code for the client and sets *why. The batch points into `bytes`.
+// Decodes and validates the data that a producer sent for one partition. It must be exactly one
+// batch of at most `most` bytes uncompressed. Records without a timestamp get `now_ms`. On failure,
+// returns the error code for the client and sets *why. The batch points into `bytes`.
 ErrorCode DecodeClientBatch(std::string_view bytes, std::size_t most, int64_t now_ms,
                             ClientBatch* batch, std::string* why);
 
-// Gives all records this time, as Kafka does in topics with message.timestamp.type=LogAppendTime.
+// Sets the timestamp of all records to `now_ms`, as for message.timestamp.type=LogAppendTime.
 void StampBatch(int64_t now_ms, ClientBatch* batch);
 
-// The size of a stored batch as clients read it.
+// Returns the size of a stored batch in Kafka's wire format.
 std::size_t BatchBytes(const internal::StoredBatch& batch);
-// Writes it to `to`, and returns its end there.
+// Writes the batch to `to` in Kafka's wire format, and returns the end of the written bytes.
 char* StoreBatch(const internal::StoredBatch& batch, char* to);
 void AppendBatch(const internal::StoredBatch& batch, std::string* to);
 

@@ -1,5 +1,5 @@
-// The messages by which clients learn about the cluster, its topics and their partitions. Names and
-// versions are those of Kafka's protocol guide; see wire.h for how to read a list of fields.
+// Messages that describe the cluster, its topics and their partitions. Names and versions follow
+// Kafka's protocol guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -77,7 +77,8 @@ struct MetadataRequest {
       KAFKA_FIELDS(name);
     }
   };
-  std::optional<std::vector<Topic>> topics = {};  // null, in version 0 empty: all
+  // null (or empty in version 0) requests all topics
+  std::optional<std::vector<Topic>> topics = {};
   bool allow_auto_topic_creation = true;
   bool include_cluster_authorized_operations = false;
   bool include_topic_authorized_operations = false;
@@ -190,9 +191,9 @@ struct DescribeTopicPartitionsRequest {
     int32_t partition_index = 0;
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topic_name, partition_index); }
   };
-  std::vector<Topic> topics = {};  // none: all
+  std::vector<Topic> topics = {};  // empty: all topics
   int32_t response_partition_limit = 2000;
-  std::optional<Cursor> cursor = {};  // where the answer begins
+  std::optional<Cursor> cursor = {};  // first partition to return
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topics, response_partition_limit, cursor); }
 };
 
@@ -226,13 +227,13 @@ struct DescribeTopicPartitionsResponse {
   };
   int32_t throttle_time_ms = 0;
   std::vector<Topic> topics = {};
-  std::optional<DescribeTopicPartitionsRequest::Cursor> next_cursor = {};  // null: this is all
+  std::optional<DescribeTopicPartitionsRequest::Cursor> next_cursor = {};  // null: last page
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(throttle_time_ms, topics, next_cursor); }
 };
 
 struct DescribeLogDirsRequest {
   static constexpr Api kApi = api::kDescribeLogDirs;
-  std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all
+  std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all topics
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(topics); }
 };
 
@@ -270,7 +271,7 @@ struct DescribeLogDirsResponse {
 struct ElectLeadersRequest {
   static constexpr Api kApi = api::kElectLeaders;
   int8_t election_type = 0;
-  std::optional<std::vector<TopicWith<int32_t>>> topic_partitions = {};  // null: all
+  std::optional<std::vector<TopicWith<int32_t>>> topic_partitions = {};  // null: all partitions
   int32_t timeout_ms = 0;
   void Fields(FieldVisitor& fields) {
     if (fields.Since(1)) KAFKA_FIELDS(election_type);

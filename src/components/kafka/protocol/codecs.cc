@@ -18,15 +18,15 @@ namespace {
 
 constexpr std::size_t kPieceBytes = 64 << 10;
 
-// Calls `step` with room for more output until it says that the stream has ended.
-// `step(char* to, size_t* size)` sets *size to what it has written and returns one of these.
-enum class Step { kMore, kEnd, kTooLong, kDamaged };  // kTooLong: there are bytes behind the end
+// Calls `step` with more output space until it reports the end of the stream. `step(char* to,
+// size_t* size)` sets *size to the number of bytes written and returns a Step.
+enum class Step { kMore, kEnd, kTooLong, kDamaged };  // kTooLong: trailing data after the end
 template <typename Function>
 ErrorCode Grow(std::size_t most, std::string* to, const Function& step) {
   to->clear();
   for (;;) {
     const std::size_t before = to->size();
-    // One byte more than allowed shows that there are too many.
+    // Leave room for one byte beyond the limit, to detect oversized output.
     const std::size_t room = std::min(kPieceBytes, most + 1 - before);
     to->resize(before + room);
     std::size_t written = room;
@@ -36,11 +36,11 @@ ErrorCode Grow(std::size_t most, std::string* to, const Function& step) {
     if (result == Step::kTooLong) return ErrorCode::kInvalidRecord;
     if (to->size() > most) return ErrorCode::kMessageTooLarge;
     if (result == Step::kEnd) return ErrorCode::kNone;
-    if (written == 0) return ErrorCode::kCorruptMessage;  // cut short
+    if (written == 0) return ErrorCode::kCorruptMessage;  // truncated input
   }
 }
 
-// A file of gzip may have several members, whose contents belong together.
+// A gzip stream may have several members, whose contents are concatenated.
 bool HasMoreMembers(const z_stream& stream) {
   constexpr unsigned char kGzipMagic[] = {0x1f, 0x8b};
   return stream.avail_in >= sizeof kGzipMagic &&
@@ -52,7 +52,8 @@ ErrorCode Gunzip(std::string_view bytes, std::size_t most, std::string* to) {
   constexpr int kGzipHeader = 16;
   if (inflateInit2(&stream, MAX_WBITS + kGzipHeader) != Z_OK) return ErrorCode::kUnknownServerError;
   const std::unique_ptr<z_stream, int (*)(z_stream*)> guard(&stream, &inflateEnd);
-  stream.next_in = reinterpret_cast<unsigned char*>(const_cast<char*>(bytes.data()));  // read only
+  // zlib does not modify its input, so the const_cast is safe.
+  stream.next_in = reinterpret_cast<unsigned char*>(const_cast<char*>(bytes.data()));
   stream.avail_in = static_cast<unsigned>(bytes.size());
   return Grow(most, to, [&](char* room, std::size_t* size) {
     stream.next_out = reinterpret_cast<unsigned char*>(room);
@@ -80,7 +81,8 @@ ErrorCode UnLz4(std::string_view bytes, std::size_t most, std::string* to) {
     if (LZ4F_isError(hint) != 0) return Step::kDamaged;
     bytes.remove_prefix(read);
     if (hint != 0) return Step::kMore;
-    return bytes.empty() ? Step::kEnd : Step::kTooLong;  // Kafka and the core read one frame only
+    // Reject trailing data, because Kafka and the core library read only one LZ4 frame.
+    return bytes.empty() ? Step::kEnd : Step::kTooLong;
   });
 }
 
@@ -112,8 +114,8 @@ ErrorCode AppendSnappyBlock(std::string_view bytes, std::size_t most, std::strin
   return good ? ErrorCode::kNone : ErrorCode::kCorruptMessage;
 }
 
-// Java's clients put the blocks into a frame of their own: a magic, two versions, then each block
-// behind its length.
+// Decompresses raw Snappy, or the framing that Java clients use: a magic number, two version
+// fields, and then length-prefixed blocks.
 ErrorCode UnSnappy(std::string_view bytes, std::size_t most, std::string* to) {
   constexpr std::string_view kFrameMagic("\x82SNAPPY\0", 8);
   constexpr std::size_t kHeaderBytes = 16;
@@ -133,7 +135,7 @@ ErrorCode UnSnappy(std::string_view bytes, std::size_t most, std::string* to) {
   return ErrorCode::kNone;
 }
 
-// For the library's own readers, which know how long the contents are.
+// Decompresses a stored batch for in-process consumers, which know its exact uncompressed size.
 template <internal::Codec kCodec>
 absl::Status DecompressExactly(std::string_view bytes, std::size_t uncompressed_bytes,
                                std::string* to) {
@@ -146,7 +148,7 @@ absl::Status DecompressExactly(std::string_view bytes, std::size_t uncompressed_
 
 bool HasLinkedBlocks(std::string_view lz4) {
   constexpr std::string_view kMagic = "\x04\x22\x4d\x18";
-  constexpr char kIndependentBlocks = 1 << 5;  // in the byte behind the magic
+  constexpr char kIndependentBlocks = 1 << 5;  // flag in the byte after the magic number
   return lz4.size() > kMagic.size() && lz4.starts_with(kMagic) &&
          (lz4[kMagic.size()] & kIndependentBlocks) == 0;
 }

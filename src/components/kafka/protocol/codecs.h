@@ -1,4 +1,4 @@
-// Decompresses what Kafka's clients send: gzip, snappy, LZ4 and zstd.
+// Decompresses the codecs that Kafka clients use: gzip, snappy, LZ4 and zstd.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +10,12 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Whether blocks of an LZ4 frame need those before them. Java's consumers cannot read such a frame.
+// Whether the blocks of an LZ4 frame depend on earlier ones. Java consumers cannot read such
+// frames.
 bool HasLinkedBlocks(std::string_view lz4);
 
-// Fills *to with the decompressed `bytes`, which may be hostile. kCorruptMessage; kMessageTooLarge:
-// there would be more than `most` of them; kInvalidRecord: there are bytes behind an LZ4 frame;
+// Decompresses the untrusted `bytes` into *to. On failure, returns kCorruptMessage,
+// kMessageTooLarge (the output exceeds `most` bytes), kInvalidRecord (data follows an LZ4 frame) or
 // kUnsupportedCompressionType.
 ErrorCode Uncompress(internal::Codec codec, std::string_view bytes, std::size_t most,
                      std::string* to);

@@ -1,5 +1,5 @@
-// The messages of consumer groups by the newer protocol (KIP-848). Names and versions are those of
-// Kafka's protocol guide; see wire.h for how to read a list of fields.
+// Messages of the newer consumer group protocol (KIP-848). Names and versions follow Kafka's
+// protocol guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ struct ConsumerGroupHeartbeatRequest {
   };
   std::string group_id = {};
   std::string member_id = {};
-  int32_t member_epoch = 0;  // 0: joins, −1: leaves, −2: leaves for a while
+  int32_t member_epoch = 0;  // 0: join, −1: leave, −2: leave temporarily
   std::optional<std::string> instance_id = {};
   std::optional<std::string> rack_id = {};
   int32_t rebalance_timeout_ms = -1;
-  // Null: as before.
+  // In the following fields, null means unchanged since the last heartbeat.
   std::optional<std::vector<std::string>> subscribed_topic_names = {};
   std::optional<std::string> subscribed_topic_regex = {};
   std::optional<std::string> server_assignor = {};
-  std::optional<std::vector<Topic>> topic_partitions = {};  // that the member reads
+  std::optional<std::vector<Topic>> topic_partitions = {};  // currently owned by the member
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(group_id, member_id, member_epoch, instance_id, rack_id, rebalance_timeout_ms,
                  subscribed_topic_names);
@@ -51,7 +51,7 @@ struct ConsumerGroupHeartbeatResponse {
   std::optional<std::string> member_id = {};
   int32_t member_epoch = 0;
   int32_t heartbeat_interval_ms = 0;
-  std::optional<Assignment> assignment = {};  // null: as before
+  std::optional<Assignment> assignment = {};  // null: the assignment is unchanged
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(throttle_time_ms, error_code, error_message, member_id, member_epoch,
                  heartbeat_interval_ms, assignment);
@@ -87,7 +87,7 @@ struct ConsumerGroupDescribeResponse {
     std::optional<std::string> subscribed_topic_regex = {};
     Assignment assignment = {};
     Assignment target_assignment = {};
-    int8_t member_type = 1;  // of this protocol
+    int8_t member_type = 1;  // 1: the member uses the KIP-848 consumer protocol
     void Fields(FieldVisitor& fields) {
       KAFKA_FIELDS(member_id, instance_id, rack_id, member_epoch, client_id, client_host,
                    subscribed_topic_names, subscribed_topic_regex, assignment, target_assignment);

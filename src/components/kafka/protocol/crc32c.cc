@@ -14,7 +14,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// What a byte adds when 0 to 7 others follow it.
+// Slicing-by-8 tables: the CRC contribution of a byte that is followed by 0 to 7 other bytes.
 using Tables = std::array<std::array<uint32_t, 256>, 8>;
 
 constexpr Tables MakeTables() {
@@ -49,7 +49,7 @@ uint32_t ByTables(std::string_view bytes, uint32_t crc) {
   return crc;
 }
 
-// The processor's instruction for eight bytes.
+// The CPU's CRC-32C instruction, which processes eight bytes.
 #if defined(__x86_64__)
 #define EVENTLOG_HAS_CRC32C
 #define EVENTLOG_WITH_CRC32C __attribute__((target("sse4.2")))
@@ -72,12 +72,13 @@ inline uint64_t Add(uint64_t crc, const char* at) {
 #endif
 
 #if defined(EVENTLOG_HAS_CRC32C)
-// The instruction takes three cycles, and three of them can run side by side: each on a lane of
-// this size.
+// The CRC instruction has a latency of three cycles but is pipelined, so we checksum three adjacent
+// blocks ("lanes") of this size in parallel.
 constexpr std::size_t kLaneBytes = 1 << 10;
 
-// What a CRC becomes when a lane of zeros follows. Each of its bits adds its own part, so there is
-// a table for each byte.
+// Computes the CRC that results from appending kLaneBytes zero bytes, which is needed to combine
+// the CRCs of adjacent blocks. The operation is linear, so it uses one lookup table for each byte
+// of the CRC.
 class LaneShift {
  public:
   LaneShift() {

@@ -6,7 +6,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// The checksum of `before`'s bytes followed by `bytes`.
+// Returns the checksum of `bytes`. Pass the checksum of preceding data as `before` to extend it.
 uint32_t Crc32c(std::string_view bytes, uint32_t before = 0);
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,5 +1,5 @@
-// The messages that produce, fetch and look up records. Names and versions are those of Kafka's
-// protocol guide; see wire.h for how to read a list of fields.
+// Messages that produce, fetch and look up records. Names and versions follow Kafka's protocol
+// guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-constexpr int8_t kReadCommitted = 1;  // Kafka's isolation level; 0: all records
+constexpr int8_t kReadCommitted = 1;  // Kafka's isolation level; 0 is read_uncommitted
 
 struct ProduceRequest {
   static constexpr Api kApi = api::kProduce;

@@ -8,7 +8,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// By code, from 0 on, as Kafka 4.4 has them.
+// The error names of Kafka 4.4, indexed by code.
 constexpr std::string_view kNames[] = {
     "NONE",
     "OFFSET_OUT_OF_RANGE",
@@ -196,7 +196,8 @@ ErrorCode CodeOf(const absl::Status& status) {
     case ErrorReason::kBeyondHighWatermark:
     case ErrorReason::kLogTruncated:
       return ErrorCode::kOffsetOutOfRange;
-    // Consumers report kCorruptMessage. After kKafkaStorageError they would read again for ever.
+    // Consumers report kCorruptMessage to the application, whereas they would retry
+    // kKafkaStorageError forever.
     case ErrorReason::kCorruptData:
     case ErrorReason::kDurableDataMissing:
       return ErrorCode::kCorruptMessage;
@@ -204,7 +205,7 @@ ErrorCode CodeOf(const absl::Status& status) {
     case ErrorReason::kPoisoned:
     case ErrorReason::kClosed:
       return ErrorCode::kKafkaStorageError;
-    // Clients try these three again.
+    // Clients retry kNotLeaderOrFollower, kNotEnoughReplicas and kRequestTimedOut.
     case ErrorReason::kNotLeader:
       return ErrorCode::kNotLeaderOrFollower;
     case ErrorReason::kNotEnoughReplicas:

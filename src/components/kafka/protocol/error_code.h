@@ -1,4 +1,4 @@
-// Kafka's error codes, as clients understand them.
+// The error codes of the Kafka protocol.
 #pragma once
 
 #include <cstdint>
@@ -95,18 +95,20 @@ enum class ErrorCode : int16_t {
   kShareSessionLimitReached = 133,
 };
 
-// The code with Kafka's name, "NOT_LEADER_OR_FOLLOWER"; nullopt: it has none of that name. The
-// constants above are those that this server answers by itself.
+// Returns the code for a Kafka error name such as "NOT_LEADER_OR_FOLLOWER", or nullopt if the name
+// is unknown. The enum above lists only the codes that this server generates itself.
 std::optional<ErrorCode> FindErrorCode(std::string_view name);
 
-// Whether the error is about the session of a Fetch or ShareFetch, and so about the whole answer.
+// Returns whether the error concerns a Fetch or ShareFetch session. Such an error applies to the
+// whole response, not to single partitions.
 bool IsAboutSession(ErrorCode code);
 
-// Why a member could not join a group. While offsets of the group are altered it tries again;
-// otherwise the group belongs to others, and `refused` says so.
+// Returns the error code for a failed group join. While the group's offsets are being altered, this
+// is a retriable code. Otherwise it is `refused`, the caller's code for a group that other
+// consumers are using.
 ErrorCode CodeOfJoin(const absl::Status& status, ErrorCode refused);
 
-// The code that tells a client the same as the Status.
+// Maps a Status to the equivalent Kafka error code.
 ErrorCode CodeOf(const absl::Status& status);
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,5 +1,5 @@
-// The messages of consumer groups: their members and their offsets. Names and versions are those of
-// Kafka's protocol guide; see wire.h for how to read a list of fields.
+// Messages for consumer group membership and offsets. Names and versions follow Kafka's protocol
+// guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +64,7 @@ struct OffsetFetchRequest {
     std::string group_id = {};
     std::optional<std::string> member_id = {};
     int32_t member_epoch = -1;
-    std::optional<std::vector<Topic>> topics = {};  // null: all
+    std::optional<std::vector<Topic>> topics = {};  // null: all topics
     void Fields(FieldVisitor& fields) {
       KAFKA_FIELDS(group_id);
       if (fields.Since(9)) KAFKA_FIELDS(member_id, member_epoch);
@@ -316,8 +316,9 @@ struct DescribeGroupsRequest {
   }
 };
 
-// The protocol type of groups whose members read topics. The next two say what a member asks for,
-// and what the leader gives it. Later versions have more behind them.
+// The protocol type of consumer groups. The next two structs are a member's subscription and the
+// assignment that it receives from the group leader. Later versions of these structs append fields,
+// which we ignore.
 inline constexpr std::string_view kConsumerProtocol = "consumer";
 struct ConsumerProtocolSubscription {
   int16_t version = 0;

@@ -1,5 +1,5 @@
-// The messages about which broker and which directory has what. Names and versions are those of
-// Kafka's protocol guide; see wire.h for how to read a list of fields.
+// Messages about replica placement on brokers and log directories. Names and versions follow
+// Kafka's protocol guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@ struct AlterPartitionReassignmentsRequest {
   static constexpr Api kApi = api::kAlterPartitionReassignments;
   struct Partition {
     int32_t index = 0;
-    std::optional<std::vector<int32_t>> replicas = {};  // null: ends what is under way
+    std::optional<std::vector<int32_t>> replicas = {};  // null: cancel the reassignment
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(index, replicas); }
   };
   int32_t timeout_ms = 60'000;
@@ -75,7 +75,7 @@ struct AlterPartitionReassignmentsResponse {
 struct ListPartitionReassignmentsRequest {
   static constexpr Api kApi = api::kListPartitionReassignments;
   int32_t timeout_ms = 60'000;
-  std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all
+  std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all topics
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(timeout_ms, topics); }
 };
 

@@ -1,5 +1,5 @@
-// Every request that is served, with its answer. Whatever is to be done for each of them goes
-// through this list: advertising, printing, tests.
+// The list of all supported requests and their response types. The ApiVersions response, request
+// printing and the tests are all generated from this list.
 #pragma once
 
 #include <array>
@@ -27,7 +27,7 @@ struct Served {
 template <typename... Each>
 struct ServedList {};
 
-using Requests = ServedList<  // by their keys
+using Requests = ServedList<  // ordered by API key
     Served<ProduceRequest, ProduceResponse>, Served<FetchRequest, FetchResponse>,
     Served<ListOffsetsRequest, ListOffsetsResponse>, Served<MetadataRequest, MetadataResponse>,
     Served<OffsetCommitRequest, OffsetCommitResponse>,
@@ -88,7 +88,7 @@ constexpr std::array<Api, sizeof...(Each)> ApisOf(ServedList<Each...> /*requests
 }
 inline constexpr auto kApis = ApisOf(Requests());
 
-// Calls `visit` with the Served of the request that has this key, if there is one.
+// Calls `visit` with the Served entry for this API key, if there is one.
 template <typename Visit, typename... Each>
 void VisitServed(int16_t key, const Visit& visit, ServedList<Each...> /*requests*/) {
   static_cast<void>(((Each::Request::kApi.key == key && (visit(Each()), true)) || ...));

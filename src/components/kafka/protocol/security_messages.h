@@ -1,5 +1,5 @@
-// The messages about who a client is and what it may do. Names and versions are those of Kafka's
-// protocol guide; see wire.h for how to read a list of fields.
+// Messages for authentication, credentials and quotas. Names and versions follow Kafka's protocol
+// guide; wire.h explains the field lists.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ struct SaslAuthenticateResponse {
   ErrorCode error_code = ErrorCode::kNone;
   std::optional<std::string> error_message = {};
   Bytes auth_bytes = {};
-  int64_t session_lifetime_ms = 0;  // 0: as long as the connection
+  int64_t session_lifetime_ms = 0;  // 0: the session lasts as long as the connection
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(error_code, error_message, auth_bytes);
     if (fields.Since(1)) KAFKA_FIELDS(session_lifetime_ms);
@@ -50,7 +50,7 @@ struct DescribeUserScramCredentialsRequest {
     std::string name = {};
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(name); }
   };
-  std::optional<std::vector<User>> users = {};  // null or none: all
+  std::optional<std::vector<User>> users = {};  // null or empty: all users
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(users); }
 };
 
@@ -78,7 +78,8 @@ struct DescribeUserScramCredentialsResponse {
   }
 };
 
-// Kafka's tools ask for the quotas of users together with their credentials.
+// Supported because Kafka's admin tools request the quotas of users whenever they request their
+// credentials.
 struct DescribeClientQuotasRequest {
   static constexpr Api kApi = api::kDescribeClientQuotas;
   struct Component {
@@ -100,7 +101,7 @@ struct DescribeClientQuotasResponse {
   };
   struct Value {
     std::string key = {};
-    int64_t value = 0;  // the bits of a float
+    int64_t value = 0;  // the bit pattern of a 64-bit floating-point number
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(key, value); }
   };
   struct Entry {

@@ -1,5 +1,5 @@
-// The messages of share groups (KIP-932). Names and versions are those of Kafka's protocol guide;
-// see wire.h for how to read a list of fields.
+// Share group messages (KIP-932). Names and versions follow Kafka's protocol guide; wire.h explains
+// the field lists.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// A topic that all versions name by its id.
+// A topic that is identified by its id in all versions.
 template <typename Partition>
 using TopicIdWith = TopicOrIdWith<Partition, 0>;
 
@@ -22,9 +22,9 @@ struct ShareGroupHeartbeatRequest {
   static constexpr Api kApi = api::kShareGroupHeartbeat;
   std::string group_id = {};
   std::string member_id = {};
-  int32_t member_epoch = 0;  // 0: joins, −1: leaves
+  int32_t member_epoch = 0;  // 0: join, −1: leave
   std::optional<std::string> rack_id = {};
-  std::optional<std::vector<std::string>> subscribed_topic_names = {};  // null: as before
+  std::optional<std::vector<std::string>> subscribed_topic_names = {};  // null: unchanged
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(group_id, member_id, member_epoch, rack_id, subscribed_topic_names);
   }
@@ -42,7 +42,7 @@ struct ShareGroupHeartbeatResponse {
   std::optional<std::string> member_id = {};
   int32_t member_epoch = 0;
   int32_t heartbeat_interval_ms = 0;
-  std::optional<Assignment> assignment = {};  // null: as before
+  std::optional<Assignment> assignment = {};  // null: the assignment is unchanged
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(throttle_time_ms, error_code, error_message, member_id, member_epoch,
                  heartbeat_interval_ms, assignment);
@@ -100,19 +100,20 @@ struct ShareGroupDescribeResponse {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(throttle_time_ms, groups); }
 };
 
-// What became of records that a member has.
+// How a member acknowledges the records that it has acquired.
 enum class AcknowledgeType : int8_t {
-  kGap = 0,  // there is no record
+  kGap = 0,  // the offset has no record
   kAccept = 1,
   kRelease = 2,
   kReject = 3,
-  kRenew = 4,  // it needs more time
+  kRenew = 4,  // extend the acquisition lock
 };
 
 struct AcknowledgementBatch {
   int64_t first_offset = 0;
   int64_t last_offset = 0;
-  std::vector<AcknowledgeType> acknowledge_types = {};  // one for all, or one for each offset
+  // either one type for the whole range, or one for each offset
+  std::vector<AcknowledgeType> acknowledge_types = {};
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(first_offset, last_offset, acknowledge_types); }
 };
 
@@ -236,14 +237,14 @@ struct DescribeShareGroupOffsetsRequest {
   static constexpr Api kApi = api::kDescribeShareGroupOffsets;
   struct Group {
     std::string group_id = {};
-    std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all
+    std::optional<std::vector<TopicWith<int32_t>>> topics = {};  // null: all topics
     void Fields(FieldVisitor& fields) { KAFKA_FIELDS(group_id, topics); }
   };
   std::vector<Group> groups = {};
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(groups); }
 };
 
-// The answer about a topic, which has both its name and its id.
+// A topic in a response that carries both its name and its id.
 template <typename Partition>
 struct NamedTopicWith {
   std::string topic_name = {};
@@ -255,7 +256,7 @@ struct NamedTopicWith {
 struct DescribeShareGroupOffsetsResponse {
   struct Partition {
     int32_t index = 0;
-    int64_t start_offset = -1;  // −1: the group has not begun
+    int64_t start_offset = -1;  // −1: the group has no start offset yet
     int32_t leader_epoch = 0;
     int64_t lag = -1;
     ErrorCode error_code = ErrorCode::kNone;

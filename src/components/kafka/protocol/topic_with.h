@@ -1,4 +1,4 @@
-// A topic with something about each of its partitions: most messages have lists of these.
+// A topic with per-partition data. Most messages contain lists of these.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct TopicWith {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(name, partitions); }
 };
 
-// The same where the topic's id takes the place of its name from version `kIdFrom` on.
+// Like TopicWith, but the topic id replaces the name from version `kIdFrom` on.
 template <typename Partition, int16_t kIdFrom>
 struct TopicOrIdWith {
   std::string name = {};

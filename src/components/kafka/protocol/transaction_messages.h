@@ -1,5 +1,5 @@
-// The messages of transactions. Names and versions are those of Kafka's protocol guide; see wire.h
-// for how to read a list of fields.
+// Transaction messages. Names and versions follow Kafka's protocol guide; wire.h explains the field
+// lists.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct AddPartitionsToTxnRequest {
       KAFKA_FIELDS(transactional_id, producer_id, producer_epoch, verify_only, topics);
     }
   };
-  std::vector<Transaction> transactions = {};  // from version 4 on, in place of the others
+  std::vector<Transaction> transactions = {};  // replaces the fields below from version 4 on
   std::string transactional_id = {};
   int64_t producer_id = -1;
   int16_t producer_epoch = -1;
@@ -105,7 +105,7 @@ struct WriteTxnMarkersRequest {
   struct Marker {
     int64_t producer_id = -1;
     int16_t producer_epoch = -1;
-    bool transaction_result = false;  // true: commit
+    bool transaction_result = false;  // true: commit, false: abort
     std::vector<TopicWith<int32_t>> topics = {};
     int32_t coordinator_epoch = 0;
     int8_t transaction_version = 0;
@@ -192,7 +192,7 @@ struct ListTransactionsRequest {
   static constexpr Api kApi = api::kListTransactions;
   std::vector<std::string> state_filters = {};
   std::vector<int64_t> producer_id_filters = {};
-  int64_t duration_filter = -1;  // only those that have been open for longer, in ms
+  int64_t duration_filter = -1;  // only transactions open longer than this, in ms
   std::optional<std::string> transactional_id_pattern = {};
   void Fields(FieldVisitor& fields) {
     KAFKA_FIELDS(state_filters, producer_id_filters);

@@ -6,7 +6,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// The size of the length of a text in versions that are not flexible.
+// Sizes of the length prefixes in non-flexible versions.
 constexpr std::size_t kStringLengthBytes = 2;
 constexpr std::size_t kLengthBytes = 4;
 
@@ -71,7 +71,7 @@ void Decoder::OnNumber(int64_t* value, std::size_t bytes) {
     number = number << 8 | static_cast<unsigned char>(byte);
   }
   const std::size_t unused = 8 * (sizeof number - bytes);
-  *value = static_cast<int64_t>(number << unused) >> unused;  // with its sign
+  *value = static_cast<int64_t>(number << unused) >> unused;  // sign-extend
   left_.remove_prefix(bytes);
 }
 
@@ -91,7 +91,7 @@ uint32_t Decoder::Varint() {
   return Fail(), 0;
 }
 
-// nullopt: null, or a failure.
+// Reads a length prefix. Returns nullopt if it encodes null, or if decoding fails.
 std::optional<std::size_t> Decoder::Length(std::size_t bytes) {
   int64_t length = -1;
   if (flexible_) {
@@ -115,7 +115,8 @@ void Decoder::OnText(Text kind, bool nullable, std::optional<std::string_view>* 
   }
 }
 
-// An element takes at least a byte, and a struct in memory many times what it takes here.
+// Fails if a list's element count exceeds the remaining input bytes or the message's element limit.
+// This bounds memory use: an element may take one byte in the input, but many times that in memory.
 bool Decoder::TakeElements(std::size_t count) {
   if (count > left_.size() || count > elements_left_) return Fail(), false;
   elements_left_ -= count;
@@ -137,7 +138,7 @@ void Decoder::OnStructEnd() {
   tags_.pop_back();
 }
 
-bool Decoder::OnPresence(bool /*is_there*/) {
+bool Decoder::OnPresence(bool /*is_present*/) {
   int64_t presence = -1;
   OnNumber(&presence, 1);
   return presence >= 0;
@@ -160,13 +161,13 @@ bool Decoder::OnTag(uint32_t number, bool /*has_value*/) {
   const auto found = std::find_if(tags.begin(), tags.end(),
                                   [number](const auto& tag) { return tag.first == number; });
   if (found == tags.end()) return false;
-  behind_tags_.push_back(std::exchange(left_, found->second));
+  after_tags_.push_back(std::exchange(left_, found->second));
   return true;
 }
 
 void Decoder::OnTagEnd() {
-  left_ = behind_tags_.back();
-  behind_tags_.pop_back();
+  left_ = after_tags_.back();
+  after_tags_.pop_back();
 }
 
 // --- Encoder
@@ -184,7 +185,7 @@ void Encoder::Varint(uint64_t value) {
   to_->push_back(static_cast<char>(value));
 }
 
-// -1: null.
+// A length of -1 encodes null.
 void Encoder::Length(int64_t length, std::size_t bytes) {
   flexible_ ? Varint(static_cast<uint64_t>(length + 1)) : OnNumber(&length, bytes);
 }
@@ -220,9 +221,9 @@ void Encoder::OnStructEnd() {
   tags_.pop_back();
 }
 
-bool Encoder::OnPresence(bool is_there) {
-  to_->push_back(static_cast<char>(is_there ? 1 : -1));
-  return is_there;
+bool Encoder::OnPresence(bool is_present) {
+  to_->push_back(static_cast<char>(is_present ? 1 : -1));
+  return is_present;
 }
 
 bool Encoder::OnTag(uint32_t number, bool has_value) {

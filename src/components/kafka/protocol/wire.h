@@ -1,7 +1,7 @@
-// Encodes and decodes Kafka's messages from the one list of fields that each of them has.
+// Encodes and decodes Kafka messages from a single field list per message.
 //
-// A message is a struct whose method Fields names its fields in the order of the wire, with the
-// versions that have them. `fields` is who goes through them:
+// A message is a struct whose Fields method lists its fields in wire order, with the versions that
+// contain them. `fields` is the visitor:
 //
 //   void Fields(FieldVisitor& fields) {
 //     KAFKA_FIELDS(name, partitions);                  // in every version
@@ -10,10 +10,10 @@
 //     fields.Tag(0, leader);                           // a tagged field, which may be missing
 //   }
 //
-// A Decoder and an Encoder are both a FieldVisitor, so the two can never differ. They are chosen
-// when the program runs, because compiling each message for each of them takes minutes. Integers
-// are big-endian. From some version on a message is "flexible": lengths are varints, plus one, and
-// each struct ends with its tagged fields.
+// Decoder and Encoder are both FieldVisitors, so they cannot disagree about the layout. They are
+// dispatched at run time, because instantiating every message for each visitor takes minutes to
+// compile. Integers are big-endian. From some version on, a message is "flexible": lengths are
+// varints plus one, and each struct ends with its tagged fields.
 #pragma once
 
 #include <cstddef>
@@ -33,18 +33,20 @@ namespace eventlog::inline v1::kafka {
 
 using internal::Uuid;
 
-// The fields, and their names for those who print a message.
+// Visits the fields, and passes their names to visitors that print messages.
 #define KAFKA_FIELDS(...) fields.Named(#__VA_ARGS__, __VA_ARGS__)
 
-// Bytes with a length of 32 bits. A string has 16.
+// A byte array, which is encoded with a 32-bit length prefix. Strings, in contrast, have a 16-bit
+// prefix.
 template <typename String>
 struct BytesOf {
   String bytes = {};
   friend bool operator==(const BytesOf&, const BytesOf&) = default;
 };
 using Bytes = BytesOf<std::string>;
-using BytesInFrame = BytesOf<std::string_view>;  // valid as long as the frame
-// The same, but much: an answer takes the pieces over without copying them.
+using BytesInFrame = BytesOf<std::string_view>;  // a view into the request's network frame
+// Like Bytes, for large data that consists of several buffers. The response takes ownership of the
+// buffers without copying them.
 struct BytesInPieces {
   std::vector<net::PinnedBytes> pieces = {};
 
@@ -69,11 +71,12 @@ concept HasFields = requires(T& value, FieldVisitor& fields) {
   value.Fields(fields);
 };
 
-// Goes through the fields of a message of one version. The templates turn each field into a few
-// plain calls, which say what happens to it.
+// Visits the fields of one version of a message. The templates reduce each field to a few virtual
+// calls, which subclasses implement.
 class FieldVisitor {
  public:
-  // `reads`: the calls set the fields, so that lists get their elements from them.
+  // `reads` is true for a visitor that decodes, and so sets the fields. Lists are then resized to
+  // the element count that the visitor reports.
   FieldVisitor(int16_t version, bool reads) : version_(version), reads_(reads) {}
   virtual ~FieldVisitor() = default;
   FieldVisitor(const FieldVisitor&) = delete;
@@ -87,7 +90,7 @@ class FieldVisitor {
   void operator()(T&... fields) {
     (Field(fields), ...);
   }
-  // For KAFKA_FIELDS. `names`: "group_id, member_id".
+  // Called by KAFKA_FIELDS. `names` lists the names of the fields, such as "group_id, member_id".
   template <typename... T>
   void Named(std::string_view names, T&... fields) {
     names_ = names;
@@ -132,10 +135,10 @@ class FieldVisitor {
   // A struct that may be null.
   template <HasFields T>
   void Field(std::optional<T>& value) {
-    const bool is_there = OnPresence(value.has_value());
+    const bool is_present = OnPresence(value.has_value());
     if (reads_) value.reset();
-    if (!is_there) return;
-    if (reads_) value = T{};  // clang 14 finds no emplace() for a struct of another one
+    if (!is_present) return;
+    if (reads_) value = T{};  // clang 14 rejects emplace() for a nested struct
     Field(*value);
   }
   template <typename T>
@@ -147,27 +150,30 @@ class FieldVisitor {
   }
 
  protected:
-  enum class Text { kString, kBytes, kRecords };  // the last: what a producer sends
+  enum class Text { kString, kBytes, kRecords };  // kRecords: a producer's record batch
 
   virtual void OnNumber(int64_t* value, std::size_t bytes) = 0;
   virtual void OnBool(bool* value);
   virtual void OnErrorCode(ErrorCode* code);
   virtual void OnUuid(Uuid* value) = 0;
-  // nullopt: null, which only a nullable text may be.
+  // Visits a string or byte array. nullopt represents null, which is valid only if `nullable` is
+  // set.
   virtual void OnText(Text kind, bool nullable, std::optional<std::string_view>* text) = 0;
   virtual void OnPieces(BytesInPieces* value);
-  // `count`: -1 for null. The elements follow, then OnArrayEnd, unless it is null.
+  // Starts an array. `count` is -1 for a null array. Otherwise the elements are visited next, and
+  // then OnArrayEnd is called.
   virtual void OnArray(int64_t* count, bool nullable) = 0;
   virtual void OnArrayEnd() {}
   virtual void OnStruct() {}
   virtual void OnStructEnd() {}
-  // Returns whether a nullable struct is there.
-  virtual bool OnPresence(bool is_there) { return is_there; }
-  // Returns whether the value of the tagged field follows, and then OnTagEnd.
+  // Returns whether a nullable struct is present.
+  virtual bool OnPresence(bool is_present) { return is_present; }
+  // Returns whether the tagged field is present. If so, its value is visited next, and then
+  // OnTagEnd is called.
   virtual bool OnTag(uint32_t /*number*/, bool /*has_value*/) { return false; }
   virtual void OnTagEnd() {}
 
-  std::string_view names_;  // of the next fields
+  std::string_view names_;  // comma-separated names of the fields that are visited next
 
  private:
   template <typename String>
@@ -190,8 +196,8 @@ class FieldVisitor {
   const bool reads_;
 };
 
-// Reads a message from hostile bytes. After a failed read ok() is false, and all later reads fail
-// and leave their fields as they are.
+// Decodes a message from untrusted bytes. After a failed read, ok() is false, and all later reads
+// fail and leave their fields unchanged.
 class Decoder final : public FieldVisitor {
  public:
   Decoder(std::string_view bytes, int16_t version, bool flexible)
@@ -209,7 +215,7 @@ class Decoder final : public FieldVisitor {
   void OnArray(int64_t* count, bool nullable) override;
   void OnStruct() override { tags_.emplace_back(); }
   void OnStructEnd() override;
-  bool OnPresence(bool is_there) override;
+  bool OnPresence(bool is_present) override;
   bool OnTag(uint32_t number, bool has_value) override;
   void OnTagEnd() override;
 
@@ -223,13 +229,15 @@ class Decoder final : public FieldVisitor {
   std::string_view left_;
   const bool flexible_;
   bool ok_ = true;
-  std::size_t elements_left_ = std::size_t{1} << 18;  // of all lists of a message together
-  std::vector<std::optional<Tags>>
-      tags_;  // of the structs that are being read; unset: not read yet
-  std::vector<std::string_view> behind_tags_;  // what follows the tagged fields that are being read
+  // How many more list elements may be decoded, over all lists of the message.
+  std::size_t elements_left_ = std::size_t{1} << 18;
+  // Tagged fields of each struct being decoded; nullopt until they have been read.
+  std::vector<std::optional<Tags>> tags_;
+  // where decoding resumes after the current tagged field
+  std::vector<std::string_view> after_tags_;
 };
 
-// Appends a message to a string, or to an answer.
+// Appends an encoded message to a string or to a response.
 class Encoder final : public FieldVisitor {
  public:
   Encoder(std::string* to, int16_t version, bool flexible)
@@ -248,7 +256,7 @@ class Encoder final : public FieldVisitor {
   void OnArray(int64_t* count, bool nullable) override;
   void OnStruct() override { tags_.emplace_back(); }
   void OnStructEnd() override;
-  bool OnPresence(bool is_there) override;
+  bool OnPresence(bool is_present) override;
   bool OnTag(uint32_t number, bool has_value) override;
   void OnTagEnd() override;
 
@@ -256,13 +264,14 @@ class Encoder final : public FieldVisitor {
   void Length(int64_t length, std::size_t bytes);
 
   std::string* to_;
-  std::vector<net::Answer::Insert>* inserts_ = nullptr;  // null: pieces are copied
+  // if null, BytesInPieces fields are copied into the output
+  std::vector<net::Answer::Insert>* inserts_ = nullptr;
   const bool flexible_;
-  std::vector<Tags> tags_;           // of the structs that are being written
-  std::vector<std::string*> outer_;  // where what follows the tagged fields goes
+  std::vector<Tags> tags_;           // tagged fields of each struct being encoded
+  std::vector<std::string*> outer_;  // where encoding resumes after the current tagged field
 };
 
-// Replaces the number at this place.
+// Overwrites the number at byte position `at`.
 template <Number T>
 void SetNumber(std::size_t at, T value, std::string* bytes) {
   std::string encoded;

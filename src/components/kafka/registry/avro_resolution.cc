@@ -17,23 +17,25 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// What is written, and as what else it can be read.
+// Type promotions, as pairs of writer type and reader type.
 constexpr std::pair<std::string_view, std::string_view> kPromotions[] = {
     {"int", "long"},    {"int", "float"},    {"int", "double"},   {"long", "float"},
     {"long", "double"}, {"float", "double"}, {"string", "bytes"}, {"bytes", "string"}};
 
-std::string_view WithoutSpace(std::string_view name) { return name.substr(name.rfind('.') + 1); }
+std::string_view WithoutNamespace(std::string_view name) {
+  return name.substr(name.rfind('.') + 1);
+}
 
 const std::string& NameOf(const AvroType& type) {
   return type.name.empty() ? type.kind : type.name;
 }
 
-// Whether the reader's type is meant for the writer's, whatever is inside.
+// Whether the two types match by kind and name, ignoring their contents.
 bool Matches(const AvroType& reader, const AvroType& writer) {
   const std::pair<std::string_view, std::string_view> kinds = {writer.kind, reader.kind};
   if (std::count(std::begin(kPromotions), std::end(kPromotions), kinds) > 0) return true;
   return reader.kind == writer.kind &&
-         (WithoutSpace(reader.name) == WithoutSpace(writer.name) ||
+         (WithoutNamespace(reader.name) == WithoutNamespace(writer.name) ||
           std::count(reader.aliases.begin(), reader.aliases.end(), writer.name) > 0);
 }
 
@@ -42,7 +44,8 @@ absl::Status CheckSymbols(const AvroType& reader, const AvroType& writer) {
   for (const std::string& symbol : writer.symbols) {
     if (reader.has_default || known.contains(symbol)) continue;
     return absl::FailedPreconditionError(
-        fmt::format("{} lacks the symbol {}, and has no default", reader.name, symbol));
+        fmt::format("the reader's enum {} lacks the writer's symbol {}, and has no default",
+                    reader.name, symbol));
   }
   return absl::OkStatus();
 }
@@ -53,20 +56,22 @@ class Resolution {
       : readers_(reader.types), writers_(writer.types) {}
 
   absl::Status Check(std::size_t reader, std::size_t writer) {
-    constexpr int kMostDepth = 500;  // names let a flat schema be deep
-    if (depth_ == kMostDepth)
+    // A schema can nest deeply through references to named types, even if its JSON is flat.
+    constexpr int kMaxDepth = 500;
+    if (depth_ == kMaxDepth)
       return absl::FailedPreconditionError("the types are nested too deeply");
-    // A pair that is met again inside of itself fits if all the rest does.
+    // To terminate on recursive types, treat a reader and writer type as compatible while they are
+    // already being checked.
     const auto [known, is_new] = results_.try_emplace({reader, writer});
     if (!is_new) return known->second;
     ++depth_;
-    known->second = CheckAnew(reader, writer);
+    known->second = CheckUncached(reader, writer);
     --depth_;
     return known->second;
   }
 
  private:
-  absl::Status CheckAnew(std::size_t reader_at, std::size_t writer_at) {
+  absl::Status CheckUncached(std::size_t reader_at, std::size_t writer_at) {
     const AvroType& reader = readers_[reader_at];
     const AvroType& writer = writers_[writer_at];
     if (writer.kind == "union") {
@@ -82,15 +87,17 @@ class Resolution {
     }
     if (reader.size != writer.size) {
       return absl::FailedPreconditionError(
-          fmt::format("{} has {} bytes, not {}", reader.name, reader.size, writer.size));
+          fmt::format("the fixed type {} has {} bytes in the reader's schema, but {} in the "
+                      "writer's",
+                      reader.name, reader.size, writer.size));
     }
     if (!reader.parts.empty()) return Check(reader.parts.front(), writer.parts.front());
     return reader.kind == "enum" ? CheckSymbols(reader, writer) : CheckFields(reader, writer);
   }
 
   absl::Status CheckBranches(const AvroType& reader, std::size_t writer) {
-    absl::Status status =
-        absl::FailedPreconditionError("the union has no branch for " + NameOf(writers_[writer]));
+    absl::Status status = absl::FailedPreconditionError("the reader's union has no branch for " +
+                                                        NameOf(writers_[writer]));
     for (const std::size_t branch : reader.parts) {
       if (!status.ok() && Matches(readers_[branch], writers_[writer]))
         status = Check(branch, writer);
@@ -110,7 +117,8 @@ class Resolution {
       const absl::Status status =
           found != written.end()
               ? Check(field.type, found->second)
-              : absl::FailedPreconditionError("it was not written, and has no default");
+              : absl::FailedPreconditionError(
+                    "it is missing from the writer's schema, and has no default");
       if (!status.ok()) return internal::Annotate(status, "field " + field.name);
     }
     return absl::OkStatus();

@@ -1,4 +1,4 @@
-// Whether data that was written with one schema of Avro can be read with another.
+// Checks whether data written with one Avro schema can be read with another.
 #pragma once
 
 #include "absl/status/status.h"
@@ -6,8 +6,9 @@
 
 namespace eventlog::inline v1::kafka {
 
-// By the specification's "Schema Resolution". FailedPrecondition names the first place where some
-// of the writer's data could not be read.
+// Implements "Schema Resolution" of the Avro specification. Fails with FailedPrecondition if the
+// reader could not read some of the writer's data. The message identifies the first incompatible
+// part of the schema.
 absl::Status CheckReads(const AvroSchema& reader, const AvroSchema& writer);
 
 }  // namespace eventlog::inline v1::kafka

@@ -19,24 +19,25 @@ using nlohmann::json;
 constexpr std::string_view kPrimitives[] = {"null",  "boolean", "int",   "long",
                                             "float", "double",  "bytes", "string"};
 
-absl::Status NoAvro(const std::string& why) { return absl::InvalidArgumentError(why); }
+absl::Status InvalidAvro(const std::string& why) { return absl::InvalidArgumentError(why); }
 
-// Java's Avro takes the letters of all alphabets.
+// Accepts non-ASCII letters, as Java's Avro does.
 absl::Status CheckName(const std::string& name) {
   const bool is_good = !name.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(name[0])) &&
                        std::all_of(name.begin(), name.end(), [](unsigned char letter) {
                          return letter == '_' || letter > 127 || absl::ascii_isalnum(letter);
                        });
   if (is_good) return absl::OkStatus();
-  return NoAvro("\"" + name + "\" is no name: it has letters, digits and _, and no digit first");
+  return InvalidAvro("invalid name \"" + name +
+                     "\": use letters, digits and _, with no digit first");
 }
 
 std::string FullName(const std::string& name, const std::string& space) {
-  if (name.starts_with('.')) return name.substr(1);  // in no namespace
+  if (name.starts_with('.')) return name.substr(1);  // the null namespace
   return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;
 }
 
-std::string SpaceOf(const std::string& full_name) {
+std::string NamespaceOf(const std::string& full_name) {
   const std::size_t dot = full_name.rfind('.');
   return dot == std::string::npos ? "" : full_name.substr(0, dot);
 }
@@ -44,21 +45,21 @@ std::string SpaceOf(const std::string& full_name) {
 absl::StatusOr<std::string> TextAt(const json& object, const std::string& attribute) {
   const auto found = object.find(attribute);
   if (found != object.end() && found->is_string()) return found->get<std::string>();
-  return NoAvro("\"" + attribute + "\" is missing, or no string");
+  return InvalidAvro("\"" + attribute + "\" is missing or not a string");
 }
 
-// None where there is no such attribute.
+// Returns an empty list if the attribute is missing.
 absl::StatusOr<std::vector<std::string>> TextsAt(const json& object, const std::string& attribute) {
   const json texts = object.value(attribute, json::array());
   const auto is_text = [](const json& each) { return each.is_string(); };
   if (texts.is_array() && std::all_of(texts.begin(), texts.end(), is_text)) {
     return texts.get<std::vector<std::string>>();
   }
-  return NoAvro("\"" + attribute + "\" is no array of strings");
+  return InvalidAvro("\"" + attribute + "\" is not an array of strings");
 }
 
-// Its functions also rewrite the JSON that they read to one form. `space` is the namespace around
-// it.
+// The parse functions also rewrite their JSON input to the canonical form. `space` is the enclosing
+// namespace.
 class AvroParser {
  public:
   AvroParser() {
@@ -70,7 +71,7 @@ class AvroParser {
   absl::StatusOr<std::size_t> Parse(json* type, const std::string& space) {
     if (type->is_string()) return Find(type, space);
     if (type->is_array()) return ParseUnion(type, space);
-    if (!type->is_object()) return NoAvro("a type is a name, an object or an array");
+    if (!type->is_object()) return InvalidAvro("a type must be a name, an object or an array");
     EVENTLOG_ASSIGN_OR_RETURN(const std::string kind, TextAt(*type, "type"));
     if (kind == "array") return ParseContainer(type, kind, "items", space);
     if (kind == "map") return ParseContainer(type, kind, "values", space);
@@ -95,7 +96,7 @@ class AvroParser {
         std::count(std::begin(kPrimitives), std::end(kPrimitives), written) > 0;
     auto found = names_.find(is_primitive ? written : FullName(written, space));
     if (found == names_.end()) found = names_.find(written);
-    if (found == names_.end()) return NoAvro("no type is called \"" + written + "\"");
+    if (found == names_.end()) return InvalidAvro("unknown type \"" + written + "\"");
     *name = found->first;
     return found->second;
   }
@@ -106,9 +107,10 @@ class AvroParser {
     for (json& branch : *branches) {
       EVENTLOG_ASSIGN_OR_RETURN(all.parts.emplace_back(), Parse(&branch, space));
       const AvroType& type = types_[all.parts.back()];
-      if (type.kind == "union") return NoAvro("a union has a union as a branch");
+      if (type.kind == "union")
+        return InvalidAvro("a union must not directly contain another union");
       const std::string& name = type.name.empty() ? type.kind : type.name;
-      if (!seen.insert(name).second) return NoAvro("a union has " + name + " twice");
+      if (!seen.insert(name).second) return InvalidAvro("a union has " + name + " twice");
     }
     return Add(std::move(all));
   }
@@ -116,7 +118,7 @@ class AvroParser {
   absl::StatusOr<std::size_t> ParseContainer(json* type, const std::string& kind,
                                              const std::string& attribute,
                                              const std::string& space) {
-    if (!type->contains(attribute)) return NoAvro("\"" + attribute + "\" is missing");
+    if (!type->contains(attribute)) return InvalidAvro("\"" + attribute + "\" is missing");
     EVENTLOG_ASSIGN_OR_RETURN(const std::size_t inner, Parse(&(*type)[attribute], space));
     return Add({.kind = kind, .parts = {inner}});
   }
@@ -127,15 +129,17 @@ class AvroParser {
       EVENTLOG_ASSIGN_OR_RETURN(space, TextAt(*type, "namespace"));
     }
     AvroType named = {.kind = kind, .name = FullName(written, space)};
-    space = SpaceOf(named.name);
+    space = NamespaceOf(named.name);
     EVENTLOG_RETURN_IF_ERROR(CheckName(named.name.substr(space.empty() ? 0 : space.size() + 1)));
     EVENTLOG_ASSIGN_OR_RETURN(named.aliases, TextsAt(*type, "aliases"));
     for (std::string& alias : named.aliases) alias = FullName(alias, space);
     type->erase("namespace");
     (*type)["name"] = named.name;
     (*type)["aliases"] = named.aliases;
-    const std::size_t place = Add({.kind = kind, .name = named.name});  // its fields may name it
-    if (!names_.emplace(named.name, place).second) return NoAvro(named.name + " is defined twice");
+    // Register the type before parsing its fields, because they may refer to it.
+    const std::size_t place = Add({.kind = kind, .name = named.name});
+    if (!names_.emplace(named.name, place).second)
+      return InvalidAvro(named.name + " is defined twice");
     const absl::Status read = kind == "record" ? ReadFields(type, &named)
                               : kind == "enum" ? ReadSymbols(*type, &named)
                                                : ReadSize(*type, &named);
@@ -146,16 +150,16 @@ class AvroParser {
 
   absl::Status ReadFields(json* type, AvroType* record) {
     json& fields = (*type)["fields"];
-    if (!fields.is_array()) return NoAvro("\"fields\" is missing, or no array");
+    if (!fields.is_array()) return InvalidAvro("\"fields\" is missing or not an array");
     std::set<std::string> seen;
     for (json& written : fields) {
-      if (!written.is_object()) return NoAvro("a field is no object");
+      if (!written.is_object()) return InvalidAvro("a field must be an object");
       AvroType::Field& field = record->fields.emplace_back();
       EVENTLOG_ASSIGN_OR_RETURN(field.name, TextAt(written, "name"));
       EVENTLOG_RETURN_IF_ERROR(CheckName(field.name));
-      if (!seen.insert(field.name).second) return NoAvro("two fields are called " + field.name);
+      if (!seen.insert(field.name).second) return InvalidAvro("duplicate field name " + field.name);
       EVENTLOG_ASSIGN_OR_RETURN(field.aliases, TextsAt(written, "aliases"));
-      const auto parsed = Parse(&written["type"], SpaceOf(record->name));
+      const auto parsed = Parse(&written["type"], NamespaceOf(record->name));
       if (!parsed.ok()) return internal::Annotate(parsed.status(), "field " + field.name);
       field.type = *parsed;
       field.has_default = written.contains("default");
@@ -166,16 +170,16 @@ class AvroParser {
   }
 
   static absl::Status ReadSymbols(const json& type, AvroType* choice) {
-    if (!type.contains("symbols")) return NoAvro("\"symbols\" is missing");
+    if (!type.contains("symbols")) return InvalidAvro("\"symbols\" is missing");
     EVENTLOG_ASSIGN_OR_RETURN(choice->symbols, TextsAt(type, "symbols"));
     std::set<std::string> seen;
     for (const std::string& symbol : choice->symbols) {
       EVENTLOG_RETURN_IF_ERROR(CheckName(symbol));
-      if (!seen.insert(symbol).second) return NoAvro("the symbol " + symbol + " is there twice");
+      if (!seen.insert(symbol).second) return InvalidAvro("duplicate symbol " + symbol);
     }
     choice->has_default = type.contains("default");
     if (choice->has_default && !seen.contains(TextAt(type, "default").value_or(""))) {
-      return NoAvro("the default is none of the symbols");
+      return InvalidAvro("the enum's default is not one of its symbols");
     }
     return absl::OkStatus();
   }
@@ -183,7 +187,7 @@ class AvroParser {
   static absl::Status ReadSize(const json& type, AvroType* fixed) {
     const json size = type.value("size", json());
     if (!size.is_number_unsigned() || !std::in_range<int32_t>(size.get<uint64_t>())) {
-      return NoAvro("\"size\" is missing, or no number of bytes");
+      return InvalidAvro("\"size\" is missing or not a valid number of bytes");
     }
     fixed->size = size.get<int64_t>();
     return absl::OkStatus();

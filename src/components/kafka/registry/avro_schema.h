@@ -1,4 +1,4 @@
-// Reads a schema of Avro, as its specification 1.12 has it.
+// Parses Avro schemas according to version 1.12 of the specification.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Types name each other by their places in AvroSchema::types, because a record may contain itself.
+// Types refer to each other by index into AvroSchema::types, because a record may contain itself.
 struct AvroType {
   struct Field {
     std::string name = {};
@@ -22,24 +22,24 @@ struct AvroType {
   };
 
   std::string kind = {};                  // "int", "record", "union"
-  std::string name = {};                  // with its namespace: of a record, an enum and a fixed
-  std::vector<std::string> aliases = {};  // likewise
+  std::string name = {};                  // full name of a record, enum or fixed
+  std::vector<std::string> aliases = {};  // full names
   std::vector<Field> fields = {};
   std::vector<std::string> symbols = {};
-  bool has_default = false;             // symbol
-  int64_t size = 0;                     // of a fixed
-  std::vector<std::size_t> parts = {};  // the branches of a union, or what an array or a map holds
+  bool has_default = false;             // the enum has a default symbol
+  int64_t size = 0;                     // size in bytes of the type "fixed"
+  std::vector<std::size_t> parts = {};  // union branches, or the array or map element type
 };
 
 struct AvroSchema {
   std::vector<AvroType> types = {};
   std::size_t root = 0;
-  // The same for all ways to write it: attributes in any order, names with or without a namespace.
+  // Canonical form, independent of attribute order and of how namespaces are written.
   std::string identity = {};
 };
 
-// `known`: schemas whose names it may use, each behind those that it needs itself. InvalidArgument
-// says what is wrong.
+// Parses an Avro schema. `known` are other schemas whose named types `text` may use; each must be
+// listed after the schemas that it depends on. Fails with InvalidArgument if a schema is invalid.
 absl::StatusOr<AvroSchema> ParseAvro(std::string_view text,
                                      absl::Span<const std::string_view> known = {});
 

@@ -18,23 +18,23 @@ namespace eventlog::inline v1::kafka {
 namespace {
 
 using nlohmann::json;
-using Answered = absl::StatusOr<json>;
+using JsonResult = absl::StatusOr<json>;
 using Versions = SchemaRegistry::Versions;
 
 constexpr std::size_t kMaxSchemaBytes = 1 << 20;
 
-// One request. Its path names a subject and then a version, or an id.
+// Handles one request. Its path contains a subject and an optional version, or a schema id.
 class RegistryRequest {
  public:
   RegistryRequest(SchemaRegistry* registry, const net::HttpRequest& request)
       : registry_(registry), request_(request) {}
 
-  Answered Subjects() const {
+  JsonResult Subjects() const {
     std::set<std::string> subjects;
     for (const SchemaVersion* const version : Chosen()) subjects.insert(version->subject);
     return json(subjects);
   }
-  Answered Schemas() const {
+  JsonResult Schemas() const {
     json all = json::array();
     for (const SchemaVersion* const version : Chosen()) {
       const bool is_latest =
@@ -44,34 +44,34 @@ class RegistryRequest {
     }
     return all;
   }
-  Answered Numbers() const {
+  JsonResult Numbers() const {
     EVENTLOG_ASSIGN_OR_RETURN(const auto all, registry_->VersionsOf(subject(), IsSet("deleted")));
     json numbers = json::array();
     for (const SchemaVersion* const version : all) numbers.push_back(version->number);
     return numbers;
   }
-  Answered Version() const {
+  JsonResult Version() const {
     EVENTLOG_ASSIGN_OR_RETURN(const SchemaVersion* const version, FindVersion());
     return Describe(*version);
   }
-  Answered Users() const {
+  JsonResult Users() const {
     EVENTLOG_ASSIGN_OR_RETURN(const SchemaVersion* const version, FindVersion());
     std::set<int32_t> ids;
     for (const SchemaVersion* const user : registry_->UsersOf(*version)) ids.insert(user->id);
     return json(ids);
   }
-  Answered Lookup() const {
+  JsonResult Lookup() const {
     EVENTLOG_ASSIGN_OR_RETURN(SchemaText text, ReadSchema());
     EVENTLOG_ASSIGN_OR_RETURN(const SchemaVersion* const version,
                               registry_->Lookup(subject(), std::move(text), IsSet("deleted")));
     return Describe(*version);
   }
-  Answered Register() const {
+  JsonResult Register() const {
     EVENTLOG_ASSIGN_OR_RETURN(SchemaText text, ReadSchema());
     EVENTLOG_ASSIGN_OR_RETURN(const int32_t id, registry_->Register(subject(), std::move(text)));
     return json({{"id", id}});
   }
-  Answered Check() const {
+  JsonResult Check() const {
     EVENTLOG_ASSIGN_OR_RETURN(SchemaText text, ReadSchema());
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int32_t> number, ReadNumber());
     const absl::Status fits = registry_->CheckCompatible(subject(), std::move(text), number);
@@ -81,18 +81,18 @@ class RegistryRequest {
     if (IsSet("verbose") && !fits.ok()) answer["messages"].push_back(std::string(fits.message()));
     return answer;
   }
-  Answered Delete() const {
+  JsonResult Delete() const {
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int32_t> number, ReadNumber());
     EVENTLOG_ASSIGN_OR_RETURN(const auto numbers,
                               registry_->Delete(subject(), number, IsSet("permanent")));
     return number.has_value() ? json(numbers.front()) : json(numbers);
   }
 
-  Answered ById() const {
+  JsonResult ById() const {
     EVENTLOG_ASSIGN_OR_RETURN(const Versions versions, WithId());
     return Describe(*versions.front()->schema);
   }
-  Answered VersionsById() const {
+  JsonResult VersionsById() const {
     EVENTLOG_ASSIGN_OR_RETURN(const Versions versions, WithId());
     json places = json::array();
     for (const SchemaVersion* const version : versions) {
@@ -101,31 +101,32 @@ class RegistryRequest {
     }
     return places;
   }
-  Answered SubjectsById() const {
+  JsonResult SubjectsById() const {
     EVENTLOG_ASSIGN_OR_RETURN(const json places, VersionsById());
     std::set<json> subjects;
     for (const json& place : places) subjects.insert(place["subject"]);
     return json(subjects);
   }
 
-  Answered Level() const {
+  JsonResult Level() const {
     if (!subject().empty() && !registry_->HasLevel(subject()) && !IsSet("defaultToGlobal")) {
-      return RegistryError(RegistryCode::kNoLevel, subject() + " has no compatibility of its own");
+      return RegistryError(RegistryCode::kNoLevel,
+                           subject() + " has no subject-level compatibility setting");
     }
     return json({{"compatibilityLevel", registry_->LevelOf(subject())}});
   }
-  Answered SetLevel() const {
+  JsonResult SetLevel() const {
     EVENTLOG_ASSIGN_OR_RETURN(json fields, ReadBody());
     std::string level;
     std::string wrong;
     Take(&fields, "compatibilityLevel", &level, &wrong);
     Take(&fields, "compatibility", &level, &wrong);
     absl::AsciiStrToUpper(&level);
-    EVENTLOG_RETURN_IF_ERROR(CheckNoMore(fields));
+    EVENTLOG_RETURN_IF_ERROR(RejectUnknownFields(fields));
     EVENTLOG_RETURN_IF_ERROR(registry_->SetLevel(subject(), level));
     return json({{"compatibility", level}});
   }
-  Answered ForgetLevel() const {
+  JsonResult ForgetLevel() const {
     EVENTLOG_ASSIGN_OR_RETURN(const json level, Level());
     registry_->ForgetLevel(subject());
     return level;
@@ -145,11 +146,12 @@ class RegistryRequest {
     fields.update({{"subject", version.subject}, {"version", version.number}, {"id", version.id}});
     return fields;
   }
-  // A test of rules or of metadata must not pass without them.
-  static absl::Status CheckNoMore(const json& fields) {
+  // Rejects unsupported fields such as rules and metadata, so that a user's test that relies on
+  // them fails instead of passing silently.
+  static absl::Status RejectUnknownFields(const json& fields) {
     for (const auto& [name, value] : fields.items()) {
       if (value.empty() || value == false || value == 0 || value == -1) continue;
-      return RegistryError(RegistryCode::kNotPermitted, "this registry has no " + name);
+      return RegistryError(RegistryCode::kNotPermitted, "this registry does not support " + name);
     }
     return absl::OkStatus();
   }
@@ -168,11 +170,11 @@ class RegistryRequest {
   Versions Chosen() const {
     const std::string prefix = Parameter("subjectPrefix");
     Versions versions = registry_->All(IsSet("deleted"));
-    if (prefix == ":*:") return versions;  // of all contexts
+    if (prefix == ":*:") return versions;  // wildcard for all contexts
     std::erase_if(versions, [&](const auto* each) { return !each->subject.starts_with(prefix); });
     return versions;
   }
-  // At least one.
+  // Returns the versions with the schema id in the path, or an error if there are none.
   absl::StatusOr<Versions> WithId() const {
     int32_t id = 0;
     Versions versions = registry_->All(/*with_deleted=*/true);
@@ -181,10 +183,10 @@ class RegistryRequest {
     if (!versions.empty()) return versions;
     return RegistryError(RegistryCode::kNoSchema,
                          "Schema " + request_.names.front() +
-                             " not found. A reset forgets all schemas: does a serializer of an "
-                             "earlier test still have this id?");
+                             " not found. A reset deletes all schemas: has a serializer cached "
+                             "this id from an earlier test?");
   }
-  // nullopt: the path has none.
+  // Returns the version number in the path, or nullopt if it has none.
   absl::StatusOr<std::optional<int32_t>> ReadNumber() const {
     if (request_.names.size() < 2) return std::nullopt;
     const std::string& text = request_.names[1];
@@ -192,16 +194,18 @@ class RegistryRequest {
     if (text == "latest" || text == "-1" || (absl::SimpleAtoi(text, &number) && number > 0)) {
       return number;
     }
-    return RegistryError(RegistryCode::kInvalidVersion, "a version is 1 or more, or \"latest\"");
+    return RegistryError(RegistryCode::kInvalidVersion,
+                         "the version must be 1 or more, or \"latest\"");
   }
   absl::StatusOr<const SchemaVersion*> FindVersion() const {
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int32_t> number, ReadNumber());
     return registry_->Find(subject(), number.value_or(kLatestVersion), IsSet("deleted"));
   }
-  // Without what is null.
-  Answered ReadBody() const {
+  // Parses the body as a JSON object and drops null fields.
+  JsonResult ReadBody() const {
     EVENTLOG_ASSIGN_OR_RETURN(const json body, ParseShallowJson("the request", request_.body));
-    if (!body.is_object()) return absl::InvalidArgumentError("the request is no JSON object");
+    if (!body.is_object())
+      return absl::InvalidArgumentError("the request body must be a JSON object");
     json fields = json::object();
     fields.merge_patch(body);
     return fields;
@@ -223,7 +227,7 @@ class RegistryRequest {
     if (!good) return absl::InvalidArgumentError(wrong + " has the wrong type");
     if (schema.type.empty()) schema.type = "AVRO";
     fields.erase("subject");
-    EVENTLOG_RETURN_IF_ERROR(CheckNoMore(fields));
+    EVENTLOG_RETURN_IF_ERROR(RejectUnknownFields(fields));
     return schema;
   }
 
@@ -231,10 +235,10 @@ class RegistryRequest {
   const net::HttpRequest& request_;
 };
 
-// `only_schema`: the answer is the text of the schema alone.
-net::HttpAnswer AnswerOf(const Answered& answered, bool only_schema = false) {
+// If `only_schema` is set, the body is just the schema text.
+net::HttpResponse AnswerOf(const JsonResult& answered, bool only_schema = false) {
   const int code = answered.ok() ? 200 : static_cast<int>(RegistryCodeOf(answered.status()));
-  net::HttpAnswer answer =
+  net::HttpResponse answer =
       answered.ok()
           ? Done(*answered)
           : Done({{"error_code", code}, {"message", std::string(answered.status().message())}});
@@ -249,14 +253,14 @@ net::HttpAnswer AnswerOf(const Answered& answered, bool only_schema = false) {
 std::vector<net::HttpRoute> RegistryRoutes(SchemaRegistry* registry) {
   std::vector<net::HttpRoute> routes;
   const auto add = [&](const char* method, const std::string& path,
-                       Answered (RegistryRequest::*answer)() const) {
+                       JsonResult (RegistryRequest::*answer)() const) {
     const auto handle = [registry, answer, only_schema = path.ends_with("/schema")](
                             const net::HttpRequest& request, net::HttpReply reply) {
       reply(AnswerOf((RegistryRequest(registry, request).*answer)(), only_schema));
     };
     routes.push_back({method, path, handle, kMaxSchemaBytes});
   };
-  const auto always = [&routes](const char* path, const Answered& answered) {
+  const auto always = [&routes](const char* path, const JsonResult& answered) {
     routes.push_back({"GET", path, [answered](const net::HttpRequest&, net::HttpReply reply) {
                         reply(AnswerOf(answered));
                       }});
@@ -284,7 +288,8 @@ std::vector<net::HttpRoute> RegistryRoutes(SchemaRegistry* registry) {
   }
   always("/schemas/types", json({"AVRO", "JSON", "PROTOBUF"}));
   always("/mode", json({{"mode", "READWRITE"}}));
-  // Serializers ask whether a topic has a subject of another name, and go on after this.
+  // Serializers query this endpoint to find out whether a topic is associated with a non-default
+  // subject. They tolerate this error.
   always("/associations/resources/*/*",
          RegistryError(RegistryCode::kNoSubject, "this registry has no associations"));
   return routes;

@@ -1,4 +1,4 @@
-// The requests of Confluent's Schema Registry that serializers and test suites send.
+// The subset of the Confluent Schema Registry API that serializers and test suites use.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// `registry` must outlive them, and is used on the loop's thread.
+// `registry` must outlive the routes, and is used on the loop thread.
 std::vector<net::HttpRoute> RegistryRoutes(SchemaRegistry* registry);
 
 }  // namespace eventlog::inline v1::kafka

@@ -10,7 +10,7 @@
 namespace eventlog::inline v1::kafka {
 
 absl::StatusOr<nlohmann::json> ParseShallowJson(std::string_view what, std::string_view text) {
-  constexpr int kMostLevels = 200;
+  constexpr int kMaxLevels = 200;
   EVENTLOG_RETURN_IF_ERROR(text::CheckJson(what, text));
   nlohmann::json whole = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (whole.is_discarded()) {
@@ -21,9 +21,9 @@ absl::StatusOr<nlohmann::json> ParseShallowJson(std::string_view what, std::stri
     const auto [part, level] = left.back();
     left.pop_back();
     if (!part->is_structured()) continue;
-    if (level > kMostLevels) {
+    if (level > kMaxLevels) {
       return absl::InvalidArgumentError(
-          fmt::format("{} has more than {} levels", what, kMostLevels));
+          fmt::format("{} is nested more than {} levels deep", what, kMaxLevels));
     }
     for (const nlohmann::json& inner : *part) left.emplace_back(&inner, level + 1);
   }

@@ -1,4 +1,4 @@
-// The JSON of schemas, and of the requests that bring them.
+// JSON parsing for schemas and registry requests.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -8,7 +8,8 @@
 
 namespace eventlog::inline v1::kafka {
 
-// InvalidArgument: `what` is no JSON, or nested too deeply for functions that call themselves.
+// Parses `text`. Fails with InvalidArgument if it is not JSON, or is nested so deeply that
+// recursive functions could overflow the stack. `what` names the text in the error message.
 absl::StatusOr<nlohmann::json> ParseShallowJson(std::string_view what, std::string_view text);
 
 }  // namespace eventlog::inline v1::kafka

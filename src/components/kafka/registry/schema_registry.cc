@@ -23,9 +23,9 @@ constexpr std::string_view kLevels[] = {
     "NONE", "BACKWARD",       "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE",
     "FULL", "FULL_TRANSITIVE"};
 
-// Sets what follows from the text.
-absl::Status Understand(Schema* schema) {
-  // Clients could not parse a schema with the byte order mark of its file.
+// Parses the schema's text and fills in the derived fields.
+absl::Status ParseSchema(Schema* schema) {
+  // Strip any byte order mark, which clients could not parse.
   EVENTLOG_RETURN_IF_ERROR(text::TextDecoder().Decode(/*all=*/true, 0, &schema->text));
   if (schema->type == "AVRO") {
     std::vector<std::string_view> known;
@@ -36,7 +36,7 @@ absl::Status Understand(Schema* schema) {
   } else if (schema->type == "JSON") {
     EVENTLOG_ASSIGN_OR_RETURN(const auto rules, ParseShallowJson("the schema", schema->text));
     if (!rules.is_object() && !rules.is_boolean()) {
-      return absl::InvalidArgumentError("a JSON Schema is an object");
+      return absl::InvalidArgumentError("a JSON Schema must be an object or a boolean");
     }
     schema->identity = rules.dump();
     schema->text = text::CompactJson(schema->text);
@@ -44,22 +44,24 @@ absl::Status Understand(Schema* schema) {
     schema->identity = text::WithoutBlanks(schema->text);
     if (schema->identity.empty()) return absl::InvalidArgumentError("the schema is empty");
   } else {
-    return absl::InvalidArgumentError("schemaType is AVRO, JSON or PROTOBUF, not " + schema->type);
+    return absl::InvalidArgumentError("schemaType must be AVRO, JSON or PROTOBUF, not " +
+                                      schema->type);
   }
   return absl::OkStatus();
 }
 
-// Two schemas of JSON or of Protobuf always fit.
+// Checks the schema's compatibility with an older version. JSON and Protobuf schemas are not
+// analyzed, and always pass if both versions have the same type.
 absl::Status CheckFits(const Schema& schema, const SchemaVersion& older, std::string_view level) {
   const auto refuse = [&](std::string_view how, const absl::Status& why) {
     return RegistryError(
         RegistryCode::kIncompatible,
-        fmt::format("the schema is incompatible with version {} of {}, which is {}: "
-                    "{}{}",
+        fmt::format("the schema is incompatible with version {} of {} (compatibility {}): {}{}",
                     older.number, older.subject, level, how, internal::ToStd(why.message())));
   };
   if (level == "NONE") return absl::OkStatus();
-  if (schema.type != older.schema->type) return refuse("that one is " + older.schema->type, {});
+  if (schema.type != older.schema->type)
+    return refuse("that version has type " + older.schema->type, {});
   if (!schema.avro.has_value()) return absl::OkStatus();
   if (!level.starts_with("FORWARD")) {
     const absl::Status reads = CheckReads(*schema.avro, *older.schema->avro);
@@ -156,7 +158,7 @@ absl::Status SchemaRegistry::CheckCompatible(const std::string& subject, SchemaT
                                              std::optional<int32_t> number) const {
   EVENTLOG_ASSIGN_OR_RETURN(const auto schema, Read(std::move(text)));
   Versions others = Predecessors(subject);
-  // The first schema of a subject fits, as in Confluent's.
+  // As in Confluent's registry, the first schema of a subject is always compatible.
   if (number.has_value() && !(number == kLatestVersion && others.empty())) {
     EVENTLOG_ASSIGN_OR_RETURN(const SchemaVersion* const one, Find(subject, *number, false));
     others = {one};
@@ -166,42 +168,44 @@ absl::Status SchemaRegistry::CheckCompatible(const std::string& subject, SchemaT
     const bool is_known = schema->avro.has_value() || LevelOf(subject) == "NONE" ||
                           schema->identity == other->schema->identity;
     if (is_known) continue;
-    return absl::InvalidArgumentError("this registry checks the compatibility of AVRO, not of " +
-                                      schema->type);
+    return absl::InvalidArgumentError(
+        "this registry can check compatibility only for AVRO schemas, not for " + schema->type);
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<int32_t>> SchemaRegistry::Delete(const std::string& subject,
                                                             std::optional<int32_t> number,
-                                                            bool for_good) {
+                                                            bool permanent) {
   EVENTLOG_ASSIGN_OR_RETURN(Versions versions, VersionsOf(subject, /*with_deleted=*/true));
   if (number.has_value()) {
-    const bool with_deleted = for_good || number != kLatestVersion;
+    const bool with_deleted = permanent || number != kLatestVersion;
     EVENTLOG_ASSIGN_OR_RETURN(const SchemaVersion* const one, Find(subject, *number, with_deleted));
     versions = {one};
   }
   std::vector<int32_t> numbers;
   for (const SchemaVersion* const version : versions) {
     const std::string which = fmt::format("version {} of {}", version->number, subject);
-    if (for_good && !version->is_deleted) {
+    if (permanent && !version->is_deleted) {
       return RegistryError(
           number.has_value() ? RegistryCode::kVersionNotDeleted : RegistryCode::kSubjectNotDeleted,
-          which + " has to be deleted without permanent=true first");
+          which + " must be soft-deleted (without permanent=true) first");
     }
     if (const Versions users = UsersOf(*version); !users.empty()) {
-      return RegistryError(RegistryCode::kReferenced, users[0]->subject + " refers to " + which);
+      return RegistryError(RegistryCode::kReferenced, "cannot delete " + which + ": subject " +
+                                                          users[0]->subject + " refers to it");
     }
-    if (for_good || !version->is_deleted) numbers.push_back(version->number);
+    if (permanent || !version->is_deleted) numbers.push_back(version->number);
   }
   if (numbers.empty()) {
     return RegistryError(
         number.has_value() ? RegistryCode::kVersionDeleted : RegistryCode::kSubjectDeleted,
-        "it was deleted; permanent=true deletes it for good");
+        "the subject or version is already soft-deleted; use permanent=true to delete it "
+        "permanently");
   }
   for (const int32_t each : numbers) {
     subjects_[subject][each].is_deleted = true;
-    if (for_good) subjects_[subject].erase(each);
+    if (permanent) subjects_[subject].erase(each);
   }
   if (!VersionsOf(subject, /*with_deleted=*/false).ok()) ForgetLevel(subject);
   return numbers;
@@ -217,8 +221,8 @@ const std::string& SchemaRegistry::LevelOf(const std::string& subject) const {
 absl::Status SchemaRegistry::SetLevel(const std::string& subject, const std::string& level) {
   if (std::find(std::begin(kLevels), std::end(kLevels), level) == std::end(kLevels)) {
     return RegistryError(RegistryCode::kInvalidLevel,
-                         "compatibility is NONE, BACKWARD, FORWARD or FULL, the last three also "
-                         "with _TRANSITIVE");
+                         "compatibility must be NONE, BACKWARD, FORWARD or FULL, the last three "
+                         "optionally with _TRANSITIVE");
   }
   levels_[subject] = level;
   return absl::OkStatus();
@@ -239,7 +243,8 @@ absl::StatusOr<std::shared_ptr<const Schema>> SchemaRegistry::Read(SchemaText te
   for (SchemaText::Reference& reference : schema->references) {
     const auto found = Find(reference.subject, reference.version, /*with_deleted=*/false);
     if (!found.ok()) {
-      return absl::InvalidArgumentError(fmt::format("the reference {}: {}", reference.name,
+      return absl::InvalidArgumentError(fmt::format("cannot resolve the reference {}: {}",
+                                                    reference.name,
                                                     internal::ToStd(found.status().message())));
     }
     reference.version = (*found)->number;
@@ -248,7 +253,7 @@ absl::StatusOr<std::shared_ptr<const Schema>> SchemaRegistry::Read(SchemaText te
     references +=
         nlohmann::json({reference.name, reference.subject, reference.version, (*found)->id}).dump();
   }
-  EVENTLOG_RETURN_IF_ERROR(Understand(schema.get()));
+  EVENTLOG_RETURN_IF_ERROR(ParseSchema(schema.get()));
   schema->identity = schema->type + references + "\n" + schema->identity;
   return schema;
 }

@@ -1,4 +1,4 @@
-// The schemas of a test broker, kept by the rules of Confluent's Schema Registry.
+// The test broker's schema store, which follows the rules of the Confluent Schema Registry.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// What clients get as "error_code". Its first three digits are the status of HTTP.
+// The "error_code" sent to clients. Its first three digits are the HTTP status.
 enum class RegistryCode : int32_t {
   kNoSubject = 40401,
   kNoVersion = 40402,
@@ -32,7 +32,7 @@ enum class RegistryCode : int32_t {
   kReferenced = 42206,
 };
 absl::Status RegistryError(RegistryCode code, const std::string& why);
-// kInvalidSchema for any other error.
+// Returns the code of a RegistryError, or kInvalidSchema for any other error.
 RegistryCode RegistryCodeOf(const absl::Status& error);
 
 inline constexpr int32_t kLatestVersion = -1;
@@ -50,9 +50,10 @@ struct SchemaText {
 };
 
 struct Schema : SchemaText {
-  std::string identity = {};  // equal for schemas that mean the same
+  std::string identity = {};  // canonical form; equal for equivalent schemas
   std::optional<AvroSchema> avro = {};
-  // All that it refers to, also by way of others; each behind those that it needs itself.
+  // All directly and indirectly referenced schemas. Each is listed after the schemas that it
+  // depends on.
   std::vector<std::shared_ptr<const Schema>> needs = {};
 };
 
@@ -61,54 +62,59 @@ struct SchemaVersion {
   int32_t number = 0;
   int32_t id = 0;
   std::shared_ptr<const Schema> schema = {};
-  bool is_deleted = false;  // softly: records that have its id can still be read
+  bool is_deleted = false;  // soft-deleted: records with its id can still be read
 };
 
-// Not thread-safe. Errors are those of RegistryError. Pointers are valid until the next change.
+// Not thread-safe. Errors are created with RegistryError. Returned pointers are valid until the
+// registry is next modified.
 class SchemaRegistry {
  public:
   using Versions = std::vector<const SchemaVersion*>;
 
-  // Of all subjects, by their names and numbers.
+  // Returns the versions of all subjects, sorted by subject and version number.
   Versions All(bool with_deleted) const;
-  // Oldest first, and at least one.
+  // Returns the subject's versions, oldest first, or an error if it has none.
   absl::StatusOr<Versions> VersionsOf(const std::string& subject, bool with_deleted) const;
   absl::StatusOr<const SchemaVersion*> Find(const std::string& subject, int32_t number,
                                             bool with_deleted) const;
   absl::StatusOr<const SchemaVersion*> Lookup(const std::string& subject, SchemaText text,
                                               bool with_deleted) const;
-  // Those that refer to this one.
+  // Returns the versions that reference `version`.
   Versions UsersOf(const SchemaVersion& version) const;
 
-  // Returns its id, which it has in all subjects. A subject that has it stays as it is.
+  // Returns the schema's id, which is the same in all subjects. Changes nothing if the subject
+  // already has the schema.
   absl::StatusOr<int32_t> Register(const std::string& subject, SchemaText text);
-  // kIncompatible: it may not follow this version, or without one those that Register would check.
-  // Only Avro can be checked: kInvalidSchema where the answer would be a guess.
+  // Checks the schema against version `number` or, if that is nullopt, against the versions that
+  // Register would check. Returns kIncompatible if it is incompatible. Only Avro schemas can be
+  // analyzed: for other types, returns kInvalidSchema if the result would depend on such an
+  // analysis.
   absl::Status CheckCompatible(const std::string& subject, SchemaText text,
                                std::optional<int32_t> number) const;
-  // This version, or all. Only what was deleted softly can be deleted for good. Returns the
-  // numbers.
+  // Deletes version `number`, or all versions, and returns their numbers. A version must be
+  // soft-deleted before it can be deleted permanently.
   absl::StatusOr<std::vector<int32_t>> Delete(const std::string& subject,
-                                              std::optional<int32_t> number, bool for_good);
+                                              std::optional<int32_t> number, bool permanent);
 
-  // "BACKWARD", "FULL_TRANSITIVE". The subject "" stands for all that have none of their own.
+  // Returns the subject's compatibility level, such as "BACKWARD". The subject "" holds the global
+  // default.
   const std::string& LevelOf(const std::string& subject) const;
   bool HasLevel(const std::string& subject) const { return levels_.contains(subject); }
   absl::Status SetLevel(const std::string& subject, const std::string& level);
   void ForgetLevel(const std::string& subject) { levels_.erase(subject); }
 
-  // Forgets subjects, schemas and levels. An id is never given to another schema: a client that has
-  // kept it would read records wrongly, and nobody would be told.
+  // Deletes all subjects, schemas and compatibility levels. Schema ids are never reused for another
+  // schema, because a client that has cached an id would silently misread records.
   void Reset();
 
  private:
   absl::StatusOr<std::shared_ptr<const Schema>> Read(SchemaText text) const;
-  // The versions that a new one has to fit.
+  // Returns the versions that a new version must be compatible with.
   Versions Predecessors(const std::string& subject) const;
 
   std::map<std::string, std::map<int32_t, SchemaVersion>> subjects_;
   std::map<std::string, std::string> levels_;
-  std::map<std::string, int32_t> ids_;  // by identities
+  std::map<std::string, int32_t> ids_;  // schema ids, keyed by Schema::identity
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -17,7 +17,7 @@ constexpr int16_t kForLeaders[] = {api::kProduce.key,           api::kFetch.key,
                                    api::kDescribeProducers.key, api::kOffsetForLeaderEpoch.key,
                                    api::kShareFetch.key,        api::kShareAcknowledge.key};
 
-// Adds the names in a field that has one, or a list of them, or a list of objects about groups.
+// Collects the names in a field, which is a string, a list of strings or a list of group objects.
 void AddNames(const OrderedJson& field, std::vector<std::string>* names) {
   if (field.is_string()) names->push_back(field.get<std::string>());
   if (field.is_object()) AddNames(field.at("group_id"), names);
@@ -25,7 +25,7 @@ void AddNames(const OrderedJson& field, std::vector<std::string>* names) {
   for (const OrderedJson& element : field) AddNames(element, names);
 }
 
-// The groups or the transactional ids whose coordinator has to answer the request.
+// Returns the group ids or transactional ids whose coordinator must handle the request.
 std::vector<std::string> KeysOf(const OrderedJson& request, const Api& api) {
   std::vector<std::string> keys;
   const auto add = [&](std::initializer_list<const char*> fields) {
@@ -89,19 +89,19 @@ Broker Brokers::CoordinatorOf(const std::string& key, const net::Peer& peer) con
   return SeenBy(peer)[static_cast<std::size_t>(id - kFirst)];
 }
 
-void Brokers::KeepOwn(const net::Peer& peer, ListGroupsResponse* listed) const {
+void Brokers::KeepLocal(const net::Peer& peer, ListGroupsResponse* listed) const {
   std::erase_if(listed->groups, [&](const auto& group) {
     return CoordinatorOf(group.group_id, peer).node_id != ReachedBy(peer);
   });
 }
 
-void Brokers::KeepOwn(const net::Peer& peer, ListTransactionsResponse* listed) const {
+void Brokers::KeepLocal(const net::Peer& peer, ListTransactionsResponse* listed) const {
   std::erase_if(listed->transactions, [&](const auto& transaction) {
     return CoordinatorOf(transaction.transactional_id, peer).node_id != ReachedBy(peer);
   });
 }
 
-void Brokers::KeepOwn(const net::Peer& peer, DescribeLogDirsResponse* listed) const {
+void Brokers::KeepLocal(const net::Peer& peer, DescribeLogDirsResponse* listed) const {
   for (auto& directory : listed->results) {
     for (auto& topic : directory.topics) {
       std::erase_if(topic.partitions, [&](const auto& partition) {
@@ -116,7 +116,7 @@ absl::Status Brokers::Check(int32_t broker) const {
   const auto last = count();
   if (broker >= kFirst && broker <= last) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      fmt::format("there is no broker {}: they are {} to {}", broker, kFirst, last));
+      fmt::format("there is no broker {}: valid ids are {} to {}", broker, kFirst, last));
 }
 
 absl::Status Brokers::MoveLeader(const std::string& topic, int32_t partition, int32_t to) {
@@ -151,13 +151,14 @@ ErrorCode Brokers::Redirect(const Exchange& exchange, TopicFinder* topics) const
 
 bool Brokers::LeadsAll(const Exchange& exchange, TopicFinder* topics) const {
   const std::optional<OrderedJson> request = ToJson(exchange);
-  if (!request.has_value()) return true;  // whoever serves it closes the connection
+  // the request is malformed; its handler will close the connection
+  if (!request.has_value()) return true;
   const int32_t reached = ReachedBy(exchange.peer());
   for (const OrderedJson& topic : request->at("topics")) {
     const auto found = topic.contains("name")
                            ? topics->ByName(topic.at("name").get<std::string>())
                            : topics->ById(IdFromText(topic.at("topic_id").get<std::string>()));
-    if (found.topic == nullptr) continue;  // every broker says so
+    if (found.topic == nullptr) continue;  // any broker can report an unknown topic
     const std::string name = *found.topic->name();
     for (const OrderedJson& partition : topic.at("partitions")) {
       const auto number = partition.is_object() ? partition.at("index") : partition;

@@ -1,6 +1,7 @@
-// The brokers that clients see. A server is one broker. A test can have several, all with the same
-// log: broker 1 leads partition 0 of each topic, broker 2 partition 1 and so on, and broker 1
-// coordinates all groups and transactions, until a test moves them.
+// The brokers that clients see. A server is one broker. A test can have several, all backed by the
+// same log. Initially, broker 1 leads partition 0 of each topic, broker 2 leads partition 1, and so
+// on, and broker 1 coordinates all groups and transactions. A test can move these roles to other
+// brokers.
 #pragma once
 
 #include <cstdint>
@@ -22,48 +23,50 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Thread-safe, but for Add.
+// Thread-safe, except for Add.
 class Brokers {
  public:
   static constexpr int32_t kFirst = 1;
 
-  // Adds a listener: an address of each broker. Its clients are told that they find the first
-  // broker at `advertised`, and the others at the ports behind it; empty: where they have come. The
-  // clients of another listener never hear of it. InvalidArgument (kInvalidOption). Before the
-  // first request.
+  // Adds a listener, which has one address per broker. Metadata tells the listener's clients that
+  // the first broker is at `advertised`, and the others are at the following ports. If `advertised`
+  // is empty, metadata contains the address that the client connected to. Clients of other
+  // listeners never see these addresses. Fails with InvalidArgument (kInvalidOption). Call it
+  // before the first request.
   absl::Status AddListener(const std::string& advertised);
-  // Adds a broker that has this port at the listener; 0 is the first one. Before the first request.
+  // Adds a broker with this port to a listener (0 is the first). Call it before the first request.
   void Add(std::size_t listener, uint16_t port) { listeners_[listener].ports.push_back(port); }
-  // Of the first listener. Empty: clients are told the address that they have reached.
+  // Returns the first listener's advertised host. If empty, clients get the address they connected
+  // to.
   std::string advertised_host() const {
     const auto& advertised = listeners_.front().advertised;
     return advertised.has_value() ? advertised->host : std::string();
   }
 
   int32_t count() const { return static_cast<int32_t>(listeners_.front().ports.size()); }
-  // Where the broker with this id is among them; nullopt: there is none.
+  // Returns the index of the broker with this id, or nullopt.
   std::optional<std::size_t> Find(const std::string& id) const;
-  // Those that a client sees.
+  // Returns the brokers, with the addresses that are advertised to this client.
   std::vector<Broker> SeenBy(const net::Peer& peer) const;
-  // The one that a client talks to.
+  // Returns the id of the broker that the client is connected to.
   int32_t ReachedBy(const net::Peer& peer) const;
   int32_t LeaderOf(const std::string& topic, int32_t partition) const;
-  // `key`: a group or a transactional id.
+  // Returns the coordinator for `key`, which is a group id or a transactional id.
   Broker CoordinatorOf(const std::string& key, const net::Peer& peer) const;
 
-  // Takes out of a list what other brokers than the one that the client talks to coordinate or
-  // lead.
-  void KeepOwn(const net::Peer& peer, ListGroupsResponse* listed) const;
-  void KeepOwn(const net::Peer& peer, ListTransactionsResponse* listed) const;
-  void KeepOwn(const net::Peer& peer, DescribeLogDirsResponse* listed) const;
+  // Removes from the response all groups, transactions or partitions whose coordinator or leader is
+  // not the broker that the client is connected to.
+  void KeepLocal(const net::Peer& peer, ListGroupsResponse* listed) const;
+  void KeepLocal(const net::Peer& peer, ListTransactionsResponse* listed) const;
+  void KeepLocal(const net::Peer& peer, DescribeLogDirsResponse* listed) const;
 
   // Both return InvalidArgument when there is no such broker.
   absl::Status MoveLeader(const std::string& topic, int32_t partition, int32_t to);
   absl::Status MoveCoordinator(const std::string& key, int32_t to);
-  // Moves everything back to where it was at the beginning.
+  // Restores the initial leaders and coordinators.
   void Reset();
 
-  // With which error the broker refuses a request that is for another one.
+  // Returns the error for a request that was sent to the wrong broker, or kNone.
   ErrorCode Redirect(const Exchange& exchange, TopicFinder* topics) const;
 
  private:
@@ -73,13 +76,15 @@ class Brokers {
 
   struct Listener {
     std::optional<net::Address> advertised = {};
-    std::vector<uint16_t> ports = {};  // by broker
+    std::vector<uint16_t> ports = {};  // one port for each broker
   };
 
   std::vector<Listener> listeners_;
   mutable internal::Mutex mutex_;
-  std::map<std::pair<std::string, int32_t>, int32_t> leaders_ ABSL_GUARDED_BY(mutex_);  // moved
-  std::map<std::string, int32_t> coordinators_ ABSL_GUARDED_BY(mutex_);                 // moved
+  // only partitions whose leader a test has moved
+  std::map<std::pair<std::string, int32_t>, int32_t> leaders_ ABSL_GUARDED_BY(mutex_);
+  // only ids whose coordinator a test has moved
+  std::map<std::string, int32_t> coordinators_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka

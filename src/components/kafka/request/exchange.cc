@@ -15,7 +15,8 @@ struct RequestHeader {
   void Fields(FieldVisitor& fields) { fields(api_key, version, correlation_id); }
 };
 
-// The rest of the header. The client's id keeps its old form when the header has tagged fields.
+// An empty struct, which is decoded to skip the request header's tagged fields. The header's client
+// id is decoded separately, because it never uses the flexible encoding.
 struct NoFields {
   void Fields(FieldVisitor&) {}
 };
@@ -45,12 +46,12 @@ bool Exchange::Open() {
   return version_ >= api_.min_version && version_ <= api_.max_version;
 }
 
-std::string Exchange::AnswerHeader() const {
+std::string Exchange::ResponseHeader() const {
   std::string header;
   Encoder encoder(&header, 0, false);
   int32_t correlation_id = correlation_id_;
   encoder(correlation_id);
-  // A client that asks for versions does not know yet which header it will get.
+  // ApiVersions responses always use the old header, because no version is negotiated yet.
   if (is_flexible() && api_.key != api::kApiVersions.key) header.push_back(0);
   return header;
 }

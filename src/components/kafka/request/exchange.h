@@ -1,4 +1,4 @@
-// One request of a client and its answer.
+// One client request and its response.
 #pragma once
 
 #include <any>
@@ -43,23 +43,24 @@ class Exchange {
   Exchange(const net::Peer& peer, net::PinnedBytes frame, net::FrameServer::Reply reply)
       : frame_(std::move(frame)), peer_(peer), reply_(std::move(reply)) {}
 
-  // Reads the header. False: this version of this request is not served, or the header is damaged.
+  // Parses the header. Returns false if it is malformed, or the API or version is unsupported.
   bool Open();
   const Api& api() const { return api_; }
   int16_t version() const { return version_; }
   const ClientIdentity& client() const { return client_; }
   std::string_view body() const { return body_; }
-  // Where the client has reached this server.
+  // The connection, including the local address that the client connected to.
   const net::Peer& peer() const { return peer_; }
 
-  // Reads the request, whose views are valid as long as this object. False: it is damaged.
+  // Decodes the request. String views in the result are valid as long as this object. Returns false
+  // if the request is malformed.
   template <typename Request>
   bool Decode(Request* request) const {
     Decoder decoder(body_, version_, is_flexible());
     decoder.Field(*request);
     return decoder.ok();
   }
-  // The same. A damaged request closes the connection, as in Kafka.
+  // Like Decode, but a malformed request closes the connection, as in Kafka.
   template <typename Request>
   bool Read(Request* request) {
     const bool is_good = Decode(request);
@@ -68,14 +69,14 @@ class Exchange {
   }
   template <typename Response>
   void Answer(Response response) {
-    if (change_answer_) change_answer_(&response);
+    if (change_response_) change_response_(&response);
     if (error_ != ErrorCode::kNone) PutError(&response);
-    net::Answer answer(AnswerHeader());
+    net::Answer answer(ResponseHeader());
     Encoder encoder(&answer, version_, is_flexible());
     encoder.Field(response);
     reply_(std::move(answer));
   }
-  // Asks for something else in the place of this request.
+  // Replaces the request with another one.
   template <typename Request>
   void Replace(Request request) {
     std::string body;
@@ -83,29 +84,30 @@ class Exchange {
     frame_ = net::Pinned(std::move(body));
     body_ = frame_.bytes;
   }
-  // Calls `change` with the answer before it is sent. It must be a Response.
+  // Registers `change` to modify the response before it is sent. The response must have the type
+  // Response.
   template <typename Response>
-  void ChangeAnswer(absl::AnyInvocable<void(Response*)> change) {
-    change_answer_ = [change = std::move(change)](std::any answer) mutable {
+  void ChangeResponse(absl::AnyInvocable<void(Response*)> change) {
+    change_response_ = [change = std::move(change)](std::any answer) mutable {
       change(std::any_cast<Response*>(answer));
     };
   }
-  // What the request is read from, for those who need its bytes longer.
+  // Returns a reference that keeps the request's bytes alive, for callers that need them after this
+  // object is destroyed.
   const std::shared_ptr<const void>& pin() const { return frame_.pin; }
-  // Old clients log in by frames and answers without a header: these two are for them.
+  // Raw frame access for old clients, whose SASL exchange has no request or response headers.
   std::string_view frame() const { return frame_.bytes; }
   void Send(std::string bytes) { reply_(std::move(bytes)); }
-  // For a request that wants no answer.
+  // Completes a request that expects no response.
   void Finish() { reply_(std::string()); }
   void Close() { reply_(std::nullopt); }
-  // Puts this error in all places of the answer that have room for one.
+  // Sets every error code field of the response to `code`.
   void SetError(ErrorCode code) { error_ = code; }
-  // Calls `change` with the way in which the answer is sent, and sends it in the way that it
-  // returns.
+  // Wraps the reply callback: `change` receives the current callback and returns the one to use.
   void ChangeReply(absl::FunctionRef<net::FrameServer::Reply(net::FrameServer::Reply)> change) {
     reply_ = change(std::move(reply_));
   }
-  // Answers a request for versions in the oldest form, which every client understands.
+  // Makes the ApiVersions response use version 0, which every client understands.
   void UseOldestVersion() { version_ = 0; }
 
  private:
@@ -113,7 +115,8 @@ class Exchange {
   void PutError(Response* response) const {
     ErrorSetter(version_, error_).Field(*response);
     if constexpr (requires { response->error_code, response->topics; }) {
-      // Kafka says it of each partition. Clients would not look there after an error of the whole.
+      // Kafka reports these errors for each partition, not at the top level. Clear the top-level
+      // code, because clients would otherwise ignore the partitions.
       constexpr bool kHasRecords = requires { response->topics[0].partitions[0].records; };
       const bool is_of_partitions =
           error_ == ErrorCode::kNotLeaderOrFollower || (kHasRecords && !IsAboutSession(error_));
@@ -122,7 +125,7 @@ class Exchange {
   }
 
   bool is_flexible() const { return version_ >= api_.flexible_from; }
-  std::string AnswerHeader() const;
+  std::string ResponseHeader() const;
 
   net::PinnedBytes frame_;
   std::string_view body_;
@@ -133,7 +136,7 @@ class Exchange {
   int32_t correlation_id_ = 0;
   ClientIdentity client_;
   ErrorCode error_ = ErrorCode::kNone;
-  absl::AnyInvocable<void(std::any)> change_answer_;
+  absl::AnyInvocable<void(std::any)> change_response_;
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxRequests = 10'000;
 constexpr std::size_t kMaxRequestBytes = 256 << 20;
 
-// Whether a field that names topics has one of these texts.
+// Whether any topic name or id field in `value` equals one of `texts`.
 bool Names(const nlohmann::ordered_json& value, const std::vector<std::string>& texts) {
   if (value.is_string()) {
     return std::find(texts.begin(), texts.end(), value.get<std::string>()) != texts.end();
@@ -37,20 +37,20 @@ absl::Status Faults::CheckApi(std::string_view api) {
   const bool exists = api.empty() || std::any_of(std::begin(kApis), std::end(kApis),
                                                  [&](const Api& each) { return each.name == api; });
   if (exists) return absl::OkStatus();
-  return absl::InvalidArgumentError("no request is called " + std::string(api));
+  return absl::InvalidArgumentError("unknown Kafka API: " + std::string(api));
 }
 
 absl::Status Faults::Inject(KafkaFault fault) {
   EVENTLOG_RETURN_IF_ERROR(CheckApi(fault.api));
   const std::optional<ErrorCode> error = FindErrorCode(fault.error);
   if (!fault.error.empty() && error.value_or(ErrorCode::kNone) == ErrorCode::kNone) {
-    return absl::InvalidArgumentError("Kafka has no error " + fault.error);
+    return absl::InvalidArgumentError("unknown Kafka error code: " + fault.error);
   }
   const bool does_something =
       error.has_value() || fault.disconnect || fault.delay > absl::ZeroDuration();
   if (!does_something || fault.times < 1 || fault.delay < absl::ZeroDuration()) {
     return absl::InvalidArgumentError(
-        "the fault does nothing: it needs an error, a delay or disconnect, at least once");
+        "the fault does nothing: set 'error', 'delay' or 'disconnect', and a 'times' of 1 or more");
   }
   internal::MutexLock lock(&mutex_);
   faults_.push_back(std::move(fault));
@@ -68,15 +68,15 @@ void Faults::Heal() {
 }
 
 std::vector<KafkaRequest> Faults::Requests(std::string_view api) const {
-  std::deque<std::shared_ptr<const Noted>> noted;
+  std::deque<std::shared_ptr<const RecordedRequest>> noted;
   {
     internal::MutexLock lock(&mutex_);
     noted = requests_;
   }
   std::vector<KafkaRequest> requests;
-  std::size_t bytes = 0;  // compressed records grow
+  std::size_t bytes = 0;  // total size of the JSON, in which records are decompressed
   for (auto each = noted.rbegin(); each != noted.rend(); ++each) {
-    const Noted& request = **each;
+    const RecordedRequest& request = **each;
     if (!api.empty() && request.api.name != api) continue;
     std::optional<std::string> body = ToJsonText(request.api, request.version, request.body);
     if (!body.has_value()) continue;
@@ -95,9 +95,9 @@ void Faults::ForgetRequests() {
   request_bytes_ = 0;
 }
 
-std::optional<KafkaFault> Faults::Meet(const Exchange& exchange, int32_t broker,
-                                       TopicFinder* topics) {
-  auto request = std::make_shared<const Noted>(Noted{
+std::optional<KafkaFault> Faults::Intercept(const Exchange& exchange, int32_t broker,
+                                            TopicFinder* topics) {
+  auto request = std::make_shared<const RecordedRequest>(RecordedRequest{
       exchange.api(), exchange.version(), exchange.client().id, std::string(exchange.body())});
   const auto meets = [&](const KafkaFault& fault) {
     const bool is_first = exchange.api().key == api::kApiVersions.key;
@@ -105,7 +105,8 @@ std::optional<KafkaFault> Faults::Meet(const Exchange& exchange, int32_t broker,
     if (!fault.client_id.empty() && fault.client_id != exchange.client().id) return false;
     if (fault.broker != 0 && fault.broker != broker) return false;
     const auto json = ToJson(exchange);
-    if (!json.has_value()) return false;  // whoever serves it closes the connection
+    // the request is malformed; its handler will close the connection
+    if (!json.has_value()) return false;
     if (fault.topic.empty()) return true;
     std::vector<std::string> texts = {fault.topic};
     const TopicFinder::Found found = topics->ByName(fault.topic);

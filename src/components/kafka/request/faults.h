@@ -1,4 +1,4 @@
-// The faults that a test has asked for, and the requests that it can look at.
+// Injected faults and recorded requests, for tests.
 #pragma once
 
 #include <cstddef>
@@ -21,22 +21,24 @@ namespace eventlog::inline v1::kafka {
 // Thread-safe.
 class Faults {
  public:
-  // InvalidArgument: no request has this name. "" stands for all.
+  // Returns InvalidArgument if no API has this name. "" means all APIs.
   static absl::Status CheckApi(std::string_view api);
-  // InvalidArgument: Kafka has no such API or error, or the fault does nothing.
+  // Returns InvalidArgument if Kafka has no such API or error, or if the fault has no effect.
   absl::Status Inject(KafkaFault fault);
-  // Those that have not met all their requests yet.
+  // Returns the injected faults that can still be triggered.
   std::vector<KafkaFault> Left() const;
   void Heal();
   std::vector<KafkaRequest> Requests(std::string_view api) const;
   void ForgetRequests();
 
-  // Notes the request, and returns the fault that meets it. `broker`: the one that has got it.
-  std::optional<KafkaFault> Meet(const Exchange& exchange, int32_t broker, TopicFinder* topics);
+  // Records the request, which `broker` received, and returns the fault that applies to it, if any.
+  std::optional<KafkaFault> Intercept(const Exchange& exchange, int32_t broker,
+                                      TopicFinder* topics);
 
  private:
-  // A request as it came. Few tests ask for its JSON, which takes longer to make than to serve it.
-  struct Noted {
+  // A request as it was received. It is converted to JSON only on demand, because the conversion
+  // costs more than serving the request, and few tests need it.
+  struct RecordedRequest {
     Api api;
     int16_t version;
     std::string client_id;
@@ -45,8 +47,8 @@ class Faults {
 
   mutable internal::Mutex mutex_;
   std::list<KafkaFault> faults_ ABSL_GUARDED_BY(mutex_);  // oldest first
-  std::deque<std::shared_ptr<const Noted>> requests_ ABSL_GUARDED_BY(mutex_);
-  std::size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // of their bodies
+  std::deque<std::shared_ptr<const RecordedRequest>> requests_ ABSL_GUARDED_BY(mutex_);
+  std::size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // total body size of requests_
 };
 
 }  // namespace eventlog::inline v1::kafka

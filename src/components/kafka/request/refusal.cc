@@ -7,7 +7,8 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// Moves each element of the request into an answer about it.
+// Returns a response with an error entry for each element of the request, and clears the request's
+// lists.
 template <typename Request, typename Response>
 Response RefuseEach(Request* request, ErrorCode code) {
   Response refused;
@@ -15,7 +16,7 @@ Response RefuseEach(Request* request, ErrorCode code) {
     auto* const elements = ListIn(list);
     if (elements == nullptr) return;
     using Element = typename std::remove_pointer_t<decltype(elements)>::value_type;
-    auto& answers = AnswersTo<Element>(refused);
+    auto& answers = ResultsFor<Element>(refused);
     using Answer = typename std::remove_reference_t<decltype(answers)>::value_type;
     for (const Element& element : *elements) {
       answers.push_back(RefusedPart<Answer>(element, code));
@@ -30,16 +31,17 @@ bool RefuseAs(Exchange* exchange, ErrorCode code) {
   Request request;
   if (!exchange->Read(&request)) return true;
   if constexpr (requires { request.acks; }) {
-    // A producer that expects no answer learns only from this that something is wrong.
+    // With acks=0 there is no response, so closing the connection is the only way to signal an
+    // error.
     if (request.acks == 0) return exchange->Close(), true;
   }
   Response refused = RefuseEach<Request, Response>(&request, code);
   if constexpr (requires { refused.api_keys; }) return false;
   if constexpr (requires { refused.brokers; }) {
     if constexpr (requires { refused.topics; }) {
-      if (!request.topics.has_value()) request.topics.emplace();  // not all
+      if (!request.topics.has_value()) request.topics.emplace();  // null would mean all topics
       exchange->Replace(request);
-      exchange->ChangeAnswer<Response>(
+      exchange->ChangeResponse<Response>(
           [topics = refused.topics](Response* response) { response->topics = topics; });
     }
     return false;

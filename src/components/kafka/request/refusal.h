@@ -1,5 +1,5 @@
-// Answers that refuse a request, as a whole or in parts: as far as an answer has an element for
-// each one of the request.
+// Builds error responses that reject a whole request or parts of it. If the request lists topics,
+// groups or other elements, the response has an error entry for each of them.
 #pragma once
 
 #include <optional>
@@ -13,9 +13,9 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Puts the error in all places of the answer that have room for one. False: the answer shows the
-// brokers, too, or the versions. Then the exchange has to be answered as if nothing were refused,
-// and the error will be in that answer.
+// Responds with `code` in every error field, and returns true. If the response must also list the
+// brokers or API versions, returns false without responding. The caller must then handle the
+// request normally, and the error is added to that response.
 bool RefuseWhole(Exchange* exchange, ErrorCode code);
 
 inline AclResource TypeOfKey(const FindCoordinatorRequest& request) {
@@ -23,7 +23,7 @@ inline AclResource TypeOfKey(const FindCoordinatorRequest& request) {
                                                      : AclResource::kTransactionalId;
 }
 
-// Calls `visit` with each list of a request, and with the type of what its elements name.
+// Calls `visit` with each list in a request, and the resource type of its elements.
 template <typename Request, typename Visit>
 void VisitLists(Request& request, const Visit& visit) {
   constexpr AclResource kNone = {};
@@ -35,7 +35,7 @@ void VisitLists(Request& request, const Visit& visit) {
     visit(request.coordinator_keys, TypeOfKey(request));
   }
   if constexpr (requires { request.resources; })
-    visit(request.resources, kNone);  // each has its own
+    visit(request.resources, kNone);  // each element has its own type
   if constexpr (requires { request.election_type; }) visit(request.topic_partitions, kNone);
   if constexpr (requires { request.creations; }) visit(request.creations, kNone);
   if constexpr (requires { request.filters; }) visit(request.filters, kNone);
@@ -51,7 +51,7 @@ void VisitLists(Request& request, const Visit& visit) {
 }
 
 template <typename Response>
-auto& AnswersIn(Response& response) {
+auto& ResultsIn(Response& response) {
   if constexpr (requires { response.results; }) {
     return response.results;
   } else if constexpr (requires { response.filter_results; }) {
@@ -73,14 +73,14 @@ auto& AnswersIn(Response& response) {
   }
 }
 
-// The list of an answer that has an element for each one of the request.
+// Returns the response list that has one entry per request element of type Element.
 template <typename Element, typename Response>
-auto& AnswersTo(Response& response) {
+auto& ResultsFor(Response& response) {
   constexpr bool kIsGroup = requires(Element element) { element.group_id, response.groups; };
   if constexpr (kIsGroup) {
     return response.groups;
   } else {
-    return AnswersIn(response);
+    return ResultsIn(response);
   }
 }
 
@@ -93,7 +93,8 @@ std::vector<T>* ListIn(std::optional<std::vector<T>>& list) {
   return list.has_value() ? &*list : nullptr;
 }
 
-// Makes the answer about one element of a request, as far as both have the same fields.
+// Builds the error entry for one request element, such as a topic or group. Copies the element's
+// identifying fields, such as its name or id, into the entry.
 template <typename Answer, typename Element>
 Answer RefusedPart(const Element& element, ErrorCode code) {
   Answer answer;

@@ -20,7 +20,7 @@ OrderedJson ToJson(BytesView bytes) {
   return bytes.is_null() ? OrderedJson() : OrderedJson(std::string(bytes.view()));
 }
 
-// What a producer sends.
+// Converts a producer's batch to JSON, or to base64 if it cannot be decoded.
 OrderedJson RecordsToJson(std::string_view sent) {
   ClientBatch batch;
   std::string why;
@@ -49,7 +49,7 @@ class JsonWriter final : public FieldVisitor {
   OrderedJson& json() { return json_; }
 
  private:
-  // A struct or an array that is being written, and the names of the fields behind it.
+  // An enclosing struct or array that is being written, and the names of its remaining fields.
   struct Outer {
     OrderedJson json;
     std::string_view names;
@@ -70,9 +70,9 @@ class JsonWriter final : public FieldVisitor {
   void OnArrayEnd() override { End(); }
   void OnStruct() override { Begin(OrderedJson::object()); }
   void OnStructEnd() override { End(); }
-  bool OnPresence(bool is_there) override {
-    if (!is_there) Add({});
-    return is_there;
+  bool OnPresence(bool is_present) override {
+    if (!is_present) Add({});
+    return is_present;
   }
 
   void Begin(OrderedJson json) {
@@ -85,7 +85,7 @@ class JsonWriter final : public FieldVisitor {
     Add(std::move(ended));
   }
   void Add(OrderedJson value) {
-    if (outer_.empty()) {  // the message itself
+    if (outer_.empty()) {  // the value is the top-level message
       json_ = std::move(value);
     } else if (json_.is_array()) {
       json_.push_back(std::move(value));

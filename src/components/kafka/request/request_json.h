@@ -1,4 +1,4 @@
-// A request as JSON, for tests that look at what a client has sent.
+// Converts requests to JSON, for tests that inspect what a client has sent.
 #pragma once
 
 #include <cstdint>
@@ -12,12 +12,12 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All fields by their names, ids and other bytes in base64; records are left out. nullopt: the
-// request is damaged.
+// Returns all fields by name, with ids and other bytes in base64, and without records. Returns
+// nullopt if the request is malformed.
 std::optional<nlohmann::ordered_json> ToJson(const Exchange& exchange);
-// The same as text, with records as texts, for the body of a request.
+// Like ToJson, but takes a request body, returns text, and includes the records as strings.
 std::optional<std::string> ToJsonText(const Api& api, int16_t version, std::string_view body);
-// The id that has this text.
+// Parses a base64 topic id.
 Uuid IdFromText(std::string_view text);
 
 }  // namespace eventlog::inline v1::kafka

@@ -5,7 +5,7 @@
 #include "catalog/topic_config.h"
 #include "format/catalog_file.h"
 #include "group/share_groups.h"
-#include "kafka/request/kept_state.h"
+#include "kafka/request/state_topic.h"
 
 namespace eventlog::inline v1::kafka {
 

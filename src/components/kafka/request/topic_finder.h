@@ -16,13 +16,13 @@
 
 namespace eventlog::inline v1::kafka {
 
-// The id that Kafka's clients know a topic by. A new topic of the same name has another one.
+// Returns the topic's Kafka id. A topic that is deleted and recreated has a different id.
 inline const Uuid& IdOf(const internal::TopicState& topic) {
   return topic.partitions().front()->name().identity.topic;
 }
 
-// Whether a client that has learned of this leader is up to date: kFencedLeaderEpoch,
-// kUnknownLeaderEpoch. Below 0: it does not say.
+// Checks the leader epoch that a client sent: kFencedLeaderEpoch if it is older than the current
+// one, kUnknownLeaderEpoch if it is newer. A negative epoch skips the check.
 inline ErrorCode CheckLeaderEpoch(const internal::Partition& partition, int32_t known) {
   const int32_t epoch = partition.leader_epoch();
   if (known < 0 || known == epoch) return ErrorCode::kNone;
@@ -34,23 +34,23 @@ class TopicFinder {
  public:
   explicit TopicFinder(internal::Engine* engine) : engine_(engine) {}
 
-  // A topic that is found, or why not.
+  // The result of a lookup: a topic or an error code.
   struct Found {
     std::shared_ptr<internal::TopicState> topic = {};
     ErrorCode error_code = ErrorCode::kNone;
 
-    // Whether the topic was found and has this partition: kNone, or what a client is told.
+    // Returns kNone if the topic was found and has this partition, otherwise the error code.
     ErrorCode Check(int32_t partition) const;
   };
-  // All that clients see, also those of the log's own that Kafka has too.
+  // Returns all topics that clients see, including the internal topics that Kafka also has.
   std::vector<std::string> Names() const;
   Found ByName(std::string_view name) const;
   Found ById(const Uuid& id);
-  // Whether it is one of the log's own topics, which clients cannot change.
+  // Whether the topic is internal. Clients cannot modify internal topics.
   static bool IsInternal(const internal::TopicState& topic);
-  // What was found, unless it is such a topic: for requests that change records.
+  // Returns `found`, or kInvalidTopic if it is internal. For requests that modify records.
   static Found ToChange(Found found);
-  // For messages that name a topic in old versions and have its id in new ones.
+  // For messages that identify a topic by name in old versions and by id in new ones.
   template <typename Topic>
   Found Find(const Topic& topic) {
     return topic.name.empty() ? ById(topic.topic_id) : ByName(topic.name);

@@ -14,7 +14,8 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// What a client must be allowed to do with each resource of this type that a request names.
+// A required permission: `operation` must be allowed on every resource of this type that the
+// request names.
 struct Need {
   AclResource type = {};
   AclOperation operation = {};
@@ -51,22 +52,24 @@ void MoveAll(std::vector<T>* from, std::vector<T>* to) {
   from->clear();
 }
 
-// What one client may do for one request.
-class Asker {
+// Authorizes one request of one client.
+class RequestAuthorizer {
  public:
-  Asker(const Acls* acls, TopicFinder* topics, const Needs* needs, Principal who)
+  RequestAuthorizer(const Acls* acls, TopicFinder* topics, const Needs* needs, Principal who)
       : acls_(acls), topics_(topics), needs_(needs), who_(std::move(who)) {}
 
   bool Allow(AclOperation operation, AclResource type, std::string_view name) const {
     if (acls_->Allow(who_, operation, type, name)) return true;
-    // Two permissions may come from elsewhere.
+    // As in Kafka, Create on the cluster allows creating any topic, and Write on any topic implies
+    // IdempotentWrite.
     if (operation == AclOperation::kCreate && type == AclResource::kTopic) {
       return acls_->Allow(who_, operation, AclResource::kCluster, kClusterName);
     }
     return operation == AclOperation::kIdempotentWrite &&
            acls_->AllowSome(who_, AclOperation::kWrite, AclResource::kTopic);
   }
-  // kNone: the client may do with this resource what the request needs, or it does not exist.
+  // Returns kNone if the request's required operations are allowed on the resource. Also returns
+  // kNone if `name` is nullopt, which means that the resource does not exist.
   ErrorCode Check(AclResource type, const std::optional<std::string>& name) const {
     const bool is_allowed = std::all_of(needs_->begin(), needs_->end(), [&](const Need& need) {
       return need.type != type || !name.has_value() || Allow(need.operation, type, *name);
@@ -74,13 +77,13 @@ class Asker {
     return is_allowed ? ErrorCode::kNone : RefusalOf(type);
   }
 
-  // Whether it may make the request at all.
+  // Authorizes the request as a whole.
   template <typename Request>
   ErrorCode CheckAll(const Request& request) const;
-  // Whether it may ask for this part of it.
+  // Authorizes one element of the request.
   template <typename Request, typename Element>
   ErrorCode CheckPart(const Request& request, const Element& element, AclResource type) const;
-  // Takes out of an answer what it may not see.
+  // Removes from the response everything that the client may not see.
   template <typename Request, typename Response>
   void Hide(const Request& request, Response* response) const;
 
@@ -103,9 +106,9 @@ class Asker {
   Principal who_;
 };
 
-// nullopt: a topic that does not exist.
+// Returns the resource name of a request element, or nullopt for an unknown topic id.
 template <typename Element>
-std::optional<std::string> Asker::NameOf(const Element& element) const {
+std::optional<std::string> RequestAuthorizer::NameOf(const Element& element) const {
   if constexpr (std::is_same_v<Element, std::string>) {
     return element;
   } else if constexpr (requires { element.group_id; }) {
@@ -124,17 +127,19 @@ std::optional<std::string> Asker::NameOf(const Element& element) const {
 }
 
 template <typename Request>
-ErrorCode Asker::CheckAll(const Request& request) const {
+ErrorCode RequestAuthorizer::CheckAll(const Request& request) const {
   std::vector<std::pair<AclResource, std::string>> named;
   bool needs_cluster = true;
-  if constexpr (requires { request.resources; }) needs_cluster = false;  // some of them do
+  // config requests are authorized separately for each resource
+  if constexpr (requires { request.resources; }) needs_cluster = false;
   if constexpr (requires { request.transactional_id; }) {
     const std::optional<std::string> id = request.transactional_id;
     if (id.has_value()) named.emplace_back(AclResource::kTransactionalId, *id);
-    needs_cluster = !id.has_value();  // whoever may use the id needs no more
+    // A producer with a transactional id needs a permission on that id, not on the cluster.
+    needs_cluster = !id.has_value();
   }
   if constexpr (requires { request.group_id; }) {
-    bool has_groups = false;  // in place of this one
+    bool has_groups = false;  // newer request versions list `groups` instead of one `group_id`
     if constexpr (requires { request.groups; }) has_groups = !request.groups.empty();
     const std::optional<std::string> group = request.group_id;
     if (!has_groups) named.emplace_back(AclResource::kGroup, group.value_or(""));
@@ -150,7 +155,8 @@ ErrorCode Asker::CheckAll(const Request& request) const {
     }
   }
   if constexpr (requires { request.transactions; }) {
-    needs_cluster = !request.transactions.empty();  // only other brokers send these
+    // Only brokers send a list of transactions, so it requires a cluster permission.
+    needs_cluster = !request.transactions.empty();
   }
   if (needs_cluster) named.emplace_back(AclResource::kCluster, kClusterName);
   for (const auto& [type, name] : named) {
@@ -161,7 +167,8 @@ ErrorCode Asker::CheckAll(const Request& request) const {
 }
 
 template <typename Request, typename Element>
-ErrorCode Asker::CheckPart(const Request& request, const Element& element, AclResource type) const {
+ErrorCode RequestAuthorizer::CheckPart(const Request& request, const Element& element,
+                                       AclResource type) const {
   if constexpr (requires { request.resources; }) {
     const AclResource own = TypeOf(element.type);
     return Check(own, own == AclResource::kCluster ? std::string(kClusterName) : element.name);
@@ -180,7 +187,7 @@ ErrorCode Asker::CheckPart(const Request& request, const Element& element, AclRe
 }
 
 template <typename Topic>
-void Asker::HideOffsets(bool asks_for_all, std::vector<Topic>* topics) const {
+void RequestAuthorizer::HideOffsets(bool asks_for_all, std::vector<Topic>* topics) const {
   const auto is_hidden = [this](const Topic& topic) { return this->IsHidden(topic); };
   if (asks_for_all) std::erase_if(*topics, is_hidden);
   for (Topic& topic : *topics) {
@@ -189,9 +196,9 @@ void Asker::HideOffsets(bool asks_for_all, std::vector<Topic>* topics) const {
   }
 }
 
-// As in Kafka, a group that has a topic which the client may not see does not show its members.
+// As in Kafka, hides all members if the group is assigned a topic that the client may not see.
 template <typename Group>
-void Asker::HideMembers(Group* group) const {
+void RequestAuthorizer::HideMembers(Group* group) const {
   const auto has_hidden = [this](const auto& member) {
     const auto& topics = member.assignment.topic_partitions;
     return std::any_of(topics.begin(), topics.end(),
@@ -202,9 +209,10 @@ void Asker::HideMembers(Group* group) const {
   group->members.clear();
 }
 
-// Takes out of a set of operations, one in each bit, those that the client may not do.
-void Asker::Narrow(AclResource type, std::string_view name, int32_t* operations) const {
-  if (*operations == INT32_MIN) return;  // the client has not asked for them
+// In an authorized_operations bit field, clears the operations that the client is not authorized
+// for.
+void RequestAuthorizer::Narrow(AclResource type, std::string_view name, int32_t* operations) const {
+  if (*operations == INT32_MIN) return;  // the client did not request this field
   for (int bit = 0; bit <= static_cast<int>(AclOperation::kTwoPhaseCommit); ++bit) {
     const bool is_set = (*operations >> bit & 1) != 0;
     if (is_set && !Allow(static_cast<AclOperation>(bit), type, name)) *operations ^= 1 << bit;
@@ -212,7 +220,7 @@ void Asker::Narrow(AclResource type, std::string_view name, int32_t* operations)
 }
 
 template <typename Request, typename Response>
-void Asker::Hide(const Request& request, Response* response) const {
+void RequestAuthorizer::Hide(const Request& request, Response* response) const {
   if constexpr (std::is_same_v<Request, OffsetFetchRequest>) {
     HideOffsets(!request.topics.has_value(), &response->topics);
     for (auto& group : response->groups) {
@@ -261,19 +269,20 @@ void Asker::Hide(const Request& request, Response* response) const {
   }
 }
 
-// Asks for all topics that the client may see, by their names. False: there are none.
-bool NameAll(const Asker& asker, const std::vector<std::string>& topics,
+// Turns a request for all topics into a request that names each topic that the client may see.
+// Returns false if there are no such topics.
+bool NameAll(const RequestAuthorizer& authorizer, const std::vector<std::string>& topics,
              DescribeTopicPartitionsRequest* request) {
   for (const std::string& name : topics) {
-    if (asker.Check(AclResource::kTopic, name) == ErrorCode::kNone)
+    if (authorizer.Check(AclResource::kTopic, name) == ErrorCode::kNone)
       request->topics.push_back({name});
   }
   return !request->topics.empty();
 }
 
-// Whether an answer may show what the request has not named.
+// Whether the response can include resources that the request did not name.
 template <typename Request>
-constexpr bool kShowsMore =
+constexpr bool kNeedsFiltering =
     std::is_same_v<Request, MetadataRequest> || std::is_same_v<Request, ListGroupsRequest> ||
     std::is_same_v<Request, OffsetFetchRequest> ||
     std::is_same_v<Request, DescribeClusterRequest> ||
@@ -286,49 +295,52 @@ constexpr bool kShowsMore =
     std::is_same_v<Request, ConsumerGroupDescribeRequest>;
 
 template <typename Request, typename Response>
-bool AdmitAs(const Asker& asker, const internal::Engine& engine, Exchange* exchange) {
+bool AdmitAs(const RequestAuthorizer& authorizer, const internal::Engine& engine,
+             Exchange* exchange) {
   Request request;
-  if (!exchange->Decode(&request)) return true;  // whoever serves it closes the connection
+  // The request is malformed; its handler will close the connection.
+  if (!exchange->Decode(&request)) return true;
   Response refused;
-  const ErrorCode code = asker.CheckAll(request);
+  const ErrorCode code = authorizer.CheckAll(request);
   if constexpr (requires { refused.error_code; }) refused.error_code = code;
-  bool is_less = code != ErrorCode::kNone;
-  bool is_empty = is_less;
+  bool is_reduced = code != ErrorCode::kNone;
+  bool is_empty = is_reduced;
   if constexpr (std::is_same_v<Request, DescribeTopicPartitionsRequest>) {
-    is_less = request.topics.empty();
-    is_empty = is_less && !NameAll(asker, engine.topics().Names(), &request);
+    is_reduced = request.topics.empty();
+    is_empty = is_reduced && !NameAll(authorizer, engine.topics().Names(), &request);
   }
   VisitLists(request, [&]<typename List>(List& list, AclResource type) {
     auto* const elements = ListIn(list);
     if (elements == nullptr) return;
     using Element = typename std::remove_pointer_t<decltype(elements)>::value_type;
-    auto& answers = AnswersTo<Element>(refused);
+    auto& answers = ResultsFor<Element>(refused);
     using Answer = typename std::remove_reference_t<decltype(answers)>::value_type;
     const std::size_t erased = std::erase_if(*elements, [&](const Element& element) {
       const ErrorCode part =
-          code != ErrorCode::kNone ? code : asker.CheckPart(request, element, type);
-      // An answer by directory has no room for topics.
+          code != ErrorCode::kNone ? code : authorizer.CheckPart(request, element, type);
+      // A DescribeLogDirs response has no field in which to report a rejected topic.
       const bool has_room = !requires(Answer answer) { answer.log_dir; };
       if (part != ErrorCode::kNone && has_room)
         answers.push_back(RefusedPart<Answer>(element, part));
       return part != ErrorCode::kNone;
     });
-    is_less = is_less || erased > 0;
-    // The answer about topics also names the brokers, whoever asks.
+    is_reduced = is_reduced || erased > 0;
+    // A Metadata response must list the brokers even if all topics are rejected.
     is_empty = is_empty || (erased > 0 && elements->empty() && !requires { refused.brokers; });
   });
   if constexpr (requires { request.acks; }) {
-    // A producer that expects no answer learns only from this that something is wrong.
-    if (is_less && request.acks == 0) return exchange->Close(), false;
+    // With acks=0 there is no response, so closing the connection is the only way to signal an
+    // error.
+    if (is_reduced && request.acks == 0) return exchange->Close(), false;
   }
   if (is_empty) return exchange->Answer(std::move(refused)), false;
-  if (!is_less && !kShowsMore<Request>) return true;
-  if (is_less) exchange->Replace(request);
-  exchange->ChangeAnswer<Response>([asker, request, refused](Response* response) mutable {
-    asker.Hide(request, response);
+  if (!is_reduced && !kNeedsFiltering<Request>) return true;
+  if (is_reduced) exchange->Replace(request);
+  exchange->ChangeResponse<Response>([authorizer, request, refused](Response* response) mutable {
+    authorizer.Hide(request, response);
     VisitLists(request, [&]<typename List>(List& list, AclResource) {
       using Element = typename std::remove_pointer_t<decltype(ListIn(list))>::value_type;
-      MoveAll(&AnswersTo<Element>(refused), &AnswersTo<Element>(*response));
+      MoveAll(&ResultsFor<Element>(refused), &ResultsFor<Element>(*response));
     });
   });
   return true;
@@ -347,7 +359,7 @@ constexpr Row For(Need first = {}, Need second = {}, Need third = {}) {
   return {Request::kApi.key, {first, second, third}};
 }
 
-// What each request needs, as in Kafka.
+// The permissions that each request requires, as in Kafka.
 constexpr Row kRows[] = {
     For<ProduceRequest>({On::kTransactionalId, To::kWrite}, {On::kTopic, To::kWrite}),
     For<FetchRequest>({On::kTopic, To::kRead}),
@@ -421,7 +433,7 @@ constexpr Row kRows[] = {
     For<CreateAclsRequest>({On::kCluster, To::kAlter}),
     For<DeleteAclsRequest>({On::kCluster, To::kAlter}),
 
-    // Everybody may make these.
+    // These require no permissions.
     For<ApiVersionsRequest>(),
     For<SaslHandshakeRequest>(),
     For<SaslAuthenticateRequest>(),
@@ -435,16 +447,16 @@ constexpr const Row* FindRow(int16_t api_key) {
 
 static_assert(std::all_of(std::begin(kApis), std::end(kApis),
                           [](const Api& api) { return FindRow(api.key) != std::end(kRows); }),
-              "each request that is served has a row");
+              "every supported API needs an entry in kRows");
 
 }  // namespace
 
 bool Access::Admit(const std::string& user, Exchange* exchange) const {
   const Row& row = *FindRow(exchange->api().key);
-  const Asker asker(acls_, topics_, &row.needs, {user, exchange->peer().host});
+  const RequestAuthorizer authorizer(acls_, topics_, &row.needs, {user, exchange->peer().host});
   bool is_left = true;
   VisitServed(row.api_key, [&]<typename Request, typename Response>(Served<Request, Response>) {
-    is_left = AdmitAs<Request, Response>(asker, *engine_, exchange);
+    is_left = AdmitAs<Request, Response>(authorizer, *engine_, exchange);
   });
   return is_left;
 }

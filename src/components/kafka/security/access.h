@@ -1,4 +1,4 @@
-// Decides which requests of a client are served, by the ACLs.
+// Authorizes client requests against the ACLs.
 #pragma once
 
 #include <string>
@@ -16,8 +16,8 @@ class Access {
   Access(const internal::Engine* engine, const Acls* acls, TopicFinder* topics)
       : engine_(engine), acls_(acls), topics_(topics) {}
 
-  // Takes out of the request whatever this user may not do or see; the answer will say so. False:
-  // nothing is left of it, and it has been answered.
+  // Removes the parts of the request that this user is not authorized for; the response reports
+  // them as errors. Returns false if nothing is left, in which case the response has been sent.
   bool Admit(const std::string& user, Exchange* exchange) const;
 
  private:

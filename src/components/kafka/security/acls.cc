@@ -13,18 +13,18 @@ namespace {
 
 constexpr uint16_t kAclVersion = 1;
 constexpr char kAcl[] = "ACL";
-constexpr std::string_view kEverything = "*";
-constexpr std::string_view kEverybody = "User:*";
+constexpr std::string_view kWildcard = "*";
+constexpr std::string_view kAnyUser = "User:*";
 constexpr std::string_view kNoAcls = "No Authorizer is configured.";
 
-// Whether `value` is one of those that an enum has behind `kAny`.
+// Whether `value` is in the inclusive range from `first` to `last`.
 template <typename Enum>
 bool IsBetween(Enum first, Enum value, Enum last) {
   return first <= value && value <= last;
 }
 
-// What is wrong with it; empty: nothing.
-std::string WhyNot(const Acl& acl) {
+// Returns why the ACL is invalid, or an empty string if it is valid.
+std::string ValidateAcl(const Acl& acl) {
   if (!IsBetween(AclResource::kTopic, acl.resource_type, AclResource::kUser)) {
     return "Invalid resource type";
   }
@@ -48,12 +48,12 @@ std::string WhyNot(const Acl& acl) {
   return "";
 }
 
-bool IsAbout(const Acl& acl, const Principal& who) {
-  return (acl.principal == kEverybody || acl.principal == "User:" + who.user) &&
-         (acl.host == kEverything || acl.host == who.host);
+bool AppliesTo(const Acl& acl, const Principal& who) {
+  return (acl.principal == kAnyUser || acl.principal == "User:" + who.user) &&
+         (acl.host == kWildcard || acl.host == who.host);
 }
 
-// The right to change something includes that to see it.
+// Permission to read or modify a resource implies permission to describe it.
 bool Implies(AclOperation allowed, AclOperation wanted) {
   if (allowed == wanted || allowed == AclOperation::kAll) return true;
   if (wanted == AclOperation::kDescribeConfigs) return allowed == AclOperation::kAlterConfigs;
@@ -67,10 +67,10 @@ bool Denies(const Acl& acl, AclOperation wanted) {
          (acl.operation == wanted || acl.operation == AclOperation::kAll);
 }
 
-// Whether the ACL's pattern fits the resource's name.
+// Whether the ACL's pattern matches the resource name.
 bool HasName(const Acl& acl, std::string_view name) {
   if (acl.pattern_type == AclPattern::kPrefixed) return name.starts_with(acl.resource_name);
-  return acl.resource_name == name || acl.resource_name == kEverything;
+  return acl.resource_name == name || acl.resource_name == kWildcard;
 }
 
 bool Fits(const AclFilter& filter, const Acl& acl) {
@@ -98,9 +98,9 @@ bool IsGood(const AclFilter& filter) {
 
 template <typename AclsByResource>
 void VisitPattern(const AclsByResource& acls, AclResource type, AclPattern pattern,
-                  std::string_view name, const std::function<void(const Acl&)>& look) {
+                  std::string_view name, const std::function<void(const Acl&)>& visit) {
   const auto found = acls.find({type, pattern, std::string(name)});
-  if (found != acls.end()) std::for_each(found->second.begin(), found->second.end(), look);
+  if (found != acls.end()) std::for_each(found->second.begin(), found->second.end(), visit);
 }
 
 }  // namespace
@@ -130,9 +130,9 @@ absl::StatusOr<Acl> DecodeAcl(std::string_view bytes) {
   acl.principal = reader.ReadString();
   acl.host = reader.ReadString();
   if (!reader.ok() || reader.remaining() != 0) {
-    return internal::Corrupt(kAcl, "its lengths disagree");
+    return internal::Corrupt(kAcl, "the stored record is truncated or has trailing bytes");
   }
-  if (const std::string why = WhyNot(acl); !why.empty()) return internal::Corrupt(kAcl, why);
+  if (const std::string why = ValidateAcl(acl); !why.empty()) return internal::Corrupt(kAcl, why);
   return acl;
 }
 
@@ -144,7 +144,7 @@ absl::Status Acls::Load() {
     return absl::OkStatus();
   };
   internal::MutexLock changing(&change_mutex_);
-  EVENTLOG_RETURN_IF_ERROR(kept_.Load(note));
+  EVENTLOG_RETURN_IF_ERROR(state_topic_.Load(note));
   internal::MutexLock lock(&mutex_);
   acls_ = std::move(acls);
   return absl::OkStatus();
@@ -158,7 +158,7 @@ void Acls::Reset() {
     forgotten.swap(acls_);
   }
   for (const auto& [resource, acls] : forgotten) {
-    for (const Acl& acl : acls) kept_.Remove(EncodeAcl(acl)).IgnoreError();
+    for (const Acl& acl : acls) state_topic_.Remove(EncodeAcl(acl)).IgnoreError();
   }
 }
 
@@ -168,11 +168,12 @@ void Acls::Enforce(std::set<std::string> super_users) {
 }
 
 void Acls::ForEach(AclResource type, std::string_view name,
-                   const std::function<void(const Acl&)>& look) const {
-  VisitPattern(acls_, type, AclPattern::kLiteral, kEverything, look);
-  if (name != kEverything) VisitPattern(acls_, type, AclPattern::kLiteral, name, look);
-  // The largest pattern that is not above `left` either begins it, or says how much of `left` the
-  // others can have.
+                   const std::function<void(const Acl&)>& visit) const {
+  VisitPattern(acls_, type, AclPattern::kLiteral, kWildcard, visit);
+  if (name != kWildcard) VisitPattern(acls_, type, AclPattern::kLiteral, name, visit);
+  // Find all PREFIXED patterns that match the name, longest first. Each step looks up the last
+  // pattern that sorts at or before `left`. If that pattern is not a prefix of `left`, no remaining
+  // match can be longer than their common prefix, so `left` is shortened to that.
   for (std::string_view left = name; !left.empty();) {
     const auto above = acls_.upper_bound({type, AclPattern::kPrefixed, std::string(left)});
     if (above == acls_.begin()) return;
@@ -183,7 +184,7 @@ void Acls::ForEach(AclResource type, std::string_view name,
         std::mismatch(prefix.begin(), prefix.end(), left.begin(), left.end()).first -
         prefix.begin());
     const bool fits = common == prefix.size();
-    if (fits) std::for_each(acls.begin(), acls.end(), look);
+    if (fits) std::for_each(acls.begin(), acls.end(), visit);
     left = left.substr(0, fits ? common - 1 : common);
   }
 }
@@ -195,7 +196,7 @@ bool Acls::Allow(const Principal& who, AclOperation operation, AclResource type,
   bool is_denied = false;
   internal::MutexLock lock(&mutex_);
   ForEach(type, name, [&](const Acl& acl) {
-    if (!IsAbout(acl, who)) return;
+    if (!AppliesTo(acl, who)) return;
     is_denied = is_denied || Denies(acl, operation);
     is_allowed = is_allowed || (acl.permission_type == AclPermission::kAllow &&
                                 Implies(acl.operation, operation));
@@ -210,7 +211,7 @@ bool Acls::AllowSome(const Principal& who, AclOperation operation, AclResource t
   filter.permission_type = AclPermission::kAllow;
   const std::set<Acl> allowed = Find(filter);
   return std::any_of(allowed.begin(), allowed.end(), [&](const Acl& acl) {
-    return IsAbout(acl, who) && Implies(acl.operation, operation) &&
+    return AppliesTo(acl, who) && Implies(acl.operation, operation) &&
            Allow(who, operation, type, acl.resource_name);
   });
 }
@@ -254,13 +255,13 @@ CreateAclsResponse Acls::Create(const CreateAclsRequest& request) {
   internal::MutexLock changing(&change_mutex_);
   for (const Acl& acl : request.creations) {
     auto& result = response.results.emplace_back();
-    const std::string why = is_enforced_ ? WhyNot(acl) : std::string(kNoAcls);
+    const std::string why = is_enforced_ ? ValidateAcl(acl) : std::string(kNoAcls);
     if (!why.empty()) {
       result.error_code = is_enforced_ ? ErrorCode::kInvalidRequest : ErrorCode::kSecurityDisabled;
       result.error_message = why;
       continue;
     }
-    const absl::Status status = kept_.Put(EncodeAcl(acl), "");
+    const absl::Status status = state_topic_.Put(EncodeAcl(acl), "");
     result.error_code = CodeOf(status);
     if (!status.ok()) continue;
     internal::MutexLock lock(&mutex_);
@@ -277,7 +278,7 @@ DeleteAclsResponse Acls::Delete(const DeleteAclsRequest& request) {
     result.error_code = Check(filter, &result.error_message);
     if (result.error_code != ErrorCode::kNone) continue;
     for (const Acl& acl : Find(filter)) {
-      const absl::Status status = kept_.Remove(EncodeAcl(acl));
+      const absl::Status status = state_topic_.Remove(EncodeAcl(acl));
       auto& deleted = result.matching_acls.emplace_back();
       static_cast<Acl&>(deleted) = acl;
       deleted.error_code = CodeOf(status);

@@ -1,7 +1,6 @@
-// The ACLs: which users may do what. They allow and deny as Kafka's StandardAuthorizer does.
+// Stores and evaluates ACLs, with the semantics of Kafka's StandardAuthorizer.
 //
-// The log keeps them in a topic of its own, each in a key with an empty value. The key is
-// little-endian:
+// Each ACL is a key with an empty value in an internal topic. The key is little-endian:
 //
 //   u16 version 1 | resource i8 | pattern i8 | operation i8 | permission i8 |
 //   resource's name | principal | host (each: u32 length, bytes)
@@ -17,59 +16,61 @@
 
 #include "base/mutex.h"
 #include "kafka/protocol/acl_messages.h"
-#include "kafka/request/kept_state.h"
+#include "kafka/request/state_topic.h"
 
 namespace eventlog::inline v1::kafka {
 
-inline constexpr std::string_view kClusterName = "kafka-cluster";  // of its only resource
+// name of the only resource of type CLUSTER
+inline constexpr std::string_view kClusterName = "kafka-cluster";
 
 std::string EncodeAcl(const Acl& acl);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+// Decodes a stored ACL. Fails with DataLoss (kCorruptData) or Unimplemented (kNewerFormat).
 absl::StatusOr<Acl> DecodeAcl(std::string_view bytes);
 
-// The client that wants to do something.
+// The authenticated user and host of a client.
 struct Principal {
   std::string user = {};
-  std::string host = {};  // a numeric address
+  std::string host = {};  // numeric IP address
 };
 
 // Thread-safe.
 class Acls {
  public:
-  explicit Acls(internal::Engine* engine) : kept_(engine, "__acls") {}
+  explicit Acls(internal::Engine* engine) : state_topic_(engine, "__acls") {}
 
-  // Reads what the log has. Errors as KeptState::Load.
+  // Loads the ACLs from the log. Errors as for StateTopic::Load.
   absl::Status Load();
-  bool HasNews() const { return kept_.HasNews(); }
-  // Without it there are no ACLs, and everybody may do everything. Before the first request.
+  bool HasChanged() const { return state_topic_.HasChanged(); }
+  // Enables authorization; without this call, everything is allowed. Call it before the first
+  // request.
   void Enforce(std::set<std::string> super_users);
 
-  // Whether nothing denies it and something allows it.
+  // Whether some ACL allows the operation and none denies it.
   bool Allow(const Principal& who, AclOperation operation, AclResource type,
              std::string_view name) const;
-  // Whether there is a resource of this type with which it is allowed.
+  // Whether the operation is allowed on at least one resource of this type.
   bool AllowSome(const Principal& who, AclOperation operation, AclResource type) const;
 
   DescribeAclsResponse Describe(const DescribeAclsRequest& request) const;
-  // These two block on the disk.
+  // Create and Delete block on disk I/O.
   CreateAclsResponse Create(const CreateAclsRequest& request);
   DeleteAclsResponse Delete(const DeleteAclsRequest& request);
-  // Forgets all ACLs, for a test that begins anew.
+  // Deletes all ACLs, when a test resets the broker.
   void Reset();
 
  private:
   using Resource = std::tuple<AclResource, AclPattern, std::string>;
 
-  // Calls `look` with all ACLs whose pattern fits the resource.
+  // Calls `visit` with each ACL whose pattern matches the resource.
   void ForEach(AclResource type, std::string_view name,
-               const std::function<void(const Acl&)>& look) const
+               const std::function<void(const Acl&)>& visit) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // kNone: it can be used.
+  // Returns kNone if ACLs are enabled and the filter is valid.
   ErrorCode Check(const AclFilter& filter, std::optional<std::string>* why) const;
   std::set<Acl> Find(const AclFilter& filter) const;
 
-  KeptState kept_;
-  internal::Mutex change_mutex_;  // held while a change is written. Taken before `mutex_`
+  StateTopic state_topic_;
+  internal::Mutex change_mutex_;  // held while writing a change; acquired before mutex_
   bool is_enforced_ = false;
   std::set<std::string> super_users_;
   mutable internal::Mutex mutex_;

@@ -18,7 +18,8 @@ constexpr std::string_view kSaslMechanisms[] = {kPlain, kScramSha256, kScramSha5
 }  // namespace
 
 Login* Sasl::LoginOf(const Exchange& exchange) {
-  return static_cast<Login*>(exchange.peer().session.get());  // Service makes all sessions
+  // The cast is safe because Service creates every session as a Login.
+  return static_cast<Login*>(exchange.peer().session.get());
 }
 
 Principal Sasl::SenderOf(const Exchange& exchange) {
@@ -26,20 +27,22 @@ Principal Sasl::SenderOf(const Exchange& exchange) {
   return {login == nullptr ? "" : login->user(), exchange.peer().host};
 }
 
-bool Sasl::IsForStrangers(const Api& api) {
+bool Sasl::IsAllowedBeforeLogin(const Api& api) {
   return api.key == api::kApiVersions.key || api.key == api::kSaslHandshake.key ||
          api.key == api::kSaslAuthenticate.key;
 }
 
 bool Sasl::IsToken(const Exchange& exchange) {
   const Login* const login = LoginOf(exchange);
-  return login != nullptr && !login->has_headers_ && login->trust_ == Login::Trust::kStranger;
+  return login != nullptr && !login->has_headers_ &&
+         login->trust_ == Login::Trust::kUnauthenticated;
 }
 
 void Sasl::Handshake(Exchange exchange, const SaslHandshakeRequest& request) {
   SaslHandshakeResponse response;
   Login* const login = LoginOf(exchange);
-  if (login == nullptr || login->trust_ != Login::Trust::kStranger || !login->mechanism_.empty()) {
+  if (login == nullptr || login->trust_ != Login::Trust::kUnauthenticated ||
+      !login->mechanism_.empty()) {
     response.error_code = ErrorCode::kIllegalSaslState;
     return exchange.Answer(std::move(response));
   }
@@ -57,10 +60,13 @@ void Sasl::Handshake(Exchange exchange, const SaslHandshakeRequest& request) {
 
 void Sasl::Authenticate(Exchange exchange, const SaslAuthenticateRequest& request) {
   const Login* const login = LoginOf(exchange);
-  if (login == nullptr || login->trust_ != Login::Trust::kStranger || login->mechanism_.empty()) {
+  if (login == nullptr || login->trust_ != Login::Trust::kUnauthenticated ||
+      login->mechanism_.empty()) {
     SaslAuthenticateResponse response;
     response.error_code = ErrorCode::kIllegalSaslState;
-    response.error_message = "SaslAuthenticate comes after a SaslHandshake, and once";
+    response.error_message =
+        "SaslAuthenticate must follow a SaslHandshake, and is invalid once authentication has "
+        "ended";
     return exchange.Answer(std::move(response));
   }
   TakeToken(std::move(exchange), request.auth_bytes.bytes);
@@ -78,7 +84,7 @@ void Sasl::TakeToken(Exchange exchange, const std::string& token) {
 }
 
 void Sasl::CheckPlain(Exchange exchange, const std::string& token) {
-  // The name as which the client wants to act, its own, and the password, with a zero between them.
+  // The token is the authorization id, user name and password, separated by NUL bytes.
   const std::size_t name_at = token.find('\0') + 1;
   const std::size_t password_at = token.find('\0', name_at) + 1;
   if (name_at == 0 || password_at == 0 || token.find('\0', password_at) != std::string::npos) {
@@ -105,7 +111,7 @@ void Sasl::CheckPlain(Exchange exchange, const std::string& token) {
     return users->IsPassword(name, password);
   };
   if (engine_->options().memory) return end(check(), std::move(exchange));
-  // It takes milliseconds, which the other clients should not have to wait.
+  // Password hashing takes milliseconds, so keep it off the loop thread.
   loop_->RunBlocking([loop = loop_, exchange = std::move(exchange), check, end]() mutable {
     loop->Post([exchange = std::move(exchange), end, is_good = check()]() mutable {
       end(is_good, std::move(exchange));

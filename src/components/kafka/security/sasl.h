@@ -1,4 +1,4 @@
-// Lets clients prove who they are, by SASL: PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512.
+// SASL authentication: PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512.
 #pragma once
 
 #include <memory>
@@ -17,41 +17,42 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Whether clients have to prove who they are.
+// Whether clients must authenticate.
 inline bool MustLogIn(const KafkaSecurityOptions& options) {
   return !options.passwords.empty() || !options.super_users.empty();
 }
 
-// How far the client of one connection has come.
+// The authentication state of one connection.
 class Login final : public net::Session {
  public:
   Trust trust() const override { return trust_; }
-  // Whose password the client has proven to know.
+  // The authenticated user.
   const std::string& user() const { return user_; }
 
  private:
   friend class Sasl;
 
-  Trust trust_ = Trust::kStranger;
+  Trust trust_ = Trust::kUnauthenticated;
   std::string user_;
-  std::string mechanism_;               // empty: none was chosen yet
-  bool has_headers_ = true;             // around its tokens. Old clients send them bare
-  std::optional<ScramExchange> scram_;  // after the first message
+  std::string mechanism_;  // empty until the handshake
+  // false for an old client that sends SASL tokens without request headers
+  bool has_headers_ = true;
+  std::optional<ScramExchange> scram_;  // set by the first SCRAM message
 };
 
-// All of its functions are for the loop's thread.
+// Use only on the event loop thread.
 class Sasl {
  public:
   Sasl(const internal::Engine* engine, const Users* users, net::Loop* loop)
       : engine_(engine), users_(users), loop_(loop) {}
 
-  // The login of whoever has sent the request. Null: the server asks nobody who he is.
+  // Returns the login state of the request's connection, or null if authentication is disabled.
   static Login* LoginOf(const Exchange& exchange);
-  // For ACLs. Where nobody logs in the user has no name.
+  // Returns the principal for ACL checks. The user name is empty if authentication is disabled.
   static Principal SenderOf(const Exchange& exchange);
-  // Whether a stranger may send this request.
-  static bool IsForStrangers(const Api& api);
-  // Whether the next frame is a token without a header. Then TakeToken answers it.
+  // Whether an unauthenticated client may send this request.
+  static bool IsAllowedBeforeLogin(const Api& api);
+  // Whether the frame is a raw SASL token without a header. If so, pass it to TakeToken.
   static bool IsToken(const Exchange& exchange);
 
   void Handshake(Exchange exchange, const SaslHandshakeRequest& request);
@@ -59,7 +60,7 @@ class Sasl {
   void TakeToken(Exchange exchange);
 
  private:
-  // The server's token, or why the client is refused.
+  // The server's next token, or the reason why the client is rejected.
   struct Step {
     bool is_refused = false;
     std::string text = {};

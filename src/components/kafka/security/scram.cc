@@ -18,8 +18,8 @@ Sha ShaOf(ScramMechanism mechanism) {
   return mechanism == ScramMechanism::kSha512 ? Sha::k512 : Sha::k256;
 }
 
-// Reads the attribute "n=value," at the beginning, with or without the comma. nullopt: it is not
-// there, or empty.
+// Consumes a leading attribute "n=value", and the comma after it, if any. Returns nullopt if the
+// attribute is missing or empty.
 std::optional<std::string_view> TakeAttribute(char name, std::string_view* message) {
   if (message->size() < 3 || (*message)[0] != name || (*message)[1] != '=') return std::nullopt;
   const std::size_t end = std::min(message->find(','), message->size());
@@ -32,7 +32,7 @@ std::optional<std::string_view> TakeAttribute(char name, std::string_view* messa
 std::optional<std::string> NameFrom(std::string_view text) {
   const std::string name = absl::StrReplaceAll(std::string(text), {{"=2C", ","}, {"=3D", "="}});
   const std::string again = absl::StrReplaceAll(name, {{",", "=2C"}, {"=", "=3D"}});
-  if (again != text) return std::nullopt;  // it has a '=' of another kind
+  if (again != text) return std::nullopt;  // the name has a '=' that is not part of an escape
   return name;
 }
 
@@ -67,7 +67,7 @@ std::string SaltFor(std::string_view secret, std::string_view user) {
 }
 
 std::optional<std::string> ScramExchange::Begin(std::string_view message) {
-  // No channel binding, and perhaps the name as which the client wants to act.
+  // The GS2 header: no channel binding, and an optional authorization id.
   if (!message.starts_with("n,")) return std::nullopt;
   message.remove_prefix(2);
   const std::optional<std::string_view> acts_as = TakeAttribute('a', &message);
@@ -101,13 +101,14 @@ std::optional<std::string> ScramExchange::Finish(std::string_view message) const
   if (!absl::Base64Unescape(std::string(message.substr(proof_at + 3)), &proof)) return std::nullopt;
   std::string_view left = without_proof;
   if (!TakeAttribute('c', &left).has_value()) return std::nullopt;
-  // librdkafka 2.0 sends its own nonce twice, which Kafka accepts.
+  // Compare only the suffix: librdkafka 2.0 repeats the client nonce before the full nonce, and
+  // Kafka accepts that.
   if (!TakeAttribute('r', &left).value_or("").ends_with(nonce_)) return std::nullopt;
   const std::string both = fmt::format("{},{},{}", client_first_, server_first_, without_proof);
   const std::string signature = Hmac(ShaOf(mechanism_), credential_.stored_key, both);
   if (proof.size() != signature.size()) return std::nullopt;
   for (std::size_t i = 0; i < proof.size(); ++i) {
-    proof[i] = static_cast<char>(proof[i] ^ signature[i]);  // the client's key
+    proof[i] = static_cast<char>(proof[i] ^ signature[i]);  // recovers the ClientKey
   }
   if (!IsSameSecret(Digest(ShaOf(mechanism_), proof), credential_.stored_key)) return std::nullopt;
   return "v=" + absl::Base64Escape(Hmac(ShaOf(mechanism_), credential_.server_key, both));

@@ -1,5 +1,5 @@
-// SCRAM (RFC 5802) on the server's side: a client proves that it knows a password, and the server
-// that it knows something made from it, without either of them sending it.
+// The server side of SCRAM (RFC 5802). The client proves that it knows the password, and the server
+// that it knows a key derived from it. Neither secret is transmitted.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace eventlog::inline v1::kafka {
 
-// What the server knows of a password. Whoever reads it cannot log in with it.
+// The stored form of a password. Knowing it is not sufficient to log in.
 struct ScramCredential {
   int32_t iterations = 0;
   std::string salt = {};
@@ -20,39 +20,42 @@ struct ScramCredential {
   friend bool operator==(const ScramCredential&, const ScramCredential&) = default;
 };
 
-constexpr int32_t kMinScramIterations = 4096;  // both as in Kafka
+// The range of allowed iteration counts, as in Kafka.
+constexpr int32_t kMinScramIterations = 4096;
 constexpr int32_t kMaxScramIterations = 16'384;
 
-// The length of a key in bytes.
+// Returns the key length in bytes.
 std::size_t ScramKeyBytes(ScramMechanism mechanism);
-// Takes milliseconds, so that nobody can guess many passwords. So does IsPassword.
+// Derives the stored credential from a password. Like IsPassword, this deliberately takes
+// milliseconds, to slow down password guessing.
 ScramCredential MakeScramCredential(ScramMechanism mechanism, std::string_view password,
                                     std::string salt, int32_t iterations);
-// The same from what a client has made of a password.
+// Derives the credential from a salted password that the client has computed.
 ScramCredential ScramCredentialFrom(ScramMechanism mechanism, std::string_view salted_password,
                                     std::string salt, int32_t iterations);
 bool IsPassword(ScramMechanism mechanism, const ScramCredential& credential,
                 std::string_view password);
-// Always the same salt for a name, which nobody can foresee who does not know the secret.
+// Derives a salt that is stable for a user name and unpredictable without `secret`.
 std::string SaltFor(std::string_view secret, std::string_view user);
 
-// One attempt to log in.
+// One authentication attempt.
 class ScramExchange {
  public:
   explicit ScramExchange(ScramMechanism mechanism) : mechanism_(mechanism) {}
 
-  // Reads the client's first message and returns the user's name. nullopt: it is none.
+  // Parses the client-first message and returns the user name, or nullopt if it is malformed.
   std::optional<std::string> Begin(std::string_view message);
-  // What to answer to that. `nonce`: printable, and of no other attempt.
+  // Returns the server-first message. `nonce` must be printable and unique to this attempt.
   std::string Challenge(ScramCredential credential, std::string_view nonce);
-  // Reads the client's proof and returns the server's. nullopt: the password is wrong.
+  // Verifies the proof in the client-final message. Returns the server-final message, or nullopt if
+  // the password is wrong.
   std::optional<std::string> Finish(std::string_view message) const;
 
  private:
   const ScramMechanism mechanism_;
   ScramCredential credential_;
-  std::string client_first_;  // without its header
-  std::string nonce_;         // of the client, then with that of the server
+  std::string client_first_;  // the client-first message without its GS2 header
+  std::string nonce_;         // the client's nonce; Challenge appends the server's nonce
   std::string server_first_;
 };
 

@@ -61,7 +61,8 @@ absl::StatusOr<ScramKey> DecodeScramKey(std::string_view bytes) {
   const bool is_secret = mechanism == kNoMechanism;
   if (!reader.ok() || reader.remaining() != 0 || name.empty() != is_secret ||
       (!is_secret && !IsKnown(mechanism))) {
-    return internal::Corrupt(kCredential, "impossible key");
+    return internal::Corrupt(kCredential,
+                             "the stored key (user name and SCRAM mechanism) is malformed");
   }
   return ScramKey(name, mechanism);
 }
@@ -76,7 +77,8 @@ absl::StatusOr<ScramCredential> DecodeScramCredential(std::string_view bytes) {
   credential.server_key = reader.ReadString();
   if (!reader.ok() || reader.remaining() != 0 || credential.iterations < 0 ||
       credential.iterations > kMaxScramIterations) {
-    return internal::Corrupt(kCredential, "impossible value");
+    return internal::Corrupt(kCredential,
+                             "the stored value (iteration count, salt and keys) is malformed");
   }
   return credential;
 }
@@ -95,7 +97,7 @@ absl::Status Users::Load() {
     return absl::OkStatus();
   };
   internal::MutexLock changing(&change_mutex_);
-  EVENTLOG_RETURN_IF_ERROR(kept_.Load(note));
+  EVENTLOG_RETURN_IF_ERROR(state_topic_.Load(note));
   internal::MutexLock lock(&mutex_);
   stored_ = std::move(stored);
   if (!secret.empty()) secret_ = std::move(secret);
@@ -109,17 +111,19 @@ void Users::Reset() {
     internal::MutexLock lock(&mutex_);
     forgotten.swap(stored_);
   }
-  for (const auto& [key, credential] : forgotten) kept_.Remove(EncodeScramKey(key)).IgnoreError();
+  for (const auto& [key, credential] : forgotten)
+    state_topic_.Remove(EncodeScramKey(key)).IgnoreError();
 }
 
 absl::Status Users::Add(const std::map<std::string, std::string>& passwords) {
   internal::MutexLock lock(&mutex_);
   if (secret_.empty()) {
-    // Stored, as the answer for an unknown user must not change with a restart: that would show who
-    // is unknown. A follower gets it later.
+    // Persist the secret from which fake salts are derived. If an unknown user's salt changed on
+    // restart, an attacker could tell which users do not exist. A follower cannot write, and
+    // receives the leader's secret later by replication.
     std::string secret = RandomBytes(kSecretBytes);
-    const absl::Status kept =
-        kept_.Put(EncodeScramKey({"", kNoMechanism}), EncodeScramCredential({0, secret, "", ""}));
+    const absl::Status kept = state_topic_.Put(EncodeScramKey({"", kNoMechanism}),
+                                               EncodeScramCredential({0, secret, "", ""}));
     if (ReasonOf(kept) != ErrorReason::kNotLeader) EVENTLOG_RETURN_IF_ERROR(kept);
     secret_ = std::move(secret);
   }
@@ -162,7 +166,7 @@ DescribeUserScramCredentialsResponse Users::Describe(
     const DescribeUserScramCredentialsRequest& request) const {
   DescribeUserScramCredentialsResponse response;
   internal::MutexLock lock(&mutex_);
-  std::map<std::string, int> names;  // and how often each was asked for
+  std::map<std::string, int> names;  // how often the request lists each user name
   if (request.users.has_value()) {
     for (const auto& user : *request.users) ++names[user.name];
   }
@@ -216,16 +220,17 @@ std::optional<Refusal> Users::Check(const Change::Upsertion& change) const {
   if (change.iterations > kMaxScramIterations) return unacceptable("Too many iterations");
   if (change.salt.bytes.empty() || change.salt.bytes.size() > kMaxSaltBytes ||
       change.salted_password.bytes.size() != ScramKeyBytes(change.mechanism)) {
-    return unacceptable("The salt or the salted password has an impossible length");
+    return unacceptable("The salt or the salted password has an invalid length");
   }
   internal::MutexLock lock(&mutex_);
   if (!added_.contains({change.name, change.mechanism})) return std::nullopt;
-  return unacceptable("The server was started with a password for this user");
+  return unacceptable(
+      "This user's password is set in the server's options and cannot be changed by a client");
 }
 
 absl::Status Users::Make(const Change::Deletion& change) {
   const ScramKey key(change.name, change.mechanism);
-  EVENTLOG_RETURN_IF_ERROR(kept_.Remove(EncodeScramKey(key)));
+  EVENTLOG_RETURN_IF_ERROR(state_topic_.Remove(EncodeScramKey(key)));
   internal::MutexLock lock(&mutex_);
   stored_.erase(key);
   return absl::OkStatus();
@@ -235,7 +240,8 @@ absl::Status Users::Make(const Change::Upsertion& change) {
   const ScramKey key(change.name, change.mechanism);
   ScramCredential credential = ScramCredentialFrom(change.mechanism, change.salted_password.bytes,
                                                    change.salt.bytes, change.iterations);
-  EVENTLOG_RETURN_IF_ERROR(kept_.Put(EncodeScramKey(key), EncodeScramCredential(credential)));
+  EVENTLOG_RETURN_IF_ERROR(
+      state_topic_.Put(EncodeScramKey(key), EncodeScramCredential(credential)));
   internal::MutexLock lock(&mutex_);
   stored_.insert_or_assign(key, std::move(credential));
   return absl::OkStatus();

@@ -1,12 +1,13 @@
-// The users that may log in, and what the server knows of their passwords.
+// The users that may log in, and their SCRAM credentials.
 //
-// The log keeps it in a topic of its own. Key and value are little-endian and begin with a version:
+// They are stored in an internal topic. Keys and values are little-endian and start with a version:
 //
 //   key:   u16 version 1 | mechanism i8 | name (u32 length, bytes)
 //   value: u16 version 1 | iterations i32 | salt | stored key | server key (each: u32 length,
 //   bytes)
 //
-// The key with mechanism 0 and no name has 32 secret bytes in place of a salt, and empty keys.
+// One special entry, with mechanism 0 and an empty name, stores the server's 32-byte secret in its
+// salt field. Its stored key and server key are empty.
 #pragma once
 
 #include <map>
@@ -16,51 +17,52 @@
 
 #include "base/mutex.h"
 #include "kafka/protocol/security_messages.h"
-#include "kafka/request/kept_state.h"
+#include "kafka/request/state_topic.h"
 #include "kafka/security/scram.h"
 
 namespace eventlog::inline v1::kafka {
 
-using ScramKey = std::pair<std::string, ScramMechanism>;  // a user's name and how it logs in
+using ScramKey = std::pair<std::string, ScramMechanism>;  // user name and mechanism
 
 std::string EncodeScramKey(const ScramKey& key);
 std::string EncodeScramCredential(const ScramCredential& credential);
-// DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+// Decode a stored key or value. Both fail with DataLoss (kCorruptData) or Unimplemented
+// (kNewerFormat).
 absl::StatusOr<ScramKey> DecodeScramKey(std::string_view bytes);
 absl::StatusOr<ScramCredential> DecodeScramCredential(std::string_view bytes);
 
 // Thread-safe.
 class Users {
  public:
-  explicit Users(internal::Engine* engine) : kept_(engine, kUsersTopic) {}
+  explicit Users(internal::Engine* engine) : state_topic_(engine, kUsersTopic) {}
 
-  // Reads what the log has. Errors as KeptState::Load.
+  // Loads the users from the log. Errors as for StateTopic::Load.
   absl::Status Load();
-  bool HasNews() const { return kept_.HasNews(); }
-  // Adds users that the log does not keep. They come before those of the same name that it has.
-  // Blocks on the disk, and takes milliseconds for each.
+  bool HasChanged() const { return state_topic_.HasChanged(); }
+  // Adds users that are not persisted. They take precedence over stored users of the same name.
+  // Blocks on disk I/O, and takes milliseconds per user.
   absl::Status Add(const std::map<std::string, std::string>& passwords);
 
-  // What a client has to prove to be this user. For an unknown one it looks alike, and cannot be
-  // proven.
+  // Returns the user's credential. For an unknown user, returns a fake one that looks real but
+  // matches no password.
   ScramCredential Find(const std::string& user, ScramMechanism mechanism) const;
-  // Takes milliseconds, also for an unknown user.
+  // Verifies a password. Takes milliseconds, even for an unknown user.
   bool IsPassword(const std::string& user, std::string_view password) const;
 
   DescribeUserScramCredentialsResponse Describe(
       const DescribeUserScramCredentialsRequest& request) const;
-  // Nobody has any.
+  // Returns an empty result, because quotas are not supported.
   DescribeClientQuotasResponse DescribeQuotas(const DescribeClientQuotasRequest& request) const;
-  // Blocks on the disk.
+  // Creates, changes or deletes credentials. Blocks on disk I/O.
   AlterUserScramCredentialsResponse Alter(const AlterUserScramCredentialsRequest& request);
-  // Forgets the users that clients have made, for a test that begins anew.
+  // Deletes the users that clients have created, when a test resets the broker.
   void Reset();
 
  private:
   using Credentials = std::map<ScramKey, ScramCredential>;
 
   const ScramCredential* Known(const ScramKey& key) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // nullopt: there is nothing against it.
+  // Validates a change. Returns nullopt if it is allowed.
   std::optional<std::pair<ErrorCode, std::string>> Check(
       const AlterUserScramCredentialsRequest::Deletion& change) const;
   std::optional<std::pair<ErrorCode, std::string>> Check(
@@ -68,12 +70,13 @@ class Users {
   absl::Status Make(const AlterUserScramCredentialsRequest::Deletion& change);
   absl::Status Make(const AlterUserScramCredentialsRequest::Upsertion& change);
 
-  KeptState kept_;
-  internal::Mutex change_mutex_;  // held while changes are written. Taken before `mutex_`
+  StateTopic state_topic_;
+  internal::Mutex change_mutex_;  // held while writing changes; acquired before mutex_
   mutable internal::Mutex mutex_;
   Credentials stored_ ABSL_GUARDED_BY(mutex_);
   Credentials added_ ABSL_GUARDED_BY(mutex_);
-  std::string secret_ ABSL_GUARDED_BY(mutex_);  // makes the salts of added and unknown users
+  // Used to derive the salts of the users passed to Add, and the fake salts of unknown users.
+  std::string secret_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -17,9 +17,11 @@ using Source = DescribeConfigsResponse::Source;
 using Entries = std::vector<DescribeConfigsResponse::Entry>;
 
 constexpr std::string_view kAllBrokers = "";
-constexpr std::size_t kMaxResources = 1000;  // that have configs and are no topics
+// Maximum number of brokers and groups that have non-default configs.
+constexpr std::size_t kMaxResources = 1000;
 
-// Where a value that is not the default comes from.
+// Returns the config source (topic, group or broker) that DescribeConfigs reports for a non-default
+// value.
 Source SourceOf(ResourceType type, std::string_view name) {
   switch (type) {
     case ResourceType::kTopic:
@@ -32,7 +34,7 @@ Source SourceOf(ResourceType type, std::string_view name) {
   return name == kAllBrokers ? Source::kAllBrokers : Source::kBroker;
 }
 
-// The elements of a list, with those of `change` added or taken out.
+// Returns the comma-separated list with the elements of `change` appended or removed.
 std::string ChangedList(const std::string& list, const ConfigChange& change) {
   std::vector<std::string> elements = absl::StrSplit(list, ',', absl::SkipEmpty());
   for (const std::string& element :
@@ -76,7 +78,7 @@ Entries EntriesOf(ResourceType type, std::string_view name, ConfigValues values)
   return entries;
 }
 
-// Where the value comes from, and the default that it hides.
+// Returns the synonyms of a config: its own value and source, and the default that it overrides.
 std::vector<DescribeConfigsResponse::Synonym> SynonymsOf(
     ResourceType type, const DescribeConfigsResponse::Entry& entry) {
   std::vector<DescribeConfigsResponse::Synonym> synonyms;
@@ -91,7 +93,7 @@ std::vector<DescribeConfigsResponse::Synonym> SynonymsOf(
   return synonyms;
 }
 
-bool NamesOneTwice(const std::vector<ConfigChange>& changes) {
+bool HasDuplicateNames(const std::vector<ConfigChange>& changes) {
   for (auto change = changes.begin(); change != changes.end(); ++change) {
     const auto same = [change](const ConfigChange& other) { return other.name == change->name; };
     if (std::any_of(changes.begin(), change, same)) return true;
@@ -111,10 +113,11 @@ Configs::Outcome Configs::Values(const Resource& resource, ConfigValues* values)
     if (found.topic != nullptr) *values = TopicConfigValues(found.topic->config());
     return {found.error_code, ""};
   }
-  const bool is_there = resource.type != ResourceType::kBroker || resource.name == kAllBrokers ||
-                        brokers_->Find(resource.name).has_value();
-  if (KnownConfigs(resource.type).empty() || !is_there) {
-    return Refuse(ErrorCode::kInvalidRequest, "there is nothing of this name that has configs");
+  const bool is_present = resource.type != ResourceType::kBroker || resource.name == kAllBrokers ||
+                          brokers_->Find(resource.name).has_value();
+  if (KnownConfigs(resource.type).empty() || !is_present) {
+    return Refuse(ErrorCode::kInvalidRequest,
+                  "unknown broker id or unsupported config resource type");
   }
   internal::MutexLock lock(&mutex_);
   const auto found = set_.find(resource);
@@ -176,7 +179,8 @@ Configs::Outcome Configs::Resolve(const Resource& resource, const ConfigValues& 
   if (change.operation == Operation::kSet) return {};
   const KnownConfig* const known = FindKnownConfig(resource.type, change.name);
   if (known == nullptr || known->type != KnownConfig::Type::kList) {
-    return Refuse(ErrorCode::kInvalidConfig, change.name + " is no list: set it as a whole");
+    return Refuse(ErrorCode::kInvalidConfig,
+                  change.name + " is not a list, so APPEND and SUBTRACT are invalid: use SET");
   }
   const auto value = values.find(change.name);
   to->value = ChangedList(value == values.end() ? std::string(known->default_value) : value->second,
@@ -190,8 +194,8 @@ AlterConfigsResponse Configs::Change(const IncrementalAlterConfigsRequest& reque
     const Resource resource = {wanted.type, wanted.name};
     ConfigValues values;
     Outcome outcome = Values(resource, &values);
-    if (NamesOneTwice(wanted.configs)) {
-      outcome = Refuse(ErrorCode::kInvalidRequest, "a config is named twice");
+    if (HasDuplicateNames(wanted.configs)) {
+      outcome = Refuse(ErrorCode::kInvalidRequest, "the request changes the same config twice");
     }
     std::vector<Config> configs;
     for (const auto& change : wanted.configs) {
@@ -227,9 +231,10 @@ Configs::Outcome Configs::Apply(const Resource& resource, const std::vector<Conf
   }
   for (const Config& config : configs) {
     const KnownConfig* const known = FindKnownConfig(resource.type, config.name);
-    if (known == nullptr && !config.value.has_value()) continue;  // nothing to undo
+    // deleting an unknown config is a no-op
+    if (known == nullptr && !config.value.has_value()) continue;
     if (known == nullptr) {
-      return Refuse(ErrorCode::kInvalidConfig, "there is no config " + config.name);
+      return Refuse(ErrorCode::kInvalidConfig, "unknown config " + config.name);
     }
     if (known->use == KnownConfig::Use::kFixed) {
       return Refuse(ErrorCode::kInvalidRequest, config.name + " cannot be changed");
@@ -244,7 +249,8 @@ Configs::Outcome Configs::Apply(const Resource& resource, const std::vector<Conf
   if (validate_only) return {};
   internal::MutexLock lock(&mutex_);
   if (set_.size() >= kMaxResources && !set_.contains(resource)) {
-    return Refuse(ErrorCode::kPolicyViolation, "too many groups have configs");
+    return Refuse(ErrorCode::kPolicyViolation,
+                  "cannot store the config: too many groups already have non-default configs");
   }
   ConfigValues& values = set_[resource];
   if (replaces) values.clear();
@@ -261,9 +267,9 @@ Configs::Outcome Configs::ApplyToTopic(const std::string& topic, const std::vect
   TopicOptions options;
   absl::Status status = replaces ? ResetTopicConfigs(&options) : absl::OkStatus();
   const TopicFinder::Found found = topics_->ByName(topic);
-  const bool goes_on = !replaces && found.topic != nullptr;
-  status.Update(SetTopicConfigs(goes_on ? found.topic->config() : internal::TopicConfig(), configs,
-                                &options));
+  const bool is_incremental = !replaces && found.topic != nullptr;
+  status.Update(SetTopicConfigs(is_incremental ? found.topic->config() : internal::TopicConfig(),
+                                configs, &options));
   if (status.ok() && !validate_only) status = engine_->AlterTopic(topic, options);
   const bool is_invalid = absl::IsInvalidArgument(status);
   return {is_invalid ? ErrorCode::kInvalidConfig : CodeOf(status), std::string(status.message())};
@@ -271,7 +277,8 @@ Configs::Outcome Configs::ApplyToTopic(const std::string& topic, const std::vect
 
 ListConfigResourcesResponse Configs::List(const ListConfigResourcesRequest& request,
                                           int16_t version) const {
-  if (version == 0) return {};  // asks for the metrics that clients shall send: there are none
+  // Version 0 of this request lists only client metrics resources, and this server has none.
+  if (version == 0) return {};
   const auto& types = request.resource_types;
   const auto is_wanted = [&types](ResourceType type) {
     return types.empty() || std::find(types.begin(), types.end(), type) != types.end();

@@ -19,14 +19,14 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All configs of a topic, as DescribeConfigs lists them.
+// Returns all configs of a topic, as DescribeConfigs lists them.
 std::vector<DescribeConfigsResponse::Entry> DescribeTopicConfigs(
     std::string_view name, const internal::TopicConfig& config);
 
-// Thread-safe. What changes topics blocks on the disk.
+// Thread-safe. Functions that change topics block on disk I/O.
 class Configs {
  public:
-  // `num_partitions`: the config of this name.
+  // `num_partitions` is reported as the broker config num.partitions.
   Configs(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
           int32_t num_partitions)
       : engine_(engine), topics_(topics), brokers_(brokers), num_partitions_(num_partitions) {}
@@ -37,11 +37,11 @@ class Configs {
   AlterConfigsResponse Replace(const AlterConfigsRequest& request);
   ListConfigResourcesResponse List(const ListConfigResourcesRequest& request,
                                    int16_t version) const;
-  // What clients have set for a group; nullopt: nothing.
+  // Returns the value that clients have set for a group config, or nullopt.
   std::optional<std::string> TextOfGroup(const std::string& group, std::string_view name) const;
-  // The config of a group as a number.
+  // Like TextOfGroup, but parses the value as an integer.
   std::optional<int64_t> OfGroup(const std::string& group, std::string_view name) const;
-  // Forgets what was set for the broker and for groups.
+  // Clears all broker and group configs.
   void Reset();
 
  private:
@@ -50,17 +50,17 @@ class Configs {
     std::string name = {};
     friend auto operator<=>(const Resource&, const Resource&) = default;
   };
-  // The code and the text for a client.
+  // An error code and message for the client.
   using Outcome = std::pair<ErrorCode, std::string>;
 
   static Outcome Refuse(ErrorCode code, std::string why) { return {code, std::move(why)}; }
   static AlterConfigsResponse::Result ResultOf(const Resource& resource, Outcome outcome);
-  // What a change makes of a value; null: its default.
+  // Computes the value that results from an incremental change. A null value means the default.
   static Outcome Resolve(const Resource& resource, const ConfigValues& values,
                          const IncrementalAlterConfigsRequest::Change& change, Config* to);
-  // The values that are not their defaults, or all of a topic.
+  // Returns the non-default values of a broker or group, or all values of a topic.
   Outcome Values(const Resource& resource, ConfigValues* values) const;
-  // Sets these configs, and with `replaces` gives all others their defaults.
+  // Sets these configs. If `replaces` is set, resets all others to their defaults.
   Outcome Apply(const Resource& resource, const std::vector<Config>& configs, bool replaces,
                 bool validate_only);
   Outcome ApplyToTopic(const std::string& topic, const std::vector<Config>& configs, bool replaces,
@@ -71,7 +71,8 @@ class Configs {
   const Brokers* const brokers_;
   const int32_t num_partitions_;
   mutable internal::Mutex mutex_;
-  std::map<Resource, ConfigValues> set_ ABSL_GUARDED_BY(mutex_);  // of all that are not topics
+  // the configs that clients have set for brokers and groups
+  std::map<Resource, ConfigValues> set_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -10,11 +10,14 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr int64_t kReadAtOnce = 1 << 20;      // what is read is decompressed, too
-constexpr int64_t kMaxFetchBytes = 16 << 20;  // of one answer, whatever the client asks for
+// Maximum bytes per read from a partition. It is small because each read also decompresses the
+// batches.
+constexpr int64_t kMaxReadBytes = 1 << 20;
+constexpr int64_t kMaxFetchBytes = 16 << 20;  // caps the client's max_bytes
 
-// The batches as clients read them, of this size. They are copied: what was read may be much larger
-// when it is decompressed, and a slow client would hold it.
+// Copies the batches into one buffer of size `bytes`, in Kafka's wire format. Without the copy, a
+// slow client would keep the original batches in memory, including their decompressed records,
+// which may be much larger.
 net::PinnedBytes Join(const std::vector<internal::StoredBatch>& batches, std::size_t bytes,
                       net::BufferPool* buffers) {
   const std::shared_ptr<char[]> memory = buffers->Take(bytes);
@@ -25,14 +28,14 @@ net::PinnedBytes Join(const std::vector<internal::StoredBatch>& batches, std::si
 
 }  // namespace
 
-// A partition as a fetch has found it, which then waits for news.
-struct Fetches::Seen {
-  std::shared_ptr<internal::TopicState> topic;  // owns the next
+// The state of a partition when a fetch started waiting on it.
+struct Fetches::WatchedPartition {
+  std::shared_ptr<internal::TopicState> topic;  // keeps `partition` alive
   internal::Partition* partition;
   int64_t offset = 0;
   int32_t leader_epoch = 0;
 
-  bool HasNews(bool only_committed) const {
+  bool HasChanged(bool only_committed) const {
     const int64_t end =
         only_committed ? partition->last_stable_offset() : partition->high_watermark();
     return end > offset || partition->leader_epoch() != leader_epoch ||
@@ -45,26 +48,27 @@ struct Fetches::Waiting {
   FetchRequest request;
   absl::Duration deadline;
   bool is_last_try = false;
-  // While it waits for news:
-  std::vector<Seen> seen = {};
+  // The following fields are set while the fetch waits for records.
+  std::vector<WatchedPartition> watched = {};
   std::unique_ptr<internal::WaitRegistration> registration = {};
   std::unique_ptr<net::Loop::Planned> timer = {};
 
-  bool HasNews() const {
+  bool HasChanged() const {
     const bool only_committed = request.isolation_level == kReadCommitted;
-    return std::any_of(seen.begin(), seen.end(),
-                       [only_committed](const Seen& each) { return each.HasNews(only_committed); });
+    return std::any_of(
+        watched.begin(), watched.end(),
+        [only_committed](const WatchedPartition& each) { return each.HasChanged(only_committed); });
   }
 };
 
 Fetches::Fetches(internal::Engine* engine, TopicFinder* topics, net::Loop* loop,
-                 internal::EventFd news)
+                 internal::EventFd records_ready)
     : engine_(engine),
       topics_(topics),
       loop_(loop),
-      news_fd_(news.fd()),
-      news_(std::move(news)),
-      watch_(loop->WhenReadable(news_fd_, [this] { TryAll(); })) {}
+      records_ready_fd_(records_ready.fd()),
+      records_ready_(std::move(records_ready)),
+      watch_(loop->WhenReadable(records_ready_fd_, [this] { TryAll(); })) {}
 
 void Fetches::Fetch(Exchange exchange, const FetchRequest& request) {
   const absl::Duration deadline =
@@ -92,7 +96,8 @@ void Fetches::Finish(const std::shared_ptr<Waiting>& fetch, Result result) {
   if (left <= absl::ZeroDuration()) return fetch->exchange.Answer(std::move(result.response));
   fetch->timer = loop_->After(left, [this, weak = std::weak_ptr<Waiting>(fetch)] {
     const auto late = weak.lock();
-    if (late == nullptr || late->timer == nullptr) return;  // it is being tried already
+    // the fetch has already been woken up and is reading again
+    if (late == nullptr || late->timer == nullptr) return;
     late->timer.reset();
     late->is_last_try = true;
     waiting_.remove(late);
@@ -104,28 +109,30 @@ void Fetches::Finish(const std::shared_ptr<Waiting>& fetch, Result result) {
 
 void Fetches::Wait(const std::shared_ptr<Waiting>& fetch) {
   std::vector<internal::WaitSet*> sets = {engine_->sleepers()};
-  fetch->seen.clear();
+  fetch->watched.clear();
   for (const auto& topic : fetch->request.topics) {
     const TopicFinder::Found found = topics_->Find(topic);
     if (found.topic == nullptr) continue;
     for (const auto& partition : topic.partitions) {
       const auto of = found.topic->FindPartition(partition.index);
-      if (!of.ok()) return Try(fetch);  // it is another topic by now, and the client learns that
+      // The topic was recreated without this partition. Read again to report the error.
+      if (!of.ok()) return Try(fetch);
       sets.push_back((*of)->waiters());
-      fetch->seen.push_back({found.topic, *of, partition.fetch_offset, (*of)->leader_epoch()});
+      fetch->watched.push_back({found.topic, *of, partition.fetch_offset, (*of)->leader_epoch()});
     }
   }
-  fetch->registration = std::make_unique<internal::WaitRegistration>(&news_, std::move(sets));
+  fetch->registration =
+      std::make_unique<internal::WaitRegistration>(&records_ready_, std::move(sets));
   waiting_.push_back(fetch);
-  // What has come between the read and the registration has notified nobody.
-  if (fetch->request.min_bytes <= 1 && fetch->HasNews()) news_.Set();
+  // Check again: records appended before we registered triggered no wakeup.
+  if (fetch->request.min_bytes <= 1 && fetch->HasChanged()) records_ready_.Set();
 }
 
 void Fetches::TryAll() {
-  news_.Clear();
+  records_ready_.Clear();
   const bool is_open = internal::Call(engine_).status().ok();
   for (const auto& fetch : std::exchange(waiting_, {})) {
-    if (is_open && !fetch->HasNews()) {  // they are for another one
+    if (is_open && !fetch->HasChanged()) {  // the wakeup was for another fetch
       waiting_.push_back(fetch);
       continue;
     }
@@ -164,7 +171,8 @@ bool Fetches::ReadFrom(const TopicFinder::Found& found, const FetchRequest::Part
   answer->error_code = found.Check(partition.index);
   if (answer->error_code != ErrorCode::kNone) return false;
   internal::Partition* const of = found.topic->partition(partition.index).get();
-  // In this order: what lies below the last stable offset is committed or aborted by now.
+  // Read the last stable offset first, so that all records below it are already committed or
+  // aborted when the records and the aborted transactions are read.
   answer->last_stable_offset = of->last_stable_offset();
   answer->high_watermark = of->high_watermark();
   const int64_t end = only_committed ? answer->last_stable_offset : INT64_MAX;
@@ -178,9 +186,9 @@ bool Fetches::ReadFrom(const TopicFinder::Found& found, const FetchRequest::Part
   bool is_full = false;
   while (!is_full && room.Has(bytes, 1) && (offset < end || offset > answer->high_watermark)) {
     batches.clear();
-    const int64_t left = std::min(room.bytes - bytes, kReadAtOnce);
+    const int64_t left = std::min(room.bytes - bytes, kMaxReadBytes);
     const absl::Status status = of->Read(offset, std::max<int64_t>(left, 1), &cursor, &batches);
-    // An error behind good records is left to the next fetch.
+    // If valid records precede an error, return them and let the next fetch report the error.
     if (bytes == 0) answer->error_code = CodeOf(status);
     while (!batches.empty() && batches.back().header.base_offset >= end) batches.pop_back();
     if (batches.empty()) break;

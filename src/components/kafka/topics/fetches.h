@@ -1,4 +1,4 @@
-// Fetches of records. One that finds too little waits for more, without a thread.
+// Handles Fetch requests. A fetch that finds too little data waits without occupying a thread.
 #pragma once
 
 #include <list>
@@ -13,39 +13,40 @@
 
 namespace eventlog::inline v1::kafka {
 
-// All of its functions are for the loop's thread.
+// Use only on the event loop thread.
 class Fetches {
  public:
-  // `news` must have a descriptor.
-  Fetches(internal::Engine* engine, TopicFinder* topics, net::Loop* loop, internal::EventFd news);
+  // `records_ready` must hold a valid descriptor.
+  Fetches(internal::Engine* engine, TopicFinder* topics, net::Loop* loop,
+          internal::EventFd records_ready);
 
-  // Answers when there are min_bytes of records, an error, or when max_wait_ms have passed.
+  // Responds when min_bytes of records are available, an error occurs, or max_wait_ms has elapsed.
   void Fetch(Exchange exchange, const FetchRequest& request);
-  // Ends all that wait, without an answer.
+  // Abandons all waiting fetches without a response.
   void Clear() { waiting_.clear(); }
 
  private:
-  struct Seen;
+  struct WatchedPartition;
   struct Waiting;
   struct Result {
     FetchResponse response = {};
     int64_t bytes = 0;
     bool has_error = false;
-    bool is_full = false;  // there was no room for a batch
+    bool is_full = false;  // a batch did not fit within the response's size limits
   };
-  // How much one partition may add to an answer.
+  // How many bytes one partition may add to a response.
   struct Room {
     int64_t bytes = 0;
-    bool takes_any = false;  // a first batch, however large: else the client would never get on
+    bool allow_oversized = false;  // allow a first batch of any size, so the client makes progress
 
     bool Has(int64_t taken, int64_t more) const {
-      return taken + more <= bytes || (takes_any && taken == 0);
+      return taken + more <= bytes || (allow_oversized && taken == 0);
     }
   };
 
-  // Thread-safe. Blocks for disk reads.
+  // Reads the requested records without waiting for new ones. Thread-safe. Blocks for disk reads.
   Result Read(const FetchRequest& request);
-  // Returns whether there was no room for a batch.
+  // Reads one partition. Returns true if it stopped because the next batch did not fit in `room`.
   bool ReadFrom(const TopicFinder::Found& found, const FetchRequest::Partition& partition,
                 const Room& room, bool only_committed, FetchResponse::Partition* answer);
   void Try(const std::shared_ptr<Waiting>& fetch);
@@ -56,8 +57,8 @@ class Fetches {
   internal::Engine* const engine_;
   TopicFinder* const topics_;
   net::Loop* const loop_;
-  const int news_fd_;
-  internal::Event news_;  // one for all: partitions with records set it
+  const int records_ready_fd_;
+  internal::Event records_ready_;  // shared by all fetches; set when a partition has records
   const std::unique_ptr<net::Loop::Planned> watch_;
   std::list<std::shared_ptr<Waiting>> waiting_;
 };

@@ -61,7 +61,7 @@ constexpr KnownConfig kTopicConfigs[] = {
     {"unclean.leader.election.enable", Type::kBoolean, "false"},
 };
 
-// Of topics and of brokers.
+// Pairs of a topic config and the corresponding broker config.
 constexpr std::pair<std::string_view, std::string_view> kBrokerNames[] = {
     {"cleanup.policy", "log.cleanup.policy"},
     {"compression.gzip.level", "compression.gzip.level"},
@@ -199,7 +199,8 @@ absl::Status CheckConfigValue(const KnownConfig& config, const std::string& valu
           ? ParseShareReset(value, absl::UnixEpoch()).has_value()
           : words.empty() || std::find(words.begin(), words.end(), value) != words.end();
   if (is_word && HasType(config, value)) return absl::OkStatus();
-  return absl::InvalidArgumentError(std::string(config.name) + " cannot be '" + value + "'");
+  return absl::InvalidArgumentError("invalid value '" + value + "' for the config " +
+                                    std::string(config.name));
 }
 
 }  // namespace eventlog::inline v1::kafka

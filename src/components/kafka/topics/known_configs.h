@@ -1,4 +1,4 @@
-// The configs that Kafka's clients know, with the defaults that they have here.
+// The configs that Kafka clients know, with this server's defaults.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Of a group whose members use the newer protocol.
+// Configs of KIP-848 consumer groups.
 inline constexpr std::string_view kHeartbeatConfig = "consumer.heartbeat.interval.ms";
 inline constexpr std::string_view kSessionConfig = "consumer.session.timeout.ms";
-// Of a share group.
+// Configs of share groups.
 inline constexpr std::string_view kShareHeartbeatConfig = "share.heartbeat.interval.ms";
 inline constexpr std::string_view kShareSessionConfig = "share.session.timeout.ms";
 inline constexpr std::string_view kShareLockConfig = "share.record.lock.duration.ms";
@@ -27,7 +27,7 @@ inline constexpr std::string_view kShareMaxLocksConfig = "share.partition.max.re
 inline constexpr std::string_view kShareResetConfig = "share.auto.offset.reset";
 
 struct KnownConfig {
-  // As DescribeConfigs names them.
+  // The config types of DescribeConfigs.
   enum class Type : int8_t {
     kBoolean = 1,
     kString = 2,
@@ -37,30 +37,31 @@ struct KnownConfig {
     kList = 7
   };
   enum class Use : int8_t {
-    kKept,   // for clients that ask; BatchRules has those that have an effect
-    kLog,    // the library has a config of this name
-    kFixed,  // nobody can set it
+    kKept,   // stored and reported to clients, but has no effect unless BatchRules uses it
+    kLog,    // maps to eventlog's own topic config of the same name
+    kFixed,  // read-only
   };
 
   std::string_view name;
   Type type = Type::kString;
   std::string_view default_value;
   Use use = Use::kKept;
-  std::string_view words = {};  // its only values, separated by commas; empty: any
-  int64_t least = std::numeric_limits<int64_t>::min();  // of a number
+  std::string_view words = {};  // comma-separated allowed values; empty allows any value
+  // `least` and `most` are the inclusive range of a numeric value.
+  int64_t least = std::numeric_limits<int64_t>::min();
   int64_t most = std::numeric_limits<int64_t>::max();
 };
 
-// None for a type whose configs are not known.
+// Returns the configs of a resource type; empty for an unsupported type.
 absl::Span<const KnownConfig> KnownConfigs(ResourceType type);
-// Null when there is none.
+// Returns null if the config is unknown.
 const KnownConfig* FindKnownConfig(ResourceType type, std::string_view name);
-// The broker's config that has the default of a topic's; empty: none.
+// Returns the broker config that provides a topic config's default, or an empty string.
 std::string_view BrokerConfigFor(std::string_view topic_config);
-// Where a share group begins in a topic that is new to it: at the first record of this time. `text`
-// is a value of kShareResetConfig: earliest, latest or by_duration:P1DT2H30M. nullopt: it is none.
+// Parses a kShareResetConfig value (earliest, latest or by_duration:P1DT2H30M) into the timestamp
+// at which a share group starts in a new topic. Returns nullopt if it is invalid.
 std::optional<absl::Time> ParseShareReset(const std::string& text, absl::Time now);
-// InvalidArgument: the config cannot have this value.
+// Returns InvalidArgument if the value is invalid for this config.
 absl::Status CheckConfigValue(const KnownConfig& config, const std::string& value);
 
 }  // namespace eventlog::inline v1::kafka

@@ -6,7 +6,7 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// What a client may do, as bits: everything.
+// The authorized_operations bits with all topic or cluster operations set.
 constexpr int32_t kAllOfTopic = 0b1101'1111'1000;
 constexpr int32_t kAllOfCluster = 0b1'1111'1010'0000;
 
@@ -71,8 +71,8 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   return topic;
 }
 
-// A client that knows a cluster says so when it connects (KIP-1242): another one may have its
-// address by now.
+// A client that already knows the cluster sends the cluster id when it connects (KIP-1242), so that
+// it can detect that another cluster now uses this address.
 ErrorCode Metadata::Check(const ApiVersionsRequest& request, const net::Peer& peer) const {
   const bool names_broker = request.node_id >= 0;
   if (request.cluster_id.has_value() != names_broker) return ErrorCode::kInvalidRequest;
@@ -90,7 +90,7 @@ DescribeClusterResponse Metadata::Describe(const DescribeClusterRequest& request
     const bool is_known = request.endpoint_type == kControllers;
     response.error_code =
         is_known ? ErrorCode::kMismatchedEndpointType : ErrorCode::kUnsupportedEndpointType;
-    response.error_message = "this is a broker";
+    response.error_message = "unsupported endpoint type: this endpoint is a broker";
     return response;
   }
   response.cluster_id = id_;
@@ -134,7 +134,8 @@ DescribeTopicPartitionsResponse Metadata::DescribePartitions(
       partition.leader_epoch = known.partitions[i].leader_epoch;
       partition.replica_nodes = known.partitions[i].replica_nodes;
       partition.isr_nodes = known.partitions[i].isr_nodes;
-      partition.eligible_leader_replicas.emplace();  // Java's client expects lists
+      // the Java client requires empty lists, not null
+      partition.eligible_leader_replicas.emplace();
       partition.last_known_elr.emplace();
     }
     const std::size_t next = first + topic.partitions.size();

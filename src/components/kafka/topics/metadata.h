@@ -13,23 +13,24 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Thread-safe. What changes topics blocks on the disk.
+// Thread-safe. Functions that create topics block on disk I/O.
 class Metadata {
  public:
-  // `num_partitions`: of topics that are created because a client asks for them.
+  // `num_partitions` is the partition count of auto-created topics.
   Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
            int32_t num_partitions);
 
   MetadataResponse Describe(const MetadataRequest& request, int16_t version, const net::Peer& peer);
-  // kInvalidRequest, kRebootstrapRequired: the client has come for another cluster or broker.
+  // Checks the cluster id and node id in the request. Returns kRebootstrapRequired if they identify
+  // another cluster or broker, and kInvalidRequest if the request has only one of the two.
   ErrorCode Check(const ApiVersionsRequest& request, const net::Peer& peer) const;
   DescribeClusterResponse Describe(const DescribeClusterRequest& request,
                                    const net::Peer& peer) const;
   DescribeTopicPartitionsResponse DescribePartitions(const DescribeTopicPartitionsRequest& request);
 
  private:
-  static constexpr int32_t kMaxPartitions =
-      2000;  // in an answer to DescribePartitions, as in Kafka
+  // Maximum partitions in one DescribeTopicPartitions response, as in Kafka.
+  static constexpr int32_t kMaxPartitions = 2000;
 
   MetadataResponse::Topic DescribeTopic(const MetadataRequest::Topic& wanted, bool create);
 

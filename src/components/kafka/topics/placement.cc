@@ -61,7 +61,8 @@ AlterReplicaLogDirsResponse Placement::AlterLogDirs(
 
 ElectLeadersResponse Placement::ElectLeaders(const ElectLeadersRequest& request) const {
   ElectLeadersResponse response;
-  if (!request.topic_partitions.has_value()) return response;  // all have the best leader already
+  // A request for all partitions needs no election: each already has its preferred leader.
+  if (!request.topic_partitions.has_value()) return response;
   for (const auto& topic : *request.topic_partitions) {
     auto& results = response.replica_election_results.emplace_back();
     results.name = topic.name;
@@ -92,7 +93,7 @@ AlterPartitionReassignmentsResponse Placement::Reassign(
         result.error_code = ErrorCode::kNoReassignmentInProgress;
       } else if (*partition.replicas != std::vector<int32_t>{Brokers::kFirst}) {
         result.error_code = ErrorCode::kInvalidReplicaAssignment;
-        result.error_message = "the cluster has one broker";
+        result.error_message = "cannot reassign the partition: the cluster has only one broker";
       }
     }
   }
@@ -101,7 +102,7 @@ AlterPartitionReassignmentsResponse Placement::Reassign(
 
 ListPartitionReassignmentsResponse Placement::ListReassignments(
     const ListPartitionReassignmentsRequest& /*request*/) const {
-  return {};  // none is ever under way
+  return {};  // no reassignment is ever in progress
 }
 
 DescribeQuorumResponse Placement::DescribeQuorum(const DescribeQuorumRequest& request) const {

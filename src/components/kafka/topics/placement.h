@@ -1,4 +1,5 @@
-// Says where partitions are, and refuses to move them: one broker has all of them in one directory.
+// Describes partition placement and rejects reassignments: one broker stores all partitions in one
+// directory.
 #pragma once
 
 #include <string>
@@ -22,7 +23,8 @@ class Placement {
       const AlterPartitionReassignmentsRequest& request) const;
   ListPartitionReassignmentsResponse ListReassignments(
       const ListPartitionReassignmentsRequest& request) const;
-  // Of the cluster's metadata, which the log itself has.
+  // Describes the KRaft metadata quorum. The log stores its own metadata, so this broker is
+  // reported as the only voter.
   DescribeQuorumResponse DescribeQuorum(const DescribeQuorumRequest& request) const;
 
  private:

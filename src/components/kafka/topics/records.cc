@@ -22,13 +22,13 @@ using internal::TopicState;
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
-constexpr int64_t kEarliestLocal = -4;  // as the earliest: nothing is stored elsewhere
+constexpr int64_t kEarliestLocal = -4;  // same as kEarliest, because there is no tiered storage
 constexpr int64_t kLatestTiered = -5;
 constexpr int64_t kEarliestPendingUpload = -6;
 
-// Whether ListOffsets takes this time in this version. No client can ask for a time before 1970:
-// such numbers have a meaning of their own, or none.
-bool KnowsTime(int16_t version, int64_t timestamp) {
+// Whether this version of ListOffsets accepts the timestamp. Negative values are never times: they
+// are special values or invalid.
+bool SupportsTimestamp(int16_t version, int64_t timestamp) {
   switch (timestamp) {
     case kMaxTimestamp:
       return version >= 7;
@@ -43,38 +43,39 @@ bool KnowsTime(int16_t version, int64_t timestamp) {
   }
 }
 
-// Why a batch is refused.
-struct BatchRefusal {
+// The reason why a batch is rejected.
+struct BatchError {
   std::string why = {};
-  std::vector<ProduceResponse::RecordError> records = {};  // because of these
+  std::vector<ProduceResponse::RecordError> records = {};  // the offending records
 };
 
-// Refuses a batch because of its records, and names those: the client takes them out and sends the
-// others again. `check` returns what is wrong with one.
+// Validates each record with `check` and lists the invalid ones, so that the client can drop them
+// and resend the others. Returns `code` if any record is invalid.
 template <typename Check>
 ErrorCode CheckRecords(const ClientBatch& batch, ErrorCode code, const Check& check,
-                       BatchRefusal* refusal) {
-  constexpr std::size_t kMostNamed = 1000;  // to a client they are all wrong if there are more
+                       BatchError* refusal) {
+  // If more records are invalid, the client fails the whole batch.
+  constexpr std::size_t kMaxRecordErrors = 1000;
   const std::vector<ProducerRecord> records =
       internal::ToProducerRecords(batch.records, batch.header.base_timestamp_ms);
   for (std::size_t i = 0; i < records.size(); ++i) {
     const absl::Status checked = check(records[i]);
     if (checked.ok()) continue;
     refusal->records.push_back({static_cast<int32_t>(i), std::string(checked.message())});
-    if (refusal->records.size() == kMostNamed) break;
+    if (refusal->records.size() == kMaxRecordErrors) break;
   }
   if (refusal->records.empty()) return ErrorCode::kNone;
   refusal->why = *refusal->records.front().message;
   return code;
 }
 
-// Decodes what a client has sent for a partition, and checks it against the topic's configs.
+// Decodes a producer's data for one partition, and validates it against the topic's configs.
 ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view sent,
-                    ClientBatch* batch, BatchRefusal* refusal) {
+                    ClientBatch* batch, BatchError* refusal) {
   const BatchRules rules = BatchRulesOf(topic.config());
   if (static_cast<int64_t>(sent.size()) > rules.max_bytes) {
-    refusal->why = fmt::format("the batch has {} bytes, max.message.bytes is {}", sent.size(),
-                               rules.max_bytes);
+    refusal->why = fmt::format("the batch has {} bytes, which exceeds max.message.bytes ({})",
+                               sent.size(), rules.max_bytes);
     return ErrorCode::kMessageTooLarge;
   }
   const int64_t most = std::min(topic.engine()->options().max_write_bytes, rules.max_decompressed);
@@ -82,8 +83,9 @@ ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view
   ErrorCode code =
       DecodeClientBatch(sent, static_cast<std::size_t>(most), now_ms, batch, &refusal->why);
   if (code != ErrorCode::kNone) return code;
-  // To Kafka a record without a key in a compacted topic is an invalid record. Compressed records
-  // may be larger than those of the process: max.message.bytes is about what was sent.
+  // As in Kafka, a record without a key is invalid in a compacted topic. Record sizes are not
+  // checked: max.message.bytes applies to the compressed batch, so its records may exceed the
+  // in-process limit.
   const auto check_key = [&topic, partition](ProducerRecord record) {
     record.partition = partition;
     return topic.CheckCopy(record);
@@ -108,22 +110,25 @@ ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view
   const auto check_time = [&is_in_time](const ProducerRecord& record) {
     if (is_in_time(*record.timestamp)) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        "the timestamp is further from the clock than the topic allows");
+        "the timestamp differs from the broker's time by more than message.timestamp.before.max.ms "
+        "or message.timestamp.after.max.ms");
   };
   return CheckRecords(*batch, ErrorCode::kInvalidTimestamp, check_time, refusal);
 }
 
 absl::StatusOr<int64_t> Append(TopicState* topic, int32_t partition, const ClientBatch& batch) {
-  // Other clients need this thread, and this one tries again by itself.
-  EVENTLOG_RETURN_IF_ERROR(topic->engine()->AwaitReplicas(*topic, /*patient=*/false));
+  // Do not wait long for replicas: other clients need this thread, and the producer retries after
+  // an error.
+  EVENTLOG_RETURN_IF_ERROR(topic->engine()->AwaitReplicas(*topic, /*may_wait=*/false));
   return topic->engine()->AppendEncoded(*topic, partition,
                                         {batch.header, batch.body, batch.records, batch.pin},
                                         topic->engine()->log_time().Now());
 }
 
-// The largest timestamp that a record has. The partition must have records.
+// Finds the largest record timestamp by binary search. The partition must not be empty.
 absl::StatusOr<int64_t> LargestTimestamp(internal::Partition* partition, int64_t end) {
-  int64_t has = INT64_MIN;  // some record is as new as this, and none is as new as `none`
+  // Invariant: some record has a timestamp >= `has`, and no record has a timestamp >= `none`.
+  int64_t has = INT64_MIN;
   int64_t none = INT64_MAX;
   while (has + 1 < none) {
     const int64_t middle = std::midpoint(has, none);
@@ -133,11 +138,13 @@ absl::StatusOr<int64_t> LargestTimestamp(internal::Partition* partition, int64_t
   return has;
 }
 
-// `end`: of the records that the client may see.
+// Finds the offset for the ListOffsets timestamp `wanted`. `end` is the offset after the last
+// record that the client may see.
 absl::Status LookUp(internal::Partition* partition, int64_t wanted, int64_t end,
                     ListOffsetsResponse::Partition* found) {
   const int64_t start = partition->log_start_offset();
-  if (wanted < kEarliestLocal) return absl::OkStatus();  // about what is stored elsewhere
+  // Queries about tiered storage have no result, because it is not supported.
+  if (wanted < kEarliestLocal) return absl::OkStatus();
   if (wanted == kEarliestLocal) wanted = kEarliest;
   if (wanted == kLatest || wanted == kEarliest) {
     found->offset = wanted == kLatest ? end : start;
@@ -148,7 +155,7 @@ absl::Status LookUp(internal::Partition* partition, int64_t wanted, int64_t end,
     EVENTLOG_ASSIGN_OR_RETURN(wanted, LargestTimestamp(partition, end));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset, partition->OffsetForTimestamp(wanted));
-  if (offset >= end) return absl::OkStatus();  // none: the answer stays at −1
+  if (offset >= end) return absl::OkStatus();  // no match: the offset remains −1
   found->offset = offset;
   internal::FetchCursor cursor;
   std::vector<internal::StoredBatch> batches;
@@ -193,13 +200,14 @@ void Records::NoteRefused(const ProduceRequest& request) {
     const TopicFinder::Found found = topics_->Find(topic);
     for (const auto& partition : topic.partitions) {
       ClientBatch batch;
-      BatchRefusal refusal;
+      BatchError refusal;
       const bool is_good =
           found.Check(partition.index) == ErrorCode::kNone && partition.records.has_value() &&
           TakeBatch(*found.topic, partition.index, partition.records->bytes, &batch, &refusal) ==
               ErrorCode::kNone;
       if (!is_good) continue;
-      // Whatever the client is told: its next batch has this sequence, or a new epoch.
+      // Record the batch as failed with a retriable error, whichever error the client received. The
+      // client's next batch has either the same sequence number or a new producer epoch.
       producers_->Append(found.topic, partition.index, batch.header, /*begins_at_zero=*/false, [] {
         return Producers::Result{ErrorCode::kNotLeaderOrFollower, -1};
       });
@@ -222,10 +230,12 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
   if (const ErrorCode code = found.Check(partition.index); code != ErrorCode::kNone) {
     return refuse(code, "the topic has no such partition");
   }
-  if (!partition.records.has_value()) return refuse(ErrorCode::kInvalidRecord, "no records");
+  if (!partition.records.has_value()) {
+    return refuse(ErrorCode::kInvalidRecord, "the request has no records for this partition");
+  }
   ClientBatch batch;
   batch.pin = sender.pin;
-  BatchRefusal refusal;
+  BatchError refusal;
   const ErrorCode code =
       TakeBatch(*found.topic, partition.index, partition.records->bytes, &batch, &refusal);
   if (code != ErrorCode::kNone) {
@@ -234,7 +244,8 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
   }
   const bool is_transactional = (batch.header.attributes & internal::kTransactional) != 0;
   if (is_transactional && !sender.transactional_id.has_value()) {
-    return refuse(ErrorCode::kTransactionalIdAuthorizationFailed, "there is no transactional id");
+    return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
+                  "a transactional batch requires a transactional id");
   }
   std::string failed;
   const bool begins_at_zero = is_transactional && sender.version >= kProduceAdds;
@@ -249,7 +260,8 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
         const auto offset = Append(found.topic.get(), partition.index, batch);
         if (offset.ok()) return {ErrorCode::kNone, *offset};
         failed = std::string(offset.status().message());
-        // A time-out that names an offset: the records are there, but on no other replica.
+        // If a timeout error includes an offset, the records are stored locally but are not
+        // replicated yet.
         return {CodeOf(offset.status()), ActualOffset(offset.status()).value_or(-1)};
       });
   if (result.code != ErrorCode::kNone) return refuse(result.code, failed);
@@ -273,7 +285,8 @@ ListOffsetsResponse Records::ListOffsets(const ListOffsetsRequest& request, int1
       if (answer.error_code != ErrorCode::kNone) continue;
       internal::Partition* const of = found.topic->partition(partition.index).get();
       answer.error_code = CheckLeaderEpoch(*of, partition.current_leader_epoch);
-      if (answer.error_code == ErrorCode::kNone && !KnowsTime(version, partition.timestamp)) {
+      if (answer.error_code == ErrorCode::kNone &&
+          !SupportsTimestamp(version, partition.timestamp)) {
         answer.error_code = ErrorCode::kUnsupportedVersion;
       }
       if (answer.error_code != ErrorCode::kNone) continue;
@@ -297,8 +310,7 @@ OffsetForLeaderEpochResponse Records::FindEpochs(const OffsetForLeaderEpochReque
       answer.index = partition.index;
       answer.error_code = found.Check(partition.index);
       if (answer.error_code != ErrorCode::kNone) continue;
-      // The end of an epoch is where the next one begins, so a record of a later epoch is looked
-      // for.
+      // An epoch ends where the next one begins, so search for the first record of a later epoch.
       const internal::PartitionOffsets offsets(found.topic, partition.index);
       const internal::Partition* const of = offsets.partition();
       answer.error_code = CheckLeaderEpoch(*of, partition.current_leader_epoch);
@@ -324,7 +336,8 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
       if (answer.error_code != ErrorCode::kNone) continue;
       const auto& of = found.topic->partition(partition.index);
       if (found.topic->config().cleanup_policy == CleanupPolicy::kCompact) {
-        answer.error_code = ErrorCode::kPolicyViolation;  // nothing else deletes its records
+        // In a compact-only topic, only compaction may delete records.
+        answer.error_code = ErrorCode::kPolicyViolation;
         continue;
       }
       const int64_t end = of->high_watermark();
@@ -351,7 +364,8 @@ InitProducerIdResponse Records::InitProducerId(const InitProducerIdRequest& requ
     return response;
   }
   if (request.transactional_id.has_value()) return transactions_->Init(request, version);
-  // Whatever it names: nobody knows that another one does not have that id.
+  // Always issue a new producer id, because we cannot know whether another producer is using the id
+  // in the request.
   response.producer_id = Producers::NewId(engine_->options().random);
   response.producer_epoch = 0;
   return response;

@@ -1,4 +1,4 @@
-// Produces records and looks them up. Fetches, which may wait, are in fetches.h.
+// Handles Produce and offset lookups. Fetch requests, which may wait, are in fetches.h.
 #pragma once
 
 #include <memory>
@@ -14,17 +14,18 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Thread-safe. All functions may block on the disk.
+// Thread-safe. All functions may block on disk I/O.
 class Records {
  public:
   Records(internal::Engine* engine, TopicFinder* topics, Producers* producers,
           TransactionCoordinator* transactions)
       : engine_(engine), topics_(topics), producers_(producers), transactions_(transactions) {}
 
-  // `pin` owns the bytes that the request points into.
+  // Appends the request's batches. `pin` keeps alive the bytes that the request points into.
   ProduceResponse Produce(const ProduceRequest& request, int16_t version,
                           const std::shared_ptr<const void>& pin);
-  // Call it when somebody else refuses the request: what its producer has sent behind it must wait.
+  // Records that the request was rejected before it reached Produce. The producer's later in-flight
+  // batches are then rejected until it retries this one.
   void NoteRefused(const ProduceRequest& request);
   ListOffsetsResponse ListOffsets(const ListOffsetsRequest& request, int16_t version);
   OffsetForLeaderEpochResponse FindEpochs(const OffsetForLeaderEpochRequest& request);
@@ -33,7 +34,7 @@ class Records {
   DescribeProducersResponse DescribeProducers(const DescribeProducersRequest& request);
 
  private:
-  // Of a Produce request, for all of its partitions.
+  // The fields of a Produce request that apply to all its partitions.
   struct Sender {
     const std::optional<std::string>& transactional_id;
     int16_t version = 0;

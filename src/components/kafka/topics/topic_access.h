@@ -1,4 +1,4 @@
-// Appends to topics and reads them without Kafka's protocol: over HTTP, and in tests.
+// Appends to and reads topics without the Kafka protocol, for HTTP handlers and tests.
 #pragma once
 
 #include <cstdint>
@@ -15,51 +15,52 @@
 
 namespace eventlog::inline v1::kafka {
 
-// A topic to append to. If there is none it is created, with so many partitions, as for a client
-// that wants to produce. Returns the errors of Log::OpenTopic. Blocks on the disk.
+// Opens a topic for appending. A missing topic is auto-created with `num_partitions`, as for a
+// Kafka producer. Returns the errors of Log::OpenTopic. Blocks on disk I/O.
 absl::StatusOr<Topic> OpenToAppend(const std::shared_ptr<internal::Engine>& engine,
                                    const std::string& name, int32_t num_partitions);
 
-// Reads a topic by partition and offset, up to its present end. What open and aborted transactions
-// have written is left out. Not thread-safe.
+// Reads a topic in partition and offset order, up to its current end. Skips the records of open and
+// aborted transactions. Not thread-safe.
 class CommittedRecords {
  public:
-  // Where to read. An offset that a partition does not have means the nearest one.
+  // The records to read. An out-of-range offset is clamped to the nearest valid one.
   struct Range {
-    std::optional<int32_t> partition = {};  // nullopt: all
-    int64_t offset = 0;                     // the first, in each of them
+    std::optional<int32_t> partition = {};  // nullopt: all partitions
+    int64_t offset = 0;                     // first offset in each partition
   };
 
-  // InvalidArgument (kInvalidTopicName); PermissionDenied (kReservedTopic); NotFound
-  // (kUnknownTopic, kUnknownPartition); FailedPrecondition (kClosed).
+  // Starts reading the topic. Fails with InvalidArgument (kInvalidTopicName), PermissionDenied
+  // (kReservedTopic), NotFound (kUnknownTopic, kUnknownPartition) or FailedPrecondition (kClosed).
   static absl::StatusOr<CommittedRecords> Open(const std::shared_ptr<internal::Engine>& engine,
                                                const std::string& topic, const Range& range);
 
-  // Replaces the contents of `records` with the next ones. None: that was all. Returns the errors
-  // of Consumer::Poll, and blocks like it for disk reads.
+  // Replaces the contents of `records` with the next records; empty at the end. Like
+  // Consumer::Poll, blocks for disk reads and returns the same errors.
   absl::Status Next(ConsumerRecords* records);
 
  private:
   CommittedRecords() = default;
-  // Goes on with partition_.
+  // Starts reading partition_.
   absl::Status Begin();
 
   Consumer consumer_;
   std::string topic_;
   int32_t partition_ = 0;
-  int32_t last_ = 0;  // of the partitions to read
+  int32_t last_ = 0;  // last partition to read
   int64_t offset_ = 0;
 };
 
-// Calls `visit` with each of those records, until it returns false. Errors as CommittedRecords.
+// Calls `visit` with each committed record until it returns false. Errors as for CommittedRecords.
 absl::Status VisitCommitted(const std::shared_ptr<internal::Engine>& engine,
                             const std::string& topic,
                             absl::FunctionRef<bool(const RecordView&)> visit);
 
-// NotFound (kUnknownTopic); FailedPrecondition (kClosed).
+// Returns the topic's partition count. Fails with NotFound (kUnknownTopic) or FailedPrecondition
+// (kClosed).
 absl::StatusOr<int32_t> CountPartitions(internal::Engine* engine, const std::string& topic);
 
-// The topics of users, sorted. FailedPrecondition (kClosed).
+// Returns the sorted names of all non-internal topics. Fails with FailedPrecondition (kClosed).
 absl::StatusOr<std::vector<std::string>> TopicNames(internal::Engine* engine);
 
 }  // namespace eventlog::inline v1::kafka

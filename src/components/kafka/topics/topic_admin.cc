@@ -11,7 +11,8 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// A topic or partitions that cannot be made are invalid to Kafka in their own way.
+// Like CodeOf, but replaces kInvalidRequest with `invalid`, Kafka's specific code for the
+// operation.
 ErrorCode CodeOfChange(const absl::Status& status, ErrorCode invalid) {
   const ErrorCode code = CodeOf(status);
   return code == ErrorCode::kInvalidRequest ? invalid : code;
@@ -30,7 +31,8 @@ const std::string& KeyOf(const Topic& topic) {
   return topic.name;
 }
 
-// Calls `change` with each topic. As in Kafka, one that is named several times is refused, once.
+// Calls `change` for each topic. As in Kafka, a topic that the request lists more than once is not
+// changed, and has a single error entry in the response.
 template <typename Answer, typename Topic, typename Change>
 std::vector<Answer> ChangeEach(const std::vector<Topic>& topics, const Change& change) {
   std::map<std::string, int> times;
@@ -43,15 +45,18 @@ std::vector<Answer> ChangeEach(const std::vector<Topic>& topics, const Change& c
     Answer& refused = answers.emplace_back();
     refused.name = topic.name;
     refused.error_code = ErrorCode::kInvalidRequest;
-    refused.error_message = "the topic is named twice";
+    refused.error_message = "the request lists this topic more than once";
   }
   return answers;
 }
 
-// What is wrong with the places that a client has chosen for the partitions. One broker has all.
+// Validates an explicit replica assignment. The broker ids are ignored: one broker stores
+// everything.
 ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string* why) {
   if (topic.num_partitions != -1 || topic.replication_factor != -1) {
-    *why = "a topic has a number of partitions and replicas or an assignment, not both";
+    *why =
+        "specify either a partition count and replication factor, or a replica assignment, not "
+        "both";
     return ErrorCode::kInvalidRequest;
   }
   std::set<int32_t> numbers;
@@ -62,7 +67,9 @@ ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string*
   const bool are_all =
       std::ssize(numbers) == count && *numbers.begin() == 0 && *numbers.rbegin() == count - 1;
   if (are_all) return ErrorCode::kNone;
-  *why = "an assignment has each partition from 0 on once, and a broker for it";
+  *why =
+      "the replica assignment must list each partition once, starting at 0, with at least one "
+      "broker";
   return ErrorCode::kInvalidReplicaAssignment;
 }
 
@@ -107,9 +114,10 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(const CreateTopicsRequest::To
   if (placed != ErrorCode::kNone) return fail(placed, why);
   int32_t partitions = assigned > 0 ? assigned : wanted.num_partitions;
   if (partitions == -1) partitions = num_partitions_;
-  if (partitions <= 0) return fail(ErrorCode::kInvalidPartitions, "a topic needs partitions");
+  if (partitions <= 0)
+    return fail(ErrorCode::kInvalidPartitions, "the partition count must be at least 1");
   if (assigned == 0 && wanted.replication_factor != -1 && wanted.replication_factor < 1) {
-    return fail(ErrorCode::kInvalidReplicationFactor, "a partition needs a replica");
+    return fail(ErrorCode::kInvalidReplicationFactor, "the replication factor must be at least 1");
   }
   TopicOptions options = {.partitions = partitions};
   for (const Config& config : wanted.configs) {
@@ -124,7 +132,7 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(const CreateTopicsRequest::To
   const absl::Status name = internal::CheckUserTopicName(wanted.name);
   if (!name.ok()) return fail(CodeOf(name), MessageOf(name));
   if (topics_->ByName(wanted.name).topic != nullptr) {
-    return fail(ErrorCode::kTopicAlreadyExists, "topic " + wanted.name + " exists already");
+    return fail(ErrorCode::kTopicAlreadyExists, "topic " + wanted.name + " already exists");
   }
   good->emplace_back(wanted.name, *config);
   answer.num_partitions = partitions;
@@ -180,12 +188,13 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
   const auto has = static_cast<int32_t>(found.topic->partitions().size());
   if (wanted.count <= has) {
     result.error_code = ErrorCode::kInvalidPartitions;
-    result.error_message = "the topic has " + std::to_string(has) + " partitions already";
+    result.error_message =
+        "the new partition count must be greater than the current count of " + std::to_string(has);
     return result;
   }
   if (wanted.assignments.has_value() && std::ssize(*wanted.assignments) != wanted.count - has) {
     result.error_code = ErrorCode::kInvalidReplicaAssignment;
-    result.error_message = "an assignment has a place for each new partition";
+    result.error_message = "the replica assignment must have one entry for each new partition";
     return result;
   }
   if (validate_only) return result;

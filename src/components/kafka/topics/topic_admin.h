@@ -7,10 +7,10 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Thread-safe. All functions may block on the disk.
+// Thread-safe. All functions may block on disk I/O.
 class TopicAdmin {
  public:
-  // `num_partitions`: of topics for which a client names no number.
+  // `num_partitions` is the default partition count for new topics.
   TopicAdmin(internal::Engine* engine, TopicFinder* topics, int32_t num_partitions)
       : engine_(engine), topics_(topics), num_partitions_(num_partitions) {}
 
@@ -19,8 +19,8 @@ class TopicAdmin {
   CreatePartitionsResponse CreatePartitions(const CreatePartitionsRequest& request);
 
  private:
-  // The answer but for the id, if the topic is made. Adds it to `good` unless the answer is an
-  // error.
+  // Validates one topic of a CreateTopics request, and returns its response entry, which has no
+  // topic id yet. Adds a valid topic to `good`.
   CreateTopicsResponse::Topic CheckTopic(const CreateTopicsRequest::Topic& wanted,
                                          std::vector<internal::Engine::NewTopic>* good);
   DeleteTopicsResponse::Result DeleteTopic(const DeleteTopicsRequest::Topic& wanted);

@@ -18,7 +18,8 @@ constexpr std::string_view kCompression = "compression.type";
 constexpr std::string_view kCleanupPolicy = "cleanup.policy";
 constexpr std::string_view kLz4 = "lz4";
 constexpr std::string_view kRetention[] = {"retention.ms", "retention.bytes"};
-constexpr std::string_view kEmpty = "\"\"";  // how an empty text is kept
+// How an empty value is stored, because setting a config to "" removes it.
+constexpr std::string_view kEmpty = "\"\"";
 
 bool IsRetention(std::string_view name) {
   return std::find(std::begin(kRetention), std::end(kRetention), name) != std::end(kRetention);
@@ -27,7 +28,7 @@ bool Deletes(std::string_view cleanup_policy) {
   return cleanup_policy.find("delete") != std::string_view::npos;
 }
 
-// How the library stores a config that it does not use.
+// Returns the key under which the engine stores a Kafka config that it does not interpret itself.
 std::string KeptName(std::string_view name) {
   return std::string(internal::kKafkaPrefix) + std::string(name);
 }
@@ -36,19 +37,20 @@ absl::Status Keep(const KnownConfig& known, std::string_view text, TopicOptions*
   return SetConfig(options, KeptName(known.name), text == known.default_value ? "" : text);
 }
 
-// The text as Kafka gives it back: numbers without decoration, lists without spaces.
+// Normalizes a value as Kafka reports it: canonical numbers, and lists without spaces.
 std::string Normalized(std::string text) {
   std::erase(text, ' ');
   int64_t number = 0;
   return absl::SimpleAtoi(text, &number) ? std::to_string(number) : text;
 }
 
-// The nearest value that the library has for one of Kafka's.
+// Maps a Kafka config value to the nearest value that the engine supports.
 std::string NearestValue(std::string_view name, const std::string& text) {
   constexpr int64_t kMaxMs = std::numeric_limits<int64_t>::max() / 1'000'000;
   constexpr int64_t kUnlimited = -1;
   if (name == kCompression) return std::string(text == kLz4 ? kLz4 : "none");
-  if (name == kCleanupPolicy && text.empty()) return "delete";  // without retention
+  // An empty policy never deletes records. It maps to "delete" without retention limits.
+  if (name == kCleanupPolicy && text.empty()) return "delete";
   if (name == kCleanupPolicy && text == "delete,compact") return "compact,delete";
   int64_t number = 0;
   if (!absl::SimpleAtoi(text, &number)) return text;
@@ -61,7 +63,7 @@ std::string NearestValue(std::string_view name, const std::string& text) {
   return std::to_string(number);
 }
 
-// Whether the library has a value to which this one of Kafka's is the nearest.
+// Returns whether the topic's current setting still equals NearestValue of this Kafka value.
 bool IsInEffect(const internal::TopicConfig& config, std::string_view name,
                 const std::string& text) {
   TopicOptions options;
@@ -72,15 +74,15 @@ bool IsInEffect(const internal::TopicConfig& config, std::string_view name,
          internal::CheckCompatible(config, options).ok();
 }
 
-// Sets one config; null sets its default.
+// Sets one config. A null value restores its default.
 absl::Status SetTopicConfig(const std::string& name, const std::optional<std::string>& value,
                             TopicOptions* options) {
   const KnownConfig* const known = FindKnownConfig(ResourceType::kTopic, name);
   if (known == nullptr && value.has_value()) return SetConfig(options, name, *value);
   const ConfigValues defaults = TopicConfigValues({});
   const auto standard = defaults.find(name);
-  if (standard == defaults.end()) return absl::OkStatus();                  // nothing to undo
-  if (known == nullptr) return SetConfig(options, name, standard->second);  // the library's own
+  if (standard == defaults.end()) return absl::OkStatus();  // unknown config: nothing to reset
+  if (known == nullptr) return SetConfig(options, name, standard->second);  // eventlog-specific
   const std::string text = value.has_value() ? Normalized(*value) : standard->second;
   EVENTLOG_RETURN_IF_ERROR(CheckConfigValue(*known, text));
   if (known->use == KnownConfig::Use::kKept) return Keep(*known, text, options);
@@ -113,8 +115,9 @@ ConfigValues TopicConfigValues(const internal::TopicConfig& config) {
     const bool is_kept = name.starts_with(internal::kKafkaPrefix);
     (is_kept ? kept[name.substr(internal::kKafkaPrefix.size())] : values[name]) = std::move(value);
   }
-  // The policy comes before the limits that it ignores. The process may have changed a config since
-  // a client has set it.
+  // Report the value that a Kafka client has set, unless the application has since changed that
+  // config through eventlog's API. The loop relies on the map's order: cleanup.policy, which can
+  // disable the retention limits, is processed before them.
   for (auto& [name, value] : kept) {
     if (value == kEmpty) value = "";
     const KnownConfig* const known = FindKnownConfig(ResourceType::kTopic, name);

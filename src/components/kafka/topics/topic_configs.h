@@ -1,4 +1,4 @@
-// Kafka's configs of topics, as clients set and see them.
+// Translates between Kafka's topic configs and the library's topic options.
 #pragma once
 
 #include <cstdint>
@@ -14,26 +14,27 @@
 
 namespace eventlog::inline v1::kafka {
 
-using ConfigValues = std::map<std::string, std::string>;  // by name
+using ConfigValues = std::map<std::string, std::string>;  // config values, keyed by config name
 
-// Sets configs of a topic that has those of `before`; a null value sets the default. A topic that
-// deletes nothing keeps its limits of retention as Kafka does, without an effect: the library
-// refuses them there. InvalidArgument.
+// Applies `configs` on top of `before`; a null value restores the default. As in Kafka, a topic
+// whose cleanup.policy lacks "delete" may have retention limits, which have no effect. They are
+// only stored, because eventlog's own topic options reject that combination. Fails with
+// InvalidArgument.
 absl::Status SetTopicConfigs(const internal::TopicConfig& before,
                              const std::vector<Config>& configs, TopicOptions* options);
-// Gives all configs that Kafka's clients know their defaults.
+// Resets all configs that Kafka clients know to their defaults.
 absl::Status ResetTopicConfigs(TopicOptions* options);
-// All configs of a topic as clients have set them, also those of the library that Kafka does not
-// have.
+// Returns all configs of a topic as clients have set them, including eventlog-specific ones.
 ConfigValues TopicConfigValues(const internal::TopicConfig& config);
 
-// What a topic demands of the batches that clients send.
+// The limits that a topic places on producers' batches.
 struct BatchRules {
-  int64_t max_bytes = 0;  // as they come, so those of compressed records
+  int64_t max_bytes = 0;  // maximum size of a batch as received, which may be compressed
   int64_t max_decompressed = 0;
-  int64_t max_before_ms = 0;  // of a record's time against the clock
+  // How far a record's timestamp may be before or after the broker's time.
+  int64_t max_before_ms = 0;
   int64_t max_after_ms = 0;
-  bool append_time = false;  // records get the time of their arrival
+  bool append_time = false;  // LogAppendTime: stamp records on arrival
 };
 BatchRules BatchRulesOf(const internal::TopicConfig& config);
 

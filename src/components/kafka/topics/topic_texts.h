@@ -1,4 +1,4 @@
-// Topics as a command line names them.
+// Parses topic arguments of a command line.
 #pragma once
 
 #include <map>
@@ -11,7 +11,8 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Each text is "orders" or "orders:4". InvalidArgument: one is neither.
+// Parses texts of the form NAME or NAME:PARTITIONS, such as "orders:4". Fails with InvalidArgument
+// for any other form.
 inline absl::StatusOr<std::map<std::string, TopicOptions>> ParseTopics(
     const std::vector<std::string>& texts) {
   std::map<std::string, TopicOptions> topics;
@@ -21,7 +22,8 @@ inline absl::StatusOr<std::map<std::string, TopicOptions>> ParseTopics(
     if (colon == std::string::npos) continue;
     if (!absl::SimpleAtoi(text.substr(colon + 1), &options->partitions) ||
         options->partitions < 1) {
-      return absl::InvalidArgumentError(text + " is not NAME:PARTITIONS");
+      return absl::InvalidArgumentError("invalid topic '" + text +
+                                        "': expected NAME or NAME:PARTITIONS, such as orders:4");
     }
   }
   return topics;

@@ -11,14 +11,18 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
-constexpr std::size_t kMaxSent = 5;             // as many batches as a client has under way
-constexpr std::size_t kMaxProducers = 200'000;  // in a partition; more than kRecentBytes have
-// A client repeats what it had under way when the process ended. That is in the newest bytes.
+// Number of batches remembered per producer: the most that a client may have in flight.
+constexpr std::size_t kMaxSent = 5;
+// With more producers than this in a partition, the state is reloaded from the last kRecentBytes,
+// which cannot contain that many.
+constexpr std::size_t kMaxProducers = 200'000;
+// How many bytes at the end of a partition are scanned to rebuild the producer state. After a
+// restart, clients retry only their in-flight batches, which lie within this range.
 constexpr int64_t kRecentBytes = 16 << 20;
-constexpr int64_t kReadAtOnceBytes = 1 << 20;
-constexpr int32_t kCoordinatorEpoch = 0;  // there is one coordinator
+constexpr int64_t kMaxReadBytes = 1 << 20;
+constexpr int32_t kCoordinatorEpoch = 0;  // constant, because there is only one coordinator
 
-// Sequences go on with 0 after the largest.
+// Sequence numbers wrap around to 0 after INT32_MAX.
 int32_t Plus(int32_t sequence, int32_t count) {
   return static_cast<int32_t>((static_cast<uint32_t>(sequence) + static_cast<uint32_t>(count)) &
                               INT32_MAX);
@@ -28,13 +32,14 @@ int32_t LastSequence(const internal::BatchHeader& batch) {
   return Plus(batch.base_sequence, batch.last_offset_delta);
 }
 
-// Whether clients send a batch again after this error.
-bool ComesAgain(ErrorCode code) {
+// Whether clients retry a batch after this error.
+bool IsRetriable(ErrorCode code) {
   return code == ErrorCode::kNotEnoughReplicas || code == ErrorCode::kNotLeaderOrFollower ||
          code == ErrorCode::kKafkaStorageError || code == ErrorCode::kRequestTimedOut;
 }
 
-// Then the producer is not new, though its batches may be too old to be known.
+// Returns whether the producer has an open transaction in the partition. Such a producer is not new
+// to the partition, even if its batches are older than the range that Load scans.
 bool HasOpenTransaction(const internal::Partition& partition,
                         const internal::WriterIdentity& writer) {
   const internal::PartitionTransactions state = partition.transactions().state();
@@ -61,8 +66,8 @@ void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* pro
   producer->next_sequence = 0;
 }
 
-// Corruption does not fail the produce request. The batches that follow it in the segment are
-// skipped.
+// Rebuilds the producer state from the partition's newest batches. A corrupt batch does not fail
+// the produce request; the rest of its segment is skipped.
 void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>* producers) {
   const auto segments = partition->segments();
   auto first = segments.end();
@@ -74,7 +79,7 @@ void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>
     int64_t offset = begin.value_or(INT64_MAX);
     for (int64_t position = -1; offset < INT64_MAX;) {
       batches.clear();
-      const absl::Status read = (*segment)->Read(offset, position, kReadAtOnceBytes, &batches);
+      const absl::Status read = (*segment)->Read(offset, position, kMaxReadBytes, &batches);
       partition->RecordCorruption(read);
       if (!read.ok() || batches.empty()) break;
       for (const internal::StoredBatch& batch : batches) {
@@ -94,7 +99,8 @@ void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>
 }
 
 void Producers::PartitionProducers::LoadOnce(internal::Partition* partition) {
-  // A log that was opened anew may have batches of which clients have heard only an error.
+  // Reload the state when the leader epoch has changed. After the log is reopened, it may contain
+  // batches whose appends had returned an error.
   const int32_t epoch = partition->leader_epoch();
   if (loaded_epoch == epoch && producers.size() <= kMaxProducers) return;
   producers.clear();
@@ -130,10 +136,11 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
                  sent.last_sequence == LastSequence(batch);
         });
     if (again != producer.sent.end()) {
-      // It may have come while there was no other replica, and another one may lead by now.
-      absl::Status stands = topic->engine()->CheckWritable();
-      if (stands.ok()) stands = topic->engine()->AwaitReplicas(*topic, /*patient=*/false);
-      return {CodeOf(stands), again->first_offset};
+      // The batch is a duplicate. Check before acknowledging it again: the original may not have
+      // been replicated, and another replica may be the leader by now.
+      absl::Status committed = topic->engine()->CheckWritable();
+      if (committed.ok()) committed = topic->engine()->AwaitReplicas(*topic, /*may_wait=*/false);
+      return {CodeOf(committed), again->first_offset};
     }
   }
   const bool is_new_epoch = epoch > producer.epoch && producer.epoch >= 0;
@@ -144,12 +151,12 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
     return {ErrorCode::kOutOfOrderSequenceNumber, -1};
   }
   const Result result = append();
-  const bool is_there = result.code == ErrorCode::kNone ||
-                        (result.code == ErrorCode::kRequestTimedOut && result.first_offset >= 0);
-  if (is_there) {
+  const bool is_present = result.code == ErrorCode::kNone ||
+                          (result.code == ErrorCode::kRequestTimedOut && result.first_offset >= 0);
+  if (is_present) {
     Note(batch, result.first_offset, &producer);
-  } else if (ComesAgain(result.code) && producer.sent.empty()) {
-    // Batches behind this one may be under way. They have to wait for it.
+  } else if (IsRetriable(result.code) && producer.sent.empty()) {
+    // The producer may already have sent later batches. Reject them until it has retried this one.
     producer.epoch = epoch;
     producer.next_sequence = batch.base_sequence;
   }

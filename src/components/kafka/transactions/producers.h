@@ -1,6 +1,6 @@
-// What is known about idempotent producers: the last batches of each, so that a batch that is sent
-// again is not appended again. The stored batches have their producers' sequences, so this is known
-// again after a restart.
+// The state of idempotent producers: the sequence numbers of each producer's last batches, which
+// are used to deduplicate retries. Stored batches include their sequence numbers, so the state is
+// rebuilt from them after a restart.
 #pragma once
 
 #include <cstdint>
@@ -29,25 +29,26 @@ class Producers {
     ErrorCode code = ErrorCode::kNone;
     int64_t first_offset = -1;
   };
-  // Appends the batch with this header by `append` unless its sequence says that it is there
-  // already, or that one is missing before it. Batches of idempotent producers come one at a time
-  // in each partition. `begins_at_zero`: a producer that is new there has to begin with sequence 0.
+  // Calls `append`, unless the batch's sequence shows that it is a duplicate or that an earlier
+  // batch is missing. Idempotent batches are appended one at a time per partition. If
+  // `begins_at_zero` is set, a producer that is new to the partition must start at sequence 0.
   Result Append(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
                 const internal::BatchHeader& batch, bool begins_at_zero,
                 absl::FunctionRef<Result()> append);
-  // Ends the transaction of a producer in the partition. Batches with a lower epoch are refused
-  // from then on. Errors as Engine::AppendEncoded.
+  // Appends the marker that ends a producer's transaction in the partition. Later batches with a
+  // lower epoch are rejected. Errors as for Engine::AppendEncoded.
   absl::Status AppendMarker(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
                             const internal::WriterIdentity& writer, bool commits);
-  // Whether there is a newer producer with this id.
+  // Returns whether `writer` is fenced, because the partition has seen a higher epoch for its
+  // producer id.
   bool IsFenced(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
                 const internal::WriterIdentity& writer);
-  // Where the partition ends, after all batches that are being appended.
+  // Returns the partition's end offset, after waiting for appends that are in progress.
   int64_t EndOf(const std::shared_ptr<internal::TopicState>& topic, int32_t partition);
   std::vector<DescribeProducersResponse::Producer> Describe(
       const std::shared_ptr<internal::TopicState>& topic, int32_t partition);
-  // An id that no other producer has. It is random: neither a clock, which may be set back, nor a
-  // count tells which ids earlier processes have given out.
+  // Returns a unique producer id. It is random, because ids from a clock (which may be set back) or
+  // from an in-memory counter could repeat ids that earlier processes have issued.
   static int64_t NewId(Random* random);
 
  private:
@@ -59,8 +60,9 @@ class Producers {
   struct Producer {
     int16_t epoch = -1;
     int64_t last_timestamp_ms = -1;
-    std::deque<Sent> sent = {};  // the newest batches, oldest first
-    // Unset: any will do, because the log has none of its batches any more.
+    std::deque<Sent> sent = {};  // the producer's most recent batches, oldest first
+    // The sequence number that the next batch must have. If unset, any sequence is accepted,
+    // because none of the producer's batches were found in the log.
     std::optional<int32_t> next_sequence = {};
   };
   struct PartitionProducers {
@@ -69,8 +71,9 @@ class Producers {
     void LoadOnce(internal::Partition* partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
     const std::weak_ptr<internal::TopicState> topic;
-    internal::Mutex mutex;                             // held during an append
-    int32_t loaded_epoch ABSL_GUARDED_BY(mutex) = -1;  // the partition's, when it was read
+    internal::Mutex mutex;  // held during an append
+    // the partition's leader epoch when `producers` was loaded
+    int32_t loaded_epoch ABSL_GUARDED_BY(mutex) = -1;
     std::map<int64_t, Producer> producers ABSL_GUARDED_BY(mutex);
   };
 

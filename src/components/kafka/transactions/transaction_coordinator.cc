@@ -16,21 +16,23 @@ namespace {
 using internal::MutexLock;
 using internal::WriterIdentity;
 
-constexpr int32_t kMaxTimeoutMs = 15 * 60 * 1000;           // as in Kafka
-constexpr int64_t kForgetAfterMs = 7 * 24 * 3600 * 1000LL;  // as in Kafka
-constexpr int16_t kEndRaisesEpoch = 5;                      // versions of EndTxn from this on
-constexpr int16_t kProduceKnowsAbortable = 11;              // and of Produce
-constexpr int16_t kManyTransactions = 4;                    // AddPartitionsToTxn
-constexpr int16_t kCommitAdds = 5;                          // TxnOffsetCommit
-constexpr int16_t kCommitKnowsAbortable = 4;
-constexpr int16_t kKnowsFenced = 2;  // AddPartitionsToTxn, AddOffsetsToTxn and EndTxn
-constexpr int16_t kInitKnowsFenced = 4;
+// The maximum transaction timeout and the expiry time of unused transactional ids, as in Kafka.
+constexpr int32_t kMaxTimeoutMs = 15 * 60 * 1000;
+constexpr int64_t kForgetAfterMs = 7 * 24 * 3600 * 1000LL;
+// Each constant below is the first request version that has the described behavior.
+constexpr int16_t kEndRaisesEpoch = 5;          // EndTxn raises the producer epoch
+constexpr int16_t kProduceKnowsAbortable = 11;  // Produce supports TRANSACTION_ABORTABLE
+constexpr int16_t kManyTransactions = 4;        // AddPartitionsToTxn lists several transactions
+constexpr int16_t kCommitAdds = 5;              // TxnOffsetCommit needs no prior AddOffsetsToTxn
+constexpr int16_t kCommitKnowsAbortable = 4;    // TxnOffsetCommit supports TRANSACTION_ABORTABLE
+// AddPartitionsToTxn, AddOffsetsToTxn and EndTxn support PRODUCER_FENCED.
+constexpr int16_t kKnowsFenced = 2;
+constexpr int16_t kInitKnowsFenced = 4;  // InitProducerId supports PRODUCER_FENCED
 
-// As in Kafka, the offsets of groups are one more partition of the transaction.
+// As in Kafka, group offsets count as one more partition of the transaction.
 TopicPartition PartitionOfOffsets() { return {std::string(internal::kConsumerOffsetsTopic), 0}; }
 
-// Clients of versions before `since` do not know that a producer is fenced. To them its epoch is
-// wrong.
+// Clients before version `since` do not know kProducerFenced and get kInvalidProducerEpoch instead.
 ErrorCode CodeFor(int16_t version, int16_t since, ErrorCode code) {
   const bool is_new_to_client = code == ErrorCode::kProducerFenced && version < since;
   return is_new_to_client ? ErrorCode::kInvalidProducerEpoch : code;
@@ -45,11 +47,11 @@ bool IsUnused(const TransactionalId& id, const internal::LogMoment& now) {
 TransactionCoordinator::TransactionCoordinator(internal::Engine* engine, Producers* producers)
     : engine_(engine),
       producers_(producers),
-      kept_(engine, kTransactionStateTopic),
+      state_topic_(engine, kTransactionStateTopic),
       is_loaded_(!engine->topics().Find(kTransactionStateTopic).ok()),
       has_ids_(is_loaded_.load()) {}
 
-// --- what earlier processes have left
+// --- recovery
 
 absl::Status TransactionCoordinator::Load() {
   if (is_loaded_.load()) return absl::OkStatus();
@@ -64,7 +66,7 @@ absl::Status TransactionCoordinator::Load() {
 absl::Status TransactionCoordinator::LoadIds() {
   std::map<std::string, EntryPtr> loaded;
   EVENTLOG_RETURN_IF_ERROR(
-      kept_.Load([&loaded](std::string_view key, std::string_view value) -> absl::Status {
+      state_topic_.Load([&loaded](std::string_view key, std::string_view value) -> absl::Status {
         auto entry = std::make_shared<Entry>();
         EVENTLOG_ASSIGN_OR_RETURN(entry->id, TransactionalId::Decode(value));
         loaded[std::string(key)] = std::move(entry);
@@ -121,10 +123,10 @@ void TransactionCoordinator::Reset() {
     MutexLock lock(&mutex_);
     forgotten.swap(ids_);
   }
-  for (const auto& [name, entry] : forgotten) kept_.Remove(name).IgnoreError();
+  for (const auto& [name, entry] : forgotten) state_topic_.Remove(name).IgnoreError();
 }
 
-// --- the end of a transaction
+// --- ending a transaction
 
 int64_t TransactionCoordinator::CommittedMs(const std::string& group,
                                             const TopicPartition& partition) const {
@@ -133,12 +135,13 @@ int64_t TransactionCoordinator::CommittedMs(const std::string& group,
   return committed.has_value() ? committed->commit_ms : -1;
 }
 
-// What is in the partitions from these ends on belongs to the next transaction of this producer.
+// Persists the transaction's outcome, together with the current end offset of each of its
+// partitions. Records at or above those offsets belong to the producer's next transaction.
 absl::Status TransactionCoordinator::StoreEnd(const std::string& transactional_id, Entry* entry) {
   TransactionalId id = Copy(*entry);
   for (const auto& [partition, unknown] : TransactionalId::Partitions(id.partitions())) {
     const auto topic = FindTopicOf(partition);
-    if (topic == nullptr) continue;  // deleted meanwhile
+    if (topic == nullptr) continue;  // the topic was deleted concurrently
     id.SetEnd(partition, {producers_->EndOf(topic, partition.partition), topic->id()});
   }
   std::vector<internal::OffsetCommits> commits;
@@ -148,7 +151,7 @@ absl::Status TransactionCoordinator::StoreEnd(const std::string& transactional_i
     });
   }
   id.ForgetOffsets();
-  EVENTLOG_RETURN_IF_ERROR(kept_.PutWith(commits, transactional_id, id.Encode()));
+  EVENTLOG_RETURN_IF_ERROR(state_topic_.PutWith(commits, transactional_id, id.Encode()));
   MutexLock lock(&mutex_);
   entry->id = std::move(id);
   return absl::OkStatus();
@@ -166,7 +169,8 @@ absl::Status TransactionCoordinator::WriteMarkersOf(const TransactionalId& id) {
     const bool is_open = std::any_of(state.open.begin(), state.open.end(), [&](const auto& open) {
       return open.producer_id == writer.producer_id && open.first_offset < end.offset;
     });
-    if (!is_open) continue;  // it has its marker already, or no record
+    // The partition already has its marker, or the transaction wrote no records to it.
+    if (!is_open) continue;
     EVENTLOG_RETURN_IF_ERROR(
         producers_->AppendMarker(topic, partition.partition, writer, id.commits()));
   }
@@ -184,7 +188,7 @@ absl::Status TransactionCoordinator::Finish(const std::string& transactional_id,
 
 // --- requests
 
-ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Kept kept,
+ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Persistence kept,
                                          absl::FunctionRef<ErrorCode(TransactionalId*)> change) {
   if (!Load().ok()) return ErrorCode::kCoordinatorNotAvailable;
   EntryPtr entry;
@@ -193,14 +197,14 @@ ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Ke
     const auto found = ids_.find(transactional_id);
     if (found != ids_.end()) {
       entry = found->second;
-    } else if (kept == Kept::kCreated) {
+    } else if (kept == Persistence::kCreated) {
       entry = ids_[transactional_id] = std::make_shared<Entry>();
     } else {
       return ErrorCode::kInvalidProducerIdMapping;
     }
   }
-  MutexLock turn(&entry->turn);
-  // A transaction whose markers could not all be written gets them before the next one begins.
+  MutexLock change_mutex(&entry->change_mutex);
+  // If the previous transaction still lacks markers, write them before the next one begins.
   absl::Status done = Finish(transactional_id, entry.get());
   if (!done.ok()) return ErrorCode::kCoordinatorNotAvailable;
   {
@@ -209,10 +213,10 @@ ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Ke
     if (code != ErrorCode::kNone) return code;
   }
   done = Finish(transactional_id, entry.get());
-  if (done.ok() && kept != Kept::kInMemory) {
-    done = kept_.Put(transactional_id, Copy(*entry).Encode());
+  if (done.ok() && kept != Persistence::kInMemory) {
+    done = state_topic_.Put(transactional_id, Copy(*entry).Encode());
   }
-  return done.ok() ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable;  // it is asked again
+  return done.ok() ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable;  // the client retries
 }
 
 InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest& request,
@@ -224,7 +228,8 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
     return response;
   };
   if (name.empty()) return refuse(ErrorCode::kInvalidRequest);
-  // Replicas get records from the journal, which keeps no transactions.
+  // Replicated logs do not support transactions, because replicas copy the journal, and the journal
+  // does not store transactions.
   if (engine_->kind() == internal::LogKind::kReplicated) {
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed);
   }
@@ -232,8 +237,8 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
     return refuse(ErrorCode::kInvalidTransactionTimeout);
   }
   const WriterIdentity known = {request.producer_id, request.producer_epoch};
-  // What an earlier producer has left open is aborted first.
-  ErrorCode code = Change(name, Kept::kInMemory, [&](TransactionalId* id) {
+  // First abort any transaction that an earlier producer has left open.
+  ErrorCode code = Change(name, Persistence::kInMemory, [&](TransactionalId* id) {
     if (!id->is_open()) return ErrorCode::kNone;
     if (known.producer_id >= 0 && known != id->producer()) return ErrorCode::kProducerFenced;
     id->Fence(new_id());
@@ -241,7 +246,7 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
   });
   const bool is_new = code == ErrorCode::kInvalidProducerIdMapping;
   if (code != ErrorCode::kNone && !is_new) return refuse(code);
-  code = Change(name, Kept::kCreated, [&](TransactionalId* id) {
+  code = Change(name, Persistence::kCreated, [&](TransactionalId* id) {
     const ErrorCode begun = id->Init(known, request.transaction_timeout_ms, now(), new_id());
     if (begun != ErrorCode::kNone) return begun;
     response.producer_id = id->producer().producer_id;
@@ -271,7 +276,7 @@ AddPartitionsToTxnResponse TransactionCoordinator::AddPartitions(
     const ErrorCode code =
         !unknown.empty()
             ? ErrorCode::kOperationNotAttempted
-            : Change(wanted.transactional_id, Kept::kInMemory, [&](TransactionalId* id) {
+            : Change(wanted.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
                 const ErrorCode checked = id->Check({wanted.producer_id, wanted.producer_epoch});
                 if (checked != ErrorCode::kNone || wanted.verify_only) return checked;
                 id->Begin(now());
@@ -307,7 +312,7 @@ AddPartitionsToTxnResponse TransactionCoordinator::AddPartitions(
 AddOffsetsToTxnResponse TransactionCoordinator::AddOffsets(const AddOffsetsToTxnRequest& request,
                                                            int16_t version) {
   const ErrorCode code =
-      Change(request.transactional_id, Kept::kInMemory, [&](TransactionalId* id) {
+      Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
         const ErrorCode checked = id->Check({request.producer_id, request.producer_epoch});
         if (checked != ErrorCode::kNone) return checked;
         id->Begin(now());
@@ -322,35 +327,37 @@ AddOffsetsToTxnResponse TransactionCoordinator::AddOffsets(const AddOffsetsToTxn
 ErrorCode TransactionCoordinator::CommitOffsets(const TxnOffsetCommitRequest& request,
                                                 int16_t version,
                                                 const internal::OffsetCommits& commits) {
-  // The end of the transaction must not fail because of them.
+  // Validate the offsets now, so that they cannot make the commit fail later.
   const absl::Status good = engine_->groups()->Check(commits);
   if (!good.ok()) return CodeOf(good);
-  const ErrorCode code = Change(request.transactional_id, Kept::kStored, [&](TransactionalId* id) {
-    const ErrorCode checked = id->Check({request.producer_id, request.producer_epoch});
-    if (checked != ErrorCode::kNone) return checked;
-    if (version < kCommitAdds && !id->Has(PartitionOfOffsets())) {
-      return version >= kCommitKnowsAbortable ? ErrorCode::kTransactionAbortable
-                                              : ErrorCode::kInvalidTxnState;
-    }
-    TransactionalId more = *id;
-    more.Begin(now());
-    more.Add(PartitionOfOffsets());
-    more.AddOffsets(commits, [this](const std::string& group, const TopicPartition& partition) {
-      return CommittedMs(group, partition);
-    });
-    // The end writes the state and the offsets at once.
-    const int64_t most = engine_->options().max_write_bytes / 2;
-    if (std::ssize(more.Encode()) > most) return ErrorCode::kInvalidCommitOffsetSize;
-    *id = std::move(more);
-    return ErrorCode::kNone;
-  });
+  const ErrorCode code =
+      Change(request.transactional_id, Persistence::kStored, [&](TransactionalId* id) {
+        const ErrorCode checked = id->Check({request.producer_id, request.producer_epoch});
+        if (checked != ErrorCode::kNone) return checked;
+        if (version < kCommitAdds && !id->Has(PartitionOfOffsets())) {
+          return version >= kCommitKnowsAbortable ? ErrorCode::kTransactionAbortable
+                                                  : ErrorCode::kInvalidTxnState;
+        }
+        TransactionalId more = *id;
+        more.Begin(now());
+        more.Add(PartitionOfOffsets());
+        more.AddOffsets(commits, [this](const std::string& group, const TopicPartition& partition) {
+          return CommittedMs(group, partition);
+        });
+        // Committing the transaction stores its state and its offsets in one atomic write, so
+        // together they must fit in max_write_bytes.
+        const int64_t most = engine_->options().max_write_bytes / 2;
+        if (std::ssize(more.Encode()) > most) return ErrorCode::kInvalidCommitOffsetSize;
+        *id = std::move(more);
+        return ErrorCode::kNone;
+      });
   return code == ErrorCode::kProducerFenced ? ErrorCode::kInvalidProducerEpoch : code;
 }
 
 EndTxnResponse TransactionCoordinator::End(const EndTxnRequest& request, int16_t version) {
   EndTxnResponse response;
   const ErrorCode code =
-      Change(request.transactional_id, Kept::kInMemory, [&](TransactionalId* id) {
+      Change(request.transactional_id, Persistence::kInMemory, [&](TransactionalId* id) {
         const ErrorCode ended =
             id->End({request.producer_id, request.producer_epoch}, request.committed,
                     version >= kEndRaisesEpoch, now(), new_id());
@@ -419,14 +426,15 @@ ErrorCode TransactionCoordinator::Admit(const std::string& transactional_id,
 
 bool TransactionCoordinator::HasPendingOffset(const std::string& group,
                                               const TopicPartition& partition) const {
-  if (!has_ids_.load()) return true;  // nobody knows yet
+  // The state is not loaded yet, so assume that an offset is pending.
+  if (!has_ids_.load()) return true;
   MutexLock lock(&mutex_);
   return std::any_of(ids_.begin(), ids_.end(), [&](const auto& entry) {
     return entry.second->id.HasOffset(group, partition);
   });
 }
 
-// --- time
+// --- expiry
 
 void TransactionCoordinator::Expire() {
   if (!Load().ok()) return;
@@ -444,7 +452,7 @@ void TransactionCoordinator::Expire() {
   }
   for (const std::string& name : unused) Forget(name);
   for (const std::string& name : late) {
-    Change(name, Kept::kInMemory, [&](TransactionalId* id) {
+    Change(name, Persistence::kInMemory, [&](TransactionalId* id) {
       const bool is_late = id->is_open() && at.log_ms - id->started().log_ms > id->timeout_ms();
       if (is_late) id->Fence(new_id());
       return ErrorCode::kNone;
@@ -460,14 +468,15 @@ void TransactionCoordinator::Forget(const std::string& transactional_id) {
     if (found == ids_.end()) return;
     entry = found->second;
   }
-  MutexLock turn(&entry->turn);
-  if (!IsUnused(Copy(*entry), now()) || !kept_.Remove(transactional_id).ok()) return;
-  constexpr int kOwners = 2;  // the map and this function; others wait for their turn
+  MutexLock change_mutex(&entry->change_mutex);
+  if (!IsUnused(Copy(*entry), now()) || !state_topic_.Remove(transactional_id).ok()) return;
+  // An entry that no request is waiting for is referenced only by ids_ and by this function.
+  constexpr int kIdleUseCount = 2;
   MutexLock lock(&mutex_);
-  if (entry.use_count() == kOwners) ids_.erase(transactional_id);
+  if (entry.use_count() == kIdleUseCount) ids_.erase(transactional_id);
 }
 
-// --- descriptions
+// --- DescribeTransactions and ListTransactions
 
 DescribeTransactionsResponse TransactionCoordinator::Describe(
     const DescribeTransactionsRequest& request) {

@@ -1,8 +1,9 @@
-// The transactions of Kafka's clients. Their batches go to the partitions as they come; a marker in
-// each partition then says whether they count. What was decided is stored before the first marker,
-// together with the offsets that the transaction commits, so a crash cannot leave half of one.
+// The transaction coordinator for Kafka clients. Batches are appended to the partitions on arrival,
+// and a marker in each partition later commits or aborts them. The decision to commit or abort is
+// persisted before the first marker is written, together with the transaction's offset commits. A
+// crash therefore cannot leave a transaction half-committed.
 //
-// The library's own way to write several records at once is Log::Write, which needs none of this.
+// eventlog's own atomic write, Log::Write, does not use the coordinator.
 #pragma once
 
 #include <atomic>
@@ -18,83 +19,88 @@
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/protocol/transaction_messages.h"
-#include "kafka/request/kept_state.h"
+#include "kafka/request/state_topic.h"
 #include "kafka/transactions/producers.h"
 #include "kafka/transactions/transactional_id.h"
 
 namespace eventlog::inline v1::kafka {
 
-// Produce has this version when each transaction has an epoch of its own (KIP-890).
+// The first Produce version in which each transaction has its own epoch (KIP-890).
 inline constexpr int16_t kProduceAdds = 12;
 
-// Thread-safe. All functions may block on the disk, but for Admit and HasPendingOffset.
+// Thread-safe. All functions may block on disk I/O, except Admit and HasPendingOffset.
 class TransactionCoordinator {
  public:
   TransactionCoordinator(internal::Engine* engine, Producers* producers);
 
-  // Reads what earlier processes have stored, and writes the markers that they owed. The other
-  // functions do it if nobody has.
+  // Loads the state that earlier processes have stored, and writes any missing markers. The other
+  // functions call it if necessary.
   absl::Status Load() ABSL_LOCKS_EXCLUDED(load_mutex_, mutex_);
-  // Aborts the transactions that have been open for too long, and forgets ids that nobody uses.
+  // Aborts timed-out transactions, and deletes unused transactional ids.
   void Expire();
-  // Whether there is nothing to expire.
+  // Returns whether the state is loaded and has no transactional ids, so that Expire has nothing to
+  // do.
   bool is_idle() const {
     internal::MutexLock lock(&mutex_);
     return is_loaded_.load() && ids_.empty();
   }
-  // Forgets everything, for a test that begins anew.
+  // Deletes all state, when a test resets the broker.
   void Reset();
 
-  // `version`: of the request.
+  // `version` is the request's API version.
   InitProducerIdResponse Init(const InitProducerIdRequest& request, int16_t version);
   AddPartitionsToTxnResponse AddPartitions(const AddPartitionsToTxnRequest& request,
                                            int16_t version);
   AddOffsetsToTxnResponse AddOffsets(const AddOffsetsToTxnRequest& request, int16_t version);
-  // Keeps the offsets until the transaction ends.
+  // Adds the offsets to the transaction. They remain pending until the transaction ends.
   ErrorCode CommitOffsets(const TxnOffsetCommitRequest& request, int16_t version,
                           const internal::OffsetCommits& commits);
   EndTxnResponse End(const EndTxnRequest& request, int16_t version);
-  // For administrators, to end a transaction that nobody knows any more.
+  // Lets an administrator end a hanging transaction.
   WriteTxnMarkersResponse WriteMarkers(const WriteTxnMarkersRequest& request);
   DescribeTransactionsResponse Describe(const DescribeTransactionsRequest& request);
   ListTransactionsResponse List(const ListTransactionsRequest& request);
 
-  // Whether the producer may append to the partition now. Load must have returned. `version`: of
-  // the Produce request. From kProduceAdds on the first batch adds the partition to the
+  // Checks whether the producer may append to the partition now. Load must have returned. `version`
+  // is that of the Produce request: from kProduceAdds on, the first batch adds the partition to the
   // transaction.
   ErrorCode Admit(const std::string& transactional_id, const internal::WriterIdentity& producer,
                   const TopicPartition& partition, int16_t version);
-  // Whether an open transaction may commit an offset there.
+  // Whether an open transaction may commit an offset for this group and partition.
   bool HasPendingOffset(const std::string& group, const TopicPartition& partition) const;
 
  private:
   struct Entry {
-    internal::Mutex turn;  // one request that changes it at a time; held during disk I/O
-    TransactionalId id;    // under TransactionCoordinator::mutex_
+    internal::Mutex change_mutex;  // serializes changes; held during disk I/O
+    TransactionalId id;            // guarded by TransactionCoordinator::mutex_
   };
   using EntryPtr = std::shared_ptr<Entry>;
 
-  enum class Kept {
+  enum class Persistence {
     kInMemory,  // the change need not outlive the process
     kStored,
-    kCreated,  // stored, and the id need not be there before
+    kCreated,  // like kStored, but also creates the transactional id if it does not exist
   };
-  // Calls `change` with the id under the lock, after it has got its turn. Then stores it, or does
-  // what was decided.
-  ErrorCode Change(const std::string& transactional_id, Kept kept,
+  // Calls `change` with the transactional id's state, while holding its change_mutex and mutex_. If
+  // the transaction's outcome is then decided, calls Finish. Finally persists the state, unless
+  // `kept` is kInMemory.
+  ErrorCode Change(const std::string& transactional_id, Persistence kept,
                    absl::FunctionRef<ErrorCode(TransactionalId*)> change);
-  // Null: there is no such partition.
+  // Returns the partition's topic, or null if the partition does not exist.
   std::shared_ptr<internal::TopicState> FindTopicOf(const TopicPartition& partition) const;
   ErrorCode WriteMarker(const TopicPartition& partition, const internal::WriterIdentity& writer,
                         bool commits);
-  // Forgets an id that nobody uses.
+  // Deletes the transactional id, unless it has been used again since Expire selected it.
   void Forget(const std::string& transactional_id);
-  // Stores the end of a transaction that is decided, if there is one, and writes its markers.
+  // If the transaction's outcome (commit or abort) is decided, persists the outcome and writes the
+  // markers.
   absl::Status Finish(const std::string& transactional_id, Entry* entry);
   absl::Status StoreEnd(const std::string& transactional_id, Entry* entry);
   absl::Status WriteMarkersOf(const TransactionalId& id);
   absl::Status LoadIds();
-  // Gives each id the partitions in which its transaction is open, and aborts what no id knows.
+  // Finds the transactions that are open in the partitions, and adds each such partition to the
+  // state of its transactional id. Aborts open transactions whose producer has no known
+  // transactional id.
   absl::Status FindOpen();
   void Resume(const TopicPartition& partition, const internal::OpenTransaction& open,
               std::vector<internal::WriterIdentity>* unknown);
@@ -102,21 +108,22 @@ class TransactionCoordinator {
     internal::MutexLock lock(&mutex_);
     return entry.id;
   }
-  // When the group has last committed there; below 0: never.
+  // Returns the time of the group's last commit for the partition; negative if there is none.
   int64_t CommittedMs(const std::string& group, const TopicPartition& partition) const;
   internal::LogMoment now() const { return engine_->log_time().Now(); }
-  // Gives each new producer its id.
+  // Returns the generator of new producer ids.
   auto new_id() const {
     return [this] { return Producers::NewId(engine_->options().random); };
   }
 
   internal::Engine* const engine_;
   Producers* const producers_;
-  KeptState kept_;
+  StateTopic state_topic_;
   internal::Mutex load_mutex_;
   std::atomic<bool> is_loaded_;
-  std::atomic<bool> has_ids_;      // though the markers that they owe may not be written yet
-  mutable internal::Mutex mutex_;  // taken after load_mutex_, the turns and those of Producers
+  std::atomic<bool> has_ids_;  // the transactional ids are loaded, but markers may still be missing
+  // Acquired after load_mutex_, Entry::change_mutex and the locks of Producers.
+  mutable internal::Mutex mutex_;
   std::map<std::string, EntryPtr> ids_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -17,7 +17,9 @@ using internal::AppendString;
 using internal::WriterIdentity;
 
 constexpr char kWhat[] = "transactional id";
-constexpr int16_t kLastEpoch = INT16_MAX - 1;  // the one above is for the marker that follows it
+// The highest epoch given to a producer. INT16_MAX is reserved for the markers that end the last
+// transaction of a producer id.
+constexpr int16_t kLastEpoch = INT16_MAX - 1;
 constexpr std::size_t kMinOffsetBytes = 36;
 constexpr std::string_view kStateNames[] = {"Empty",        "Ongoing",        "PrepareCommit",
                                             "PrepareAbort", "CompleteCommit", "CompleteAbort"};
@@ -68,12 +70,13 @@ void TransactionalId::RaiseEpoch(NewId new_id) {
 ErrorCode TransactionalId::Init(const WriterIdentity& known, int32_t timeout_ms,
                                 const internal::LogMoment& now, NewId new_id) {
   if (is_open()) return ErrorCode::kConcurrentTransactions;
-  // The id may have been forgotten, but not by its producer.
-  const bool goes_on = known.producer_id >= 0 && producer_.producer_id >= 0;
-  const bool is_again = goes_on && known == previous_;  // the answer was lost
-  if (goes_on && !is_again && known != producer_) return ErrorCode::kProducerFenced;
-  if (!is_again) RaiseEpoch(new_id);
-  if (!goes_on) previous_ = {};  // who was there before is another producer
+  // The producer may send a producer id and epoch even though its transactional id has expired
+  // here. It is then treated as a new producer.
+  const bool resumes = known.producer_id >= 0 && producer_.producer_id >= 0;
+  const bool is_retry = resumes && known == previous_;  // retry after a lost response
+  if (resumes && !is_retry && known != producer_) return ErrorCode::kProducerFenced;
+  if (!is_retry) RaiseEpoch(new_id);
+  if (!resumes) previous_ = {};  // A new producer has no previous epoch from which it could retry.
   may_have_more_ = false;
   timeout_ms_ = timeout_ms;
   used_ = now;
@@ -107,7 +110,8 @@ void TransactionalId::AddOffsets(const internal::OffsetCommits& commits, Committ
 std::vector<internal::OffsetCommits> TransactionalId::Offsets(CommittedMs committed_ms) const {
   std::vector<internal::OffsetCommits> commits;
   for (const auto& [key, offset] : offsets_) {
-    // Not which of them is later: the wall clock may have been set back.
+    // Skip the offset if the group has committed since it was added. Compare the commit times for
+    // equality, not order, because the wall clock may have been set back.
     const int64_t now_ms = committed_ms(key.group, key.partition);
     if (now_ms >= 0 && now_ms != offset.before_ms) continue;
     if (commits.empty() || commits.back().group != key.group) commits.push_back({key.group, {}});
@@ -122,7 +126,7 @@ ErrorCode TransactionalId::End(const WriterIdentity& producer, bool commits, boo
   const bool was_committed = state_ == State::kPrepareCommit || state_ == State::kCompleteCommit;
   const bool was_aborted = state_ == State::kPrepareAbort || state_ == State::kCompleteAbort;
   const bool has_ended = was_committed || was_aborted;
-  // The producer has not seen the answer if it comes with the epoch of the transaction that ended.
+  // A request with the epoch of the ended transaction is a retry after a lost response.
   if (has_ended && producer == (raises_epoch ? previous_ : producer_)) {
     return (commits ? was_committed : was_aborted) ? ErrorCode::kNone : ErrorCode::kInvalidTxnState;
   }
@@ -139,7 +143,7 @@ void TransactionalId::Fence(NewId new_id) {
   Decide(State::kPrepareAbort, /*raises_epoch=*/true, new_id);
 }
 
-// A marker has the new epoch, so that each partition refuses late batches of the old one.
+// Markers carry the new epoch, so that each partition rejects late batches of the old one.
 void TransactionalId::Decide(State state, bool raises_epoch, NewId new_id) {
   const int64_t producer_id = producer_.producer_id;
   state_ = state;
@@ -155,8 +159,8 @@ void TransactionalId::Complete() {
   offsets_.clear();
 }
 
-// version u16 2 | state u8 | three producers, each id i64, epoch i16: the present one, the one
-// before, that of the markers | timeout_ms i32 | used: wall_ms i64, log_ms i64 |
+// version u16 2 | state u8 | three producers, each id i64, epoch i16: current, previous,
+// marker writer | timeout_ms i32 | used: wall_ms i64, log_ms i64 |
 // partition_count u32, each: topic (u32 length, bytes) | partition i32 | end_offset i64 |
 //   topic_id i32, since version 2 |
 // offset_count u32, each: group (u32 length, bytes) | topic (the same) | partition i32 |
@@ -205,7 +209,8 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
   id.used_.log_ms = reader.Read<int64_t>();
   if (!reader.ok() || state >= std::size(kStateNames) || id.producer_.producer_id < 0 ||
       id.producer_.producer_epoch < 0) {
-    return internal::Corrupt(kWhat, "impossible state");
+    return internal::Corrupt(kWhat,
+                             "the stored transaction state or producer id is truncated or invalid");
   }
   id.state_ = static_cast<State>(state);
   id.started_ = id.used_;
@@ -214,7 +219,8 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
   }
   const auto offset_count = reader.Read<uint32_t>();
   if (!reader.ok() || offset_count > reader.remaining() / kMinOffsetBytes) {
-    return internal::Corrupt(kWhat, "impossible number of offsets");
+    return internal::Corrupt(
+        kWhat, "the number of pending offsets does not fit the size of the stored record");
   }
   for (uint32_t i = 0; i < offset_count; ++i) {
     OffsetKey key;
@@ -228,7 +234,7 @@ absl::StatusOr<TransactionalId> TransactionalId::Decode(std::string_view bytes) 
     id.offsets_[std::move(key)] = std::move(offset);
   }
   if (!reader.ok() || reader.remaining() != 0) {
-    return internal::Corrupt(kWhat, "its lengths disagree");
+    return internal::Corrupt(kWhat, "the stored record is truncated or has trailing bytes");
   }
   return id;
 }

@@ -1,11 +1,11 @@
-// One transactional id of Kafka's clients (KIP-98, 360, 447, 890): which producer may write for it,
-// and what its transaction has done so far. A state machine without clock, locks, input or output.
+// The state of one transactional id (KIP-98, 360, 447, 890): which producer may use it, and what
+// its current transaction has done. A state machine without clock, locks or I/O.
 //
 //   Empty ──► Ongoing ──► PrepareCommit ──► CompleteCommit ──► Ongoing ...
 //                    └──► PrepareAbort  ──► CompleteAbort  ──► Ongoing ...
 //
-// "Prepare" means that the end is decided: after a crash the markers are written all the same. A
-// producer with an older epoch than the newest one is fenced.
+// "Prepare" means that the outcome is decided, so the markers are written even after a crash. A
+// producer whose epoch is older than the newest one is fenced.
 #pragma once
 
 #include <cstdint>
@@ -36,20 +36,21 @@ class TransactionalId {
     kCompleteAbort,
   };
   using NewId = absl::FunctionRef<int64_t()>;  // returns an id that no other producer has
-  // Where the records of the transaction end in a partition. Known when its end is decided.
+  // Where the transaction's records end in a partition. Set when the outcome is decided.
   struct PartitionEnd {
     int64_t offset = 0;
-    int32_t topic_id = -1;  // a new topic may have the name by now; -1: unknown
+    int32_t topic_id = -1;  // detects a recreated topic; -1 if the id is unknown
   };
   using Partitions = std::map<TopicPartition, PartitionEnd>;
 
   State state() const { return state_; }
-  // Kafka's name for it.
+  // Returns Kafka's name for the state.
   std::string_view StateName() const;
   static bool IsStateName(std::string_view name);
   const internal::WriterIdentity& producer() const { return producer_; }
   int32_t timeout_ms() const { return timeout_ms_; }
-  const internal::LogMoment& started() const { return started_; }  // of the open transaction
+  // Returns when the open transaction began.
+  const internal::LogMoment& started() const { return started_; }
   const internal::LogMoment& used() const { return used_; }
   bool is_open() const { return state_ == State::kOngoing; }
   bool is_decided() const {
@@ -58,51 +59,55 @@ class TransactionalId {
   bool commits() const { return state_ == State::kPrepareCommit; }
 
   // --- the producer
-  // Lets a producer begin. `known`: who it was, if it was there before. kProducerFenced: another
-  // one has come since. kConcurrentTransactions: a transaction is open.
+  // Initializes a producer. `known` is its previous id and epoch, if it had any. Returns
+  // kProducerFenced if a newer producer exists, and kConcurrentTransactions if a transaction is
+  // open.
   ErrorCode Init(const internal::WriterIdentity& known, int32_t timeout_ms,
                  const internal::LogMoment& now, NewId new_id);
-  // kInvalidProducerIdMapping, kProducerFenced.
+  // Returns kInvalidProducerIdMapping or kProducerFenced unless `producer` is the current one.
   ErrorCode Check(const internal::WriterIdentity& producer) const;
 
-  // --- its transaction
-  // Begins one if there is none.
+  // --- the transaction
+  // Begins a transaction unless one is open.
   void Begin(const internal::LogMoment& now);
   const Partitions& partitions() const { return partitions_; }
   void Add(const TopicPartition& partition) { partitions_.try_emplace(partition); }
-  // Whether it was added to the transaction, or may have been before a restart.
+  // Whether the partition was added to the transaction, or may have been before a restart.
   bool Has(const TopicPartition& partition) const {
     return may_have_more_ || partitions_.contains(partition);
   }
-  // Returns when a group has last committed in a partition; below 0: never.
+  // Returns the time of a group's last commit for a partition; negative if there is none.
   using CommittedMs = absl::FunctionRef<int64_t(const std::string&, const TopicPartition&)>;
   void AddOffsets(const internal::OffsetCommits& commits, CommittedMs committed_ms);
-  // Whether it commits an offset there.
+  // Whether the transaction has a pending offset for this group and partition.
   bool HasOffset(const std::string& group, const TopicPartition& partition) const {
     return offsets_.contains({group, partition});
   }
-  // The offsets to commit. Another commit of the group that has come since AddOffsets stays.
+  // Returns the pending offsets to commit. Omits partitions for which the group has committed
+  // another offset since AddOffsets.
   std::vector<internal::OffsetCommits> Offsets(CommittedMs committed_ms) const;
-  // Decides how it ends: is_decided() afterwards, unless the same has been done before and the
-  // answer was lost. `raises_epoch`: each transaction has an epoch of its own, so that late batches
-  // are refused. kInvalidTxnState; errors as Check.
+  // Decides whether the transaction commits or aborts. Afterwards is_decided() is true, unless the
+  // call is a retry after a lost response. If `raises_epoch` is set, the producer epoch is raised,
+  // so that delayed batches of this transaction are rejected. On failure, returns kInvalidTxnState
+  // or the errors of Check.
   ErrorCode End(const internal::WriterIdentity& producer, bool commits, bool raises_epoch,
                 const internal::LogMoment& now, NewId new_id);
-  // Aborts it and fences its producer.
+  // Aborts the transaction and fences its producer.
   void Fence(NewId new_id);
-  // The producer for the markers, once the end is decided.
+  // Returns the producer id and epoch to write in the markers. Valid once the outcome is decided.
   const internal::WriterIdentity& marker_writer() const { return marker_writer_; }
   void SetEnd(const TopicPartition& partition, const PartitionEnd& end) {
     partitions_[partition] = end;
   }
-  // The offsets are committed, and need not be again.
+  // Drops the pending offsets after they have been committed.
   void ForgetOffsets() { offsets_.clear(); }
-  // All markers are written.
+  // Completes the transaction. Call it after all markers are written.
   void Complete();
 
-  // --- the stored form, little-endian; see the .cc file
+  // --- serialization, little-endian; the .cc file has the layout
   std::string Encode() const;
-  // DataLoss (kCorruptData), Unimplemented (kNewerFormat).
+  // Decodes the result of Encode. Fails with DataLoss (kCorruptData) or Unimplemented
+  // (kNewerFormat).
   static absl::StatusOr<TransactionalId> Decode(std::string_view bytes);
 
  private:
@@ -114,7 +119,7 @@ class TransactionalId {
   struct Offset {
     int64_t offset = 0;
     int32_t leader_epoch = -1;
-    int64_t before_ms = 0;  // when the group had committed there before; below 0: never
+    int64_t before_ms = 0;  // when the group last committed for this partition; negative if never
     std::string metadata = {};
   };
 
@@ -123,13 +128,16 @@ class TransactionalId {
 
   State state_ = State::kEmpty;
   internal::WriterIdentity producer_ = {};
-  internal::WriterIdentity previous_ = {};  // before the epoch was raised
+  // the producer id and epoch before the epoch was last raised
+  internal::WriterIdentity previous_ = {};
   internal::WriterIdentity marker_writer_ = {};
   int32_t timeout_ms_ = 0;
   internal::LogMoment started_ = {};
   internal::LogMoment used_ = {};
   Partitions partitions_;
-  bool may_have_more_ = false;  // those without records were in memory only
+  // Set after a restart, when partitions_ may be incomplete: partitions that were added to the
+  // transaction but have no records yet are not persisted.
+  bool may_have_more_ = false;
   std::map<OffsetKey, Offset> offsets_;
 };
 

@@ -1,8 +1,8 @@
-// Shows what the address of the page names, and keeps it up to date.
+// Routing: shows the view that the URL selects, and refreshes it periodically.
 
 /**
  * @typedef {{ stop(): void, refresh(): void, wants(): { topic?: string, group?: string } }} View
- *   `wants`: what the server shall describe for it
+ *   `wants`: the topic or group whose details the view needs
  */
 
 /** @type {View | undefined} */
@@ -14,8 +14,8 @@ const reasonOf = (error) => (error instanceof TypeError ? 'no connection' : /** 
 const fail = (error) => showState(reasonOf(error));
 
 async function refresh() {
-  if (!view) return; // `route` looks by itself
-  await look(view.wants()).catch(fail);
+  if (!view) return; // `route` is switching views and fetches the state itself
+  await fetchLog(view.wants()).catch(fail);
   view?.refresh();
 }
 
@@ -27,7 +27,7 @@ async function route() {
   view = undefined;
   /** @type {HTMLDialogElement} */ ($('ask')).close();
   openMenu(false);
-  await look({ [kind]: name }).catch(fail);
+  await fetchLog({ [kind]: name }).catch(fail);
   if (hash !== location.hash) return;
   document.title = (name && name + ' – ') + 'eventlog';
   $('main').scrollTo(0, 0);

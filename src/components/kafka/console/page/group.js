@@ -1,15 +1,15 @@
-// A group, and how it is moved.
+// The group view, and the dialog that resets a group's offsets.
 
-const kMostPlanned = 100; // partitions in the table of a move
+const kMaxPreviewRows = 100; // maximum rows in the preview table
 
 /** @param {Group} group */
 function consumersOf(group) {
   if (group.consumers > 0) return several(group.consumers, 'consumer');
   if (group.active === null) return '';
-  return group.active ? 'it has consumers' : 'nobody reads for it now';
+  return group.active ? 'has active consumers' : 'no active consumers';
 }
 
-/** @param {Group} group who reads for it, and when it has caught up if it goes on like this */
+/** Describes the group's consumers, and when it will catch up at the current rate. @param {Group} group */
 function progressOf(group) {
   const growth = speed('group ' + group.name);
   const behind = group.behind ?? 0;
@@ -20,8 +20,8 @@ function progressOf(group) {
 
 /** @param {Group} group */
 function whyNotMoved(group) {
-  if (group.active === null) return 'Only the program that has the log open knows its consumers, and can move it.';
-  return group.active && 'Its consumers go on from where they are. End them to move it.';
+  if (group.active === null) return 'Only the program that has the log open for writing knows the consumers of a group and can move it.';
+  return group.active && 'Stop the consumers of this group before you move it.';
 }
 
 /** @implements {View} */
@@ -42,10 +42,10 @@ class GroupView {
   refresh() {
     const group = log.group;
     if (group?.name !== this.name) {
-      return show($('main'), h('h1', {}, visible(this.name)), h('p', { class: 'dim' }, 'There is no such group now.'));
+      return show($('main'), h('h1', {}, visible(this.name)), h('p', { class: 'dim' }, 'This group does not exist.'));
     }
     const rows = group.partitions.map(({ topic, partition, next, behind, consumer }) => {
-      const exists = behind >= 0; // a relay keeps its places in other systems here
+      const exists = behind >= 0; // false for positions in another system, which a relay stores as group offsets
       const place = link('topic', topic, { partition, offset: next });
       return h(
         'tr',
@@ -54,7 +54,7 @@ class GroupView {
         h('td', { class: 'num' }, partition),
         h('td', { class: 'num' }, next === null ? '–' : behind > 0 ? h('a', { href: place }, digits(next)) : digits(next)),
         h('td', { class: 'num ' + lateClass(behind) }, next === null ? '–' : exists ? digits(behind) : 'not in this log'),
-        h('td', { class: 'dim' }, group.active === null ? 'not known' : visible(consumer)),
+        h('td', { class: 'dim' }, group.active === null ? 'unknown' : visible(consumer)),
       );
     });
     const why = whyNotMoved(group);
@@ -72,41 +72,41 @@ class GroupView {
       h(
         'p',
         { class: 'buttons' },
-        button('Move to another place…', () => log.group && moveGroup(log.group), { disabled: Boolean(why) }),
+        button('Move offsets…', () => log.group && moveGroup(log.group), { disabled: Boolean(why) }),
         h('span', { class: 'dim' }, why),
       ),
     );
   }
 }
 
-/** @param {string[]} heads of columns; those in the middle have numbers @param {HTMLElement[]} rows */
+/** @param {string[]} heads column headings; all but the first and last are numeric @param {HTMLElement[]} rows */
 function table(heads, rows) {
   const cells = heads.map((text, i) => h('th', { class: i > 0 && i < heads.length - 1 && 'num' }, text));
   return h('table', { class: 'places' }, h('thead', {}, h('tr', {}, cells)), h('tbody', {}, rows));
 }
 
-/** @param {[number, number | null, number][]} plan a partition, where the group is there, and where it would go */
+/** @param {[number, number | null, number][]} plan partition, current offset and new offset */
 function showPlan(plan) {
   const changes = plan.filter(([, from, to]) => from !== to);
-  const rows = changes.slice(0, kMostPlanned).map(([partition, from, to]) => {
+  const rows = changes.slice(0, kMaxPreviewRows).map(([partition, from, to]) => {
     const effect =
       from === null
-        ? 'it has not begun here'
+        ? 'no committed offset yet'
         : to < from
-          ? atMost() + several(from - to, 'record') + ' again'
+          ? atMost() + several(from - to, 'record') + ' read again'
           : atMost() + several(to - from, 'record') + ' skipped';
     const cells = [partition, from === null ? '–' : digits(from), digits(to), effect];
     return h('tr', {}, cells.map((text, i) => h('td', { class: i < 3 && 'num' }, text)));
   });
   const rest = changes.length - rows.length;
   return [
-    changes.length > 0 && table(['partition', 'reads next', 'would read next', ''], rows),
+    changes.length > 0 && table(['partition', 'current offset', 'new offset', ''], rows),
     rest > 0 && h('p', { class: 'dim' }, `and ${several(rest, 'other partition')}`),
-    changes.length === 0 && h('p', { class: 'dim' }, 'It is there already.'),
+    changes.length === 0 && h('p', { class: 'dim' }, 'The group is already at these offsets.'),
   ];
 }
 
-/** @param {Group} group is moved when somebody has seen what that means */
+/** Opens the dialog that previews and then applies an offset reset. @param {Group} group */
 function moveGroup(group) {
   const dialog = /** @type {HTMLDialogElement} */ ($('ask'));
   const topics = new Set(group.partitions.filter(({ behind }) => behind >= 0).map(({ topic }) => topic));
@@ -117,7 +117,7 @@ function moveGroup(group) {
   const refuse = (/** @type {unknown} */ error) => show(result, h('p', { class: 'note' }, reasonOf(error)));
   const fields = () => /** @type {Record<string, string>} */ (Object.fromEntries([...new FormData(form)]));
 
-  const look = async () => {
+  const preview = async () => {
     const mine = ++asked;
     const { topic, to, value: text } = fields();
     const value = to === 'time' ? Date.parse(text ?? '') : Number(text);
@@ -125,7 +125,7 @@ function moveGroup(group) {
     if (!which.hidden && (text === '' || Number.isNaN(value))) return show(result);
     const what = { group: group.name, topic, to, value: which.hidden ? 0 : value };
     const { partitions } = await ask('plan', {}, JSON.stringify(what));
-    if (mine !== asked) return; // somebody has typed on
+    if (mine !== asked) return; // superseded by a newer request
     plan = partitions;
     show(result, ...showPlan(plan));
     done.disabled = plan.every(([, from, next]) => from === next);
@@ -136,7 +136,7 @@ function moveGroup(group) {
     which.hidden = type === undefined;
     which.type = type ?? 'text';
     which.value = value ?? '';
-    look().catch(refuse);
+    preview().catch(refuse);
   };
   const move = () => {
     done.disabled = true;
@@ -147,7 +147,7 @@ function moveGroup(group) {
       .catch(refuse);
   };
 
-  const which = h('input', { name: 'value', 'aria-label': 'Which', min: 0, step: 1, hidden: true, oninput: () => look().catch(refuse) });
+  const which = h('input', { name: 'value', 'aria-label': 'Value', min: 0, step: 1, hidden: true, oninput: () => preview().catch(refuse) });
   const done = button('Move', move, { class: 'go', disabled: true });
   const places = { beginning: 'the beginning', end: 'the end', newest: 'the newest records', offset: 'an offset', time: 'a time ' + kInZone };
   const form = h(
@@ -158,9 +158,9 @@ function moveGroup(group) {
       'div',
       { class: 'fields' },
       'In',
-      h('select', { name: 'topic', 'aria-label': 'Topic', onchange: () => look().catch(refuse) }, [...topics].map((topic) => h('option', {}, topic))),
+      h('select', { name: 'topic', 'aria-label': 'Topic', onchange: () => preview().catch(refuse) }, [...topics].map((topic) => h('option', {}, topic))),
       'to',
-      h('select', { name: 'to', 'aria-label': 'Place', onchange: choose }, Object.entries(places).map(([value, text]) => h('option', { value }, text))),
+      h('select', { name: 'to', 'aria-label': 'Target position', onchange: choose }, Object.entries(places).map(([value, text]) => h('option', { value }, text))),
       which,
     ),
     result,

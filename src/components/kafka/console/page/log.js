@@ -1,9 +1,9 @@
-// What the page knows of the log, and the list of its topics and groups.
+// The page's copy of the log's state, and the list of topics and groups.
 
 /**
  * @typedef {{ topic: string, partition: number, offset: number, timestamp: string, timestamp_ms: number,
  *   key: Bytes, value: Bytes, headers: [Bytes, Bytes][], cut?: number, key_bytes?: number, value_bytes?: number }} LogRecord
- *   `cut`: only a part of it is here, so many bytes of the value are missing in front, and all of it has these sizes
+ *   `cut`: bytes omitted from the start of a truncated value; `key_bytes` and `value_bytes` are the full sizes
  * @typedef {{ records: LogRecord[], seen: string, searched: number, older: number, newer: number }} Answer
  * @typedef {{ name: string, behind: number | null, partitions: { partition: number, next: number, behind: number }[] }} Reader
  * @typedef {{ name: string, partitions: [number, number][], groups: Reader[], gaps?: boolean }} Topic
@@ -11,26 +11,26 @@
  * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string }} Place
  *   `next`: null where the group has committed nothing
  * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[] }} Group
- *   `active`: null where only the program that has the log open knows its consumers
+ *   `active`: null in a read-only log, where the consumers are unknown
  * @typedef {{ name: string, topic?: Topic, group?: Group,
  *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
  *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
  *   groups: { all: number, found: number, shown: { name: string, behind: number | null, active: boolean | null }[] } }} Log
  */
 
-// --- The server, and the address of the page
+// --- Server requests and URLs
 
 /** @param {Record<string, any>} fields */
 const given = (fields) => new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== null && value !== undefined && value !== ''));
 
 /**
  * @param {string} what
- * @param {Record<string, any>} parameters those that are empty are left out
+ * @param {Record<string, any>} parameters empty parameters are omitted
  * @param {string} [body]
  * @param {AbortSignal} [signal]
  */
 async function ask(what, parameters, body = '', signal = undefined) {
-  // Relative, because a proxy can have the page below a path of its own.
+  // Relative, because a proxy may serve the page under a path prefix.
   const answer = await fetch('console/' + what + '?' + given(parameters), { method: 'POST', body, signal: signal ?? null });
   const json = await answer.json();
   if (!answer.ok) throw new Error(json.error);
@@ -49,7 +49,7 @@ function here() {
   return { kind: kind || 'topic', name, wanted: new URLSearchParams(query) };
 }
 
-// --- What the log has, and how that has changed in the last two minutes
+// --- The state of the log, and its history over the last two minutes
 
 /** @type {Log} */
 let log = {
@@ -57,14 +57,14 @@ let log = {
   topics: { all: 0, found: 0, records: 0, end: 0, shown: [] },
   groups: { all: 0, found: 0, shown: [] },
 };
-let looks = 0;
+let fetchCount = 0;
 /** @type {Map<string, { at: number, value: number }[]>} */
 const past = new Map();
 
 /** @param {string} what @param {number} value */
 const remember = (what, value) => past.set(what, [...(past.get(what) ?? []), { at: Date.now(), value }].slice(-60));
 
-/** @param {string} what how much it has grown a second, lately */
+/** Returns the recent growth of a series, per second. @param {string} what */
 function speed(what) {
   const seen = (past.get(what) ?? []).slice(-5);
   const [first, last] = [seen[0], seen.at(-1)];
@@ -79,11 +79,11 @@ const atMost = (name) => ((log.topic && log.topic.name === name ? log.topic : lo
 /** @param {{ records: number, gaps?: boolean }} of */
 const showCount = ({ records, gaps }) => h('span', { class: 'num dim', title: kCountHint }, gaps && '≤ ', digits(records));
 
-/** @param {{ topic?: string, group?: string }} wanted what to describe */
-async function look(wanted) {
-  const mine = ++looks;
+/** @param {{ topic?: string, group?: string }} wanted the topic or group to fetch details for */
+async function fetchLog(wanted) {
+  const mine = ++fetchCount;
   const now = await ask('log', { find: /** @type {HTMLInputElement} */ ($('find')).value, ...wanted });
-  if (mine !== looks) return; // somebody has gone on
+  if (mine !== fetchCount) return; // superseded by a newer request
   log = now;
   remember('all', log.topics.end);
   for (const each of log.topics.shown) remember('topic ' + each.name, each.end);
@@ -93,13 +93,13 @@ async function look(wanted) {
   showList();
 }
 
-/** @param {string} problem empty: none */
+/** @param {string} problem empty if connected */
 function showState(problem) {
   $('state').className = problem && 'lost';
   show($('state'), problem || 'connected');
 }
 
-/** @param {number[]} values a line that shows how they have changed, unless they have not */
+/** Returns a sparkline of the values, or null if they are constant. @param {number[]} values */
 function spark(values) {
   const most = Math.max(...values);
   if (values.length < 3 || values.every((value) => value === values[0])) return null;
@@ -125,8 +125,8 @@ function showList() {
   ) => [
     h('h2', {}, title, ' ', of.all > 0 && digits(of.all)),
     ...entries,
-    entries.length === 0 && h('p', {}, of.all === 0 ? 'none yet' : 'none has this in its name'),
-    of.found > entries.length && h('p', {}, `and ${digits(of.found - entries.length)} more: type a part of the name`),
+    entries.length === 0 && h('p', {}, of.all === 0 ? 'none yet' : 'no matches'),
+    of.found > entries.length && h('p', {}, `and ${digits(of.found - entries.length)} more: type part of a name to filter`),
   ];
   const values = (/** @type {string} */ what) => (past.get(what) ?? []).map(({ value }) => value);
   const steps = (/** @type {string} */ what) =>

@@ -1,8 +1,8 @@
-// The partitions of a topic as bars, with a mark where each group reads.
+// Draws the partitions of a topic as bars, with a marker at each group's offset.
 
-const kMostBars = 24;
+const kMaxBars = 24;
 
-/** @param {number} i of a group in its topic */
+/** @param {number} i index of the group among the topic's groups */
 const groupColor = (i) => ({ '--group': `var(--group-${i % 5})` });
 
 /** @param {Topic} topic @returns {Parts[]} */
@@ -17,12 +17,12 @@ function showPartitions(topic) {
     from < to && h('i', { class: kind, style: { left: percent(from) + '%', width: percent(to) - percent(from) + '%' } });
 
   let rows = topic.partitions.map(([start, end], partition) => ({ start, end, partition }));
-  if (rows.length > kMostBars) {
-    const latest = rows.sort((a, b) => behind(b.partition) - behind(a.partition)).slice(0, kMostBars);
+  if (rows.length > kMaxBars) {
+    const latest = rows.sort((a, b) => behind(b.partition) - behind(a.partition)).slice(0, kMaxBars);
     rows = latest.sort((a, b) => a.partition - b.partition);
   }
   const bars = rows.flatMap(({ start, end, partition }) => {
-    const read = Math.min(end, ...marksIn(partition).map((mark) => Math.max(start, mark.next))); // by all
+    const read = Math.min(end, ...marksIn(partition).map((mark) => Math.max(start, mark.next))); // all groups have read this far
     const go = (/** @type {MouseEvent} */ event) => {
       const box = /** @type {HTMLElement} */ (event.currentTarget).getBoundingClientRect();
       const offset = Math.round(first + ((event.clientX - box.left) / box.width) * size);
@@ -32,7 +32,7 @@ function showPartitions(topic) {
       h('span', { class: 'num' }, partition),
       h(
         'span',
-        { class: 'bar', title: 'Show the records at this place', onclick: go },
+        { class: 'bar', title: 'Show the records at this offset', onclick: go },
         span('', start, end),
         span('unread', read, end),
         marksIn(partition).map((mark) =>
@@ -50,7 +50,7 @@ function showPartitions(topic) {
   return [h('div', { class: 'parts' }, bars), rest > 0 && h('p', { class: 'dim' }, `and ${several(rest, 'other partition')}`), showReaders(topic)];
 }
 
-/** @param {Topic} topic the names for the marks; pointing to one dims the marks of the others */
+/** Returns the legend of the markers. Hovering over a group dims the others. @param {Topic} topic */
 function showReaders(topic) {
   const point = (/** @type {string} */ group) => {
     const parts = document.querySelector('.parts');
@@ -60,7 +60,7 @@ function showReaders(topic) {
   return h(
     'div',
     { class: 'groups' },
-    topic.groups.length === 0 && h('span', { class: 'dim' }, 'No group reads it.'),
+    topic.groups.length === 0 && h('span', { class: 'dim' }, 'No group consumes this topic.'),
     topic.groups.map((group, i) =>
       h(
         'a',
@@ -78,16 +78,16 @@ function showReaders(topic) {
   );
 }
 
-/** @param {LogRecord} record says which groups have read it, and which will @returns {Parts[]} */
+/** Shows the position of each group relative to the record. @param {LogRecord} record @returns {Parts[]} */
 function showReadersOf(record) {
   const topic = log.topic?.name === record.topic ? log.topic : undefined;
   return (topic?.groups ?? []).map(({ name, partitions }, i) => {
     const next = partitions.find(({ partition }) => partition === record.partition)?.next;
     const before = record.offset - (next ?? 0);
-    const isPast = before < 0; // it may also have begun behind the record
+    const isPast = before < 0; // also true if the group started after the record and never read it
     const text =
       next === undefined
-        ? 'has not begun in this partition'
+        ? 'has no committed offset in this partition'
         : isPast
           ? 'is past it'
           : before === 0

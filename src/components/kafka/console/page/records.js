@@ -1,10 +1,10 @@
-// The records of a topic, or of all: the newest on top, and live.
+// The live record list of one topic or all topics, newest first.
 
-const kMostRows = 1500; // of which one sees the newest
-const kMostWaiting = 1000; // new records, while somebody reads
-const kPause_ms = 200; // between two looks for new records: nobody sees more
+const kMaxRows = 1500; // with more rows than this, the list is reloaded with the newest records
+const kMaxWaiting = 1000; // maximum number of new records to buffer while the user is reading
+const kPause_ms = 200; // pause between polls for new records; faster updates would be unreadable
 
-/** @param {LogRecord} a @param {LogRecord} b as the server sorts them */
+/** Compares in the server's sort order. @param {LogRecord} a @param {LogRecord} b */
 const isNewer = (a, b) =>
   (a.timestamp_ms - b.timestamp_ms ||
     Number(a.topic < b.topic) - Number(a.topic > b.topic) ||
@@ -32,18 +32,18 @@ class RecordsView {
     this.place = { offset: wanted.get('offset'), time_ms: time && Date.parse(time) };
     this.hasPlace = wanted.has('offset') || wanted.has('time');
     this.isLive = !this.hasPlace;
-    this.seen = ''; // for the server; empty: it shall begin anew
+    this.seen = ''; // the server's cursor; empty starts a new search
     this.left = { older: 0, newer: 0, searched: 0 };
     /** @type {{ record: LogRecord, row: HTMLElement }[]} */
     this.rows = [];
     /** @type {LogRecord[]} */
-    this.waiting = []; // new ones, while somebody reads
+    this.waiting = []; // new records that are buffered, not shown, while the user is reading
     /** @type {{ record: LogRecord, row: HTMLElement, detail: HTMLElement, readers: HTMLElement } | undefined} */
     this.opened = undefined;
-    this.wantsNewer = false; // than the place that was asked for
-    this.pointed = 0; // when the pointer has moved over the records
+    this.wantsNewer = false; // whether to load more records after the requested offset or time
+    this.pointed = 0; // when the pointer last moved over the records
     this.isGone = false;
-    this.nudge = new AbortController(); // ends what `run` waits for
+    this.interrupt = new AbortController(); // interrupts the wait in `run`
 
     this.head = h('div');
     this.body = h('tbody');
@@ -93,7 +93,7 @@ class RecordsView {
     return h(
       'form',
       { class: 'filter', onsubmit },
-      search('contains', 'Search for a text  /', 'Only records that have this text in their key, value or headers'),
+      search('contains', 'Search text  /', 'Only records that contain this text in their key, value or headers'),
       search('key', 'Key', 'Only records with exactly this key'),
       partitions > 1 &&
         h('select', { name: 'partition', 'aria-label': 'Partition', onchange }, h('option', { value: '' }, 'All partitions'), options),
@@ -101,8 +101,8 @@ class RecordsView {
         type: 'datetime-local',
         name: 'time',
         step: 1,
-        'aria-label': 'Show the records of this time ' + kInZone,
-        title: 'Show the records of this time ' + kInZone,
+        'aria-label': 'Show the records at this time ' + kInZone,
+        title: 'Show the records at this time ' + kInZone,
         value: this.wanted.get('time'),
         onchange,
       }),
@@ -112,7 +112,7 @@ class RecordsView {
     );
   }
 
-  /** @param {Record<string, string>} change goes to what the form says, but for this */
+  /** Navigates to the form's filter. @param {Record<string, string>} change overrides fields of the form */
   go(change) {
     const fields = Object.fromEntries(/** @type {[string, string][]} */ ([...new FormData(this.form)]));
     const hash = link('topic', this.name, { ...fields, ...change });
@@ -127,7 +127,7 @@ class RecordsView {
     this.wake();
   }
 
-  // --- Getting records
+  // --- Loading records
 
   stop() {
     this.isGone = true;
@@ -136,22 +136,22 @@ class RecordsView {
   }
 
   wake() {
-    this.nudge.abort();
+    this.interrupt.abort();
   }
 
-  // One request at a time, because each begins where the last one has ended. A wait for new records
-  // gives way when somebody wants old ones.
+  // Sends one request at a time, because each continues from the previous cursor. A long poll for new records is
+  // aborted when the user scrolls to older ones.
   async run() {
     while (!this.isGone) {
-      this.nudge = new AbortController();
-      const signal = this.nudge.signal;
+      this.interrupt = new AbortController();
+      const signal = this.interrupt.signal;
       try {
         if (this.seen === '' && this.hasPlace) await this.findPlace();
         else if (this.seen === '' || this.wantsOlder()) await this.loadOlder();
         else if (this.wantsNewer) {
           this.wantsNewer = false;
           await this.load({});
-        } else if (this.isLive && this.waiting.length < kMostWaiting) {
+        } else if (this.isLive && this.waiting.length < kMaxWaiting) {
           await this.load({ wait_ms: 5000, limit: 500 }, signal);
           await sleep(kPause_ms);
         } else await new Promise((wake) => signal.addEventListener('abort', wake));
@@ -170,7 +170,7 @@ class RecordsView {
 
   async loadOlder() {
     await this.load({ older: '1' });
-    // A long search goes on for many requests.
+    // A long search takes many requests, so also fetch newly appended matches between them.
     if (this.isFiltered && this.isLive) await this.load({});
   }
 
@@ -195,7 +195,7 @@ class RecordsView {
     this.showRest();
   }
 
-  // Shows the records around a place, and the one there.
+  // Loads the records around the requested offset or time, and highlights the record at that position.
   async findPlace() {
     await this.load({ ...this.place, limit: 50 });
     await this.load({ older: '1' });
@@ -209,9 +209,9 @@ class RecordsView {
     found.row.scrollIntoView({ block: 'center' });
   }
 
-  // --- Showing them
+  // --- Rendering
 
-  /** @param {LogRecord[]} records newest first, as the rows are @param {boolean} areNew */
+  /** @param {LogRecord[]} records newest first, like the rows @param {boolean} areNew */
   insert(records, areNew) {
     let at = 0;
     for (const record of records) {
@@ -222,17 +222,17 @@ class RecordsView {
     }
   }
 
-  // What somebody reads does not move away.
+  // Whether the user appears to be reading, in which case the rows must not move.
   isRead() {
     const isSelecting = getSelection()?.isCollapsed === false;
     return this.opened || isSelecting || $('main').scrollTop > 40 || Date.now() - this.pointed < 1500;
   }
 
-  /** @param {boolean} isWanted shows the new records even if somebody reads */
+  /** @param {boolean} isWanted show the held-back records even if the user is reading */
   release(isWanted) {
     if (this.waiting.length > 0 && (isWanted || !this.isRead())) {
-      if (this.waiting.length + this.rows.length > kMostRows || this.left.newer > kMostWaiting) {
-        this.seen = ''; // the newest are enough; the others are below them
+      if (this.waiting.length + this.rows.length > kMaxRows || this.left.newer > kMaxWaiting) {
+        this.seen = ''; // too many rows: reload only the newest; older ones load on scrolling
       } else this.insert(this.waiting.sort((a, b) => (isNewer(a, b) ? -1 : 1)), true);
       this.waiting = [];
       this.wake();
@@ -242,7 +242,7 @@ class RecordsView {
       this.release(true);
       $('main').scrollTo(0, 0);
     };
-    const text = several(count, 'new record') + (count >= kMostWaiting ? ' or more' : '');
+    const text = several(count, 'new record') + (count >= kMaxWaiting ? ' or more' : '');
     if (this.isLive) show(this.news, count > 0 && button(text, read, { class: 'go' }));
   }
 
@@ -252,7 +252,7 @@ class RecordsView {
     const bound = atMost(this.name);
     const progress = 'Searched ' + several(searched, 'record');
     const text = this.isFiltered
-      ? progress + (older > 0 ? `, ${bound}${digits(older)} are left.` : isEmpty ? ' and found nothing.' + (this.query.key ? ' In keys, capital letters count.' : '') : '.')
+      ? progress + (older > 0 ? `, ${bound}${digits(older)} are left.` : isEmpty ? ' and found nothing.' + (this.query.key ? ' Keys are case-sensitive.' : '') : '.')
       : older > 0
         ? 'More…'
         : isEmpty && 'No records yet.';
@@ -305,7 +305,7 @@ class RecordsView {
     row.after(detail);
     row.setAttribute('aria-expanded', 'true');
     this.opened = { record, row, detail, readers };
-    void refresh(); // for the groups that read its topic
+    void refresh(); // fetch the groups that consume its topic
     if (record.cut === undefined) return;
     const { topic, partition, offset } = record;
     ask('records', { topic, partition, offset, whole: '1' })
@@ -341,7 +341,7 @@ class RecordsView {
       h(
         'p',
         { class: 'buttons' },
-        typeof key === 'string' && key !== '' && button('All of this key', () => (location.hash = link('topic', this.name, { key }))),
+        typeof key === 'string' && key !== '' && button('All records with this key', () => (location.hash = link('topic', this.name, { key }))),
         record.cut === undefined && copy('Copy as JSON', () => JSON.stringify(record)),
         copy('Copy link', () => new URL(itself, location.href).href),
       ),
@@ -357,14 +357,14 @@ class RecordsView {
     const records = topic ? topic.partitions.reduce((sum, [start, end]) => sum + end - start, 0) : log.topics.records;
     const rate = speed(this.name === '' ? 'all' : 'topic ' + this.name);
     const count = (records > 0 ? atMost(this.name) : '') + several(records, 'record');
-    const state = count + (rate >= 0.1 ? `, ${digits(Math.round(rate * 10) / 10)} a second` : '');
+    const state = count + (rate >= 0.1 ? `, ${digits(Math.round(rate * 10) / 10)} per second` : '');
     show(
       this.head,
       h(
         'div',
         { class: 'title' },
         h('h1', {}, this.name === '' ? 'Everything' : visible(this.name)),
-        h('span', { class: 'dim', title: kCountHint }, topic || this.name === '' ? state : 'There is no such topic now.'),
+        h('span', { class: 'dim', title: kCountHint }, topic || this.name === '' ? state : 'This topic does not exist.'),
       ),
       ...(topic ? showPartitions(topic) : []),
     );

@@ -1,12 +1,12 @@
-// Makes the nodes of the page. Records have any bytes, so no text is ever parsed as HTML: each becomes
-// a text node. The page's policy forbids all other scripts, and every server but the one it is from.
+// Builds the DOM nodes of the page. Records can contain any bytes, so text is never parsed as HTML and always becomes a
+// text node. The Content-Security-Policy forbids all other scripts and all other origins.
 
-/** @typedef {string | null | { base64: string }} Bytes what is no UTF-8 comes as base64 */
+/** @typedef {string | null | { base64: string }} Bytes invalid UTF-8 is sent as base64 */
 /** @typedef {Node | string | number | false | null | undefined} Part */
-/** @typedef {Part | any[]} Parts arrays of these, however deep */
+/** @typedef {Part | any[]} Parts arbitrarily nested arrays of parts */
 
-const kMostLetters = 200000; // of a value: more would keep the browser busy
-const kMostDumped = 4096; // bytes
+const kMaxChars = 200000; // maximum characters shown of a value; more would stall the browser
+const kMaxDumpBytes = 4096; // maximum bytes shown in a hex dump
 
 // --- Nodes
 
@@ -47,7 +47,7 @@ const h = (tag, props = {}, ...children) => fill(document.createElement(tag), pr
 const button = (text, onclick, props = {}) => h('button', { type: 'button', onclick, ...props }, text);
 
 /**
- * Replaces what a node has, unless it looks the same: then focus, selection and pointer stay.
+ * Replaces a node's children, unless they are unchanged. That preserves focus, selection and hover state.
  * @param {HTMLElement} parent
  * @param {Parts[]} parts
  */
@@ -71,17 +71,17 @@ const lateness = (behind) => (behind === null ? 'no commits' : behind > 0 ? digi
 /** @param {number | null} behind */
 const lateClass = (behind) => (behind !== null && behind > 0 ? 'late' : 'dim');
 
-// All times of the page are those of the browser's time zone.
+// The page shows all times in the browser's time zone.
 const kInZone = 'in ' + (Intl.DateTimeFormat().resolvedOptions().timeZone.split('/').at(-1) ?? '').replaceAll('_', ' ');
 
 /** @param {number} time_ms */
 function dayAndTime(time_ms) {
   const local = new Date(time_ms - new Date(time_ms).getTimezoneOffset() * 60000);
-  // A record may have any number for its time.
+  // A record's timestamp can be any number, including an invalid date.
   return Number.isNaN(local.getTime()) ? String(time_ms) : local.toISOString().slice(0, 23).replace('T', ' ');
 }
 
-/** @param {number} time_ms the day only if it is not today */
+/** Formats a time, with the date only if it is not today. @param {number} time_ms */
 function clock(time_ms) {
   const time = dayAndTime(time_ms);
   const isToday = time.slice(0, 10) === dayAndTime(Date.now()).slice(0, 10);
@@ -96,14 +96,14 @@ function duration(seconds) {
   return several(Math.max(1, Math.round(seconds)), 'second');
 }
 
-// --- Bytes of records
+// --- Record contents
 
-// What nobody sees, or what shows the letters behind it in another order than they have.
-// The same letter many times is one.
-const kOdd = /([\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb])\1*/gu;
+// Matches invisible characters and bidirectional controls, which reorder the text after them. A run of the same
+// character is one match.
+const kInvisible = /([\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb])\1*/gu;
 
 /**
- * The text, with a name like U+202E in place of each such letter.
+ * Returns the text with each character that matches kInvisible replaced by a label like U+202E.
  * @param {string} text
  * @returns {Part[]}
  */
@@ -111,9 +111,9 @@ function visible(text) {
   /** @type {Part[]} */
   const parts = [];
   let from = 0;
-  for (const { 0: run, 1: letter = '', index } of text.matchAll(kOdd)) {
+  for (const { 0: run, 1: letter = '', index } of text.matchAll(kInvisible)) {
     if (letter === '\n' || letter === '\t' || text.startsWith('\r\n', index)) continue;
-    // Many scripts and pictures join letters so. Latin has no use for it.
+    // Keep joiners and variation selectors after non-Latin characters: many writing systems and emoji need them.
     if (/\u200c|\u200d|\ufe0f/.test(letter) && text.charCodeAt(index - 1) > 0x24f) continue;
     const code = /** @type {number} */ (letter.codePointAt(0)).toString(16).toUpperCase();
     const times = run.length / letter.length;
@@ -125,7 +125,7 @@ function visible(text) {
 }
 
 /**
- * The same with colours for the names and numbers of JSON.
+ * Like `visible`, with syntax highlighting for JSON keys and numbers.
  * @param {string} text
  */
 function colored(text) {
@@ -144,7 +144,7 @@ function colored(text) {
 }
 
 /**
- * JSON with a line for each part. Only blanks change: numbers and names stay as they are stored.
+ * Pretty-prints JSON. Only whitespace changes: numbers and keys appear exactly as stored.
  * @param {string} json
  */
 function indent(json) {
@@ -182,7 +182,7 @@ const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2,
 /** @param {Uint8Array} bytes */
 function dump(bytes) {
   const lines = [];
-  for (let at = 0; at < Math.min(bytes.length, kMostDumped); at += 16) {
+  for (let at = 0; at < Math.min(bytes.length, kMaxDumpBytes); at += 16) {
     const row = bytes.subarray(at, at + 16);
     const letters = Array.from(row, (byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·'));
     lines.push(at.toString(16).padStart(6, '0') + '  ' + hex(row).padEnd(49) + letters.join(''));
@@ -190,7 +190,10 @@ function dump(bytes) {
   return lines.join('\n');
 }
 
-/** @param {string} text is found as the server finds it: in small or capital letters, and escaped in JSON */
+/**
+ * Returns a regex for the text. Like the server's search, it ignores case and also matches JSON escapes.
+ * @param {string} text
+ */
 function searchFor(text) {
   const escaped = (/** @type {string} */ letter) =>
     letter.replace(/[^]/g, (unit) => '\\\\+u' + unit.charCodeAt(0).toString(16).padStart(4, '0'));
@@ -202,10 +205,10 @@ function searchFor(text) {
 }
 
 /**
- * What one line of a list can show.
+ * Returns a one-line preview for the record list.
  * @param {Bytes} bytes
- * @param {RegExp} [search] for what to point out
- * @param {number} [size] if only a part is here
+ * @param {RegExp} [search] the text to highlight
+ * @param {number} [size] the full size, if `bytes` is truncated
  * @returns {Parts}
  */
 function brief(bytes, search, size) {
@@ -233,14 +236,14 @@ function whole(bytes) {
   if (bytes === null) return h('p', { class: 'dim' }, 'null: a tombstone');
   if (bytes === '') return h('p', { class: 'dim' }, 'empty');
   const note = (/** @type {number} */ most, /** @type {number} */ all, /** @type {string} */ what) =>
-    all > most && h('p', { class: 'dim' }, `These are the first ${digits(most)} of ${several(all, what)}.`);
+    all > most && h('p', { class: 'dim' }, `Showing the first ${digits(most)} of ${several(all, what)}.`);
   if (typeof bytes !== 'string') {
     const all = decoded(bytes);
-    return [h('pre', {}, dump(all)), note(kMostDumped, all.length, 'byte')];
+    return [h('pre', {}, dump(all)), note(kMaxDumpBytes, all.length, 'byte')];
   }
-  const isSmall = bytes.length <= kMostLetters;
+  const isSmall = bytes.length <= kMaxChars;
   return [
-    h('pre', {}, isSmall && isJson(bytes) ? colored(indent(bytes)) : visible(bytes.slice(0, kMostLetters))),
-    note(kMostLetters, bytes.length, 'letter'),
+    h('pre', {}, isSmall && isJson(bytes) ? colored(indent(bytes)) : visible(bytes.slice(0, kMaxChars))),
+    note(kMaxChars, bytes.length, 'character'),
   ];
 }

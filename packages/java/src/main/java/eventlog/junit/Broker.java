@@ -21,21 +21,21 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A Kafka broker in memory, for any test framework: {@link KafkaBroker} is the same for JUnit 5 and
- * 6. It starts when a test needs it, and ends with the JVM.
+ * An in-memory Kafka broker for any test framework. For JUnit 5 and 6, use {@link KafkaBroker}. It
+ * starts on first use, and stops when the JVM exits.
  *
  * <pre>{@code
  * static final Broker broker = new Broker().withTopic("orders", 4);
  * }</pre>
  *
- * <p>Call {@link #reset} before each test. Threads can share it. A call that the broker refuses
- * throws IllegalArgumentException with the reason.
+ * <p>Call {@link #reset} before each test. Thread-safe. A call that the broker rejects throws
+ * IllegalArgumentException with the reason.
  */
 public class Broker {
   private final List<String> options;
-  private Control control; // null: nobody has needed it yet
+  private Control control; // null until first use
 
-  /** One broker without topics. It creates those that clients use, with one partition. */
+  /** Creates a single broker without topics. Topics are auto-created with one partition. */
   public Broker() {
     this(List.of());
   }
@@ -44,15 +44,15 @@ public class Broker {
     this.options = options;
   }
 
-  /** A broker that has this topic, too, whenever it is emptied. */
+  /** Returns a broker that also has this topic, initially and after each reset. */
   public Broker withTopic(String name, int partitions) {
     return with("--topic=" + name + ":" + partitions);
   }
 
   /**
-   * A broker that clients see as several, 1 to 100, which share the records. Broker 1 leads
-   * partition 0 of each topic, broker 2 partition 1 and so on, and broker 1 coordinates the groups
-   * and transactions.
+   * Returns a broker that appears to clients as a cluster of 1 to 100 brokers, which share the
+   * records. Broker 1 leads partition 0 of each topic, broker 2 partition 1 and so on, and broker 1
+   * coordinates the groups and transactions.
    */
   public Broker withBrokers(int number) {
     return with("--brokers=" + number);
@@ -64,7 +64,7 @@ public class Broker {
     return withOptions(List.copyOf(all));
   }
 
-  /** A broker of the same class with these options of {@code eventlog serve}. */
+  /** Returns a broker of the same class with these {@code eventlog serve} options. */
   Broker withOptions(List<String> all) {
     return new Broker(all);
   }
@@ -79,27 +79,27 @@ public class Broker {
     return "http://" + address();
   }
 
-  /** Meets requests from now on. Of several faults that fit, the oldest is taken. */
+  /** Applies the fault to matching requests. If several faults match, the oldest applies. */
   public void inject(KafkaFault fault) {
     post("/faults", fault.fields());
   }
 
-  /** Those that have not met all their requests yet. */
+  /** Returns the faults that are not used up yet. */
   public List<KafkaFault> faults() {
     return get("/faults").stream().map(KafkaFault::from).toList();
   }
 
-  /** Forgets all faults. */
+  /** Removes all faults. */
   public void heal() {
     control().call("DELETE", "/faults", null);
   }
 
-  /** The requests of an API so far, {@code "Produce"}, in the order they came. Empty: of all. */
+  /** Returns the requests received for an API, {@code "Produce"}, in order. Empty: all APIs. */
   public List<KafkaRequest> requests(String api) {
     return get("/requests?api=" + encode(api)).stream().map(KafkaRequest::from).toList();
   }
 
-  /** Creates a topic with the configs that Kafka's have by default. */
+  /** Creates a topic with Kafka's default configs. */
   public void createTopic(String name, int partitions) {
     createTopic(name, partitions, Map.of());
   }
@@ -109,7 +109,7 @@ public class Broker {
     post("/topics", Map.of("name", name, "partitions", partitions, "configs", configs));
   }
 
-  /** Appends a record of texts, as a producer would. */
+  /** Appends a record with a string key and value, as a producer would. */
   public RecordMetadata append(ProducerRecord<String, String> record) {
     return append(record, new StringSerializer(), new StringSerializer());
   }
@@ -122,12 +122,12 @@ public class Broker {
     return Records.toMetadata(record.topic(), appended.elements().get(0));
   }
 
-  /** What a consumer could read: committed records, by partition and offset, as texts. */
+  /** Returns the committed records as strings, sorted by partition and offset. */
   public List<ConsumerRecord<String, String>> records(String topic) {
     return records(topic, new StringDeserializer(), new StringDeserializer());
   }
 
-  /** What a consumer with these deserializers could read. */
+  /** Returns the committed records, decoded with these deserializers. */
   public <K, V> List<ConsumerRecord<K, V>> records(
       String topic, Deserializer<K> keys, Deserializer<V> values) {
     return get("/records?topic=" + encode(topic)).stream()
@@ -135,17 +135,17 @@ public class Broker {
         .toList();
   }
 
-  /** The records of a topic as texts, as soon as it has at least so many. Waits for 10 s. */
+  /** Waits up to 10 s until the topic has at least {@code count} records, and returns them. */
   public List<ConsumerRecord<String, String>> waitFor(String topic, int count) {
     return waitFor(topic, count, Duration.ofSeconds(10));
   }
 
-  /** The same. After the timeout it throws AssertionError with what has come instead. */
+  /** Waits up to {@code timeout}, and then throws AssertionError with the records found. */
   public List<ConsumerRecord<String, String>> waitFor(String topic, int count, Duration timeout) {
     return waitFor(topic, count, timeout, new StringDeserializer(), new StringDeserializer());
   }
 
-  /** The same with these deserializers. */
+  /** Like the other overloads, with these deserializers. */
   public <K, V> List<ConsumerRecord<K, V>> waitFor(
       String topic, int count, Duration timeout, Deserializer<K> keys, Deserializer<V> values) {
     var wait = Json.of(Map.of("topic", topic, "count", count, "timeout_ms", timeout.toMillis()));
@@ -167,7 +167,7 @@ public class Broker {
     }
   }
 
-  /** Writes the records of these topics, or of all, as a file for {@link #load}. */
+  /** Writes the records of these topics, or of all topics, to a file for {@link #load}. */
   public void save(Path file, String... topics) {
     var path = new StringJoiner("&", "/records.jsonl?", "");
     for (String topic : topics) path.add("topic=" + encode(topic));
@@ -179,8 +179,8 @@ public class Broker {
   }
 
   /**
-   * Moves time forward: records expire, members that send no heartbeats are gone, and transactions
-   * that are open for too long are aborted.
+   * Advances time: records expire, members that send no heartbeats are removed, and transactions
+   * that have been open for too long are aborted.
    */
   public void advance(Duration by) {
     post("/time", Map.of("advance_ms", by.toMillis()));
@@ -196,7 +196,7 @@ public class Broker {
     post("/coordinators", Map.of("key", key, "broker", broker));
   }
 
-  /** Makes everything as it was at the beginning, but for the time. */
+  /** Restores the initial state, except for the time. */
   public synchronized void reset() {
     if (control != null) control.reset();
   }

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 final class Control {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Those that no test uses at the moment, by their options. */
+  /** Brokers that no test is currently using, by their options. */
   private static final Map<List<String>, Queue<Control>> idle = new ConcurrentHashMap<>();
 
   private final List<String> options;
@@ -33,7 +33,7 @@ final class Control {
     }
   }
 
-  /** An empty broker with these options of {@code eventlog serve}. */
+  /** Returns an empty broker with these {@code eventlog serve} options. */
   static Control take(List<String> options) {
     var broker = idle.computeIfAbsent(options, none -> new ConcurrentLinkedQueue<>()).poll();
     if (broker == null) return new Control(options);
@@ -53,17 +53,17 @@ final class Control {
     call("POST", "/reset", null);
   }
 
-  /** Throws IllegalArgumentException with the broker's reason when it refuses the request. */
+  /** Throws IllegalArgumentException with the broker's reason if it rejects the request. */
   Json call(String method, String path, Object body) {
     var bytes = body == null ? new byte[0] : Json.of(body).text().getBytes(UTF_8);
     var answer = new Json(new String(send(method, path, bytes, Duration.ZERO), UTF_8));
-    // A long answer can fail in its middle. Then its last line says why.
+    // A long response can fail partway through. Its last line then has the error.
     String last = answer.text().substring(answer.text().lastIndexOf('\n') + 1);
     if (last.startsWith("error: ")) throw new IllegalStateException(last);
     return answer;
   }
 
-  /** The same with bytes. Throws AssertionError when the broker has waited so long in vain. */
+  /** Like call, with raw bytes. Throws AssertionError if the broker's wait times out. */
   byte[] send(String method, String path, byte[] body, Duration wait) {
     try {
       var url = URI.create("http://" + address() + path).toURL();
@@ -83,8 +83,8 @@ final class Control {
         throw new IllegalArgumentException(why);
       }
     } catch (IOException e) {
-      String why = server.lastWords().orElseThrow(() -> new UncheckedIOException(e));
-      throw new IllegalStateException("the broker has ended: " + why, e);
+      String why = server.exitReason().orElseThrow(() -> new UncheckedIOException(e));
+      throw new IllegalStateException("the broker has exited: " + why, e);
     }
   }
 }

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A piece of JSON, as text. What the broker answers needs no more than this, so that test suites
- * need not agree on a library.
+ * A JSON value, as text. This minimal implementation suffices for the broker's responses, and
+ * avoids imposing a JSON library on test suites.
  */
 record Json(String text) {
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(.{4})|(.))");
@@ -24,7 +24,7 @@ record Json(String text) {
     text = text.strip();
   }
 
-  /** Of maps, lists, texts, bytes, numbers, truth values, null and other JSON. */
+  /** Encodes maps, lists, strings, bytes, numbers, booleans, null and other Json values. */
   static Json of(Object value) {
     if (value instanceof Map<?, ?> fields) {
       return new Json(
@@ -45,7 +45,7 @@ record Json(String text) {
     return new Json(String.valueOf(value));
   }
 
-  /** The elements of an array, or the names and values of an object by turns. */
+  /** Returns the elements of an array, or the alternating names and values of an object. */
   List<Json> elements() {
     var elements = new ArrayList<Json>();
     int depth = 0;
@@ -81,7 +81,7 @@ record Json(String text) {
     return ESCAPE.matcher(text.substring(1, text.length() - 1)).replaceAll(Json::unescape);
   }
 
-  /** Of a string, or of an object like {@code {"base64": "AP8="}}. */
+  /** Decodes a string, or an object like {@code {"base64": "AP8="}}, to bytes. */
   byte[] bytes() {
     if (text.equals("null")) return null;
     if (text.startsWith("\"")) return string().getBytes(UTF_8);

@@ -7,27 +7,25 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A Kafka broker in memory. It is empty when a test begins, and misbehaves when the test wants it
- * to.
+ * An in-memory Kafka broker. It is empty at the start of each test, and injects faults on demand.
  *
  * <pre>{@code
  * @RegisterExtension
  * static final KafkaBroker broker = new KafkaBroker().withTopic("orders", 4);
  * }</pre>
  *
- * <p>A static field has one broker at one address until the JVM ends, so that a program can stay
- * connected over several tests. A field of the instance has one for each test, which tests that run
- * at the same time need. {@link KafkaExtension} passes brokers as parameters.
+ * <p>A static field keeps one broker at one address until the JVM exits, so that an application can
+ * stay connected across tests. An instance field has a separate broker for each test, which
+ * concurrent tests need. {@link KafkaExtension} passes brokers as parameters.
  *
- * <p>Threads can share it. A call that the broker refuses throws IllegalArgumentException with the
- * reason.
+ * <p>Thread-safe. A call that the broker rejects throws IllegalArgumentException with the reason.
  */
 public final class KafkaBroker extends Broker
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback {
   private boolean isForClass;
-  private ExtensionContext test; // that runs; null: none
+  private ExtensionContext test; // the running test, or null
 
-  /** One broker without topics. It creates those that clients use, with one partition. */
+  /** Creates a single broker without topics. Topics are auto-created with one partition. */
   public KafkaBroker() {}
 
   private KafkaBroker(List<String> options) {
@@ -58,9 +56,9 @@ public final class KafkaBroker extends Broker
   public synchronized void beforeEach(ExtensionContext context) {
     if (test != null) {
       throw new IllegalStateException(
-          test.getDisplayName() + " uses the same broker at the same time. Each test gets its own"
-              + " by a field that is not static, or as a parameter with KafkaExtension. Those that"
-              + " share one need @Execution(SAME_THREAD)");
+          test.getDisplayName() + " uses the same broker at the same time. Give each test its own"
+              + " with an instance field, or as a parameter with KafkaExtension. Tests that"
+              + " share a broker need @Execution(SAME_THREAD)");
     }
     test = context;
     reset();

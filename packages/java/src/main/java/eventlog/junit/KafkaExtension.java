@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test a broker of its own as a parameter, also when tests run at the same time.
+ * Passes each test its own broker as a parameter, even when tests run concurrently.
  *
  * <pre>{@code
  * @ExtendWith(KafkaExtension.class)
@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * }</pre>
  *
- * <p>A constructor or a method with {@code @BeforeAll} gets a broker that all tests of the class
- * share, one after the other.
+ * <p>A constructor or a {@code @BeforeAll} method receives a broker that all tests of the class
+ * share, one at a time.
  */
 public final class KafkaExtension
     implements ParameterResolver, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -29,7 +29,7 @@ public final class KafkaExtension
     return parameter.getParameter().getType() == KafkaBroker.class;
   }
 
-  /** Each test has a store, which also finds what is in the store of its class. */
+  /** Each test has its own store, whose lookups fall back to the store of its class. */
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     KafkaBroker broker = storeOf(context).getOrComputeIfAbsent(KafkaBroker.class);

@@ -4,19 +4,19 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Which requests of clients a broker meets with a fault, and with which: {@code
+ * A fault that a broker injects, and the requests that it applies to: {@code
  * KafkaFault.on("Produce").times(2).error("NOT_LEADER_OR_FOLLOWER")}. Each of these methods returns
- * the fault with one thing changed. Without an error the broker does what it was asked.
+ * a copy with one field changed. Without an error the broker executes the request.
  *
- * @param api of the requests, {@code "Produce"}; empty: of all but ApiVersions, by which a client
- *     begins
- * @param topic that they name; empty: any
- * @param clientId of the client that has sent them; empty: any
- * @param times how many it meets; {@link Integer#MAX_VALUE}: all, until {@link Broker#heal}
- * @param error of Kafka that is the answer; empty: none
- * @param delay after which the answer comes, in real time
- * @param disconnect closes the connection in place of an answer
- * @param broker that gets them; 0: any
+ * @param api the API to match, {@code "Produce"}; empty: all except ApiVersions, which a client
+ *     sends first
+ * @param topic the topic to match; empty: any
+ * @param clientId the client to match; empty: any
+ * @param times the number of requests; {@link Integer#MAX_VALUE}: all, until {@link Broker#heal}
+ * @param error the Kafka error to respond with; empty: none
+ * @param delay the delay of the response, in real time
+ * @param disconnect whether to close the connection instead of responding
+ * @param broker the broker to match; 0: any
  */
 public record KafkaFault(
     String api,
@@ -28,7 +28,7 @@ public record KafkaFault(
     boolean disconnect,
     int broker) {
 
-  /** Meets the next request of this API. It has yet to get an error, a delay or a disconnect. */
+  /** Matches the next request of this API. Add an error, a delay or a disconnect to it. */
   public static KafkaFault on(String api) {
     return new KafkaFault(api, "", "", 1, "", Duration.ZERO, false, 0);
   }

@@ -4,8 +4,8 @@ package eventlog.junit;
  * A request that a client has sent.
  *
  * @param api {@code "Produce"}
- * @param version of the API
- * @param clientId as the client calls itself
+ * @param version the API version
+ * @param clientId the client ID in the request
  * @param body all fields as JSON without spaces: {@code "acks":-1}
  */
 public record KafkaRequest(String api, int version, String clientId, String body) {

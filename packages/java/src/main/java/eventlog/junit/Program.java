@@ -14,16 +14,16 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** The program {@code eventlog} of this package, or the one that EVENTLOG_PROGRAM names. */
+/** A broker process: this package's {@code eventlog} executable, or EVENTLOG_PROGRAM. */
 final class Program implements Server {
   private static final String OTHER = System.getenv().getOrDefault("EVENTLOG_PROGRAM", "");
   private static final String OWN =
       System.getProperty("os.arch").replace("amd64", "x86_64") + "/eventlog";
 
-  /** Runs the unpacked program, whose file is gone. */
+  /** The first process, which runs the unpacked executable after its file was deleted. */
   private static Process first;
 
-  private final Process process; // it ends when nobody reads its output any more
+  private final Process process; // exits when its output pipe is closed
   private final String address;
 
   private Program(Process process) throws IOException {
@@ -31,7 +31,7 @@ final class Program implements Server {
     address = process.inputReader(UTF_8).readLine();
   }
 
-  static boolean isThere() {
+  static boolean isAvailable() {
     boolean isLinux = System.getProperty("os.name").equals("Linux");
     return !OTHER.isEmpty() || (isLinux && Program.class.getResource(OWN) != null);
   }
@@ -54,9 +54,9 @@ final class Program implements Server {
     return process.isAlive();
   }
 
-  /** The system closes connections shortly before it tells that a process has ended. */
+  /** Waits briefly, because connections close shortly before the process exit is reported. */
   @Override
-  public Optional<String> lastWords() {
+  public Optional<String> exitReason() {
     Process ended = process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     return ended == null ? Optional.empty() : Optional.of(errors());
   }
@@ -78,7 +78,7 @@ final class Program implements Server {
     return new ProcessBuilder(command).start();
   }
 
-  /** The file goes as soon as the program runs, so that none is left when this JVM is killed. */
+  /** Deletes the file as soon as it runs, so that nothing is left if this JVM is killed. */
   private static Process unpackAndStart(List<String> arguments) throws IOException {
     try (InputStream packed = Program.class.getResourceAsStream(OWN)) {
       Path file = Files.createTempFile("eventlog-", "");
@@ -93,8 +93,8 @@ final class Program implements Server {
   }
 
   /**
-   * The system refuses to run a file that is open for writing. A process that another thread starts
-   * in these milliseconds has it open, too, until it runs its own program.
+   * Retries, because Linux cannot execute a file that is open for writing. A process that another
+   * thread has just forked inherits the descriptor until it calls exec.
    */
   private static Process startWhenClosed(String program, List<String> arguments)
       throws IOException {

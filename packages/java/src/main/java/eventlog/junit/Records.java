@@ -14,13 +14,13 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 
-/** Records as the broker's JSON has them. */
+/** Converts records to and from the broker's JSON. */
 final class Records {
   private Records() {}
 
   static <K, V> Map<String, Object> toFields(
       ProducerRecord<K, V> record, Serializer<K> keys, Serializer<V> values) {
-    var headers = new RecordHeaders(record.headers()); // to which serializers can add
+    var headers = new RecordHeaders(record.headers()); // a copy, which serializers may modify
     var fields = new HashMap<String, Object>();
     fields.put("key", keys.serialize(record.topic(), headers, record.key()));
     fields.put("value", values.serialize(record.topic(), headers, record.value()));

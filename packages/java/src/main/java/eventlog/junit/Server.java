@@ -4,20 +4,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** What serves a broker in memory. It ends with this JVM, however that ends. */
+/** Hosts an in-memory broker. It stops when this JVM exits, for any reason. */
 interface Server {
   /**
-   * With these options of {@code eventlog serve}: a program where there is one for this machine, and
-   * WebAssembly elsewhere. Throws IllegalStateException with the reason when it refuses them.
+   * Starts a server with these {@code eventlog serve} options: a native executable if there is one
+   * for this machine, otherwise WebAssembly. Throws IllegalStateException with the reason if the
+   * options are invalid.
    */
   static Server start(List<String> options) throws IOException {
-    return Program.isThere() ? Program.start(options) : WasmHost.start(options);
+    return Program.isAvailable() ? Program.start(options) : WasmHost.start(options);
   }
 
   String address();
 
   boolean isAlive();
 
-  /** Why it has ended, if it has or does so within a second. */
-  Optional<String> lastWords();
+  /** Returns why the server exited, if it has exited or does so within a second. */
+  Optional<String> exitReason();
 }

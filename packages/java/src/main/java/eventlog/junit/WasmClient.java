@@ -15,9 +15,9 @@ final class WasmClient {
   final int number;
   private final SocketChannel channel;
   private final SelectionKey key;
-  private final Queue<ByteBuffer> waiting = new ArrayDeque<>(); // what it has not taken yet
-  private boolean sends = true; // false: its end has come
-  private boolean gets = true; // false: nothing follows what waits
+  private final Queue<ByteBuffer> waiting = new ArrayDeque<>(); // output not yet written
+  private boolean inputOpen = true; // false: the client has closed its side
+  private boolean outputOpen = true; // false: close after the pending output
 
   WasmClient(int number, SocketChannel channel, Selector selector) throws IOException {
     this.number = number;
@@ -26,26 +26,26 @@ final class WasmClient {
     try {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     } catch (IOException e) {
-      // macOS says here that it has gone, which reading finds.
+      // macOS fails here if the client has disconnected. The next read detects that.
     }
   }
 
-  /** Whether there is news: bytes in the buffer, or none for its end. */
+  /** Returns true if there is input to report: bytes in the buffer, or none at end of stream. */
   boolean read(ByteBuffer to) {
     try {
-      sends = channel.read(to) >= 0;
+      inputOpen = channel.read(to) >= 0;
     } catch (IOException e) {
-      sends = false;
+      inputOpen = false;
     }
-    return !sends || to.position() > 0;
+    return !inputOpen || to.position() > 0;
   }
 
   void add(byte[] bytes, boolean ends) {
     waiting.add(ByteBuffer.wrap(bytes));
-    gets = !ends;
+    outputOpen = !ends;
   }
 
-  /** Sends what the client takes now. False: both sides have ended the connection; it is closed. */
+  /** Writes as much as the socket accepts. Returns false if both sides have closed. */
   boolean flush() {
     try {
       while (!waiting.isEmpty()) {
@@ -53,14 +53,14 @@ final class WasmClient {
         if (waiting.peek().hasRemaining()) break;
         waiting.remove();
       }
-      if (waiting.isEmpty() && !gets) channel.shutdownOutput();
+      if (waiting.isEmpty() && !outputOpen) channel.shutdownOutput();
     } catch (IOException e) {
-      waiting.clear(); // reading finds its end
+      waiting.clear(); // the next read detects the disconnect
     }
     int events =
-        (sends ? SelectionKey.OP_READ : 0) | (waiting.isEmpty() ? 0 : SelectionKey.OP_WRITE);
+        (inputOpen ? SelectionKey.OP_READ : 0) | (waiting.isEmpty() ? 0 : SelectionKey.OP_WRITE);
     key.interestOps(events);
-    if (events == 0 && !gets) close(channel);
+    if (events == 0 && !outputOpen) close(channel);
     return channel.isOpen();
   }
 
@@ -68,7 +68,7 @@ final class WasmClient {
     try {
       socket.close();
     } catch (IOException e) {
-      // Nothing is sent by it any more.
+      // The socket is no longer used.
     }
   }
 }

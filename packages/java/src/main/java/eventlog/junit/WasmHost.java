@@ -28,12 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Has the sockets of broker.wasm, which Chicory has made into classes, and serves them on a thread
- * of this JVM. src/components/wasm/exports.cc describes the functions that it calls.
+ * Provides the sockets for broker.wasm, which Chicory has compiled to classes, and serves them on a
+ * thread of this JVM. src/components/wasm/exports.cc describes the functions that it calls.
  */
 final class WasmHost implements Server {
   private static final String HOST = "127.0.0.1";
-  private static final int MOST_BROKERS = 100;
+  private static final int MAX_BROKERS = 100;
   private static final int STACK_BYTES = 16 << 20;
 
   private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
@@ -86,7 +86,7 @@ final class WasmHost implements Server {
   }
 
   @Override
-  public Optional<String> lastWords() {
+  public Optional<String> exitReason() {
     return Optional.ofNullable(end.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
   }
 
@@ -101,7 +101,7 @@ final class WasmHost implements Server {
         call("add_topic", put(topic, topic.length));
       }
     }
-    for (int i = 0; i < Math.min(brokers, MOST_BROKERS); i++) {
+    for (int i = 0; i < Math.min(brokers, MAX_BROKERS); i++) {
       var server = ServerSocketChannel.open();
       server.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
       int port = server.bind(new InetSocketAddress(HOST, 0), 1024).socket().getLocalPort();
@@ -144,7 +144,7 @@ final class WasmHost implements Server {
     if (!client.flush()) clients.remove(client.number);
   }
 
-  /** Null: it has gone, or stays in the queue until a descriptor is free. */
+  /** Returns null if the client has disconnected, or must wait for a free file descriptor. */
   private static SocketChannel accept(ServerSocketChannel server) {
     try {
       return server.accept();

@@ -1,0 +1,47 @@
+// Baselines: plain kernel writes, fsyncs and reads.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace eventlog::bench {
+
+// A file that grows with every write(2).
+class GrowingFile {
+ public:
+  explicit GrowingFile(const std::string& path);
+  ~GrowingFile();
+  GrowingFile(const GrowingFile&) = delete;
+  GrowingFile& operator=(const GrowingFile&) = delete;
+  void Write(std::string_view bytes) const;
+
+ private:
+  int fd_;
+};
+
+// A file that was prefilled and synced, so that syncing an overwrite writes no metadata.
+class SyncedFile {
+ public:
+  SyncedFile(const std::string& path, int64_t blocks);
+  ~SyncedFile();
+  SyncedFile(const SyncedFile&) = delete;
+  SyncedFile& operator=(const SyncedFile&) = delete;
+  // Writes the next `blocks` blocks of 4 KiB with pwrite(2), then calls fdatasync(2).
+  void WriteBlocks(int64_t blocks = 1);
+
+ private:
+  const int64_t blocks_;
+  int fd_;
+  int64_t next_ = 0;
+  std::string bytes_;
+};
+
+// Reads the whole file with read(2), in pieces of this size.
+void ReadFile(const std::string& path, std::size_t block_bytes);
+
+// Syncs a file and removes it from the page cache.
+void Evict(const std::string& path);
+
+}  // namespace eventlog::bench

@@ -1,0 +1,21 @@
+#include "workloads/benchmarks.h"
+
+#include <iterator>
+#include <utility>
+
+namespace eventlog::bench {
+
+Benchmarks AllBenchmarks(const Settings& settings) {
+  Benchmarks all;
+  for (const auto some :
+       {ProcessBenchmarks, BulkBenchmarks, DiskBenchmarks, FollowBenchmarks, SharedBenchmarks,
+        PollBenchmarks, WakeUpBenchmarks, OpenBenchmarks, KeyBenchmarks, GroupBenchmarks,
+        JobBenchmarks, ReplicaBenchmarks, KafkaBenchmarks, ScaleBenchmarks, TopicBenchmarks,
+        OutboxBenchmarks, StreamBenchmarks, FootprintBenchmarks}) {
+    Benchmarks asked = some(settings);
+    std::move(asked.begin(), asked.end(), std::back_inserter(all));
+  }
+  return all;
+}
+
+}  // namespace eventlog::bench

@@ -1,0 +1,98 @@
+#include "client/share_acquirer.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/error.h"
+#include "client/dead_letter_writer.h"
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::internal {
+
+absl::StatusOr<std::vector<ShareRange>> ShareAcquirer::Take(ShareHolder holder, std::size_t most,
+                                                            ShareReader* reader,
+                                                            ShareBudget* room) {
+  Taking taking = {holder, most, reader, room};
+  if (engine_->shares()->is_held()) return taking.taken;
+  const absl::Status status = TakeOffers(&taking);
+  if (taking.taken.empty() && !status.ok()) return status;
+  if (taking.taken.empty()) return taking.taken;
+  // Retried and delayed records were acquired first, so restore offset order.
+  std::sort(taking.taken.begin(), taking.taken.end(),
+            [](const ShareRange& a, const ShareRange& b) { return a.begin < b.begin; });
+  const absl::Status counted = engine_->queues()->CountDeliveries(*from_.queue, taking.taken);
+  if (counted.ok()) return std::move(taking.taken);
+  MutexLock lock(&from_.queue->mutex);
+  for (const ShareRange& record : taking.taken) from_.queue->records.UndoHold(record.begin);
+  room->taken -= taking.taken.size();
+  return counted;
+}
+
+absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
+  const Partition& partition = *from_.partition();
+  ShareQueue* const queue = from_.queue.get();
+  MutexLock reading(&queue->reading);
+  for (bool has_room = true; has_room && taking->left() > 0;) {
+    std::optional<SharePartition::Offer> offer;
+    {
+      MutexLock lock(&queue->mutex);
+      if (queue->records.start() < partition.log_start_offset()) {
+        queue->records.Skip(0, partition.log_start_offset());
+      }
+      offer = queue->records.Next(now_, taking->reader->end());
+    }
+    if (!offer.has_value()) break;
+    EVENTLOG_RETURN_IF_ERROR(engine_->CheckWritable());
+    const absl::StatusOr<bool> taken = TakeOffer(*offer, taking);
+    if (ReasonOf(taken.status()) == ErrorReason::kBelowLogStart) continue;  // deleted by retention
+    if (!taken.ok() && !offer->is_untouched) {
+      // Postpone an unreadable record, so that it does not block the others.
+      MutexLock lock(&queue->mutex);
+      queue->records.Postpone(offer->begin, now_, retries_);
+    }
+    EVENTLOG_RETURN_IF_ERROR(taken.status());
+    has_room = *taken;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> ShareAcquirer::TakeOffer(const SharePartition::Offer& offer, Taking* taking) {
+  if (offer.deliveries >= retries_.delivery_count_limit) {
+    EVENTLOG_RETURN_IF_ERROR(DeadLetterExhausted(offer, taking->holder));
+    return true;
+  }
+  ShareBudget* const room = taking->room;
+  const std::size_t among = std::min(room->most, room->taken + offer.waiting);
+  room->limit = std::min(room->limit, retries_.MaxBatchSize(offer.deliveries, among));
+  if (taking->left() == 0) return false;
+  std::vector<ShareReader::Found> found;
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, taking->reader->Read(offer, taking->left(), &found));
+  MutexLock lock(&from_.queue->mutex);
+  SharePartition* const records = &from_.queue->records;
+  int64_t at = offer.begin;
+  for (const ShareReader::Found& record : found) {
+    records->Skip(std::exchange(at, record.offset + 1), record.offset);
+    if (record.not_before_ms != 0) {
+      records->Delay(record.offset, record.not_before_ms);
+      continue;
+    }
+    records->Hold(record.offset, taking->holder, offer.deliveries + 1);
+    taking->taken.push_back({record.offset, at, offer.deliveries + 1, 0});
+    ++room->taken;
+  }
+  records->Skip(at, end);
+  return end > offer.begin;
+}
+
+absl::Status ShareAcquirer::DeadLetterExhausted(const SharePartition::Offer& offer,
+                                                ShareHolder holder) {
+  {
+    MutexLock lock(&from_.queue->mutex);
+    from_.queue->records.Hold(offer.begin, holder, offer.deliveries);
+  }
+  return WriteDeadLetter(engine_, {from_.topic, from_.queue, offer.begin, holder},
+                         dead_letter_topic_, "delivery count limit reached");
+}
+
+}  // namespace eventlog::inline v1::internal

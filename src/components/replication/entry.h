@@ -1,0 +1,27 @@
+// An entry is one change to a replicated log, such as a journal group or a new topic. All replicas
+// have the same entries in the same order, up to the newest committed entry. A replica may also
+// have uncommitted entries after that one. A new leader may replace them with its own.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <string>
+
+namespace eventlog::inline v1::internal {
+
+// Identifies an entry. IDs are unique, and each entry has a greater ID than its predecessor. Two
+// replicas that have the same entry therefore agree on all earlier entries. The ID (0, 0) stands
+// for the empty log.
+struct EntryId {
+  int64_t epoch = 0;   // increases with each leader
+  int64_t number = 0;  // consecutive within an epoch, starting at 0
+  friend auto operator<=>(const EntryId&, const EntryId&) = default;
+};
+
+struct ReplicatedEntry {
+  EntryId name = {};
+  std::string body = {};  // the encoded change, opaque to the protocol
+  friend bool operator==(const ReplicatedEntry&, const ReplicatedEntry&) = default;
+};
+
+}  // namespace eventlog::inline v1::internal

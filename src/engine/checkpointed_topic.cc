@@ -1,0 +1,16 @@
+#include "engine/checkpointed_topic.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace eventlog::inline v1::internal {
+
+LogStart CoveredUpTo(std::shared_ptr<Partition> partition, int64_t upto) {
+  int64_t log_start = partition->log_start_offset();
+  for (const auto& segment : partition->segments()) {
+    if (segment->base_offset() <= upto) log_start = std::max(log_start, segment->base_offset());
+  }
+  return {std::move(partition), log_start};
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,72 @@
+// Accepts connections from guests. A dedicated thread accepts each connection and sends a Greeting
+// message. That thread does no disk I/O, so a Greeting proves that the owner is alive even during a
+// long recovery or fsync.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "base/thread.h"
+#include "io/event_fd.h"
+#include "io/local_socket.h"
+#include "multiprocess/channel.h"
+#include "partition/wait_set.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+// Used by the process that holds the log's lock. Thread-safe.
+class Acceptor {
+ public:
+  // Starts listening. `wake` is set for each new connection. The pointers must outlive this object.
+  // Fails like SocketEndpoint::Listen and Thread::Start.
+  static absl::StatusOr<std::unique_ptr<Acceptor>> Open(const SocketEndpoint* place, int64_t owner,
+                                                        Event* wake);
+  ~Acceptor();  // removes the socket
+
+  // Returns the connections that were accepted since the last call. Each has been sent its
+  // Greeting.
+  std::list<Channel> TakeConnections();
+  // Stops accepting connections. New guests then wait in the listen backlog. When the destructor
+  // closes the socket, they learn that the log's lock is about to be released.
+  void Stop();
+
+ private:
+  Acceptor(const SocketEndpoint* place, int64_t owner, Event* wake, LocalSocket listener,
+           EventFd stop);
+  void Run();
+  void Admit(LocalSocket socket);
+  void Reject(const absl::Status& why);
+
+  const SocketEndpoint* const place_;
+  const int64_t owner_;
+  Event* const wake_;
+  LocalSocket listener_;
+  EventFd stop_;
+  // A spare file descriptor. If the process runs out of descriptors, it is closed, so that a
+  // guest's connection can still be accepted and rejected with an error.
+  std::optional<EventFd> spare_;
+  Thread thread_;
+  Mutex mutex_;
+  std::list<Channel> connections_ ABSL_GUARDED_BY(mutex_);
+};
+
+// --- Guest side
+
+// Describes the peer for error messages, e.g. "process 4711", using this process's PID namespace.
+std::string NameOfPeer(const Channel& channel);
+
+// Connects to the owner. Fails like SocketEndpoint::Connect, and with PermissionDenied if the owner
+// runs as a different user.
+absl::StatusOr<std::unique_ptr<Channel>> ConnectToOwner(const SocketEndpoint& place);
+
+// Parses a greeting and returns the owner's ID. Fails with FailedPrecondition (kLocked) on a
+// protocol mismatch, or with the error that the owner sent to reject the connection.
+absl::StatusOr<int64_t> ReadGreeting(std::string_view message, const Channel& from);
+
+}  // namespace eventlog::inline v1::internal::multiprocess

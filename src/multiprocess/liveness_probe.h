@@ -1,0 +1,34 @@
+// Liveness probe: connects to the owner's socket to distinguish a hung owner from a slow one.
+#pragma once
+
+#include <memory>
+
+#include "absl/time/time.h"
+#include "io/local_socket.h"
+#include "multiprocess/channel.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+// Not thread-safe. No method blocks.
+class LivenessProbe {
+ public:
+  // Interval at which to call Tick while probing.
+  static constexpr absl::Duration kTick = absl::Milliseconds(25);
+
+  explicit LivenessProbe(const SocketEndpoint* place) : place_(place) {}
+
+  // Connects to the owner, or checks whether the owner has sent its Greeting on the pending
+  // connection. Returns how long the owner has been unresponsive, counted from the first Tick after
+  // its last response. Time during which this process itself was stopped is excluded.
+  absl::Duration Tick();
+  void NoteLife();
+
+ private:
+  const SocketEndpoint* const place_;
+  std::unique_ptr<Channel> probe_;
+  absl::Duration silence_;
+  absl::Duration last_tick_ = absl::InfiniteDuration();
+  absl::Duration next_probe_ = -absl::InfiniteDuration();
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess

@@ -1,0 +1,78 @@
+// Forwards a guest's write operations to the owner as requests. If the owner exits before it
+// responds, the receipt shows which records were stored, and the rest is sent to the next owner.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "engine/engine.h"
+#include "engine/sharing.h"
+#include "multiprocess/consumer_registry.h"
+#include "multiprocess/messages.h"
+#include "multiprocess/owner_link.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+class RemoteOwner final : public OwnerClient {
+ public:
+  // The pointers must outlive this object.
+  RemoteOwner(Engine* engine, OwnerLink* link, ConsumerRegistry* consumers)
+      : engine_(engine), link_(link), consumers_(consumers) {}
+
+  absl::Status Append(absl::Span<GuestPart> parts, int64_t wall_ms) override;
+  absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
+                         absl::Span<const ProducerRecord> records, int64_t wall_ms,
+                         std::vector<RecordMetadata>* metadata) override;
+  absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
+                     WaitPolicy wait_policy) override;
+
+  absl::Status OpenTopic(std::string_view name, const TopicOptions& options,
+                         bool must_be_new) override;
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options) override;
+  absl::Status DeleteTopic(std::string_view name) override;
+  absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) override;
+  absl::Status Compact(const TopicState& topic) override;
+  absl::Status AlterOffsets(std::string_view group,
+                            absl::Span<const TopicPartitionOffset> offsets) override;
+  absl::Status DeleteGroup(std::string_view group) override;
+  absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) override;
+  absl::Status RunMaintenance(absl::Duration budget) override;
+  absl::Status Reopen() override;
+  absl::Status CheckWritable() const override;
+
+  absl::StatusOr<std::unique_ptr<ConsumerRegistration>> Join(
+      const ConsumerOptions& options, absl::Span<const std::shared_ptr<TopicState>> named,
+      Membership* member) override;
+  absl::StatusOr<std::unique_ptr<WorkerRegistration>> Join(
+      const ShareConsumerOptions& options) override;
+  absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
+                       absl::Duration delay) override;
+  absl::Status Reject(const HeldRecord& job, std::string_view dead_letter_topic,
+                      std::string_view reason) override;
+
+ private:
+  // Sends a request that the owner applies atomically, and retries it after a failover unless it
+  // was already applied. On success the reply contains an OK response. `parts` is the maximum
+  // number of partitions that the request appends to.
+  absl::StatusOr<Reply> Change(const Request& request, std::size_t parts = 1,
+                               WaitPolicy wait_policy = WaitPolicy::kForCall);
+  // Asks the new owner how many records of each receipt part were stored. See CountStored for the
+  // special values.
+  absl::StatusOr<std::vector<int32_t>> Count(const std::vector<ReceiptPart>& parts,
+                                             OwnerLink::Wait* wait);
+  absl::Status SendWrite(Request write, std::vector<RecordMetadata>* metadata,
+                         WaitPolicy wait_policy);
+  absl::StatusOr<WriteElements> ElementsOf(const WriteBatchState& batch);
+  absl::StatusOr<JobRef> RefOf(const HeldRecord& job) const;
+  absl::StatusOr<TopicRef> FindTopic(std::string_view name);
+  absl::Status ReportEvents(const absl::StatusOr<Reply>& reply);
+
+  Engine* const engine_;
+  OwnerLink* const link_;
+  ConsumerRegistry* const consumers_;
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess

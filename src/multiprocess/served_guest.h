@@ -1,0 +1,94 @@
+// The owner's state for one guest: its group members, its share consumers with their jobs, and the
+// partitions that its consumers read. The state is destroyed when the guest's session connection
+// closes, so the partitions and jobs of a dead process are released immediately.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "client/share_consumer_state.h"
+#include "engine/engine.h"
+#include "multiprocess/messages.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+// Used only on the GuestServer thread.
+class ServedGuest {
+ public:
+  // `wake` is set when a notification may be ready to send. `keeps_partitions` is true if the
+  // guest's group members may keep their partitions, because no other consumer can have been
+  // assigned them since the previous owner exited. The pointers must outlive this object.
+  ServedGuest(Engine* engine, Event* wake, Hello hello, bool keeps_partitions);
+  ~ServedGuest();
+  ServedGuest(const ServedGuest&) = delete;
+  ServedGuest& operator=(const ServedGuest&) = delete;
+
+  void Take(Report report);
+  // Returns the next notification, or nullopt if nothing has changed or the guest has not sent a
+  // report since the previous one.
+  std::optional<Notification> TakeNotification();
+  // Returns the time until a delayed or retried job becomes due for one of the guest's workers. The
+  // server must then call TakeNotification, because nothing sets `wake` at that time.
+  absl::Duration UntilDue() const;
+  // Acquires jobs for one of the guest's share consumers. The caller must hold a Call (see call.h).
+  Response TakeJobs(const multiprocess::TakeJobs& request);
+
+ private:
+  struct Registration {
+    RegistrationState state;
+    bool has_joined = false;    // also true if the join was rejected
+    bool is_join_sent = false;  // the guest was sent the result of the join
+    absl::Status refusal;
+    std::unique_ptr<Membership> member;
+    int64_t changes = 0;  // number of assignment changes sent
+    // Whether the guest has reported this consumer's state since ChangeOf last examined it.
+    bool has_reported = false;
+    std::shared_ptr<ShareConsumerState> worker;
+    bool waits_for_jobs = true;
+  };
+  struct Watched {
+    std::shared_ptr<Partition> partition;
+    int64_t sent_end = -1;
+  };
+  struct Held {
+    std::shared_ptr<ShareQueue> queue;
+    ShareRetries retries;
+    std::vector<int64_t> offsets;
+    int64_t take = 0;  // number of its TakeJobs request; 0 if reclaimed
+  };
+
+  void SetConsumers(std::vector<RegistrationState> states);
+  // Adds newly registered consumers to their groups. After a failover, consumers that the previous
+  // owner did not know are deferred until its guests have reconnected.
+  void JoinAll();
+  absl::Status JoinGroup(const MemberState& state, Registration* consumer);
+  void FindWatched();
+  void Listen();
+  void StopListening();
+  std::optional<ConsumerUpdate> UpdateFor(Registration* consumer);
+  static std::optional<GroupChange> ChangeOf(Registration* consumer);
+  // Releases the jobs. With `has_failed`, the retry backoff applies; otherwise they are available
+  // immediately.
+  static void Free(ShareHolder holder, const Held& held, bool has_failed);
+  void ForgetAcknowledged();
+
+  Engine* const engine_;
+  Event* const wake_;
+  std::map<int64_t, Registration> consumers_;
+  std::map<const Partition*, Watched> watched_;
+  std::map<ShareHolder, Held> held_;
+
+  bool is_listening_ = false;
+  int64_t report_ = 0;           // number of the last numbered report
+  Notification last_sent_ = {};  // the last notification, without its per-consumer updates
+  int64_t sent_topic_changes_ = 0;
+  // Set while the guest is waiting for a notification.
+  std::optional<WaitRegistration> registration_;
+  std::vector<std::shared_ptr<void>> worker_registrations_;
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess

@@ -1,0 +1,322 @@
+#include "multiprocess/shared_process.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "engine/call.h"
+#include "eventlog/interruptible.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+namespace {
+
+absl::Duration Now() { return Clock::System()->Monotonic(); }
+
+bool IsGone(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kDirectoryNotFound;
+}
+
+}  // namespace
+
+SharedProcess::SharedProcess(Engine* engine, const Times& times, int64_t id, SocketEndpoint place,
+                             EventFd wake)
+    : engine_(engine),
+      times_(times),
+      id_(id),
+      place_(std::move(place)),
+      directory_(IdentityOf(engine->options().directory)),
+      wake_fd_(wake.fd()),
+      wake_(std::move(wake)) {}
+
+SharedProcess::~SharedProcess() { StopThread(); }
+
+absl::Status SharedProcess::Open() {
+  EVENTLOG_RETURN_IF_ERROR(FindOwner(/*is_opening=*/true));
+  return thread_.Start([this] { Run(); });
+}
+
+void SharedProcess::Run() {
+  absl::Status ended;
+  while (engine_->is_guest() && ended.ok()) {
+    ended = KeepSession();
+    EndSession();
+    if (!IsGone(ended)) ended = FindOwner(/*is_opening=*/false);
+  }
+  session_.reset();
+  if (IsGone(ended)) {  // all further calls fail with this error
+    link_.SetFailure(ended);
+    engine_->gate()->Shut(ended, absl::ZeroDuration());
+    engine_->sleepers()->Notify();
+    engine_->ReportSoon(
+        {.kind = LogEvent::Kind::kNoOwner, .message = std::string(ended.message())});
+  }
+  GuestServer* server = nullptr;
+  {
+    MutexLock lock(&mutex_);
+    server = server_.get();
+  }
+  if (server == nullptr) return;
+  server->Run([this] {
+    engine_->ResumeGroups();
+    MutexLock lock(&mutex_);
+    resumed_.NotifyAll();
+  });
+}
+
+// --- Finding the owner
+
+absl::Status SharedProcess::FindOwner(bool is_opening) {
+  // Skip the delay that gives other processes priority if this is Open and the log has no socket,
+  // because then no other process is waiting to become the owner.
+  const bool lets_others = !is_opening || place_.user().has_value();
+  Search search = {is_opening, Now(), Now() + (lets_others ? times_.for_others : absl::Duration()),
+                   Now()};
+  search.next_refresh = search.begun + absl::Milliseconds(100);
+  while (!stops_.load()) {
+    absl::Status found = Now() >= search.next_lock ? TryToOwn(&search) : absl::UnavailableError("");
+    if (found.ok()) return found;
+    EVENTLOG_RETURN_IF_ERROR(HandleFailedAttempt(found, &search));
+    found = TryToJoin(&search);
+    if (found.ok()) return found;
+    EndSession();
+    EVENTLOG_RETURN_IF_ERROR(HandleFailedAttempt(found, &search));
+    if (is_opening && !search.locked.ok()) {
+      const absl::Duration most = std::max(times_.for_listener, engine_->options().lock_timeout);
+      if (Now() - search.last_listener >= most || IsInterrupted()) return search.locked;
+    }
+    if (!is_opening) ProbeOwner(search.locked);
+    // Poll the files while there is no owner. A process that opened the log without `shared` may be
+    // writing to it, and such a process sends no notifications.
+    if (Now() >= search.next_refresh && consumers_.has_readers()) {
+      search.next_refresh = Now() + LivenessProbe::kTick;
+      engine_->Refresh().IgnoreError();
+    }
+    Wait(std::clamp((Now() - search.begun) / 10, absl::Microseconds(300), absl::Milliseconds(10)));
+  }
+  return ClosedError("the log");
+}
+
+absl::Status SharedProcess::HandleFailedAttempt(const absl::Status& failed, Search* search) {
+  if (absl::IsUnavailable(failed)) return absl::OkStatus();
+  if (IsGone(failed)) return failed;
+  if (search->is_opening) {
+    const bool may_end = ReasonOf(failed) == ErrorReason::kLocked &&
+                         Now() - search->begun < engine_->options().lock_timeout;
+    return may_end ? absl::OkStatus() : failed;
+  }
+  // This process could not become the owner, but another guest may succeed. Wait briefly for that
+  // before failing any calls.
+  if (search->failing_since == absl::InfiniteDuration()) {
+    search->failing_since = Now();
+    search->next_lock = std::min(search->next_lock, Now() + times_.for_listener);
+  }
+  if (Now() - search->failing_since < times_.for_listener) return absl::OkStatus();
+  link_.SetFailure(failed);
+  engine_->sleepers()->Notify();
+  if (!std::exchange(has_reported_failure_, true)) {
+    engine_->ReportSoon(
+        {.kind = LogEvent::Kind::kNoOwner, .message = std::string(failed.message())});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SharedProcess::CheckDirectory() const {
+  const std::string& path = engine_->options().directory;
+  if (IdentityOf(path) == directory_) return absl::OkStatus();
+  return MakeError(ErrorReason::kDirectoryNotFound,
+                   path + ": the directory of the log was deleted, moved or replaced");
+}
+
+absl::Status SharedProcess::TryToOwn(Search* search) {
+  EVENTLOG_RETURN_IF_ERROR(CheckDirectory());
+  const LogOptions& options = engine_->options();
+  auto locked =
+      LockLogDirectory(options, search->is_opening ? options.open_mode : OpenMode::kExisting);
+  // If root opens another user's log, it may only be a guest. As the owner it would create files
+  // that this user cannot open.
+  const bool is_users = geteuid() == 0 && absl::IsPermissionDenied(locked.status());
+  if (ReasonOf(locked.status()) == ErrorReason::kLocked || is_users) {
+    search->locked = locked.status();
+    return absl::UnavailableError("");
+  }
+  const absl::Status owned =
+      locked.ok() ? BecomeOwner(*std::move(locked), search->is_opening) : locked.status();
+  if (owned.ok() || search->is_opening) return owned;
+  search->next_lock = Now() + times_.between_tries;
+  return IsGone(owned) ? owned : Annotate(owned, "this process cannot take over the log");
+}
+
+absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening) {
+  EVENTLOG_RETURN_IF_ERROR(CheckDirectory());
+  // On failure, `server` is destroyed before `locked` releases the lock, so it cannot remove the
+  // socket of the next owner.
+  EVENTLOG_ASSIGN_OR_RETURN(auto server, GuestServer::Open(engine_, &place_, id_, times_));
+  SyncProof* const proof = server->proof();
+  const auto claim = [&] { consumers_.BecomeOwner(generation_ + 1 == proof->generation()); };
+  // Reset the liveness probe, so that waiting calls do not time out while this process runs
+  // recovery.
+  if (link_.failure().ok()) NoteLife();
+  EVENTLOG_RETURN_IF_ERROR(is_opening ? engine_->OpenAsOwner(std::move(locked), proof)
+                                      : engine_->FailOver(&locked, proof, claim));
+  {
+    MutexLock lock(&mutex_);
+    server_ = std::move(server);
+    if (stops_.load()) server_->Stop();
+  }
+  NoteLife();
+  link_.SetOwner(id_);  // pending calls now connect to this process
+  engine_->ReportSoon({.kind = LogEvent::Kind::kOwner,
+                       .message = is_opening ? "this process is the owner of the log"
+                                             : "this process has taken over the log"});
+  return absl::OkStatus();
+}
+
+absl::Status SharedProcess::TryToJoin(Search* search) {
+  auto channel = ConnectToOwner(place_);
+  if (absl::IsNotFound(channel.status())) return absl::UnavailableError("");
+  EVENTLOG_RETURN_IF_ERROR(channel.status());
+  session_.emplace(*std::move(channel), engine_, &link_, &consumers_, generation_);
+  const absl::Duration open_timeout =
+      std::max(times_.report_unresponsive, engine_->options().lock_timeout);
+  while (!session_->welcome().has_value()) {
+    if (stops_.load()) return absl::UnavailableError("");
+    Wait(LivenessProbe::kTick);
+    search->last_listener = Now();
+    EVENTLOG_RETURN_IF_ERROR(session_->Step());
+    if (session_->TakeHasHeard()) NoteLife();
+    if (!search->is_opening) {
+      ProbeOwner(search->locked);
+    } else if (silence_.Tick() >= open_timeout || IsInterrupted()) {
+      return MakeError(ErrorReason::kLocked,
+                       fmt::format("{} is locked by {}, which is not responding",
+                                   engine_->options().directory, session_->peer()));
+    }
+  }
+  return BecomeGuest(search->is_opening);
+}
+
+absl::Status SharedProcess::BecomeGuest(bool is_opening) {
+  {
+    MutexLock lock(&mutex_);
+    proof_ = session_->proof();
+  }
+  if (is_opening) {
+    const auto synced = [this](uint64_t generation) { return SyncedByOwner(generation); };
+    EVENTLOG_RETURN_IF_ERROR(engine_->OpenAsGuest(synced, session_->welcome()->log_ms));
+  }
+  has_reported_failure_ = false;
+  NoteLife();
+  link_.SetOwner(session_->owner());
+  engine_->sleepers()->Notify();  // share consumers can request jobs again
+  return absl::OkStatus();
+}
+
+std::optional<uint64_t> SharedProcess::SyncedByOwner(uint64_t generation) const {
+  MutexLock lock(&mutex_);
+  return ProofIn(*proof_).SyncedUpto(generation);
+}
+
+// --- Monitoring the owner
+
+absl::Status SharedProcess::KeepSession() {
+  absl::Duration next_refresh = Now() + times_.refresh_interval;
+  while (!stops_.load()) {
+    EVENTLOG_RETURN_IF_ERROR(session_->Step());
+    if (session_->TakeHasHeard()) NoteLife();
+    if (link_.needs_probe()) ProbeOwner(absl::OkStatus());
+    if (Now() >= next_refresh) {
+      next_refresh = Now() + times_.refresh_interval;
+      engine_->RefreshTopics().IgnoreError();  // calls that need the topics report the error
+    }
+    Wait(std::min(session_->UntilDue(),
+                  link_.needs_probe() ? LivenessProbe::kTick : next_refresh - Now()));
+  }
+  return ClosedError("the log");
+}
+
+void SharedProcess::EndSession() {
+  if (session_.has_value()) generation_ = session_->generation();
+  session_.reset();
+}
+
+void SharedProcess::Wait(absl::Duration timeout) {
+  pollfd events[] = {{wake_fd_, POLLIN, 0},
+                     session_.has_value() ? session_->ToPoll() : pollfd{-1, 0, 0}};
+  WaitForAny(events, timeout);
+  if (events[0].revents != 0) wake_.Clear();
+}
+
+void SharedProcess::ProbeOwner(const absl::Status& locked) {
+  const absl::Duration silence = silence_.Tick();
+  if (silence == absl::ZeroDuration()) return NoteLife();
+  const std::string time = absl::FormatDuration(absl::Floor(silence, absl::Milliseconds(100)));
+  std::string why = session_.has_value()
+                        ? fmt::format("the owner of {}, {}, has not responded for {}",
+                                      engine_->options().directory, session_->peer(), time)
+                        : fmt::format("no process has responded as the owner for {}: {}", time,
+                                      ToStd(locked.message()));
+  if (silence >= times_.report_unresponsive && !has_reported_failure_ &&
+      !has_reported_silence_.exchange(true)) {
+    engine_->ReportSoon(
+        {.kind = LogEvent::Kind::kOwnerSilent, .duration = silence, .message = why});
+  }
+  link_.SetSilence(silence, std::move(why));
+}
+
+void SharedProcess::NoteLife() {
+  silence_.NoteLife();
+  has_reported_silence_.store(false);
+  link_.SetSilence(absl::ZeroDuration(), "");
+}
+
+// --- Sharing interface
+
+void SharedProcess::AwaitGuests() {
+  // The deadline prevents a deadlock. An observer callback may call this function on the server
+  // thread, which then cannot handle the reconnecting guests.
+  const absl::Duration end = Now() + 2 * times_.for_guests;
+  MutexLock lock(&mutex_);
+  while (engine_->shares()->is_held() && !stops_.load() && Now() < end) {
+    resumed_.WaitFor(&mutex_, end - Now());
+  }
+}
+
+Sharing::Counts SharedProcess::Count() const {
+  const bool has_owner = !has_reported_silence_.load() && link_.failure().ok();
+  MutexLock lock(&mutex_);
+  return {server_ == nullptr ? 0 : server_->guests(), has_owner};
+}
+
+void SharedProcess::Stop(absl::Duration timeout) {
+  MutexLock stopping(&stop_mutex_);
+  if (stops_.load()) return;
+  link_.Hurry();
+  while (engine_->sender()->guest_sends()->Close()) engine_->RunSends();
+  link_.Close(timeout);
+  engine_->gate()->Shut(ClosedError("the log"), absl::ZeroDuration());  // aborts slow requests
+  StopThread();
+}
+
+void SharedProcess::StopThread() {
+  {
+    MutexLock lock(&mutex_);
+    stops_.store(true);
+    if (server_ != nullptr) server_->Stop();
+    resumed_.NotifyAll();
+  }
+  wake_.Set();
+  if (thread_.joinable()) thread_.Join();
+  session_.reset();
+  consumers_.Leave();
+}
+
+void SharedProcess::Leave() {
+  MutexLock lock(&mutex_);
+  server_.reset();
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

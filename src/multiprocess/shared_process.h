@@ -1,0 +1,111 @@
+// The state machine of one process that shares a log. It has one thread: in a guest this is the
+// monitor thread, which watches the owner, and in the owner it runs the GuestServer.
+//
+//      Open: the lock is free -------------------------> owner <------------+ acquires the lock
+//      Open: an owner responds ---> guest --> the owner exits: search ------+
+//                                     ^                                     | another process wins
+//                                     +--- re-registers its consumers <-----+
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "base/mutex.h"
+#include "base/thread.h"
+#include "engine/engine.h"
+#include "io/file_identity.h"
+#include "multiprocess/consumer_registry.h"
+#include "multiprocess/guest_server.h"
+#include "multiprocess/liveness_probe.h"
+#include "multiprocess/owner_link.h"
+#include "multiprocess/remote_owner.h"
+#include "multiprocess/session.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+class SharedProcess final : public Sharing {
+ public:
+  // The engine must outlive this object. `id` must be unique among the processes, from 1 to
+  // Presence::kMaxNumber.
+  SharedProcess(Engine* engine, const Times& times, int64_t id, SocketEndpoint place, EventFd wake);
+  ~SharedProcess() override;
+
+  // Opens the engine as the owner or as a guest. Fails like Log::Open.
+  absl::Status Open();
+
+  OwnerClient* owner_client() override { return &owner_; }
+  void AwaitGuests() override;
+  void ReleaseHolder(ShareHolder holder) override { consumers_.ReleaseHolder(holder); }
+  Counts Count() const override;
+  void Stop(absl::Duration timeout) override;
+  void Leave() override;
+
+ private:
+  // State of one search for an owner, which starts at Open or when the previous owner exits.
+  struct Search {
+    bool is_opening = false;
+    absl::Duration begun = {};
+    absl::Duration next_lock = {};
+    absl::Duration last_listener = {};
+    absl::Duration next_refresh = {};
+    absl::Status locked = {};  // why the last lock attempt failed
+    absl::Duration failing_since = absl::InfiniteDuration();
+  };
+
+  void Run();
+  // Returns once this process has a session or is the owner. Fails with FailedPrecondition
+  // (kClosed) or NotFound (kDirectoryNotFound), and during Open with any error of Log::Open.
+  absl::Status FindOwner(bool is_opening);
+  // These try once to become the owner, or to connect to the owner as a guest. They return
+  // Unavailable if the attempt should simply be repeated.
+  absl::Status TryToOwn(Search* search);
+  absl::Status TryToJoin(Search* search);
+  absl::Status BecomeOwner(LockedDirectory locked, bool is_opening);
+  absl::Status BecomeGuest(bool is_opening);
+  // Handles a failed attempt. Returns OK if the search should continue.
+  absl::Status HandleFailedAttempt(const absl::Status& failed, Search* search);
+  // Exchanges messages with the owner until the session ends, and returns the reason.
+  absl::Status KeepSession();
+  void EndSession();
+  // Sleeps until the session has I/O, the thread is woken, or the timeout expires.
+  void Wait(absl::Duration timeout);
+  // Runs the liveness probe, and informs waiting calls and the observer if the owner stays
+  // unresponsive. `locked` is the error from the last attempt to lock the directory.
+  void ProbeOwner(const absl::Status& locked);
+  void NoteLife();
+  absl::Status CheckDirectory() const;
+  std::optional<uint64_t> SyncedByOwner(uint64_t generation) const;
+  void StopThread();
+
+  Engine* const engine_;
+  const Times times_;
+  const int64_t id_;
+  const SocketEndpoint place_;
+  const std::optional<FileIdentity> directory_;
+  const int wake_fd_;
+  Event wake_;
+  OwnerLink link_{engine_, &place_, id_, times_, &wake_};
+  ConsumerRegistry consumers_{engine_, &link_, id_, &wake_};
+  RemoteOwner owner_{engine_, &link_, &consumers_};
+
+  // Accessed only by the thread, or by Open before the thread starts.
+  std::optional<Session> session_;
+  uint64_t generation_ = 0;  // log generation under the previous owner
+  LivenessProbe silence_{&place_};
+  bool has_reported_failure_ = false;
+  std::atomic<bool> has_reported_silence_{false};
+
+  Mutex stop_mutex_;  // serializes Stop
+  Thread thread_;
+  std::atomic<bool> stops_{false};
+  mutable Mutex mutex_;
+  CondVar resumed_;
+  std::unique_ptr<GuestServer> server_ ABSL_GUARDED_BY(mutex_);  // null in a guest
+  std::shared_ptr<SharedMemory> proof_ ABSL_GUARDED_BY(mutex_);  // from the guest's latest owner
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess
