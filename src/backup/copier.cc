@@ -21,6 +21,24 @@ absl::Status MakeDirectory(FileSystem* file_system, const std::string& directory
   return absl::IsAlreadyExists(made) ? absl::OkStatus() : made;
 }
 
+// Advances the source's checkpoint entry to the end of the copied segments. Without this, a reader
+// of the backup would mistake corruption after the entry's position for a torn tail.
+PartitionCheckpoint EntryOfCopy(const PartitionKey& key, PartitionCheckpoint entry,
+                                const PartitionContents& contents) {
+  entry.topic_id = key.first;
+  entry.partition = key.second;
+  if (contents.segments.empty() || contents.segments.back().end_offset <= entry.end_offset) {
+    return entry;
+  }
+  const SegmentExtent& last = contents.segments.back();
+  entry.segment_base_offset = last.name.base_offset;
+  entry.position = last.bytes;
+  entry.end_offset = last.end_offset;
+  entry.newest_append_ms = 0;  // unknown
+  entry.transactions = contents.transactions;
+  return entry;
+}
+
 }  // namespace
 
 bool LogCopier::IsReused(const PartitionKey& partition, const SegmentName& segment) const {
@@ -87,6 +105,7 @@ absl::Status LogCopier::CopyPartition(const LogCut& cut, const PartitionKey& key
                             ReadPartitionContents(file_system_, partition));
   EVENTLOG_RETURN_IF_ERROR(CheckComplete(cut, partition, contents.end_offset));
   EVENTLOG_RETURN_IF_ERROR(CopySegments(cut, key, contents.segments));
+  entries_[key] = EntryOfCopy(key, partition.checkpoint, contents);
   for (JournalFrame frame : contents.frames) {
     frame.topic_id = key.first;
     frame.partition = key.second;
@@ -190,10 +209,15 @@ absl::Status LogCopier::Copy(const LogCut& cut, const LogMoment& started) {
   }
   EVENTLOG_RETURN_IF_ERROR(MakeDirectory(file_system_, segments));
   journal_.assign(1, GroupBuilder());
+  entries_.clear();
   EVENTLOG_RETURN_IF_ERROR(CopyPartitions(cut, &catalog));
   EVENTLOG_RETURN_IF_ERROR(RemoveOtherPartitions(catalog));
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(segments));
   EVENTLOG_RETURN_IF_ERROR(WriteJournal(&checkpoint));
+  checkpoint.partitions.clear();
+  for (const auto& [key, entry] : entries_) {
+    if (FindCatalogTopic(catalog, key.first) != nullptr) checkpoint.partitions.push_back(entry);
+  }
   if (!IsBackupEpoch(checkpoint.leader_epoch)) {  // a copy of a backup keeps its epoch (R17)
     catalog.next_topic_id = NextBackupBlock(catalog.next_topic_id);
     checkpoint.leader_epoch = NextBackupBlock(checkpoint.leader_epoch);

@@ -65,6 +65,7 @@ class LogCopier {
   std::map<PartitionKey, CopiedSegments> copied_;
   // Partitions whose copy failed in an earlier attempt because the log deleted one of their files.
   std::set<PartitionKey> overtaken_;
+  std::map<PartitionKey, PartitionCheckpoint> entries_;  // of the copy's checkpoint
   // The records of the cut that are in no copied segment. They become the journal of the copy.
   std::vector<GroupBuilder> journal_;
 };

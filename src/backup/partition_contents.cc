@@ -57,6 +57,9 @@ absl::Status ScanLastSegment(FileSystem* file_system, const PartitionCut& cut, i
     } else {
       last.bytes = batch.position + batch.header.batch_bytes();
       contents->end_offset = last.end_offset = batch.header.next_offset();
+      if ((batch.header.attributes & (kTransactional | kControlBatch)) != 0) {
+        contents->transactions.Note(batch.header, batch.stored.substr(kBatchHeaderBytes));
+      }
     }
     return contents->end_offset < limit ? absl::OkStatus() : absl::CancelledError();
   };
@@ -121,7 +124,7 @@ absl::StatusOr<std::vector<SegmentExtent>> ListFinished(FileSystem* file_system,
 absl::StatusOr<PartitionContents> ScanAfterCheckpoint(FileSystem* file_system,
                                                       const PartitionCut& cut, int64_t limit) {
   const PartitionCheckpoint& entry = cut.checkpoint;
-  PartitionContents contents = {.end_offset = entry.end_offset};
+  PartitionContents contents = {.end_offset = entry.end_offset, .transactions = entry.transactions};
   if (entry.segment_base_offset >= 0) {
     contents.segments.push_back({entry.segment_base_offset, entry.position, entry.end_offset});
   }

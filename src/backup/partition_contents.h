@@ -47,6 +47,7 @@ struct PartitionContents {
   int64_t end_offset = 0;
   // If the cut ends inside a batch, the first frame points into that batch. This pointer keeps the
   // batch alive.
+  PartitionTransactions transactions = {};  // the state at the end of the last segment
   std::shared_ptr<const void> split_batch = {};
 };
 

@@ -11,12 +11,15 @@
 #include <vector>
 
 #include "backup/backup.h"
+#include "backup/referenced_ends.h"
+#include "base/bytes.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
 #include "engine/topic_state.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/record.h"
+#include "format/transactions.h"
 #include "support/catch.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
@@ -353,6 +356,23 @@ TEST_CASE("Kafka batches to a single partition write no watermark notes to the j
   AppendBy(Route::kKafkaBatch, log, second);
   CHECK(journal_calls == std::vector<std::string>{"WriteAt"});
   files.Heal();
+}
+
+TEST_CASE("the decided state of a transaction references its end offsets", "[backup]") {
+  std::string state;
+  AppendLe<uint16_t>(&state, 1);  // the version
+  state.resize(53);               // the fields before the partition list
+  AppendLe<uint32_t>(&state, 1);
+  AppendString(&state, "t");
+  AppendLe<int32_t>(&state, 3);
+  AppendLe<int64_t>(&state, 42);
+  const ProducerRecord record = {.key = "transactional-id", .value = state};
+  std::string encoded(EncodedRecordBytes(record, 0, 0), '\0');
+  EncodeRecord(encoded.data(), record, 0, 0);
+  const CatalogFile catalog = {
+      .topics = {{.id = 1, .name = "t"}, {.id = 2, .name = std::string(kTransactionStateTopic)}}};
+  const JournalFrame frame = {.topic_id = 2, .record_count = 1, .records = encoded};
+  CHECK(FindReferencedEnds(catalog, {&frame, 1})->at({1, 3}) == 42);
 }
 
 }  // namespace

@@ -1,12 +1,14 @@
 // Tests Log::Restore, and how readers detect that a log was restored.
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "backup/backed_up_log.h"
+#include "inspect/verifier.h"
 #include "lab/simulated_disk.h"
 #include "support/catch.h"
 #include "support/log_files.h"
@@ -31,6 +33,30 @@ TEST_CASE("a restore copies the backup and leaves it unchanged", "[backup][promi
   REQUIRE(log.OpenTopic("t")->Append({.value = "new"}).ok());
   CHECK(ReadTopic(&log, "t").size() == 31);
   CHECK((AllFiles(FileSystem::Posix(), place / "copy") == before));
+}
+
+TEST_CASE("corruption of the newest segments in a backup of an open log is detected",
+          "[backup][promise:restore]") {
+  const TempDir place;
+  const std::string copy = place / "copy";
+  Log log = OpenLog({.directory = place / "log", .background_thread = false});
+  const Topic topic = *log.CreateTopic(
+      "t",
+      {.durability = GENERATE(Durability::kDisk, Durability::kProcess), .segment_bytes = 1 << 20});
+  // These records bypass the journal, and no checkpoint of the log covers them.
+  for (int i = 0; i < 10; ++i) REQUIRE(topic.Append({.value = std::string(300'000, 'v')}).ok());
+  REQUIRE(log.Backup(copy).ok());
+  REQUIRE(inspect::Verify(copy)->damage.empty());
+  std::string last;
+  for (const auto& file : std::filesystem::directory_iterator(copy + "/segments/1-0")) {
+    if (file.path().extension() == ".log") last = std::max(last, file.path().string());
+  }
+  SECTION("a flipped byte in the first segment") { FlipByte(FirstSegment(copy), 400'000); }
+  SECTION("a flipped byte in the last segment") { FlipByte(last, 1000); }
+  SECTION("a truncated last segment") { std::filesystem::resize_file(last, 1000); }
+  SECTION("a missing last segment") { std::filesystem::remove(last); }
+  CHECK(!inspect::Verify(copy)->damage.empty());
+  CHECK(absl::IsDataLoss(Log::Restore(copy, place / "restored")));
 }
 
 TEST_CASE("root cannot restore into the directory of another user", "[backup]") {
