@@ -101,16 +101,19 @@ int32_t KeyPlacement::CountAt(int32_t leader_epoch, int32_t partition, int64_t o
 int32_t KeyPlacement::FindTrimmedSuccessor(int32_t hash, int32_t leader_epoch, int32_t partition,
                                            int64_t offset) const {
   MutexLock lock(&mutex_);
-  for (const Growth& growth : history_) {
-    if (leader_epoch > growth.leader_epoch || offset >= FirstOffsetAfter(growth, partition)) {
-      continue;
-    }
-    const int32_t successor = hash % growth.new_count;
+  for (auto growth = history_.rbegin(); growth != history_.rend(); ++growth) {
+    const int32_t successor = hash % growth->new_count;
     const auto index = static_cast<std::size_t>(successor);
     if (successor != partition && index < partitions_->size() &&
-        (*partitions_)[index]->log_start_offset() > FirstOffsetAfter(growth, successor)) {
+        (*partitions_)[index]->log_start_offset() > FirstOffsetAfter(*growth, successor)) {
       return successor;
     }
+    // The last growth before the record still counts, because a producer with an outdated partition
+    // count may have appended the record. Earlier ones do not.
+    const bool precedes_record =
+        leader_epoch > growth->leader_epoch ||
+        (partition < growth->new_count && offset >= FirstOffsetAfter(*growth, partition));
+    if (precedes_record) break;
   }
   return -1;
 }

@@ -47,10 +47,9 @@ class KeyPlacement {
   // Returns the topic's partition count at the time when the given record was appended. Returns 0
   // if no partitions were added between the start of the record's leader epoch and its append.
   int32_t CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const;
-  // Checks whether a newer record of a key may have been deleted. `hash` is the key's hash, and the
-  // other arguments identify one of its records. Returns a partition that became the key's home
-  // after that record was appended, and that has since lost records from that period to deletion.
-  // Returns -1 if there is none.
+  // Returns a partition from which newer records of the key with this hash may have been deleted,
+  // or -1. That is another partition that was the key's home when the given record was appended or
+  // later, and whose log start offset has advanced past the point at which it became the home.
   int32_t FindTrimmedSuccessor(int32_t hash, int32_t leader_epoch, int32_t partition,
                                int64_t offset) const;
 

@@ -26,6 +26,29 @@ absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partit
   }
 }
 
+// Whether retention.bytes can have removed the partition's previous segment.
+bool IsAtSizeLimit(const Partition& partition, const TopicConfig& config) {
+  if (config.retention_bytes == kUnlimited) return false;
+  int64_t bytes = 0;
+  for (const auto& segment : partition.segments()) bytes += segment->end_position();
+  return bytes >= config.retention_bytes - config.segment_bytes;
+}
+
+// Retention uses the time of the append, which is not stored. The record's timestamp approximates
+// it, but may be backdated, so the record's segment must be old enough too.
+bool IsPastRetention(const TopicState& topic, int32_t partition, const KeyedRecord& record) {
+  const int64_t retention_ms = topic.config().retention_ms;
+  const LogMoment now = topic.engine()->log_time().Now();
+  if (retention_ms == kUnlimited || record.timestamp_ms() > now.wall_ms - retention_ms)
+    return false;
+  std::shared_ptr<Segment> containing;
+  for (const auto& segment : topic.partition(partition)->segments()) {
+    if (segment->base_offset() <= record.offset()) containing = segment;
+  }
+  return containing != nullptr &&
+         containing->CreatedMs().value_or(now.log_ms) <= now.log_ms - retention_ms;
+}
+
 }  // namespace
 
 KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t target)
@@ -111,11 +134,10 @@ absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& 
   const int32_t successor = topic_.key_placement()->FindTrimmedSuccessor(
       PartitioningHash(key_), record.batch.header.leader_epoch, partition, record.offset());
   if (successor < 0) return false;
-  const TopicConfig config = topic_.config();
-  const bool is_too_old =
-      config.retention_ms != kUnlimited &&
-      record.timestamp_ms() <= topic_.engine()->log_time().Now().wall_ms - config.retention_ms;
-  if (is_too_old || config.retention_bytes != kUnlimited || record.is_tombstone()) return true;
+  if (record.is_tombstone() || IsAtSizeLimit(*topic_.partition(successor), topic_.config()) ||
+      IsPastRetention(topic_, partition, record)) {
+    return true;
+  }
   return MakeError(
       ErrorReason::kAmbiguousKey,
       fmt::format("cannot look up a key in topic {}: it has a record at offset {} of its former "
@@ -212,6 +234,25 @@ absl::Status KeySearch::VisitAll(int64_t from,
   return status;
 }
 
+absl::Status KeySearch::CheckFromIsIn(int32_t partition, int64_t from) const {
+  const auto trimmed = std::find_if(sources_.begin(), sources_.end(), [&](const Source& source) {
+    return source.partition != partition &&
+           topic_.partition(source.partition)->log_start_offset() >= from;
+  });
+  if (from <= 0 || trimmed == sources_.end()) return absl::OkStatus();
+  int64_t last_skipped = -1;
+  EVENTLOG_RETURN_IF_ERROR(LookupIn(partition).VisitAll(0, [&](const KeyedRecord& record) {
+    if (record.offset() < from) last_skipped = record.offset();
+  }));
+  if (last_skipped < 0 || last_skipped == from - 1) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kAmbiguousKey,
+      fmt::format("cannot read the history of a key in topic {}: offset {} does not follow one of "
+                  "its records in partition {}, and may refer to deleted records of partition {}; "
+                  "read the history from offset 0",
+                  *topic_.name(), from, partition, trimmed->partition));
+}
+
 absl::Status KeySearch::VisitStored(
     int64_t from, absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const {
   FoundList newest;
@@ -220,6 +261,7 @@ absl::Status KeySearch::VisitStored(
   }
   if (newest.size() <= 1) {
     const int32_t partition = newest.empty() ? home() : newest.front().partition;
+    if (!newest.empty()) EVENTLOG_RETURN_IF_ERROR(CheckFromIsIn(partition, from));
     return LookupIn(partition).VisitAll(
         from, [&](const KeyedRecord& record) { visit(partition, record); });
   }

@@ -92,6 +92,9 @@ class KeySearch {
   // Like VisitAll, but without filtering out stale records with IsExpired.
   absl::Status VisitStored(int64_t from,
                            absl::FunctionRef<void(int32_t, const KeyedRecord&)> visit) const;
+  // For a key with records only in `partition`. Fails if starting at `from` would skip some of them
+  // although `from` may be an offset of another partition, whose records were deleted.
+  absl::Status CheckFromIsIn(int32_t partition, int64_t from) const;
   bool IsNewer(const Found& a, const Found& b) const;
   // The index of the newest of `records`, which are from different partitions.
   absl::StatusOr<std::size_t> PickNewest(absl::Span<const Found> records) const;

@@ -221,12 +221,19 @@ TEST_CASE("compaction keeps a tombstone while another partition has a value for 
 
 TEST_CASE("DeleteRecords never exposes a key's older value in another partition", "[scenario]") {
   GrowingLog world(AnyWorld());
-  REQUIRE(world.log.AlterTopic("t", {.configs = {{"cleanup.policy", "compact,delete"}}}).ok());
+  // Neither limit is reached, so neither explains the deletion.
+  const TopicOptions retained = {.configs = {{"cleanup.policy", "compact,delete"},
+                                             {"retention.bytes", "1000000000000"},
+                                             {"retention.ms", "3600000"}}};
+  REQUIRE(world.log.AlterTopic("t", retained).ok());
   const std::string key = KeyIn({0, 2});
   const std::string unmoved = KeyIn({0, 0});
-  const int64_t old_version = world.Append({.key = key, .value = "old"});
+  const bool has_outdated_count = GENERATE(false, true);
+  if (has_outdated_count) world.Grow(3);
+  const int64_t old_version = world.Append(
+      {.key = key, .value = "old", .timestamp = absl::FromUnixSeconds(1), .partition = 0});
   world.Append({.key = unmoved, .value = "kept"});
-  world.Grow(3);
+  if (!has_outdated_count) world.Grow(3);
   REQUIRE(world.topic.DeleteRecords(2, world.Append({.key = key, .value = "new"}) + 1).ok());
   if (GENERATE(false, true)) world.Reopen();
   ConsumerRecords records;
@@ -290,6 +297,43 @@ TEST_CASE("only one conditional append claims a key while partitions are being a
   second.join();
   CHECK(grown.ok());
   CHECK(claimed == kKeys);
+}
+
+TEST_CASE("History does not apply an offset of deleted records to the key's new partition",
+          "[scenario]") {
+  GrowingLog world(AnyWorld());
+  REQUIRE(world.log.AlterTopic("t", {.configs = {{"cleanup.policy", "compact,delete"}}}).ok());
+  const std::string key = KeyIn({0, 2});
+  for (int i = 0; i < 10; ++i) world.Append({.key = key, .value = "in the snapshot"});
+  world.Grow(3);
+  world.Append({.key = key, .value = "new"});
+  REQUIRE(world.History(key, 10) == Values{"new@2"});
+  REQUIRE(world.topic.DeleteRecords(0, 10).ok());
+  ConsumerRecords records;
+  CHECK(ReasonOf(world.topic.History(key, 10, &records)) == ErrorReason::kAmbiguousKey);
+  CHECK(world.History(key) == Values{"new@2"});
+  CHECK(world.History(key, 1).empty());
+}
+
+TEST_CASE("retention.bytes never exposes a key's older value in another partition", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  const TopicOptions retained = {.configs = {{"cleanup.policy", "compact,delete"},
+                                             {"min.compaction.lag.ms", "360000000"},
+                                             {"retention.bytes", "200000"},
+                                             {"segment.bytes", "65536"}}};
+  REQUIRE(world.log.AlterTopic("t", retained).ok());
+  const std::string key = KeyIn({0, 2});
+  world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  world.Append({.key = key, .value = "new"});
+  const std::string other = KeyIn({1, 2});
+  for (int i = 0; i < 50; ++i) world.Append({.key = other, .value = std::string(20'000, 'v')});
+  for (int i = 0; i < 3; ++i) {
+    world.clock.Advance(absl::Minutes(10));
+    REQUIRE(world.log.RunMaintenance().ok());
+  }
+  REQUIRE(world.topic.GetWatermarks(2)->log_start_offset > 0);
+  CHECK(world.Latest(key).offset == kNoValue);
 }
 
 }  // namespace
