@@ -1,6 +1,7 @@
 #include "multiprocess/remote_owner.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <numeric>
 #include <set>
@@ -284,8 +285,16 @@ absl::Status RemoteOwner::AlterTopic(std::string_view name, const TopicOptions& 
 }
 
 absl::Status RemoteOwner::DeleteTopic(std::string_view name) {
-  EVENTLOG_ASSIGN_OR_RETURN(const TopicRef topic, FindTopic(name));
-  EVENTLOG_RETURN_IF_ERROR(ReportEvents(Change(multiprocess::DeleteTopic{topic})));
+  const absl::StatusOr<TopicRef> topic = FindTopic(name);
+  if (!topic.ok() && !absl::IsNotFound(topic.status())) return topic.status();
+  // The request is sent for a missing topic too, so that the owner completes an interrupted
+  // erasure. Its ID then matches no topic, in case another process has just created one with this
+  // name.
+  const TopicRef missing = {std::string(name), std::numeric_limits<int32_t>::max()};
+  const absl::Status deleted =
+      ReportEvents(Change(multiprocess::DeleteTopic{topic.value_or(missing)}));
+  if (!topic.ok() && (deleted.ok() || absl::IsNotFound(deleted))) return topic.status();
+  EVENTLOG_RETURN_IF_ERROR(deleted);
   return engine_->RefreshTopics();
 }
 

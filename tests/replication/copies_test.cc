@@ -1,5 +1,6 @@
 // Tests full copies of the log, with concurrent writes and machine failures.
 
+#include "io/durable_file.h"
 #include "replication/machines.h"
 #include "support/catch.h"
 
@@ -160,6 +161,28 @@ TEST_CASE("a producer's lingering records block neither replication nor deletion
   CHECK(EndOf(follower, "t") == 50);
   REQUIRE(producer->Flush().ok());
   CHECK(topic->GetWatermarks(0)->high_watermark == 1);
+}
+
+TEST_CASE("a follower erases deleted records from its journal", "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  const Topic topic = *leader.log().OpenTopic("t");
+  machines.Run(leader, absl::Seconds(2));
+  REQUIRE(topic.Append({.value = std::string(5000, 'x') + "the-secret"}).ok());
+  machines.Run(leader, absl::Seconds(1));
+  const auto has_secret = [disk = &machines.disks[1]] {
+    const std::vector<std::string> names = *disk->List("log/journal");
+    return std::any_of(names.begin(), names.end(), [disk](const std::string& name) {
+      return internal::ReadWholeFile(disk, "log/journal/" + name, 1 << 30)->find("the-secret") !=
+             std::string::npos;
+    });
+  };
+  REQUIRE(has_secret());
+  REQUIRE(topic.DeleteRecords(0, 1).ok());
+  machines.Run(leader, absl::Seconds(1));
+  machines.Run(follower, absl::Minutes(3));
+  CHECK(!has_secret());
 }
 
 }  // namespace

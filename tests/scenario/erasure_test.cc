@@ -24,7 +24,7 @@ void FindSecret(FileSystem* files, const std::string& path, Paths* found) {
     return;
   }
   const auto file = files->OpenFile(path, FileSystem::Open::kReadOnly);
-  if (absl::IsNotFound(file.status())) return;
+  if (absl::IsNotFound(file.status()) || path.ends_with("/owner.sock")) return;
   REQUIRE(file.ok());
   std::string bytes(static_cast<std::size_t>(*(*file)->Size()), '\0');
   REQUIRE((*file)->ReadAt(0, absl::MakeSpan(bytes)).ok());
@@ -247,6 +247,19 @@ TEST_CASE("deleting many topics in a row overwrites the journal only for the fir
   for (int i = 0; i < 20; ++i) REQUIRE(world.log.DeleteTopic(std::to_string(i)).ok());
   world.faults.Heal();
   CHECK(calls == 0);
+  CHECK(world.WithSecret() == Paths());
+}
+
+TEST_CASE("a guest's repeated DeleteTopic completes an interrupted erasure", "[scenario]") {
+  SecretLog world(World::kDirectory);
+  world.FillDisk();
+  REQUIRE(world.log.DeleteTopic("keys").ok());
+  world.log = Log();
+  const LogOptions shared = {.directory = world.place.directory(), .shared = true};
+  const Log owner = OpenLog(shared);
+  Log guest = OpenLog(shared);
+  REQUIRE(!world.WithSecret().empty());
+  CHECK(ReasonOf(guest.DeleteTopic("keys")) == ErrorReason::kUnknownTopic);
   CHECK(world.WithSecret() == Paths());
 }
 
