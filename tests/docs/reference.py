@@ -43,8 +43,8 @@ refers to the whole file.
         if heading:
             page += f"\n## {heading}\n\n| guarantee | verified by |\n|---|---|\n"
         else:
-            promise = " ".join(promise.split())
-            page += rows(f"[{promise}](../guarantees.md#{name})", tests["promise:" + name])
+            title = " ".join(promise.split())
+            page += rows(f"[{title}](../guarantees.md#{name})", tests["promise:" + name])
     page += "\n## Rules of the format\n\nThe rules are defined in [format.md](../format.md#recovery).\n"
     page += "\n| rule | verified by |\n|---|---|\n"
     for name in re.findall(r'^- <a id="(R\d+)">', (ROOT / "docs/format.md").read_text(), re.MULTILINE):
