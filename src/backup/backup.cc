@@ -125,9 +125,10 @@ absl::Status BackUp(const BackupInput& input) {
   LogCopier copier(run.source(), target->staging(), target->previous(),
                    {.verify_all = input.options.verify, .on_copied = input.on_copied});
   const auto source = run.CopyWith(&copier);
-  EVENTLOG_RETURN_IF_ERROR(WithRemedy(source.status(),
-                                      "no backup was made or replaced. Repair the log with "
-                                      "`eventlog recover`, then run the backup again"));
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(
+      source.status(),
+      "no backup was made or replaced. Replace the corrupt segment with its copy from a backup, or "
+      "discard its records with `eventlog recover`; then run the backup again"));
   if (!target->previous().empty() && !input.options.force) {
     EVENTLOG_RETURN_IF_ERROR(WithRemedy(
         CheckNothingIsLost(

@@ -142,7 +142,9 @@ absl::Status CheckTargetPath(FileSystem* file_system, const std::string& directo
                      path + " is a symbolic link to a missing directory; mount or create it");
   }
   if (is_missing(parent) && is_missing(ParentDirectory(parent))) {
-    return MakeError(ErrorReason::kDirectoryNotFound, parent + ": no such directory");
+    return MakeError(
+        ErrorReason::kDirectoryNotFound,
+        parent + ": no such directory; check the target path, and that its disk is mounted");
   }
   for (std::string below = directory, above = parent; above != below;) {
     if (ReadCheckpoint(file_system, above).ok()) {

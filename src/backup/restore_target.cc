@@ -8,18 +8,12 @@
 #include "catalog/checkpoint_file.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "format/restore_staging.h"
 #include "io/directory_lock.h"
 #include "io/durable_file.h"
 #include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
-namespace {
-
-// Name of the staging directory. A restore deletes its contents, so this must not be a name that a
-// user might choose for a backup.
-constexpr std::string_view kStagingName = ".eventlog-restore.tmp";
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<RestoreTarget>> RestoreTarget::Open(FileSystem* file_system,
                                                                    const std::string& directory,
@@ -45,7 +39,7 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
   EVENTLOG_RETURN_IF_ERROR(names);
   const bool is_interrupted = ReadCheckpoint(file_system_, staging_).ok();
   std::erase_if(*names, [is_interrupted](const std::string& name) {
-    return name == "lock" || name == "lost+found" || name == kStagingName ||
+    return name == "lock" || name == "lost+found" || name == kRestoreStagingName ||
            (is_interrupted && (name == "segments" || name == "journal" || name == "catalog"));
   });
   if (names->empty()) return is_interrupted;
@@ -58,13 +52,20 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
 absl::Status RestoreTarget::Prepare(const std::string& backup) {
   EVENTLOG_RETURN_IF_ERROR(CheckTargetPath(file_system_, directory_));
   if (absl::IsNotFound(file_system_->List(directory_).status())) {
-    staging_ = directory_ + std::string(kStagingName);
+    staging_ = directory_ + std::string(kRestoreStagingName);
   } else {
-    staging_ = fmt::format("{}/{}", directory_, kStagingName);
+    staging_ = fmt::format("{}/{}", directory_, kRestoreStagingName);
     EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // check before locking creates a lock file
     if (IsPosix(file_system_)) EVENTLOG_RETURN_IF_ERROR(CheckRootOwnsDirectory(directory_));
     EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());
+    // An earlier run may have started before the directory existed.
+    const std::string sibling = directory_ + std::string(kRestoreStagingName);
+    if (file_system_->List(sibling).ok()) {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto lock,
+                                PrepareStagingDirectory(file_system_, sibling, backup));
+      RemoveBackupDirectory(file_system_, sibling);
+    }
     if (is_interrupted) {
       EVENTLOG_RETURN_IF_ERROR(RemoveBackupFiles(file_system_, directory_));
       EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(directory_));

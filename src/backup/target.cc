@@ -46,7 +46,7 @@ absl::StatusOr<bool> BackupTarget::HasPrevious() const {
   if (names->empty()) return false;
   const auto checkpoint = ReadCheckpoint(file_system_, directory_);
   if (ReasonOf(checkpoint.status()) == ErrorReason::kDurableDataMissing) {
-    return NotReplaceable(directory_, "is neither empty nor a backup");
+    return NotReplaceable(directory_, "is not empty, and lacks the checkpoint file of a backup");
   }
   if (!checkpoint.ok()) {
     return NotReplaceable(directory_, fmt::format("has an unreadable checkpoint ({})",

@@ -59,6 +59,24 @@ TEST_CASE("corruption of the newest segments in a backup of an open log is detec
   CHECK(absl::IsDataLoss(Log::Restore(copy, place / "restored")));
 }
 
+TEST_CASE("Open creates no empty log in the target of an interrupted restore",
+          "[backup][promise:restore]") {
+  const TempDir place;
+  {
+    Log log = OpenLog({.directory = place / "log"});
+    REQUIRE(log.CreateTopic("t")->Append({.value = "v"}).ok());
+    REQUIRE(log.Backup(place / "copy").ok());
+  }
+  const std::string staging =
+      place / GENERATE("shop.eventlog-restore.tmp", "shop/.eventlog-restore.tmp");
+  std::filesystem::create_directories(staging);
+  CHECK(absl::IsDataLoss(Log::Open({.directory = place / "shop"}).status()));
+  REQUIRE(Log::Restore(place / "copy", place / "shop").ok());
+  CHECK(!std::filesystem::exists(staging));
+  Log log = OpenLog({.directory = place / "shop"});
+  CHECK(ReadTopic(&log, "t").size() == 1);
+}
+
 TEST_CASE("root cannot restore into the directory of another user", "[backup]") {
   if (geteuid() != 0) {
     WARN("needs root: skipped");
