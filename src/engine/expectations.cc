@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "engine/key_search.h"
 #include "engine/topic_state.h"
+#include "engine/version_collisions.h"
 #include "fmt/format.h"
 #include "partition/append_wait.h"
 
@@ -40,6 +41,11 @@ void Expectations::AddRecord(const TopicState& topic, int32_t partition,
   if (record.expected_version != kAnyOffset) {
     AddVersion(topic, partition, record.key, record.expected_version, element);
   }
+  // Of several consecutive records with one key, usually only the first has a condition.
+  if (!versions_.empty() && versions_.back().topic == &topic &&
+      versions_.back().partition == partition && versions_.back().key.view() == record.key.view()) {
+    versions_.back().last_position = static_cast<int64_t>(position);
+  }
   if (record.expected_offset != kAnyOffset) {
     ends_.push_back({topic.partition(partition),
                      record.expected_offset - static_cast<int64_t>(position), element});
@@ -49,7 +55,10 @@ void Expectations::AddRecord(const TopicState& topic, int32_t partition,
 absl::StatusOr<std::vector<AppendCondition>> Expectations::Conditions() const {
   std::vector<AppendCondition> conditions;
   conditions.reserve(versions_.size() + ends_.size());
-  for (const Version& version : versions_) EVENTLOG_RETURN_IF_ERROR(Check(version, &conditions));
+  for (bool is_checked = false; !is_checked;) {
+    conditions.clear();
+    EVENTLOG_ASSIGN_OR_RETURN(is_checked, CheckVersions(&conditions));
+  }
   for (const End& end : ends_) {
     EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(end));
   }
@@ -65,8 +74,22 @@ absl::Status Expectations::AppendAsExpected(
   }
 }
 
-absl::Status Expectations::Check(const Version& version, std::vector<AppendCondition>* conditions) {
-  const KeySearch search(*version.topic, version.key.view(), version.partition);
+absl::StatusOr<bool> Expectations::CheckVersions(std::vector<AppendCondition>* conditions) const {
+  for (const Version& version : versions_) {
+    const KeySearch search(*version.topic, version.key.view(), version.partition);
+    EVENTLOG_RETURN_IF_ERROR(Check(version, search, conditions));
+    // A call with an expected_offset has chosen its offsets itself.
+    if (version.last_position < 0 || version.partition != search.home() || !ends_.empty()) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const bool has_skipped,
+        SkipCollidingOffsets(*version.topic, search, version.last_position, conditions));
+    if (has_skipped) return false;
+  }
+  return true;
+}
+
+absl::Status Expectations::Check(const Version& version, const KeySearch& search,
+                                 std::vector<AppendCondition>* conditions) {
   EVENTLOG_RETURN_IF_ERROR(search.AwaitAppended());
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<KeySearch::Found> newest,
                             search.FindNewest(conditions));

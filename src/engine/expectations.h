@@ -23,6 +23,7 @@
 
 namespace eventlog::inline v1::internal {
 
+class KeySearch;
 class TopicState;
 
 // Not thread-safe. The topics and the bytes of the keys must outlive it.
@@ -35,7 +36,7 @@ class Expectations {
   // call appends to this partition, and `element` its index in the whole call.
   void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
            std::size_t position, std::size_t element) {
-    if (HasExpectation(record)) [[unlikely]]
+    if (HasExpectation(record) || !versions_.empty()) [[unlikely]]
       AddRecord(topic, partition, record, position, element);
   }
   // `partition` is the partition to which the key is appended, or kAnyPartition.
@@ -66,6 +67,9 @@ class Expectations {
     BytesView key;
     int64_t expected = 0;
     std::size_t element = 0;
+    // The index of the key's last record among those that the call appends to `partition`. -1 if
+    // the call only checks the version.
+    int64_t last_position = -1;
   };
   struct End {
     std::shared_ptr<Partition> partition;
@@ -77,7 +81,10 @@ class Expectations {
       absl::FunctionRef<absl::Status(absl::Span<const AppendCondition>)> append) const;
   void AddRecord(const TopicState& topic, int32_t partition, const ProducerRecord& record,
                  std::size_t position, std::size_t element);
-  static absl::Status Check(const Version& version, std::vector<AppendCondition>* conditions);
+  // Returns false if offsets were skipped, so that all versions must be checked again.
+  absl::StatusOr<bool> CheckVersions(std::vector<AppendCondition>* conditions) const;
+  static absl::Status Check(const Version& version, const KeySearch& search,
+                            std::vector<AppendCondition>* conditions);
   absl::StatusOr<AppendCondition> Check(const End& end) const;
 
   Journal* const journal_;

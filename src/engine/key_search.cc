@@ -183,6 +183,16 @@ absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> record
   return index;
 }
 
+absl::StatusOr<std::set<int64_t>> KeySearch::OffsetsOutsideHome(int64_t from) const {
+  std::set<int64_t> offsets;
+  const auto add = [&offsets](const KeyedRecord& record) { offsets.insert(record.offset()); };
+  for (const Source& source : sources_) {
+    if (source.partition == home()) continue;
+    EVENTLOG_RETURN_IF_ERROR(LookupIn(source.partition).VisitAll(from, add));
+  }
+  return offsets;
+}
+
 absl::Status KeySearch::CheckVersionIsUnique(const Found& newest) const {
   const int64_t version = newest.record.offset();
   for (const Source& source : sources_) {
@@ -193,10 +203,11 @@ absl::Status KeySearch::CheckVersionIsUnique(const Found& newest) const {
           is_shared = is_shared || record.offset() == version;
         }));
     if (!is_shared) continue;
-    return Ambiguous(newest.partition, source.partition,
-                     fmt::format("both have a record at offset {}, so expected_version is "
-                                 "ambiguous; use expected_offset for this append",
-                                 version));
+    return Ambiguous(
+        newest.partition, source.partition,
+        fmt::format("both have a record at offset {}, so expected_version is "
+                    "ambiguous; append once with expected_offset, or without a condition",
+                    version));
   }
   return absl::OkStatus();
 }

@@ -21,6 +21,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -53,6 +54,10 @@ class KeySearch {
 
   // The partition that receives new records of the key.
   int32_t home() const { return sources_.front().partition; }
+  // Whether any partition other than home() is searched.
+  bool has_former_partitions() const { return sources_.size() > 1; }
+  // The offsets from `from` on at which the key has records in those other partitions.
+  absl::StatusOr<std::set<int64_t>> OffsetsOutsideHome(int64_t from) const;
   // Waits until all pending appends of the key are visible or rejected. Fails like
   // Partition::FindKeyInMemory.
   absl::Status AwaitAppended() const;

@@ -142,8 +142,8 @@ TEST_CASE("a key's history continues in its new partition", "[scenario]") {
   const ProducerRecord stale = {.key = key, .value = "lost", .expected_version = old_version};
   CHECK(ReasonOf(world.topic.Append(stale).status()) == ErrorReason::kConflict);
 
-  // The key now reaches the same offset in both partitions.
-  REQUIRE(world.Append({.key = key, .value = "c", .expected_version = version}) == old_version);
+  // An append without a condition brings the key to the same offset in both partitions.
+  REQUIRE(world.Append({.key = key, .value = "c"}) == old_version);
   CHECK(ReasonOf(world.topic.Append(stale).status()) == ErrorReason::kAmbiguousKey);
   world.Append({.key = key, .value = "d", .expected_offset = old_version + 1});
   world.Append({.key = key, .value = "e", .expected_version = old_version + 1});
@@ -334,6 +334,65 @@ TEST_CASE("retention.bytes never exposes a key's older value in another partitio
   }
   REQUIRE(world.topic.GetWatermarks(2)->log_start_offset > 0);
   CHECK(world.Latest(key).offset == kNoValue);
+}
+
+TEST_CASE("conditional appends skip offsets that the key has in a former partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2});
+  const std::string other = KeyIn({1, 2});
+  for (int i = 0; i < 5; ++i) world.Append({.key = key, .value = "old"});
+  for (int i = 0; i < 12; ++i) world.Append({.key = other, .value = "old"});
+  world.Grow(3);
+  const ProducerRecord first = {.key = key, .value = "a", .expected_version = 4};
+  REQUIRE(world.Append(first) == 5);
+  CHECK(ReasonOf(world.topic.Append(first).status()) == ErrorReason::kConflict);
+  // Only the last record of a key becomes its version.
+  REQUIRE(world.log
+              .Write(WriteBatch()
+                         .Append(world.topic, {.key = key, .value = "b", .expected_version = 5})
+                         .Append(world.topic, {.key = other, .value = "c", .expected_version = 11})
+                         .Append(world.topic, {.key = other, .value = "d"}))
+              .ok());
+  world.Reopen();
+  CHECK(world.Latest(other).offset == 12);
+  CHECK(ReadTopic(&world.log, "t").size() == 21);
+  REQUIRE(world.topic.Compact().ok());
+  world.Append({.key = other, .value = "e", .expected_version = 12});
+  CHECK(world.History(key) == Values{"old@0", "b@2"});
+}
+
+TEST_CASE("concurrent conditional increments all succeed after partitions are added",
+          "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  constexpr int kKeys = 12;
+  constexpr int kRounds = 20;
+  std::atomic<int> errors{0};
+  const auto increment_all = [&] {
+    for (int i = 0; i < kKeys * kRounds;) {
+      const std::string key = std::to_string(i % kKeys);
+      const auto latest = world.topic.Latest(key);
+      absl::Status status = latest.status();
+      if (status.ok()) {
+        const std::string value = std::to_string(std::stoi(latest->value.value_or("0")) + 1);
+        status =
+            world.topic.Append({.key = key, .value = value, .expected_version = latest->offset})
+                .status();
+      }
+      if (ReasonOf(status) == ErrorReason::kConflict) continue;
+      if (!status.ok()) ++errors;
+      ++i;
+    }
+  };
+  for (const int32_t partitions : {3, 5, 8, 9}) {
+    std::thread second(increment_all);
+    increment_all();
+    second.join();
+    world.Grow(partitions);
+  }
+  CHECK(errors == 0);
+  for (int i = 0; i < kKeys; ++i) {
+    CHECK(world.Latest(std::to_string(i)).value == std::to_string(4 * 2 * kRounds));
+  }
 }
 
 }  // namespace

@@ -87,16 +87,19 @@ class Topic:
         return self._log._session.send(self._native, draft)
 
     def latest(self, key: Bytes) -> Record | None:
-        """Returns the newest record of the key, or None if the key has no value. Needs `key_index`."""
+        """Returns the newest record of the key, or None if the key has no value.
+
+        Needs `key_index` or a compacted topic.
+        """
         return self._native.latest(key)
 
     def version(self, key: Bytes) -> int:
         """The `expected_version` for the key: the offset of its newest record, even a deletion, or `NO_RECORD`.
 
-        Needs `key_index`.
+        Needs `key_index` or a compacted topic.
         """
         return self._native.version(key)
 
     def history(self, key: Bytes, start: int = 0) -> list[Record]:
-        """Returns all records of the key from the offset `start` on. Needs `key_index`."""
+        """Returns all records of the key from the offset `start` on. Needs `key_index` or a compacted topic."""
         return self._native.history(key, check_number(start, "start", 0))
