@@ -19,6 +19,7 @@ FARTHEST = 32  # the axis limit, as a factor; larger values are drawn at the edg
 
 Row = dict[str, Any]  # one benchmark of the report
 Spread = tuple[float, float, float]  # a result, and its minimum and maximum over the repetitions
+Bar = tuple[str, bool, Spread]  # a label, whether the result is good, and the factor to draw
 
 
 def figures(row: Row) -> Spread:
@@ -56,13 +57,13 @@ def line(x1: float, y1: float, x2: float, y2: float, colour: str) -> str:
             f'stroke="{colour}"/>')
 
 
-def draw(rows: list[tuple[str, bool, Spread]]) -> str:
+def draw(title: str, rows: list[Bar]) -> str:
     height = TOP_PX + ROW_PX * len(rows) + 10
     parts = [
         (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH_PX}" height="{height}" '
          f'font-family="sans-serif" font-size="11">'),
         f'<rect width="{WIDTH_PX}" height="{height}" fill="white"/>',
-        text(LABEL_PX, 16, "each row against its bar: to the right of 1 it is met"),
+        text(LABEL_PX, 16, title),
     ]
     for times in (1 / 16, 1 / 4, 1, 4, 16):
         label = f"{times:g}×" if times >= 1 else f"1/{1 / times:g}"
@@ -83,7 +84,7 @@ def main() -> None:
     with open(sys.argv[1], encoding="utf-8") as file:
         rows = json.load(file)
     drawn = [(row["name"], row["met"], spread) for row in rows if (spread := against_bar(row)) is not None]
-    print(draw(drawn))
+    print(draw("Each benchmark relative to its target (right of 1× meets it)", drawn))
 
 
 if __name__ == "__main__":
