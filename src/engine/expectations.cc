@@ -27,28 +27,33 @@ std::string VersionText(int64_t version) {
   return version == kNoValue ? "no value" : fmt::format("version {}", version);
 }
 
-// Waits until all appended records of the partition are visible or rejected.
-absl::Status AwaitAppended(Journal* journal, const std::shared_ptr<Partition>& partition) {
-  const absl::Status awaited = AwaitAppend(journal, partition, partition->AppendedSoFar());
-  return IsRefusal(awaited) ? absl::OkStatus() : awaited;
-}
-
 }  // namespace
 
 void Expectations::AddRecord(const TopicState& topic, int32_t partition,
-                             const ProducerRecord& record, std::size_t position,
+                             absl::Span<const ProducerRecord> records, std::size_t position,
                              std::size_t element) {
+  const ProducerRecord& record = records[position];
   if (record.expected_version != kAnyOffset) {
-    AddVersion(topic, partition, record.key, record.expected_version, element);
-  }
-  // Of several consecutive records with one key, usually only the first has a condition.
-  if (!versions_.empty() && versions_.back().topic == &topic &&
-      versions_.back().partition == partition && versions_.back().key.view() == record.key.view()) {
-    versions_.back().last_position = static_cast<int64_t>(position);
+    versions_.push_back({.topic = &topic,
+                         .partition = partition,
+                         .is_named = record.partition != kAnyPartition,
+                         .key = record.key,
+                         .expected = record.expected_version,
+                         .element = element,
+                         .records = records});
   }
   if (record.expected_offset != kAnyOffset) {
     ends_.push_back({topic.partition(partition),
                      record.expected_offset - static_cast<int64_t>(position), element});
+  }
+}
+
+void Expectations::AddVersion(const TopicState& topic, BytesView key, int64_t version,
+                              std::size_t element, absl::Span<const WritePart> parts) {
+  const int32_t home = PartitionForKey(key.view(), static_cast<int32_t>(topic.partitions().size()));
+  Version& added = versions_.emplace_back(Version{&topic, home, false, key, version, element});
+  for (const WritePart& part : parts) {
+    if (part.partition == topic.partition(home)) added.records = part.records;
   }
 }
 
@@ -76,13 +81,13 @@ absl::Status Expectations::AppendAsExpected(
 
 absl::StatusOr<bool> Expectations::CheckVersions(std::vector<AppendCondition>* conditions) const {
   for (const Version& version : versions_) {
-    const KeySearch search(*version.topic, version.key.view(), version.partition);
+    const KeySearch search(*version.topic, version.key.view(), version.partition, version.is_named);
     EVENTLOG_RETURN_IF_ERROR(Check(version, search, conditions));
     // A call with an expected_offset has chosen its offsets itself.
-    if (version.last_position < 0 || version.partition != search.home() || !ends_.empty()) continue;
+    if (version.partition != search.home() || !ends_.empty()) continue;
     EVENTLOG_ASSIGN_OR_RETURN(
         const bool has_skipped,
-        SkipCollidingOffsets(*version.topic, search, version.last_position, conditions));
+        SkipCollidingOffsets(*version.topic, search, version.records, conditions));
     if (has_skipped) return false;
   }
   return true;
@@ -121,7 +126,7 @@ absl::StatusOr<AppendCondition> Expectations::Check(const End& end) const {
                                   log_end, end.expected),
                       log_end, end.element);
     }
-    EVENTLOG_RETURN_IF_ERROR(AwaitAppended(journal_, end.partition));
+    EVENTLOG_RETURN_IF_ERROR(AwaitPendingAppends(journal_, end.partition));
   }
 }
 

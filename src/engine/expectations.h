@@ -20,30 +20,29 @@
 #include "journal/journal.h"
 #include "partition/append_condition.h"
 #include "partition/partition.h"
+#include "partition/write_part.h"
 
 namespace eventlog::inline v1::internal {
 
 class KeySearch;
 class TopicState;
 
-// Not thread-safe. The topics and the bytes of the keys must outlive it.
+// Not thread-safe. The topics, the records and the bytes of the keys must outlive it.
 class Expectations {
  public:
   explicit Expectations(Journal* journal) : journal_(journal) {}
 
   bool empty() const { return versions_.empty() && ends_.empty(); }
-  // Adds the record's preconditions, if any. `position` is its index among the records that the
-  // call appends to this partition, and `element` its index in the whole call.
-  void Add(const TopicState& topic, int32_t partition, const ProducerRecord& record,
+  // Adds the preconditions of records[position], if any. `records` are all that the call appends to
+  // this partition, and `element` is the record's index in the whole call.
+  void Add(const TopicState& topic, int32_t partition, absl::Span<const ProducerRecord> records,
            std::size_t position, std::size_t element) {
-    if (HasExpectation(record) || !versions_.empty()) [[unlikely]]
-      AddRecord(topic, partition, record, position, element);
+    if (HasExpectation(records[position])) [[unlikely]]
+      AddRecord(topic, partition, records, position, element);
   }
-  // `partition` is the partition to which the key is appended, or kAnyPartition.
-  void AddVersion(const TopicState& topic, int32_t partition, BytesView key, int64_t version,
-                  std::size_t element) {
-    versions_.push_back({&topic, partition, key, version, element});
-  }
+  // Adds a precondition that belongs to no record. `parts` are the records that the call appends.
+  void AddVersion(const TopicState& topic, BytesView key, int64_t version, std::size_t element,
+                  absl::Span<const WritePart> parts);
 
   // Checks the preconditions, then calls `append` with AppendConditions that detect any conflicting
   // write since the check. Retries both steps if `append` returns Aborted. If a precondition is
@@ -63,13 +62,12 @@ class Expectations {
  private:
   struct Version {
     const TopicState* topic = nullptr;
-    int32_t partition = kAnyPartition;
+    int32_t partition = 0;  // to which a record of the key is appended
+    bool is_named = false;  // whether the record names that partition
     BytesView key;
     int64_t expected = 0;
     std::size_t element = 0;
-    // The index of the key's last record among those that the call appends to `partition`. -1 if
-    // the call only checks the version.
-    int64_t last_position = -1;
+    absl::Span<const ProducerRecord> records = {};  // all that the call appends to `partition`
   };
   struct End {
     std::shared_ptr<Partition> partition;
@@ -79,8 +77,9 @@ class Expectations {
 
   absl::Status AppendAsExpected(
       absl::FunctionRef<absl::Status(absl::Span<const AppendCondition>)> append) const;
-  void AddRecord(const TopicState& topic, int32_t partition, const ProducerRecord& record,
-                 std::size_t position, std::size_t element);
+  void AddRecord(const TopicState& topic, int32_t partition,
+                 absl::Span<const ProducerRecord> records, std::size_t position,
+                 std::size_t element);
   // Returns false if offsets were skipped, so that all versions must be checked again.
   absl::StatusOr<bool> CheckVersions(std::vector<AppendCondition>* conditions) const;
   static absl::Status Check(const Version& version, const KeySearch& search,

@@ -41,6 +41,7 @@ absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition
   item.record = ToProducerRecord(copy);
   item.record.timestamp =
       absl::FromUnixMillis(TimestampMs(record, engine_->log_time().Now().wall_ms));
+  item.record.partition = record.partition;
   item.record.expected_version = record.expected_version;
   item.record.expected_offset = record.expected_offset;
   item.is_alone = HasExpectation(record);

@@ -21,8 +21,7 @@ absl::Status AwaitKey(Journal* journal, const std::shared_ptr<Partition>& partit
         const NewestWithKey newest,
         partition->FindKeyInMemory(hash, std::numeric_limits<int64_t>::max()));
     if (newest.found.offset < partition->high_watermark()) return absl::OkStatus();
-    const absl::Status awaited = AwaitAppend(journal, partition, partition->AppendedSoFar());
-    if (!awaited.ok() && !IsRefusal(awaited)) return awaited;
+    EVENTLOG_RETURN_IF_ERROR(AwaitPendingAppends(journal, partition));
   }
 }
 
@@ -49,9 +48,15 @@ bool IsPastRetention(const TopicState& topic, int32_t partition, const KeyedReco
          containing->CreatedMs().value_or(now.log_ms) <= now.log_ms - retention_ms;
 }
 
+bool HaveSameValue(const KeyedRecord& a, const KeyedRecord& b) {
+  return !a.is_tombstone() && !b.is_tombstone() &&
+         std::string_view(a.record.value, a.record.value_size) ==
+             std::string_view(b.record.value, b.record.value_size);
+}
+
 }  // namespace
 
-KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t target)
+KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t target, bool is_named)
     : topic_(topic), key_(key), count_(static_cast<int32_t>(topic.partitions().size())) {
   const int32_t hash = count_ == 1 ? 0 : PartitioningHash(key);
   sources_.push_back({hash % count_, count_, count_});
@@ -63,7 +68,25 @@ KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t targ
   if (is_elsewhere || topic.key_placement()->MayHaveDisplacedKeys(count_, max_former_count)) {
     AddFormerPartitions(hash, max_former_count);
   }
-  if (is_elsewhere && FindSource(target) == nullptr) sources_ = {{target, count_, count_}};
+  if (is_elsewhere && FindSource(target) == nullptr) {
+    sources_ = {{target, count_, count_}};
+  } else if (!is_named && topic.accepts_misplaced_keys()) {
+    AddPartitionsWithMisplacedRecords();
+  }
+}
+
+// Also adds a partition that cannot be read, so that the search reports the error.
+void KeySearch::AddPartitionsWithMisplacedRecords() {
+  std::vector<bool> is_source(static_cast<std::size_t>(count_));
+  for (const Source& source : sources_)
+    is_source[static_cast<std::size_t>(source.partition)] = true;
+  for (int32_t partition = 0; partition < count_; ++partition) {
+    if (is_source[static_cast<std::size_t>(partition)]) continue;
+    const auto newest = LookupIn(partition).FindNewest();
+    if (!newest.ok() || newest->has_value() || !topic_.partition(partition)->CheckReadable().ok()) {
+      sources_.push_back({partition, 0, 0});
+    }
+  }
 }
 
 void KeySearch::AddFormerPartitions(int32_t hash, int32_t max_former_count) {
@@ -133,7 +156,11 @@ absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
 absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& record) const {
   const int32_t successor = topic_.key_placement()->FindTrimmedSuccessor(
       PartitioningHash(key_), record.batch.header.leader_epoch, partition, record.offset());
-  if (successor < 0) return false;
+  if (successor < 0) {
+    return FindSource(partition)->is_misplaced() &&
+           topic_.partition(home())->log_start_offset() > 0 &&
+           IsPastRetention(topic_, partition, record);
+  }
   if (record.is_tombstone() || IsAtSizeLimit(*topic_.partition(successor), topic_.config()) ||
       IsPastRetention(topic_, partition, record)) {
     return true;
@@ -175,6 +202,14 @@ absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> record
   for (const Found& other : records) {
     const bool are_tombstones = newest.record.is_tombstone() && other.record.is_tombstone();
     if (&other == &newest || are_tombstones || IsNewer(newest, other)) continue;
+    if (FindSource(other.partition)->is_misplaced()) {
+      if (HaveSameValue(newest.record, other.record)) continue;
+      return Ambiguous(newest.partition, other.partition,
+                       fmt::format("their order is unknown, because the key belongs in partition "
+                                   "{}; set partitioner=murmur2_random in librdkafka clients, and "
+                                   "append the key's current value without expected_version",
+                                   home()));
+    }
     return Ambiguous(newest.partition, other.partition,
                      "their order is unknown; append the key's current value without "
                      "expected_version to make it the newest, or read the partitions with a "

@@ -2,6 +2,10 @@
 // hash selects. If partitions may have been added (see KeyPlacement), it also searches each
 // partition that the hash would select with a lower partition count.
 //
+// A compacted topic without key.index accepts a key in any partition, for example from a Kafka
+// client with a different partitioner. The search finds such misplaced records by looking up the
+// key in every other partition too.
+//
 // Offsets do not order the records of different partitions. Their order follows from the first of
 // these rules that applies; if none does, the search fails with kAmbiguousKey:
 // 1. The record with the higher leader epoch is newer.
@@ -11,6 +15,7 @@
 //    timestamp is earlier.
 // 4. The record in the partition that a higher partition count selects is newer if its timestamp
 //    is later. An equal timestamp suffices if the key cannot have left that partition and returned.
+//    A misplaced record ranks lowest. Its order does not matter if it has the same value.
 //
 // Retention and DeleteRecords trim each partition separately, so they can delete a key's newest
 // records and leave an older record in a partition that the key used before. Such a stale record is
@@ -49,13 +54,17 @@ class KeySearch {
 
   // `target` is the partition to which a record of the key is being appended. If the key's hash
   // does not select `target` at any partition count, the application uses its own partitioning, and
-  // only `target` is searched.
-  KeySearch(const TopicState& topic, std::string_view key, int32_t target = kAnyPartition);
+  // only `target` is searched. If the application has named `target`, misplaced records are
+  // ignored, because it may use the same key independently in each partition. May block on disk
+  // reads.
+  KeySearch(const TopicState& topic, std::string_view key, int32_t target = kAnyPartition,
+            bool is_named = false);
 
+  std::string_view key() const { return key_; }
   // The partition that receives new records of the key.
   int32_t home() const { return sources_.front().partition; }
   // Whether any partition other than home() is searched.
-  bool has_former_partitions() const { return sources_.size() > 1; }
+  bool has_other_partitions() const { return sources_.size() > 1; }
   // The offsets from `from` on at which the key has records in those other partitions.
   absl::StatusOr<std::set<int64_t>> OffsetsOutsideHome(int64_t from) const;
   // Waits until all pending appends of the key are visible or rejected. Fails like
@@ -79,8 +88,10 @@ class KeySearch {
 
  private:
   // A partition to search, with the lowest and highest partition count at which the key hashes to
-  // it.
+  // it. Both are 0 if the partition has misplaced records of the key.
   struct Source {
+    bool is_misplaced() const { return max_count == 0; }
+
     int32_t partition = 0;
     int32_t min_count = 0;
     int32_t max_count = 0;
@@ -88,6 +99,7 @@ class KeySearch {
   using FoundList = absl::InlinedVector<Found, 1>;
 
   void AddFormerPartitions(int32_t hash, int32_t max_former_count);
+  void AddPartitionsWithMisplacedRecords();
   const Source* FindSource(int32_t partition) const;
   KeyLookup LookupIn(int32_t partition) const;
   absl::StatusOr<FoundList> FindNewestOfEach(std::vector<AppendCondition>* unchanged) const;

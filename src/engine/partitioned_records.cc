@@ -28,13 +28,14 @@ std::vector<WritePart> PartitionedRecords::Parts() {
   return parts;
 }
 
-void PartitionedRecords::AddTo(Expectations* expectations) const {
-  std::size_t first = 0;  // index of the current partition's first record
-  for (std::size_t i = 0; i < places_.size(); ++i) {
-    if (places_[i].partition_key != places_[first].partition_key) first = i;
-    const Place& place = places_[i];
-    expectations->Add(*place.topic, place.partition_key.second, *place.record, i - first,
-                      place.element);
+void PartitionedRecords::AddTo(Expectations* expectations,
+                               absl::Span<const WritePart> parts) const {
+  std::size_t index = 0;
+  for (const WritePart& part : parts) {
+    for (std::size_t i = 0; i < part.records.size(); ++i) {
+      const Place& place = places_[index++];
+      expectations->Add(*place.topic, place.partition_key.second, part.records, i, place.element);
+    }
   }
 }
 

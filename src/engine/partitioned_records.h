@@ -27,8 +27,8 @@ class PartitionedRecords {
   // Returns one part per partition, with its records in insertion order. The parts point into this
   // object.
   std::vector<WritePart> Parts();
-  // Adds the records' preconditions to `expectations`. Call Parts first.
-  void AddTo(Expectations* expectations) const;
+  // Adds the records' preconditions to `expectations`. `parts` are the result of Parts().
+  void AddTo(Expectations* expectations, absl::Span<const WritePart> parts) const;
   // Returns metadata in the order in which the records were added. `parts` are the result of
   // Parts() after the append; more parts may follow them.
   std::vector<RecordMetadata> Metadata(absl::Span<const WritePart> parts,

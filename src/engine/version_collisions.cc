@@ -1,13 +1,12 @@
 #include "engine/version_collisions.h"
 
+#include <algorithm>
 #include <limits>
-#include <memory>
 #include <set>
-#include <string>
 
 #include "engine/topic_state.h"
 #include "eventlog/status_macros.h"
-#include "format/transactions.h"
+#include "partition/encoded_batch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -18,28 +17,29 @@ constexpr int64_t kRaceOffsets = 1000;
 
 // The marker aborts the transaction of a producer ID that no client has, so it affects no record.
 absl::Status AppendUnusedMarker(Partition* partition, const LogMoment& now) {
-  const auto records =
-      std::make_shared<const std::string>(EncodeMarker(/*commits=*/false, /*coordinator_epoch=*/0));
-  BatchHeader header;
-  header.attributes = kTransactional | kControlBatch;
-  header.writer = {std::numeric_limits<int64_t>::max(), 0};
-  header.base_timestamp_ms = header.max_timestamp_ms = now.wall_ms;
-  header.record_count = 1;
-  header.uncompressed_bytes = static_cast<uint32_t>(records->size());
-  return partition->AppendEncoded({header, *records, *records, records}, now).status();
+  const WriterIdentity nobody = {std::numeric_limits<int64_t>::max(), 0};
+  const EncodedBatch marker =
+      MarkerBatch(nobody, /*commits=*/false, /*coordinator_epoch=*/0, now.wall_ms);
+  return partition->AppendEncoded(marker, now).status();
 }
 
 }  // namespace
 
 absl::StatusOr<bool> SkipCollidingOffsets(const TopicState& topic, const KeySearch& search,
-                                          int64_t position,
+                                          absl::Span<const ProducerRecord> records,
                                           std::vector<AppendCondition>* conditions) {
-  if (!search.has_former_partitions() || topic.engine()->kind() == LogKind::kReplicated) {
+  if (!search.has_other_partitions() || topic.engine()->kind() == LogKind::kReplicated) {
     return false;
   }
+  // Only the last record of the key becomes its version.
+  const auto last =
+      std::find_if(records.rbegin(), records.rend(), [&](const ProducerRecord& record) {
+        return !record.key.is_null() && record.key.view() == search.key();
+      });
+  if (last == records.rend()) return false;
   Partition* const home = topic.partition(search.home()).get();
   const int64_t log_end = home->AppendedSoFar().end_offset;
-  const int64_t offset = log_end + position;
+  const int64_t offset = log_end + (records.rend() - last - 1);
   EVENTLOG_ASSIGN_OR_RETURN(const std::set<int64_t> used, search.OffsetsOutsideHome(offset));
   int64_t colliding = 0;
   while (used.contains(offset + colliding)) ++colliding;

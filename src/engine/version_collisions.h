@@ -1,4 +1,4 @@
-// Keeps the versions of a key unique after partitions were added to its topic.
+// Keeps the versions of a key unique if it has records in several partitions (see KeySearch).
 //
 // A version is an offset. A key that has moved can therefore reach an offset in its new partition
 // that it already has in a former one. A writer that has read the older record would then expect
@@ -6,24 +6,25 @@
 // first filling it with a transaction marker, which readers skip.
 #pragma once
 
-#include <cstdint>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "engine/key_search.h"
+#include "eventlog/record.h"
 #include "partition/append_condition.h"
 
 namespace eventlog::inline v1::internal {
 
-// Prepares an append in which the last record of the searched key is at index `position` among the
-// records for its home partition. Returns true if it has appended markers; the caller must then
-// check all of its preconditions again. Otherwise it may add a condition that fails the append if
-// concurrent appends could move the record to a colliding offset.
+// Prepares the append of `records` to the home partition of the searched key. Returns true if it
+// has appended markers; the caller must then check all of its preconditions again. Otherwise it may
+// add a condition that fails the append if concurrent appends could move the record to a colliding
+// offset.
 //
 // Does nothing in a replicated log, which cannot store markers, or if more than 1,000 consecutive
 // offsets collide. May block on disk I/O. Fails like KeySearch and Partition::AppendEncoded.
 absl::StatusOr<bool> SkipCollidingOffsets(const TopicState& topic, const KeySearch& search,
-                                          int64_t position,
+                                          absl::Span<const ProducerRecord> records,
                                           std::vector<AppendCondition>* conditions);
 
 }  // namespace eventlog::inline v1::internal

@@ -24,9 +24,11 @@ absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Pa
   EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(part->partition).status());
   if (part->records.empty()) return absl::InvalidArgumentError("the append request has no records");
   for (std::size_t i = 0; i < part->records.size(); ++i) {
-    part->records[i].partition = part->partition;
-    const absl::Status refused = topic->Check(part->records[i]);
+    ProducerRecord& record = part->records[i];
+    const bool is_named = std::exchange(record.partition, part->partition) != kAnyPartition;
+    const absl::Status refused = topic->Check(record);
     if (!refused.ok()) return WithFailedIndex(refused, i);
+    if (!is_named) record.partition = kAnyPartition;  // matters to expected_version: see KeySearch
   }
   return topic;
 }

@@ -16,8 +16,6 @@
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
 
-TopicRef RefOfTopic(const TopicState& topic) { return {*topic.name(), topic.id()}; }
-
 absl::Status MayBeStored(std::string_view why) {
   return MakeError(
       ErrorReason::kTimedOut,
@@ -125,13 +123,11 @@ absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const in
   // partway, the records already stored could make the preconditions of the remaining ones fail on
   // retry.
   if (records.size() > 1 && std::any_of(records.begin(), records.end(), HasExpectation)) {
-    WriteElements write = {wall_ms};
+    GuestWrite write(wall_ms, records.size());
     for (std::size_t i = 0; i < records.size(); ++i) {
-      WriteElements::Record element = {RefOfTopic(topic), records[i]};
-      element.record.partition = partitions[i];
-      write.elements.emplace_back(std::move(element));
+      write.SetRecord(i, topic, records[i], partitions[i]);
     }
-    return SendWrite(std::move(write), metadata, WaitPolicy::kForCall);
+    return SendWrite(write, metadata, WaitPolicy::kForCall);
   }
   std::vector<std::size_t> order(records.size());
   std::iota(order.begin(), order.end(), 0);
@@ -197,32 +193,28 @@ absl::StatusOr<JobRef> RemoteOwner::RefOf(const HeldRecord& job) const {
   return JobRef{key.group, RefOfTopic(*job.topic), key.partition, job.offset, job.holder};
 }
 
-absl::StatusOr<WriteElements> RemoteOwner::ElementsOf(const WriteBatchState& batch) {
-  WriteElements write = {engine_->log_time().Now().wall_ms};
-  write.elements.resize(batch.size());
+absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch) {
+  GuestWrite write(engine_->log_time().Now().wall_ms, batch.size());
   for (const auto& entry : batch.records()) {
-    ProducerRecord record = batch.View(entry);
+    const ProducerRecord record = batch.View(entry);
     absl::Status refused = engine_->CheckTopic(entry.topic.get());
     if (refused.ok()) refused = entry.topic->CheckLatest(record);
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
-    // Choose the partition in the guest, so that the record can be matched to its offset in the
-    // receipt.
-    record.partition = entry.topic->Route(record);
-    write.elements[entry.element] = WriteElements::Record{RefOfTopic(*entry.topic), record};
+    write.SetRecord(entry.element, *entry.topic, record, entry.topic->Route(record));
   }
   for (const auto& entry : batch.commits()) {
-    write.elements[entry.element] = WriteElements::Commit{entry.group, entry.offset};
+    write.Set(entry.element, WriteElements::Commit{entry.group, entry.offset});
   }
   for (const auto& entry : batch.versions()) {
     const absl::Status refused = engine_->CheckTopic(entry.topic.get());
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
-    write.elements[entry.element] =
-        WriteElements::Version{RefOfTopic(*entry.topic), batch.KeyOf(entry), entry.version};
+    write.Set(entry.element,
+              WriteElements::Version{RefOfTopic(*entry.topic), batch.KeyOf(entry), entry.version});
   }
   for (const auto& entry : batch.accepts()) {
     absl::StatusOr<JobRef> job = RefOf(entry.record);
     if (!job.ok()) return WithFailedIndex(job.status(), entry.element);
-    write.elements[entry.element] = *std::move(job);
+    write.Set(entry.element, *std::move(job));
   }
   return write;
 }
@@ -230,22 +222,23 @@ absl::StatusOr<WriteElements> RemoteOwner::ElementsOf(const WriteBatchState& bat
 absl::Status RemoteOwner::Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
                                 WaitPolicy wait_policy) {
   EVENTLOG_RETURN_IF_ERROR(batch.CheckSize(engine_->options()));
-  EVENTLOG_ASSIGN_OR_RETURN(WriteElements write, ElementsOf(batch));
-  return SendWrite(std::move(write), metadata, wait_policy);
+  EVENTLOG_ASSIGN_OR_RETURN(const GuestWrite write, ElementsOf(batch));
+  return SendWrite(write, metadata, wait_policy);
 }
 
-absl::Status RemoteOwner::SendWrite(Request write, std::vector<RecordMetadata>* metadata,
+absl::Status RemoteOwner::SendWrite(const GuestWrite& write, std::vector<RecordMetadata>* metadata,
                                     WaitPolicy wait_policy) {
   constexpr std::size_t kOwnParts = 2;  // for the offset commits and the accepted jobs
-  const auto& [wall_ms, elements] = std::get<WriteElements>(write);
+  const auto& [wall_ms, elements] = std::get<WriteElements>(write.request());
   std::map<std::pair<int32_t, int32_t>, int64_t> next_offsets;  // by topic id and partition
   for (const WriteElements::Element& element : elements) {
     const auto* const record = std::get_if<WriteElements::Record>(&element);
     if (record != nullptr) next_offsets[{record->topic.id, record->record.partition}] = 0;
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const Reply reply,
-                            Change(write, next_offsets.size() + kOwnParts, wait_policy));
-  for (const ReceiptPart& part : reply.parts) {
+  const absl::StatusOr<Reply> reply =
+      Change(write.request(), next_offsets.size() + kOwnParts, wait_policy);
+  if (!reply.ok()) return write.WithCallerIndex(reply.status());
+  for (const ReceiptPart& part : reply->parts) {
     next_offsets[{part.topic_id, part.partition}] = part.first_offset;
   }
   for (const WriteElements::Element& element : elements) {

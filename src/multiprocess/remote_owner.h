@@ -11,6 +11,7 @@
 #include "engine/engine.h"
 #include "engine/sharing.h"
 #include "multiprocess/consumer_registry.h"
+#include "multiprocess/guest_write.h"
 #include "multiprocess/messages.h"
 #include "multiprocess/owner_link.h"
 
@@ -63,9 +64,9 @@ class RemoteOwner final : public OwnerClient {
   // special values.
   absl::StatusOr<std::vector<int32_t>> Count(const std::vector<ReceiptPart>& parts,
                                              OwnerLink::Wait* wait);
-  absl::Status SendWrite(Request write, std::vector<RecordMetadata>* metadata,
+  absl::Status SendWrite(const GuestWrite& write, std::vector<RecordMetadata>* metadata,
                          WaitPolicy wait_policy);
-  absl::StatusOr<WriteElements> ElementsOf(const WriteBatchState& batch);
+  absl::StatusOr<GuestWrite> ElementsOf(const WriteBatchState& batch);
   absl::StatusOr<JobRef> RefOf(const HeldRecord& job) const;
   absl::StatusOr<TopicRef> FindTopic(std::string_view name);
   absl::Status ReportEvents(const absl::StatusOr<Reply>& reply);

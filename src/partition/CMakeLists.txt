@@ -4,4 +4,5 @@ target_sources(eventlog PRIVATE
   partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc partition_seal.cc
   partition_written.cc receipt.cc segment_rewriter.cc segment_set.cc superseded.cc tail.cc)
 target_sources(eventlog_cold PRIVATE
-  compaction.cc partition_recovery.cc partition_replace.cc partition_retention.cc segment_repair.cc)
+  compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc partition_retention.cc
+  segment_repair.cc)

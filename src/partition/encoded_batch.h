@@ -17,4 +17,8 @@ struct EncodedBatch {
   std::shared_ptr<const void> pin = {};  // owns `body`, which may be needed after the append
 };
 
+// Returns the control batch that commits or aborts the transaction of `writer`.
+EncodedBatch MarkerBatch(const WriterIdentity& writer, bool commits, int32_t coordinator_epoch,
+                         int64_t timestamp_ms);
+
 }  // namespace eventlog::inline v1::internal

@@ -1,4 +1,5 @@
-// Key lookups and expected versions in compacted topics to which partitions were added.
+// Key lookups and expected versions in compacted topics whose keys have records in several
+// partitions, because partitions were added or a writer used a different partitioner.
 #include <atomic>
 #include <initializer_list>
 #include <optional>
@@ -359,6 +360,74 @@ TEST_CASE("conditional appends skip offsets that the key has in a former partiti
   REQUIRE(world.topic.Compact().ok());
   world.Append({.key = other, .value = "e", .expected_version = 12});
   CHECK(world.History(key) == Values{"old@0", "b@2"});
+}
+
+TEST_CASE("a write with ExpectVersion skips an offset that the key has in a former partition",
+          "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2});
+  world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  WriteBatch batch;
+  batch.ExpectVersion(world.topic, key, 0).Append(world.topic, {.key = key, .value = "new"});
+  REQUIRE(world.log.Write(batch).ok());
+  CHECK(world.Latest(key).offset == 1);
+  CHECK(ReasonOf(world.log.Write(batch)) == ErrorReason::kConflict);
+}
+
+TEST_CASE("key lookups find a key that was written to the wrong partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0});
+  // Correctly placed older keys hide the misplaced one from sampling.
+  for (int i = 0; i < 300; ++i) world.Append({.key = std::to_string(i), .value = "v"});
+  const int64_t version = world.Append({.key = key, .value = "misplaced", .partition = 1});
+  if (GENERATE(false, true)) world.Reopen();
+  CHECK(world.Latest(key).value == "misplaced");
+  CHECK(world.Latest(key).partition == 1);
+  const ProducerRecord claim = {.key = key, .value = "mine", .expected_version = kNoValue};
+  CHECK(ActualOffset(world.topic.Append(claim).status()) == version);
+  const ProducerRecord update = {.key = key, .value = "updated", .expected_version = version};
+  world.Append(update);
+  CHECK(ReasonOf(world.topic.Append(update).status()) == ErrorReason::kConflict);
+  CHECK(world.History(key) == Values{"misplaced@1", "updated@0"});
+
+  world.Append({.key = key});
+  world.clock.Advance(absl::Hours(1));
+  for (int i = 0; i < 2; ++i) REQUIRE(world.topic.Compact().ok());
+  CHECK_FALSE(world.Latest(key).value.has_value());
+}
+
+TEST_CASE("a newer record in the wrong partition prevents stale reads and lost updates",
+          "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0});
+  const int64_t version = world.Append({.key = key, .value = "stale"});
+  world.clock.Advance(absl::Seconds(1));
+  world.Append({.key = key, .value = "newer", .partition = 1});
+  const absl::Status latest = world.topic.Latest(key).status();
+  CHECK(ReasonOf(latest) == ErrorReason::kAmbiguousKey);
+  CHECK(latest.message().find("murmur2_random") != std::string::npos);
+  CHECK(ReasonOf(world.topic.Append({.key = key, .value = "lost", .expected_version = version})
+                     .status()) == ErrorReason::kAmbiguousKey);
+  world.Append({.key = key, .value = "repaired"});
+  CHECK(world.Latest(key).value == "repaired");
+}
+
+TEST_CASE("an application can use one key independently in each partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0});
+  for (const int64_t version : {kNoValue, int64_t{0}}) {
+    for (const int32_t partition : {0, 1}) {
+      world.clock.Advance(absl::Seconds(1));
+      world.Append({.key = key,
+                    .value = std::to_string(partition),
+                    .partition = partition,
+                    .expected_version = version});
+    }
+  }
+  // Copies of one value in all partitions are not ambiguous.
+  world.Append({.key = key, .value = "0", .partition = 1});
+  CHECK(world.Latest(key).partition == 0);
 }
 
 TEST_CASE("concurrent conditional increments all succeed after partitions are added",

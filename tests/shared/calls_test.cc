@@ -107,6 +107,28 @@ TEST_CASE("AppendAll on a shared log returns each offset, or the index of the re
   CHECK(ReadTopic(&two.other, "t") == Values{"b", "a", "c"});
 }
 
+TEST_CASE("conditional writes in a shared log see a key in the wrong partition", "[shared]") {
+  TwoProcesses two;
+  const Topic topic =
+      Must(two.log.OpenTopic("t", {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact}));
+  two.FailOverIfSuccessor();
+  Must(topic.Append({.key = "k", .value = "misplaced", .partition = 1 - PartitionForKey("k", 2)}));
+  std::vector<ProducerRecord> records = {{.key = "other", .value = "v"},
+                                         {.key = "k", .value = "v", .expected_version = kNoValue}};
+  const auto write = [&] {
+    return two.log.Write(WriteBatch().Append(topic, records[0]).Append(topic, records[1]));
+  };
+  for (const absl::Status& status : {topic.AppendAll(records), write()}) {
+    CHECK(ReasonOf(status) == ErrorReason::kConflict);
+    CHECK(FailedIndex(status) == 1);
+  }
+  CHECK(ReasonOf(topic.Append(records[1]).status()) == ErrorReason::kConflict);
+  records[1].expected_version = 0;
+  Must(write());
+  CHECK(Must(topic.Latest("k")).value == "v");
+  CHECK(ReasonOf(write()) == ErrorReason::kConflict);
+}
+
 TEST_CASE("expected_version works in a shared log after partitions were added", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));

@@ -170,18 +170,8 @@ absl::Status Producers::AppendMarker(const std::shared_ptr<internal::TopicState>
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(topic->partition(partition).get());
   const internal::LogMoment now = topic->engine()->log_time().Now();
-  const auto records =
-      std::make_shared<const std::string>(internal::EncodeMarker(commits, kCoordinatorEpoch));
-  internal::BatchHeader header;
-  header.attributes = internal::kTransactional | internal::kControlBatch;
-  header.writer = writer;
-  header.base_timestamp_ms = header.max_timestamp_ms = now.wall_ms;
-  header.record_count = 1;
-  header.uncompressed_bytes = static_cast<uint32_t>(records->size());
-  EVENTLOG_RETURN_IF_ERROR(
-      topic->engine()
-          ->AppendEncoded(*topic, partition, {header, *records, *records, records}, now)
-          .status());
+  const auto marker = internal::MarkerBatch(writer, commits, kCoordinatorEpoch, now.wall_ms);
+  EVENTLOG_RETURN_IF_ERROR(topic->engine()->AppendEncoded(*topic, partition, marker, now).status());
   NoteMarker(writer, &known->producers[writer.producer_id]);
   return absl::OkStatus();
 }
