@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -12,7 +11,7 @@
 #include "fmt/format.h"
 #include "format/watermark_note.h"
 #include "group/share_groups.h"
-#include "io/durable_file.h"
+#include "inspect/stored_file.h"
 #include "segment/list_segments.h"
 
 namespace eventlog::inline v1::internal {
@@ -20,16 +19,6 @@ namespace {
 
 constexpr int kArenaReads = 3;
 constexpr int64_t kNoEndLimit = std::numeric_limits<int64_t>::max();
-
-template <typename Contents>
-absl::StatusOr<Contents> ReadLiveFile(FileSystem* file_system, const std::string& path,
-                                      absl::StatusOr<Contents> (*decode)(std::string_view)) {
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes,
-                            ReadReplacedFile(file_system, path, kMaxListBytes));
-  absl::StatusOr<Contents> contents = decode(bytes);
-  if (!contents.ok()) return Annotate(contents.status(), path);
-  return contents;
-}
 
 absl::Status ChangedDuringCut() {
   return absl::UnavailableError("the log changes faster than its journal can be read");
@@ -263,7 +252,7 @@ absl::Status CutFinder::Run() {
 
 absl::StatusOr<Checkpoint> ReadLiveCheckpoint(FileSystem* file_system,
                                               const std::string& log_directory) {
-  return ReadLiveFile(file_system, CheckpointPath(log_directory), DecodeCheckpoint);
+  return inspect::ReadCheckpoint(file_system, CheckpointPath(log_directory));
 }
 
 absl::StatusOr<LogMetadataFiles> ReadMetadataFiles(FileSystem* file_system,
@@ -271,11 +260,9 @@ absl::StatusOr<LogMetadataFiles> ReadMetadataFiles(FileSystem* file_system,
   LogMetadataFiles files;
   EVENTLOG_ASSIGN_OR_RETURN(files.checkpoint, ReadLiveCheckpoint(file_system, log_directory));
   EVENTLOG_ASSIGN_OR_RETURN(files.catalog,
-                            ReadLiveFile(file_system, CatalogPath(log_directory), DecodeCatalog));
-  if (files.catalog.log_id == files.checkpoint.log_id) return files;
-  return MakeError(ErrorReason::kCorruptData,
-                   fmt::format("{} and {} belong to different logs", CatalogPath(log_directory),
-                               CheckpointPath(log_directory)));
+                            inspect::ReadCatalog(file_system, CatalogPath(log_directory)));
+  EVENTLOG_RETURN_IF_ERROR(inspect::CheckSameLog(log_directory, files.catalog, files.checkpoint));
+  return files;
 }
 
 absl::StatusOr<std::map<PartitionKey, PartitionCut>> CheckpointedPartitions(

@@ -45,9 +45,9 @@ struct PartitionContents {
   std::vector<SegmentExtent> segments = {};  // in offset order
   std::vector<JournalFrame> frames = {};     // the records that follow the segments
   int64_t end_offset = 0;
+  PartitionTransactions transactions = {};  // the state at the end of the last segment
   // If the cut ends inside a batch, the first frame points into that batch. This pointer keeps the
   // batch alive.
-  PartitionTransactions transactions = {};  // the state at the end of the last segment
   std::shared_ptr<const void> split_batch = {};
 };
 

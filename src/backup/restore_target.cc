@@ -51,8 +51,9 @@ absl::StatusOr<bool> RestoreTarget::CheckIsEmpty() const {
 
 absl::Status RestoreTarget::Prepare(const std::string& backup) {
   EVENTLOG_RETURN_IF_ERROR(CheckTargetPath(file_system_, directory_));
+  const std::string sibling = directory_ + std::string(kRestoreStagingName);
   if (absl::IsNotFound(file_system_->List(directory_).status())) {
-    staging_ = directory_ + std::string(kRestoreStagingName);
+    staging_ = sibling;
   } else {
     staging_ = fmt::format("{}/{}", directory_, kRestoreStagingName);
     EVENTLOG_RETURN_IF_ERROR(CheckIsEmpty());  // check before locking creates a lock file
@@ -60,7 +61,6 @@ absl::Status RestoreTarget::Prepare(const std::string& backup) {
     EVENTLOG_ASSIGN_OR_RETURN(directory_lock_, LockTarget(file_system_, directory_));
     EVENTLOG_ASSIGN_OR_RETURN(const bool is_interrupted, CheckIsEmpty());
     // An earlier run may have started before the directory existed.
-    const std::string sibling = directory_ + std::string(kRestoreStagingName);
     if (file_system_->List(sibling).ok()) {
       EVENTLOG_ASSIGN_OR_RETURN(const auto lock,
                                 PrepareStagingDirectory(file_system_, sibling, backup));

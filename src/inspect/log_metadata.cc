@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "eventlog/status_macros.h"
-#include "fmt/format.h"
 #include "format/file_names.h"
 #include "format/leader_epoch.h"
 
@@ -24,12 +23,7 @@ absl::StatusOr<std::shared_ptr<LogMetadata>> LogMetadata::Open(FileSystem* file_
   absl::Status damage;
   for (int i = 0; i < kDataLossAttempts; ++i) {
     damage = opened->ReadBoth();
-    if (damage.ok() && opened->catalog().log_id != opened->checkpoint().log_id) {
-      damage = internal::MakeError(
-          ErrorReason::kCorruptData,
-          fmt::format("{} and {} belong to different logs", internal::CatalogPath(directory),
-                      internal::CheckpointPath(directory)));
-    }
+    if (damage.ok()) damage = CheckSameLog(directory, opened->catalog(), opened->checkpoint());
     if (!absl::IsDataLoss(damage)) break;
   }
   EVENTLOG_RETURN_IF_ERROR(damage);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "fmt/format.h"
 #include "io/directory_lock.h"
 #include "io/durable_file.h"
 
@@ -32,6 +33,15 @@ absl::StatusOr<internal::CatalogFile> ReadCatalog(FileSystem* file_system,
 absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
                                                     const std::string& path) {
   return ReadAndDecode(file_system, path, internal::DecodeCheckpoint);
+}
+
+absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,
+                          const internal::Checkpoint& checkpoint) {
+  if (catalog.log_id == checkpoint.log_id) return absl::OkStatus();
+  return internal::MakeError(
+      ErrorReason::kCorruptData,
+      fmt::format("{} and {} belong to different logs", internal::CatalogPath(log_directory),
+                  internal::CheckpointPath(log_directory)));
 }
 
 std::string FindHolder(const std::string& log_directory) {

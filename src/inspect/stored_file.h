@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "eventlog/file_system.h"
 #include "format/catalog_file.h"
@@ -35,6 +36,10 @@ absl::StatusOr<std::string> ReadReplacedFile(FileSystem* file_system, const std:
 absl::StatusOr<internal::CatalogFile> ReadCatalog(FileSystem* file_system, const std::string& path);
 absl::StatusOr<internal::Checkpoint> ReadCheckpoint(FileSystem* file_system,
                                                     const std::string& path);
+
+// Returns DataLoss (kCorruptData) if the catalog and the checkpoint have different log IDs.
+absl::Status CheckSameLog(const std::string& log_directory, const internal::CatalogFile& catalog,
+                          const internal::Checkpoint& checkpoint);
 
 // Describes the process that has the log open, for messages: "process 4711". Empty if there is none
 // or it cannot be determined.
