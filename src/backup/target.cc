@@ -78,7 +78,11 @@ absl::Status BackupTarget::Prepare(const std::string& source) {
     EVENTLOG_RETURN_IF_ERROR(
         Annotate(removed, "cannot replace the target; if it is a mount point, use a subdirectory"));
     // If a crash interrupted Publish between its two renames, move the previous backup back.
-    if (ReadCheckpoint(file_system_, aside_).ok()) {
+    // Only a missing checkpoint proves that there is none.
+    const absl::Status aside = ReadCheckpoint(file_system_, aside_).status();
+    if (ReasonOf(aside) != ErrorReason::kDurableDataMissing) {
+      EVENTLOG_RETURN_IF_ERROR(
+          Annotate(aside, "cannot read the previous backup; move it elsewhere"));
       EVENTLOG_RETURN_IF_ERROR(file_system_->Rename(aside_, directory_));
       has_previous_ = true;
     }

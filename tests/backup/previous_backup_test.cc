@@ -281,6 +281,17 @@ TEST_CASE("a corrupt log does not replace a backup that a crash left under a tem
   CHECK(fixture.CountBackedUp() == BackedUpLog::kRecords);
 }
 
+TEST_CASE("a backup that a crash left under a temporary name is kept if its checkpoint is corrupt",
+          "[backup]") {
+  BackedUpLog fixture;
+  const std::string aside = "copy.eventlog-old.tmp";
+  REQUIRE(fixture.files()->Rename("copy", aside).ok());
+  fixture.Overwrite(aside + "/checkpoint", 20);
+  const auto before = AllFiles(fixture.files(), aside);
+  CHECK_THAT(std::string(fixture.BackUp().message()), Catch::Contains(aside));
+  CHECK((AllFiles(fixture.files(), aside) == before));
+}
+
 TEST_CASE("Open fails for a log with a missing old segment until the segment is copied back",
           "[backup][promise:lost-file]") {
   BackedUpLog fixture;
