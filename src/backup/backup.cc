@@ -118,7 +118,9 @@ absl::Status WithRemedy(const absl::Status& status, std::string_view remedy) {
 
 absl::Status BackUp(const BackupInput& input) {
   CopyRun run(input);
-  EVENTLOG_RETURN_IF_ERROR(run.Start());
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(run.Start(),
+                                      "no backup was made or replaced. The log's metadata cannot "
+                                      "be repaired; restore the log from a backup"));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
       BackupTarget::Open(input.file_system, input.directory, input.log_directory, run.log_id()));
@@ -142,7 +144,10 @@ absl::Status BackUp(const BackupInput& input) {
 
 absl::Status Restore(const BackupInput& input) {
   CopyRun run(input);
-  EVENTLOG_RETURN_IF_ERROR(run.Start());
+  EVENTLOG_RETURN_IF_ERROR(
+      WithRemedy(run.Start(),
+                 "nothing was restored. Use another backup, or print the records of each segment "
+                 "of this one with `eventlog dump FILE --records`"));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
       RestoreTarget::Open(input.file_system, input.directory, input.log_directory));

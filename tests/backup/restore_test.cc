@@ -132,6 +132,19 @@ TEST_CASE("restoring a corrupt backup fails and leaves no files", "[backup][prom
   CHECK(fixture.files()->List(".")->size() == 2);
 }
 
+TEST_CASE("the error for a corrupt or missing checkpoint or catalog states a remedy", "[backup]") {
+  BackedUpLog fixture;
+  const std::string file = GENERATE("/catalog", "/checkpoint");
+  const bool is_missing = GENERATE(false, true);
+  for (const std::string& path : {"log" + file, "copy" + file}) {
+    is_missing ? fixture.Remove(path) : fixture.Overwrite(path, 20);
+  }
+  CHECK_THAT(std::string(Log::Restore("copy", "restored", fixture.files()).message()),
+             Catch::Contains("copy" + file) && Catch::Contains("Use another backup"));
+  CHECK_THAT(std::string(fixture.BackUp().message()),
+             Catch::Contains("log" + file) && Catch::Contains("restore the log from a backup"));
+}
+
 TEST_CASE("a crash during a restore leaves the whole log or none and a retry succeeds",
           "[backup][promise:restore]") {
   SimulatedDisk disk;
