@@ -131,13 +131,20 @@ absl::Status BackUp(const BackupInput& input) {
       source.status(),
       "no backup was made or replaced. Replace the corrupt segment with its copy from a backup, or "
       "discard its records with `eventlog recover`; then run the backup again"));
-  if (!target->previous().empty() && !input.options.force) {
-    EVENTLOG_RETURN_IF_ERROR(WithRemedy(
-        CheckNothingIsLost(
-            {input.file_system, target->previous(), target->staging(), &*source, &copier}),
-        fmt::format("{} was not replaced. Back up to another directory, or discard its records "
-                    "with --force (BackupOptions::force)",
-                    input.directory)));
+  if (!target->previous().empty() && (!input.options.force || input.findings != nullptr)) {
+    auto repaired = CompareBackups(
+        {input.file_system, target->previous(), target->staging(), &*source, &copier});
+    if (!repaired.ok() && !input.options.force) {
+      return WithRemedy(
+          repaired.status(),
+          fmt::format("{} was not replaced. Back up to another directory, or discard its records "
+                      "with --force (BackupOptions::force)",
+                      input.directory));
+    }
+    if (input.findings != nullptr) {
+      input.findings->overridden = repaired.status();
+      if (repaired.ok()) input.findings->repaired = *std::move(repaired);
+    }
   }
   return target->Publish();
 }

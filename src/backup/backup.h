@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -16,6 +17,14 @@
 
 namespace eventlog::inline v1::internal {
 
+// What a successful backup run found in the previous backup.
+struct BackupFindings {
+  // With BackupOptions::force, the error that the run would have returned without it.
+  absl::Status overridden = {};
+  // The corrupt or missing files that the run replaced. Empty unless `overridden` is OK.
+  std::vector<std::string> repaired = {};
+};
+
 struct BackupInput {
   FileSystem* file_system = nullptr;  // the file system of both directories
   std::string log_directory = {};     // the log to copy
@@ -24,6 +33,7 @@ struct BackupInput {
   Clock* clock = Clock::System();
   HoldMetadata hold_metadata = [](const auto& read) { read(); };
   OnCopied on_copied = [](int64_t) { return absl::OkStatus(); };
+  BackupFindings* findings = nullptr;  // optional output of BackUp
 };
 
 // Implements Log::Backup. In addition to its errors, returns NotFound (kDirectoryNotFound) if the

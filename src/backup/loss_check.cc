@@ -61,10 +61,14 @@ class PartitionComparison {
   // Returns the offset of a record that is in the previous backup but lost from the new one, or
   // nullopt if there is none.
   absl::StatusOr<std::optional<int64_t>> FindLost();
+  // Appends the paths of the segments that are corrupt or missing in the previous backup, and that
+  // the new one replaces. Call it after FindLost, and only if the log was not restored in between,
+  // because a restored log may write different bytes under the same file name.
+  void ListRepaired(std::vector<std::string>* paths) const;
 
  private:
   bool IsCompactedSince(int64_t offset) const;
-  bool IsPrefixOfNext(const SegmentName& segment) const;
+  bool IsIntactInNext(const SegmentName& segment) const;
   absl::StatusOr<std::optional<int64_t>> FindLostAmong(const Fingerprints& previous);
   absl::StatusOr<bool> NextHasKey(uint64_t key_hash);
   absl::Status NoteCompacted(const RecordFingerprint& record);
@@ -77,6 +81,7 @@ class PartitionComparison {
   const int64_t log_start_;
   std::vector<SegmentName> previous_segments_;
   std::vector<SegmentName> next_segments_;
+  std::vector<SegmentName> intact_segments_;  // those for which IsIntactInNext holds, sorted
   // Sorted hashes of all keys in the new backup. Loaded on first use.
   std::optional<std::vector<uint64_t>> next_keys_;
   // Keys that have a value in the previous backup but no record in the new one. Maps the key hash
@@ -94,7 +99,8 @@ bool PartitionComparison::IsCompactedSince(int64_t offset) const {
          !std::binary_search(previous_segments_.begin(), previous_segments_.end(), segment);
 }
 
-bool PartitionComparison::IsPrefixOfNext(const SegmentName& segment) const {
+// Whether the previous backup's file has its full length, and is a prefix of the new backup's file.
+bool PartitionComparison::IsIntactInNext(const SegmentName& segment) const {
   if (!std::binary_search(next_segments_.begin(), next_segments_.end(), segment)) return false;
   if (backups_.copier->IsReused(key_, segment)) return true;
   const auto open_in = [&](const PartitionCut& partition) {
@@ -103,8 +109,12 @@ bool PartitionComparison::IsPrefixOfNext(const SegmentName& segment) const {
   };
   const auto previous = open_in(previous_);
   const auto next = open_in(next_);
-  const int64_t bytes = previous.ok() ? (*previous)->Size().value_or(-1) : -1;
-  return bytes >= 0 && next.ok() && HaveSameBytes(previous->get(), next->get(), 0, bytes);
+  if (!previous.ok() || !next.ok()) return false;
+  const int64_t bytes = (*previous)->Size().value_or(-1);
+  const PartitionCheckpoint& entry = previous_.checkpoint;
+  int64_t min_bytes = segment.base_offset == entry.segment_base_offset ? entry.position : 0;
+  if (segment.base_offset < entry.segment_base_offset) min_bytes = (*next)->Size().value_or(0);
+  return bytes >= min_bytes && HaveSameBytes(previous->get(), next->get(), 0, bytes);
 }
 
 absl::StatusOr<bool> PartitionComparison::NextHasKey(uint64_t key_hash) {
@@ -168,18 +178,24 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLostAmong(
 absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   FileSystem* const file_system = backups_.file_system;
   EVENTLOG_ASSIGN_OR_RETURN(previous_segments_, ListSegments(file_system, previous_.directory));
-  if (!next_.directory.empty() && (!previous_segments_.empty() || !previous_.frames.empty())) {
+  const bool had_data = previous_.checkpoint.segment_base_offset >= 0 ||
+                        !previous_segments_.empty() || !previous_.frames.empty();
+  if (!next_.directory.empty() && had_data) {
     EVENTLOG_ASSIGN_OR_RETURN(next_segments_, ListSegments(file_system, next_.directory));
   }
   for (std::size_t i = 0; i < previous_segments_.size(); ++i) {
     const SegmentName& segment = previous_segments_[i];
+    if (IsIntactInNext(segment)) {
+      intact_segments_.push_back(segment);
+      continue;
+    }
     const bool is_last = i + 1 == previous_segments_.size();
     // Never skip the last segment: comparing it reveals whether the log's history has diverged from
     // the previous backup.
     const bool is_removed =
         !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
                      (keys_may_vanish_ && IsCompactedSince(segment.base_offset)));
-    if (is_removed || IsPrefixOfNext(segment)) continue;
+    if (is_removed) continue;
     Fingerprints records(log_start_, kAllOffsets);
     EVENTLOG_RETURN_IF_ERROR(records.AddSegment(
         file_system, SegmentPath(previous_.directory, segment), previous_.identity.Seed()));
@@ -193,13 +209,30 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
   return lost;
 }
 
+void PartitionComparison::ListRepaired(std::vector<std::string>* paths) const {
+  for (const SegmentName& segment : next_segments_) {
+    const auto is_in = [&segment](const std::vector<SegmentName>& segments) {
+      return std::binary_search(segments.begin(), segments.end(), segment);
+    };
+    if (segment.base_offset > previous_.checkpoint.segment_base_offset) break;
+    // Compaction may have written the segment after the previous backup.
+    const bool may_be_new = segment.is_replacement() && !is_in(previous_segments_);
+    if (may_be_new || is_in(intact_segments_)) continue;
+    paths->push_back(SegmentPath(previous_.directory, segment));
+  }
+}
+
+bool WasRestoredBetween(const LogCut& previous, const LogCut& next) {
+  return next.metadata.checkpoint.leader_epoch != previous.metadata.checkpoint.leader_epoch;
+}
+
 // Whether the backups are far enough apart that compaction may have removed a deleted key together
 // with its tombstone. Returns false if the log was restored in between: a deleted key then cannot
 // be distinguished from one that the restored log never had, so both count as lost.
 bool MayKeysVanish(int32_t topic_id, const LogCut& previous, const LogCut& next) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
-  if (now.leader_epoch != before.leader_epoch) return false;
+  if (WasRestoredBetween(previous, next)) return false;
   const int64_t elapsed_ms =
       std::max(now.made.wall_ms - before.made.wall_ms, now.made.log_ms - before.made.log_ms);
   for (const LogCut* const backup : {&previous, &next}) {
@@ -218,17 +251,23 @@ bool WasDeletedFromSource(const CatalogTopic& topic, const LogCut& previous, con
                           const LogMetadataFiles& source) {
   const Checkpoint& before = previous.metadata.checkpoint;
   const Checkpoint& now = next.metadata.checkpoint;
-  return now.leader_epoch == before.leader_epoch && now.generation >= before.generation &&
+  return !WasRestoredBetween(previous, next) && now.generation >= before.generation &&
          topic.id < source.catalog.next_topic_id &&
          FindCatalogTopic(next.metadata.catalog, topic.id) == nullptr;
 }
 
 }  // namespace
 
-absl::Status CheckNothingIsLost(const BackupPair& backups) {
+absl::StatusOr<std::vector<std::string>> CompareBackups(const BackupPair& backups) {
   const auto previous = ReadBackup(backups.file_system, backups.previous);
   if (!previous.ok()) return Annotate(previous.status(), "cannot read the previous backup");
   EVENTLOG_ASSIGN_OR_RETURN(const LogCut next, ReadBackup(backups.file_system, backups.next));
+  std::vector<std::string> repaired;
+  const auto journal =
+      ReadJournal(backups.file_system, backups.previous, previous->metadata.checkpoint,
+                  RecoveryMode::kRefuse, /*in_use=*/true)
+          .status();
+  if (!journal.ok()) repaired.push_back(JournalDirectory(backups.previous));
   const PartitionCut missing;
   for (const auto& [key, partition] : previous->partitions) {
     const CatalogTopic& topic = *FindCatalogTopic(previous->metadata.catalog, key.first);
@@ -242,14 +281,16 @@ absl::Status CheckNothingIsLost(const BackupPair& backups) {
     PartitionComparison comparison(backups, key, partition, exists ? found->second : missing,
                                    MayKeysVanish(topic.id, *previous, next));
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, comparison.FindLost());
-    if (!lost.has_value()) continue;
-    return MakeError(
-        ErrorReason::kDurableDataMissing,
-        fmt::format("the previous backup has records that the log lacks; the first of them is at "
-                    "offset {} of {}-{}",
-                    *lost, topic.name, key.second));
+    if (lost.has_value()) {
+      return MakeError(
+          ErrorReason::kDurableDataMissing,
+          fmt::format("the previous backup has records that the log lacks; the first of them is at "
+                      "offset {} of {}-{}",
+                      *lost, topic.name, key.second));
+    }
+    if (!WasRestoredBetween(*previous, next)) comparison.ListRepaired(&repaired);
   }
-  return absl::OkStatus();
+  return repaired;
 }
 
 }  // namespace eventlog::inline v1::internal

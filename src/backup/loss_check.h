@@ -8,8 +8,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "backup/copier.h"
 #include "backup/cut.h"
 #include "eventlog/file_system.h"
@@ -25,9 +26,10 @@ struct BackupPair {
   const LogCopier* copier = nullptr;         // the copier that wrote `next`
 };
 
-// Returns DataLoss (kDurableDataMissing) if a record was lost; the message identifies the first
-// one. Returns DataLoss (kCorruptData) if the previous backup's catalog is unreadable. Also returns
-// FileSystem errors.
-absl::Status CheckNothingIsLost(const BackupPair& backups);
+// Returns the paths of the previous backup's segments and journal that were found to be corrupt or
+// missing. DataLoss (kDurableDataMissing): a record was lost; the message identifies the first one.
+// DataLoss (kCorruptData): the previous backup's catalog is unreadable. Also returns FileSystem
+// errors.
+absl::StatusOr<std::vector<std::string>> CompareBackups(const BackupPair& backups);
 
 }  // namespace eventlog::inline v1::internal

@@ -65,9 +65,15 @@ class BackedUpLog {
     }
   }
   absl::Status BackUp(const BackupOptions& options = {}, const std::string& target = "copy") {
-    return internal::BackUp(
-        {.file_system = &files_, .log_directory = "log", .directory = target, .options = options});
+    findings_ = {};
+    return internal::BackUp({.file_system = &files_,
+                             .log_directory = "log",
+                             .directory = target,
+                             .options = options,
+                             .findings = &findings_});
   }
+  // The findings of the last call of BackUp.
+  const internal::BackupFindings& findings() const { return findings_; }
   void ReplaceLogBy(const std::string& backup) {
     REQUIRE(internal::RemoveTree(&files_, "log", /*depth=*/2).ok());
     REQUIRE(Log::Restore(backup, "log", &files_).ok());
@@ -108,6 +114,7 @@ class BackedUpLog {
   MemoryFileSystem memory_;
   FaultFileSystem files_{&memory_};
   int64_t segment_writes_ = 0;
+  internal::BackupFindings findings_;
 };
 
 }  // namespace eventlog::test

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "backup/backed_up_log.h"
 #include "inspect/verifier.h"
@@ -198,11 +199,36 @@ TEST_CASE("a backup run repairs a corrupt previous backup from the log", "[backu
   const int segment = GENERATE(0, 2, -1);
   CAPTURE(corruption, segment);
   BackedUpLog fixture;
-  Corrupt(corruption, fixture.SegmentOf("copy", segment), &fixture);
+  const std::string path = fixture.SegmentOf("copy", segment);
+  Corrupt(corruption, path, &fixture);
   CHECK(absl::IsDataLoss(Log::Restore("copy", "drill", fixture.files())));
   REQUIRE(
       fixture.BackUp({.verify = corruption == Corruption::kCorruptMiddle && segment != -1}).ok());
+  CHECK(fixture.findings().repaired == std::vector{path});
   CHECK(fixture.CountBackedUp() == BackedUpLog::kRecords);
+}
+
+TEST_CASE("a backup run reports no repair after appends, deletions and compaction", "[backup]") {
+  BackedUpLog fixture;
+  const bool verify = GENERATE(false, true);
+  const auto check_run = [&] {
+    REQUIRE(fixture.BackUp({.verify = verify}).ok());
+    CHECK(fixture.findings().repaired.empty());
+  };
+  for (const int count : {0, 1, 10}) {
+    fixture.Append(count);
+    check_run();
+  }
+  {
+    Log log = fixture.Open();
+    const Topic topic = *log.OpenTopic("t");
+    REQUIRE(topic.DeleteRecords(0, 8).ok());
+    check_run();
+    REQUIRE(log.AlterTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}).ok());
+    REQUIRE(topic.Compact().ok());
+  }
+  check_run();
+  check_run();
 }
 
 TEST_CASE("Backup detects lost records even if they follow corruption in the previous backup",
@@ -218,6 +244,7 @@ TEST_CASE("a previous backup without a readable catalog is replaced only with fo
   BackedUpLog fixture;
   fixture.Remove("copy/journal/00000000.journal");
   REQUIRE(fixture.BackUp().ok());
+  CHECK(fixture.findings().repaired == std::vector<std::string>{"copy/journal"});
   fixture.Overwrite("copy/catalog", 20);
   RequireRejected(&fixture);
   REQUIRE(fixture.BackUp({.force = true}).ok());

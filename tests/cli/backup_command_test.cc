@@ -74,8 +74,29 @@ TEST_CASE("backup keeps a newer backup unless --force is given", "[cli]") {
   CHECK(rejected.exit_code == 1);
   CHECK_THAT(rejected.err, Catch::Contains("offset 1 of t-0"));
   CHECK(RunTool({"consume", directory / "tuesday", "t"}).out == "monday\ntuesday\n");
-  CHECK(RunTool({"backup", directory / "monday", directory / "tuesday", "--force"}).exit_code == 0);
+  const ToolResult forced =
+      RunTool({"backup", directory / "monday", directory / "tuesday", "--force"});
+  CHECK(forced.exit_code == 0);
+  CHECK_THAT(forced.out, !Catch::Contains("new records"));
+  CHECK_THAT(forced.err,
+             Catch::Contains("--force discarded") && Catch::Contains("offset 1 of t-0"));
   CHECK(RunTool({"consume", directory / "tuesday", "t"}).out == "monday\n");
+  const ToolResult lossless = RunTool({"backup", log, directory / "tuesday", "--force"});
+  CHECK(lossless.out.ends_with("new records since the last one: 1\n"));
+  CHECK(lossless.err.empty());
+}
+
+TEST_CASE("backup names the corrupt segment of the previous backup that it replaced", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  const std::string copy = directory / "copy";
+  REQUIRE(RunTool({"produce", log, "t"}, "first\n").exit_code == 0);
+  REQUIRE(RunTool({"backup", log, copy}).exit_code == 0);
+  FlipByte(FirstSegment(copy), 10);
+  const ToolResult repaired = RunTool({"backup", log, copy});
+  CHECK(repaired.exit_code == 0);
+  CHECK_THAT(repaired.err, Catch::Contains("repaired ") && Catch::Contains("/copy/segments/1-0/"));
+  CHECK(RunTool({"backup", log, copy}).err.empty());
 }
 
 TEST_CASE("backup-status exits with 1 unless there is a recent backup", "[cli]") {

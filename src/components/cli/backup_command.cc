@@ -7,6 +7,7 @@
 #include "backup/backup_directory.h"
 #include "cli/commands.h"
 #include "cli/disk_usage.h"
+#include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/result.h"
 #include "cli/table.h"
@@ -69,14 +70,25 @@ absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
   // working directory, a relative path no longer leads to it.
   const std::string target = internal::ResolveTarget(FileSystem::Posix(), command.target);
   const auto older = EndsOf(target);
+  internal::BackupFindings findings;
   EVENTLOG_RETURN_IF_ERROR(Copy(internal::BackUp,
                                 {.log_directory = command.directory,
                                  .directory = command.target,
-                                 .options = {.verify = command.verify, .force = command.force}},
+                                 .options = {.verify = command.verify, .force = command.force},
+                                 .findings = &findings},
                                 "backing up", command.progress));
+  for (const std::string& path : findings.repaired) {
+    Note(fmt::format(
+        "repaired {}, which was corrupt or missing in the previous backup; check the backup's disk",
+        path));
+  }
+  if (!findings.overridden.ok()) {
+    Note("--force discarded the previous backup: " + std::string(findings.overridden.message()));
+  }
   std::string text =
       fmt::format("{} has a backup of {}", command.target, HumanBytes(SegmentBytes(target)));
-  if (older.ok()) {
+  // End offsets give the number of new records only if the new backup continues the previous one.
+  if (older.ok() && findings.overridden.ok()) {
     EVENTLOG_ASSIGN_OR_RETURN(const Ends ends, EndsOf(target));
     text += fmt::format(", new records since the last one: {}", CountNew(*older, ends));
   }
