@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <string>
 
 #include "absl/time/clock.h"
@@ -60,6 +62,8 @@ TEST_CASE("restore recreates a log and rejects a directory that already contains
   const ToolResult restored = RunTool({"restore", copy, log});
   CHECK(restored.exit_code == 0);
   CHECK(restored.out.starts_with("restored " + log + " as of 20"));
+  const bool suggests_chown = restored.err.find("chown -R USER: " + log) != std::string::npos;
+  CHECK(suggests_chown == (geteuid() == 0));
   CHECK(RunTool({"consume", log, "t"}).out == "first\n");
 }
 
