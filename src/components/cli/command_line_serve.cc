@@ -61,6 +61,8 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
       "Prints the address to use as bootstrap.servers, and runs until SIGINT or SIGTERM, or until\n"
       "the reader of its standard output exits. If a COMMAND is given, runs it with the address\n"
       "in KAFKA_BOOTSTRAP_SERVERS, stops when it exits, and returns its exit code.\n"
+      "Needs exclusive access to DIR, unless --read-only is given. It cannot share the log with\n"
+      "another process, such as a Python application; connect that process with a Kafka client.\n"
       "Examples:\n"
       "  eventlog serve shop --listen 127.0.0.1:9092\n"
       "  eventlog serve --memory --topic orders:4 -- pytest tests",

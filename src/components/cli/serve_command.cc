@@ -21,6 +21,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
+#include "base/error.h"
 #include "cli/commands.h"
 #include "cli/connectors.h"
 #include "cli/open_log.h"
@@ -177,6 +178,22 @@ absl::StatusOr<int> RunToEnd(const std::vector<std::string>& command, const std:
   return WIFEXITED(ended) ? WEXITSTATUS(ended) : 128 + WTERMSIG(ended);
 }
 
+absl::StatusOr<Log> OpenServedLog(const ServeCommand& command) {
+  const auto report_errors = [](const LogEvent& event) {
+    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
+      Note(std::string(event.message));
+    }
+  };
+  const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
+  absl::StatusOr<Log> log =
+      OpenLog({.directory = command.first, .open_mode = mode, .observer = report_errors},
+              LogAccess::kExclusive);
+  if (ReasonOf(log.status()) != ErrorReason::kLocked) return log;
+  return internal::Annotate(log.status(),
+                            "serve needs exclusive access, and cannot share a log with a Python or "
+                            "other shared-mode process");
+}
+
 // Reopens the log if a disk error has poisoned it (made it reject writes). The error may be
 // transient, and no other code in this process would reopen the log. Returns an error if the server
 // cannot continue.
@@ -247,15 +264,7 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
     return absl::InvalidArgumentError("serve requires a directory or --memory");
   }
   if (command.brokers != 1) return absl::InvalidArgumentError("--brokers requires --memory");
-  const auto report_errors = [](const LogEvent& event) {
-    if (event.kind == LogEvent::Kind::kPoisoned || event.kind == LogEvent::Kind::kStorageError) {
-      Note(std::string(event.message));
-    }
-  };
-  const OpenMode mode = command.read_only ? OpenMode::kReadOnly : OpenMode::kCreateIfMissing;
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Log log, OpenLog({.directory = command.first, .open_mode = mode, .observer = report_errors},
-                       LogAccess::kExclusive));
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenServedLog(command));
   for (const auto& [name, topic] : topics) {
     EVENTLOG_RETURN_IF_ERROR(log.OpenTopic(name, topic).status());
   }
