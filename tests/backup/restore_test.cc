@@ -45,7 +45,11 @@ TEST_CASE("corruption of the newest segments in a backup of an open log is detec
       {.durability = GENERATE(Durability::kDisk, Durability::kProcess), .segment_bytes = 1 << 20});
   // These records bypass the journal, and no checkpoint of the log covers them.
   for (int i = 0; i < 10; ++i) REQUIRE(topic.Append({.value = std::string(300'000, 'v')}).ok());
-  REQUIRE(log.Backup(copy).ok());
+  // Back up as the CLI does, because Log::Backup makes a checkpoint first.
+  REQUIRE(
+      internal::BackUp(
+          {.file_system = FileSystem::Posix(), .log_directory = place / "log", .directory = copy})
+          .ok());
   REQUIRE(inspect::Verify(copy)->damage.empty());
   std::string last;
   for (const auto& file : std::filesystem::directory_iterator(copy + "/segments/1-0")) {
