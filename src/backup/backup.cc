@@ -118,7 +118,9 @@ absl::Status WithRemedy(const absl::Status& status, std::string_view remedy) {
 
 absl::Status BackUp(const BackupInput& input) {
   CopyRun run(input);
-  EVENTLOG_RETURN_IF_ERROR(run.Start());
+  EVENTLOG_RETURN_IF_ERROR(WithRemedy(run.Start(),
+                                      "no backup was made or replaced. The log's metadata cannot "
+                                      "be repaired; restore the log from a backup"));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
       BackupTarget::Open(input.file_system, input.directory, input.log_directory, run.log_id()));
@@ -129,20 +131,30 @@ absl::Status BackUp(const BackupInput& input) {
       source.status(),
       "no backup was made or replaced. Replace the corrupt segment with its copy from a backup, or "
       "discard its records with `eventlog recover`; then run the backup again"));
-  if (!target->previous().empty() && !input.options.force) {
-    EVENTLOG_RETURN_IF_ERROR(WithRemedy(
-        CheckNothingIsLost(
-            {input.file_system, target->previous(), target->staging(), &*source, &copier}),
-        fmt::format("{} was not replaced. Back up to another directory, or discard its records "
-                    "with --force (BackupOptions::force)",
-                    input.directory)));
+  if (!target->previous().empty() && (!input.options.force || input.findings != nullptr)) {
+    auto repaired = CompareBackups(
+        {input.file_system, target->previous(), target->staging(), &*source, &copier});
+    if (!repaired.ok() && !input.options.force) {
+      return WithRemedy(
+          repaired.status(),
+          fmt::format("{} was not replaced. Back up to another directory, or discard its records "
+                      "with --force (BackupOptions::force)",
+                      input.directory));
+    }
+    if (input.findings != nullptr) {
+      input.findings->overridden = repaired.status();
+      if (repaired.ok()) input.findings->repaired = *std::move(repaired);
+    }
   }
   return target->Publish();
 }
 
 absl::Status Restore(const BackupInput& input) {
   CopyRun run(input);
-  EVENTLOG_RETURN_IF_ERROR(run.Start());
+  EVENTLOG_RETURN_IF_ERROR(
+      WithRemedy(run.Start(),
+                 "nothing was restored. Use another backup, or print the records of each segment "
+                 "of this one with `eventlog dump FILE --records`"));
   EVENTLOG_ASSIGN_OR_RETURN(
       const auto target,
       RestoreTarget::Open(input.file_system, input.directory, input.log_directory));

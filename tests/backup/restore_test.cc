@@ -45,7 +45,11 @@ TEST_CASE("corruption of the newest segments in a backup of an open log is detec
       {.durability = GENERATE(Durability::kDisk, Durability::kProcess), .segment_bytes = 1 << 20});
   // These records bypass the journal, and no checkpoint of the log covers them.
   for (int i = 0; i < 10; ++i) REQUIRE(topic.Append({.value = std::string(300'000, 'v')}).ok());
-  REQUIRE(log.Backup(copy).ok());
+  // Back up as the CLI does, because Log::Backup makes a checkpoint first.
+  REQUIRE(
+      internal::BackUp(
+          {.file_system = FileSystem::Posix(), .log_directory = place / "log", .directory = copy})
+          .ok());
   REQUIRE(inspect::Verify(copy)->damage.empty());
   std::string last;
   for (const auto& file : std::filesystem::directory_iterator(copy + "/segments/1-0")) {
@@ -130,6 +134,19 @@ TEST_CASE("restoring a corrupt backup fails and leaves no files", "[backup][prom
                     file.empty() ? 500 : 20);
   CHECK(ReasonOf(Log::Restore("copy", "restored", fixture.files())) == ErrorReason::kCorruptData);
   CHECK(fixture.files()->List(".")->size() == 2);
+}
+
+TEST_CASE("the error for a corrupt or missing checkpoint or catalog states a remedy", "[backup]") {
+  BackedUpLog fixture;
+  const std::string file = GENERATE("/catalog", "/checkpoint");
+  const bool is_missing = GENERATE(false, true);
+  for (const std::string& path : {"log" + file, "copy" + file}) {
+    is_missing ? fixture.Remove(path) : fixture.Overwrite(path, 20);
+  }
+  CHECK_THAT(std::string(Log::Restore("copy", "restored", fixture.files()).message()),
+             Catch::Contains("copy" + file) && Catch::Contains("Use another backup"));
+  CHECK_THAT(std::string(fixture.BackUp().message()),
+             Catch::Contains("log" + file) && Catch::Contains("restore the log from a backup"));
 }
 
 TEST_CASE("a crash during a restore leaves the whole log or none and a retry succeeds",

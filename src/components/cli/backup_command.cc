@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <map>
 #include <string>
@@ -7,6 +9,7 @@
 #include "backup/backup_directory.h"
 #include "cli/commands.h"
 #include "cli/disk_usage.h"
+#include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/result.h"
 #include "cli/table.h"
@@ -69,14 +72,25 @@ absl::StatusOr<int> RunBackup(const BackupCommand& command, Output* output) {
   // working directory, a relative path no longer leads to it.
   const std::string target = internal::ResolveTarget(FileSystem::Posix(), command.target);
   const auto older = EndsOf(target);
+  internal::BackupFindings findings;
   EVENTLOG_RETURN_IF_ERROR(Copy(internal::BackUp,
                                 {.log_directory = command.directory,
                                  .directory = command.target,
-                                 .options = {.verify = command.verify, .force = command.force}},
+                                 .options = {.verify = command.verify, .force = command.force},
+                                 .findings = &findings},
                                 "backing up", command.progress));
+  for (const std::string& path : findings.repaired) {
+    Note(fmt::format(
+        "repaired {}, which was corrupt or missing in the previous backup; check the backup's disk",
+        path));
+  }
+  if (!findings.overridden.ok()) {
+    Note("--force discarded the previous backup: " + std::string(findings.overridden.message()));
+  }
   std::string text =
       fmt::format("{} has a backup of {}", command.target, HumanBytes(SegmentBytes(target)));
-  if (older.ok()) {
+  // End offsets give the number of new records only if the new backup continues the previous one.
+  if (older.ok() && findings.overridden.ok()) {
     EVENTLOG_ASSIGN_OR_RETURN(const Ends ends, EndsOf(target));
     text += fmt::format(", new records since the last one: {}", CountNew(*older, ends));
   }
@@ -88,6 +102,13 @@ absl::StatusOr<int> RunRestore(const RestoreCommand& command, Output* output) {
   EVENTLOG_RETURN_IF_ERROR(Copy(internal::Restore,
                                 {.log_directory = command.backup, .directory = command.directory},
                                 "restoring", command.progress));
+  // Neither the backup's owner nor the parent directory's reliably identifies the service's user.
+  if (geteuid() == 0) {
+    Note(
+        fmt::format("the restored log belongs to root, and no other user can open it; if the "
+                    "service runs as another user, run `chown -R USER: {}`",
+                    command.directory));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const absl::Time time,
                             internal::ReadBackupTime(FileSystem::Posix(), command.directory));
   EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
