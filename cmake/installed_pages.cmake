@@ -1,6 +1,6 @@
 # Runs at the end of an installation, on the documentation in eventlog_pages. Replaces links to
-# source files, which are not installed, with their text. tests/package/pages.cmake checks for dead
-# links.
+# source files, which are not installed, with their text.
+# tests/system/cmake_package/pages.cmake checks for dead links.
 file(GLOB_RECURSE pages ${eventlog_pages}/*.md)
 foreach(page IN LISTS pages)
   cmake_path(GET page PARENT_PATH folder)

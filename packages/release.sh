@@ -30,7 +30,7 @@ build_arm64() {
     -E "LD_LIBRARY_PATH=$PWD/build-arm64/sysroot/usr/lib/aarch64-linux-gnu") folder
   build_preset arm64 eventlog_static {base,format,journal,partition}_tests
   for folder in base format journal partition; do
-    echo "ARM64: tests/$folder"
+    echo "ARM64: tests/core/$folder"
     # The emulator's clone(2) does not wipe the page that is used to detect a fork.
     quietly "${emulator[@]}" "build-arm64/tests/${folder}_tests" \
       '~ForkGuard detects a raw clone that runs no fork handlers'
@@ -49,7 +49,7 @@ release_python_library() {
   echo "dev: compiling the wheels of packages/python-library"
   JOBS=$jobs quietly packages/python-library/manylinux/build build-wheels
   packages/python-library/build build-wheels "$1" release
-  tests/python/wheels.sh build-wheels release
+  tests/system/python/wheels.sh build-wheels release
 }
 
 release() {

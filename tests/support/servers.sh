@@ -22,7 +22,7 @@ setup_kafka() {
   echo "dev: downloading $name"
   mkdir -p "$cache"
   scratch=$(mktemp -d "$cache/new.XXXXXX")
-  quietly mvn -q -f tests/kafka/apache_kafka.xml dependency:copy-dependencies \
+  quietly mvn -q -f tests/components/kafka/apache_kafka.xml dependency:copy-dependencies \
     -DoutputDirectory="$scratch/$name/libs"
   mv "$scratch/$name" "$cache"
   rm -r "$scratch"

@@ -1,0 +1,495 @@
+// Checks the options pages against the code: each default, and each limit together with the first
+// value beyond it.
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cmath>
+#include <functional>
+#include <iterator>
+#include <regex>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "catalog/topic_config.h"
+#include "checks/docs/options_page.h"
+#include "checks/tidy/source.h"
+#include "eventlog/errors.h"
+#include "eventlog/eventlog.h"
+#include "eventlog/kafka_mirror.h"
+#include "eventlog/kafka_server.h"
+#include "eventlog/mysql_source.h"
+#include "eventlog/postgres_outbox.h"
+#include "eventlog/replica.h"
+#include "eventlog/s3_sink.h"
+#include "eventlog/sqlite_outbox.h"
+#include "eventlog/status_macros.h"
+#include "eventlog/streams.h"
+#include "eventlog/testing/fault_network.h"
+#include "eventlog/testing/manual_clock.h"
+#include "eventlog/testing/memory_file_system.h"
+#include "eventlog/testing/topology_test_driver.h"
+#include "fmt/format.h"
+#include "kafka_client/mirror_task.h"
+#include "support/catch.h"
+#include "support/paths.h"
+#include "support/temp_dir.h"
+
+namespace eventlog::test {
+namespace {
+
+constexpr int64_t kKiB = 1 << 10;
+constexpr int64_t kMiB = 1 << 20;
+
+// The generated page, with every option.
+const OptionsPage& Reference() {
+  static const OptionsPage page = ReadOptionsPage("docs/reference/options.md");
+  return page;
+}
+// The hand-written page, with the most common options and the topic configs.
+const OptionsPage& Selection() {
+  static const OptionsPage page = ReadOptionsPage("docs/options.md");
+  return page;
+}
+
+// Returns the rows for an option such as "LogOptions::memory" on both pages.
+std::vector<OptionRow> RowsOf(const std::string& option) {
+  const std::size_t colons = option.find("::");
+  std::vector<OptionRow> found;
+  for (const OptionsPage* page : {&Reference(), &Selection()}) {
+    const auto rows = page->find(option.substr(0, colons));
+    if (rows == page->end()) continue;
+    for (const OptionRow& row : rows->second) {
+      const auto& names = row.names;
+      if (std::find(names.begin(), names.end(), option.substr(colons + 2)) != names.end()) {
+        found.push_back(row);
+      }
+    }
+  }
+  INFO(option);
+  REQUIRE_FALSE(found.empty());
+  return found;
+}
+
+bool IsInvalid(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kInvalidOption;
+}
+
+// --- calls that check options
+
+Log NewLog() {
+  Log log = *Log::Open({.memory = true});
+  REQUIRE(log.CreateTopic("t").ok());
+  return log;
+}
+
+absl::Status Use(LogOptions options) {
+  options.memory = true;
+  return Log::Open(options).status();
+}
+absl::Status Use(const LogTuning& tuning) {  // small writes, so that any journal size is valid
+  return Use(
+      LogOptions{.max_write_bytes = 64 * kKiB, .max_record_bytes = 64 * kKiB, .tuning = tuning});
+}
+absl::Status Use(const TopicOptions& options) {
+  return NewLog().CreateTopic("new", options).status();
+}
+absl::Status Use(const ProducerOptions& options) { return NewLog().NewProducer(options).status(); }
+absl::Status Use(ConsumerOptions options) {
+  options.group = "g";
+  return NewLog().NewConsumer(std::move(options)).status();
+}
+absl::Status Use(const ConsumerTuning& tuning) { return Use(ConsumerOptions{.tuning = tuning}); }
+absl::Status Use(ShareConsumerOptions options) {
+  options.group = "g";
+  options.topics = {"t"};
+  return NewLog().NewShareConsumer(std::move(options)).status();
+}
+absl::Status Use(ReplicaOptions options) {
+  ManualClock clock;
+  FaultNetwork network(&clock);
+  MemoryFileSystem disk;
+  options.transport = network.Node("a").transport;
+  options.address = "a";
+  return Replica::Open({.directory = "log",
+                        .max_write_bytes = kMiB,
+                        .clock = &clock,
+                        .file_system = &disk,
+                        .tuning = {.journal_bytes = 2 * kMiB}},
+                       std::move(options))
+      .status();
+}
+absl::Status Use(const KafkaServerOptions& options) {
+  Log log = NewLog();
+  return KafkaServer::Start(log, options).status();
+}
+
+// A sink that discards all records.
+class NoTarget : public SinkTask {
+  absl::Status Put(absl::Span<const Record>, absl::Span<const TopicPartitionOffset>) override {
+    return absl::OkStatus();
+  }
+};
+absl::Status Use(ConnectorOptions options) {
+  Log log = NewLog();
+  options.name = "c";
+  options.topics = {"t"};
+  return Connector::Start(log, std::make_unique<NoTarget>(), options).status();
+}
+absl::Status Use(const StateStoreOptions& options) {
+  StreamsBuilder builder;
+  builder.AddStateStore<std::string, std::string>("store", options);
+  return TopologyTestDriver::Start(builder).status();
+}
+absl::Status Use(StreamsOptions options) {
+  Log log = NewLog();
+  EVENTLOG_RETURN_IF_ERROR(log.OpenTopic("t"));
+  options.application_id = "a";
+  StreamsBuilder builder;
+  builder.Stream<std::string, std::string>("t");
+  return Streams::Start(log, builder, options).status();
+}
+absl::Status Use(const PostgresOutboxOptions& options) {
+  return PostgresOutbox(options)->CheckOptions();
+}
+absl::Status Use(MysqlSourceOptions options) {
+  options.tables = {"a.b"};
+  return MysqlSource(std::move(options))->CheckOptions();
+}
+absl::Status Use(SqliteOutboxOptions options) {
+  const TempDir directory;
+  Log log = NewLog();
+  options.database = directory / "app.db";
+  sqlite3* database = nullptr;
+  sqlite3_open(options.database.c_str(), &database);
+  sqlite3_exec(database, "PRAGMA journal_mode=WAL", nullptr, nullptr, nullptr);
+  sqlite3_close(database);
+  return SqliteOutbox::Open(log, options).status();
+}
+absl::Status Use(KafkaMirrorOptions options) {
+  Log log = NewLog();
+  options.kafka.bootstrap_servers = "kafka.example:9092";  // never contacted
+  options.name = "m";
+  options.topics = {"*"};
+  return kafka_client::MirrorTask(log, std::move(options), nullptr, nullptr, nullptr)
+      .CheckOptions();
+}
+absl::Status Use(S3SinkOptions options) {
+  options.bucket = "b";
+  return S3Sink(std::move(options))->CheckOptions();
+}
+
+// --- numeric options
+
+void Set(double amount, absl::Duration* field) {
+  *field = std::isinf(amount) ? absl::InfiniteDuration()
+                              : absl::Milliseconds(static_cast<int64_t>(amount));
+}
+template <typename Number>
+void Set(double amount, Number* field) {
+  *field = static_cast<Number>(amount);
+}
+
+struct NumericOption {
+  std::string option;
+  std::function<bool(double amount)> is_default;
+  std::function<absl::Status(double amount)> use;
+};
+
+// `base` sets the other options that this one depends on.
+template <typename Struct, typename T>
+NumericOption MakeNumericOption(std::string option, T Struct::*field, Struct base = {}) {
+  const auto with = [field](Struct options, double amount) {
+    Set(amount, &(options.*field));
+    return options;
+  };
+  return {std::move(option),
+          [=](double amount) { return with({}, amount).*field == Struct().*field; },
+          [=](double amount) { return Use(with(base, amount)); }};
+}
+
+NumericOption PartitionsOption() {
+  const auto options = [](double amount) {
+    return TopicOptions{.partitions = amount == 0 ? -1 : static_cast<int32_t>(amount)};
+  };  // 0 means that it is not set
+  return {"TopicOptions::partitions",
+          [=](double amount) { return NewLog().OpenTopic("t", options(amount)).ok(); },
+          [=](double amount) { return Use(options(amount)); }};
+}
+
+std::vector<NumericOption> NumericOptions() {
+  const LogTuning large = {.journal_bytes = 128 * kMiB};
+  return {
+      MakeNumericOption("LogOptions::lock_timeout", &LogOptions::lock_timeout),
+      MakeNumericOption("LogOptions::max_write_bytes", &LogOptions::max_write_bytes,
+                        {.max_record_bytes = kKiB, .tuning = large}),
+      MakeNumericOption("LogOptions::max_record_bytes", &LogOptions::max_record_bytes,
+                        {.max_write_bytes = 64 * kMiB, .tuning = large}),
+      MakeNumericOption("LogTuning::journal_bytes", &LogTuning::journal_bytes),
+      MakeNumericOption("LogTuning::max_open_files", &LogTuning::max_open_files),
+      MakeNumericOption("LogTuning::cache_bytes", &LogTuning::cache_bytes),
+      MakeNumericOption("LogTuning::batch_age", &LogTuning::batch_age),
+      MakeNumericOption("LogTuning::checkpoint_interval", &LogTuning::checkpoint_interval),
+      MakeNumericOption("LogTuning::retention_check_interval",
+                        &LogTuning::retention_check_interval),
+      MakeNumericOption("LogTuning::offsets_retention", &LogTuning::offsets_retention),
+      PartitionsOption(),
+      MakeNumericOption("ProducerOptions::buffer_bytes", &ProducerOptions::buffer_bytes),
+      MakeNumericOption("ProducerOptions::max_block", &ProducerOptions::max_block),
+      MakeNumericOption("ConsumerOptions::auto_commit_interval",
+                        &ConsumerOptions::auto_commit_interval),
+      MakeNumericOption("ConsumerOptions::max_poll_records", &ConsumerOptions::max_poll_records),
+      MakeNumericOption("ConsumerTuning::fetch_bytes", &ConsumerTuning::fetch_bytes),
+      MakeNumericOption("ConsumerTuning::spin", &ConsumerTuning::spin),
+      MakeNumericOption("ShareConsumerOptions::max_poll_records",
+                        &ShareConsumerOptions::max_poll_records),
+      MakeNumericOption("ShareConsumerOptions::retry_backoff",
+                        &ShareConsumerOptions::retry_backoff),
+      MakeNumericOption("ShareConsumerOptions::delivery_count_limit",
+                        &ShareConsumerOptions::delivery_count_limit),
+      MakeNumericOption("ConnectorOptions::retry_backoff", &ConnectorOptions::retry_backoff),
+      MakeNumericOption("ConnectorOptions::max_poll_records", &ConnectorOptions::max_poll_records),
+      MakeNumericOption("StateStoreOptions::retention", &StateStoreOptions::retention),
+      MakeNumericOption("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),
+      MakeNumericOption("StreamsOptions::commit_interval", &StreamsOptions::commit_interval),
+      MakeNumericOption("StreamsOptions::idle_time", &StreamsOptions::idle_time),
+      MakeNumericOption("PostgresOutboxOptions::poll_interval",
+                        &PostgresOutboxOptions::poll_interval),
+      MakeNumericOption("MysqlSourceOptions::max_write_bytes",
+                        &MysqlSourceOptions::max_write_bytes),
+      MakeNumericOption("SqliteOutboxOptions::poll_interval", &SqliteOutboxOptions::poll_interval),
+      MakeNumericOption("S3SinkOptions::object_bytes", &S3SinkOptions::object_bytes),
+      MakeNumericOption("S3SinkOptions::object_age", &S3SinkOptions::object_age),
+      MakeNumericOption("KafkaMirrorOptions::replication_factor",
+                        &KafkaMirrorOptions::replication_factor),
+      MakeNumericOption("ReplicaOptions::replica_lag_time_max",
+                        &ReplicaOptions::replica_lag_time_max),
+      MakeNumericOption("ReplicaOptions::copy_bytes_per_second",
+                        &ReplicaOptions::copy_bytes_per_second),
+      MakeNumericOption("KafkaServerOptions::num_partitions", &KafkaServerOptions::num_partitions),
+  };
+}
+
+void CheckLimits(const Limits& limits, const std::function<absl::Status(double)>& use) {
+  REQUIRE(limits.any);
+  CHECK(use(limits.least.value).ToString() == "OK");
+  CHECK(IsInvalid(use(limits.least.value - limits.least.step)));
+  if (std::isinf(limits.most.value)) return;
+  CHECK(use(limits.most.value).ToString() == "OK");
+  CHECK(IsInvalid(use(limits.most.value + limits.most.step)));
+}
+
+// --- configs of topics
+
+std::string ConfigNumber(double amount) {
+  return std::isinf(amount) ? "-1" : fmt::format("{:.17g}", amount);
+}
+
+// Converts a cell of the page to a value for SetConfig.
+std::string ConfigText(const std::string& cell) {
+  if (cell.starts_with('`')) return SplitWords(cell)[0];
+  return cell == "none" ? "" : ConfigNumber(ParseAmount(cell).value);
+}
+
+absl::Status UseConfig(const std::string& config, const std::string& value) {
+  TopicOptions options;
+  EVENTLOG_RETURN_IF_ERROR(SetConfig(&options, config, value));
+  return Use(options);
+}
+
+// --- the tests
+
+bool IsNumber(const OptionField& field) {
+  return field.type == "int32_t" || field.type == "int64_t" || field.type == "absl::Duration";
+}
+
+// Returns the default of a non-numeric field as the pages write it, without backticks and link
+// targets.
+std::string DefaultOf(const OptionField& field) {
+  if (field.type.ends_with("Options") || field.type.ends_with("Tuning")) {
+    return "[" + field.type + "]";
+  }
+  if (field.type.starts_with("std::optional")) return "not set";
+  if (field.initializer == "{}" || field.initializer == "nullptr") return "none";
+  const std::size_t colons = field.initializer.rfind("::");
+  std::string value = field.initializer.substr(colons == std::string::npos ? 0 : colons + 2);
+  std::erase_if(value, [](char c) { return c == '"' || c == '{' || c == '}'; });
+  return value;
+}
+
+std::vector<std::string> Sorted(std::vector<std::string> names) {
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
+TEST_CASE("the options reference lists exactly the options in the headers", "[docs]") {
+  const auto structs = ReadOptionFields();
+  REQUIRE(structs.size() > 10);
+  CHECK(Reference().size() == structs.size());
+  for (const auto& [name, fields] : structs) {
+    INFO(name);
+    REQUIRE(Reference().contains(name));
+    std::vector<std::string> expected;
+    std::vector<std::string> found;
+    for (const OptionField& field : fields) expected.push_back(field.name);
+    for (const OptionRow& row : Reference().at(name)) found.push_back(row.names[0]);
+    CHECK(found == expected);
+  }
+}
+
+TEST_CASE("the options pages list the default and allowed values of every option", "[docs]") {
+  const auto enums = ReadEnumerators();
+  const std::vector<NumericOption> trials = NumericOptions();
+  for (const auto& [name, fields] : ReadOptionFields()) {
+    if (name == "TopicOptions") continue;  // unset; its configs are below
+    for (const OptionField& field : fields) {
+      const std::string option = name + "::" + field.name;
+      if (IsNumber(field)) {
+        INFO(option);
+        CHECK(std::any_of(trials.begin(), trials.end(),
+                          [&](const NumericOption& trial) { return trial.option == option; }));
+        continue;
+      }
+      const std::string type =
+          std::regex_replace(field.type, std::regex("std::optional<(.*)>"), "$1");
+      for (const OptionRow& row : RowsOf(option)) {
+        INFO(option << " | " << row.default_value << " | " << row.values);
+        std::string default_value = row.default_value.substr(0, row.default_value.find('('));
+        std::erase(default_value, '`');
+        CHECK(default_value == DefaultOf(field));
+        if (enums.contains(type)) {
+          CHECK(SplitWords(row.values) == enums.at(type));
+        } else if (!row.values.empty()) {  // "never empty"
+          CHECK_THAT(field.comment, Catch::Contains(row.values, Catch::CaseSensitive::No));
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("documented defaults and limits of numeric options match the code", "[docs]") {
+  for (const NumericOption& trial : NumericOptions()) {
+    for (const OptionRow& row : RowsOf(trial.option)) {
+      INFO(trial.option << " | " << row.default_value << " | " << row.values);
+      CHECK(trial.is_default(ParseAmount(row.default_value).value));
+      CheckLimits(ParseLimits(row.values), trial.use);
+    }
+  }
+}
+
+TEST_CASE("documented defaults and limits of topic configs match the code", "[docs]") {
+  Log log = NewLog();
+  std::vector<std::string> configs = {"configs", "partitions"};  // fields only
+  std::map<std::string, OptionRow> rows;
+  for (const OptionRow& row : Selection().at("TopicOptions")) rows[row.names.back()] = row;
+  for (const auto& [config, range] : internal::ConfigRanges()) {
+    configs.push_back(config);
+    const OptionRow& row = rows[config];
+    INFO(config << " | " << row.default_value << " | " << row.values);
+    // OpenTopic fails if the documented default differs from the existing topic's value.
+    const TopicOptions standard = {.configs = {{config, ConfigText(row.default_value)}}};
+    CHECK(log.OpenTopic("t", standard).status().ToString() == "OK");
+    if (row.values.starts_with('`')) {
+      for (const std::string& word : SplitWords(row.values)) CHECK(UseConfig(config, word).ok());
+      std::string words = range;
+      words.replace(words.find(" or "), 4, ", ");
+      CHECK(SplitWords(row.values) == SplitWords(words));
+    } else if (config != "retain.for.groups") {
+      CheckLimits(ParseLimits(row.values), [&config = config](double amount) {
+        return UseConfig(config, ConfigNumber(amount));
+      });
+    }
+  }
+  std::vector<std::string> found;
+  for (const auto& [config, row] : rows) {
+    found.push_back(config);
+    if (row.names.size() == 1) continue;
+    std::string name = row.names[0];  // "linger" is "linger.ms"
+    std::replace(name.begin(), name.end(), '_', '.');
+    CHECK((config == name || config == name + ".ms"));
+  }
+  CHECK(found == Sorted(configs));
+}
+
+TEST_CASE("both options pages agree on the numeric topic options", "[docs]") {
+  int numbers = 0;
+  for (const OptionRow& made : Reference().at("TopicOptions")) {
+    if (!ParseLimits(made.values).any) continue;
+    ++numbers;
+    for (const OptionRow& row : RowsOf("TopicOptions::" + made.names[0])) {
+      INFO(made.names[0]);
+      CHECK(row.default_value == made.default_value);
+      CHECK(row.values == made.values);
+    }
+  }
+  CHECK(numbers == 6);
+}
+
+TEST_CASE("documented limits that depend on another option are enforced", "[docs]") {
+  const auto log = [](int64_t record_bytes, int64_t journal_bytes) {
+    return Use(LogOptions{.max_write_bytes = kMiB,
+                          .max_record_bytes = record_bytes,
+                          .tuning = {.journal_bytes = journal_bytes}});
+  };
+  const auto batch = [](int64_t bytes) {
+    return Use(TopicOptions{.segment_bytes = 64 * kKiB, .batch_bytes = bytes});
+  };
+  const auto lag = [](const char* most) {
+    return Use(
+        TopicOptions{.configs = {{"min.compaction.lag.ms", "5"}, {"max.compaction.lag.ms", most}}});
+  };
+  struct Case {
+    std::string text;
+    absl::Status at_limit;
+    absl::Status beyond;
+  };
+  const std::map<std::string, Case> cases = {
+      {"max_record_bytes",
+       {"at most max_write_bytes", log(kMiB, 2 * kMiB), log(kMiB + 1, 2 * kMiB)}},
+      {"journal_bytes",
+       {"at least twice max_write_bytes", log(kMiB, 2 * kMiB), log(kMiB, 2 * kMiB - 1)}},
+      {"batch_bytes", {"at most segment_bytes", batch(64 * kKiB), batch(64 * kKiB + 1)}},
+      {"max.compaction.lag.ms", {"at least the minimum", lag("5"), lag("4")}},
+  };
+  std::set<std::string> found;
+  for (const OptionsPage* page : {&Reference(), &Selection()}) {
+    for (const auto& [name, rows] : *page) {
+      for (const OptionRow& row : rows) {
+        const std::string text = ParseLimits(row.values).other;
+        if (text.empty()) continue;
+        INFO(name << "::" << row.names[0]);
+        REQUIRE(cases.contains(row.names[0]));
+        const Case& each = cases.at(row.names[0]);
+        CHECK(text == each.text);
+        CHECK(each.at_limit.ToString() == "OK");
+        CHECK(IsInvalid(each.beyond));
+        found.insert(row.names[0]);
+      }
+    }
+  }
+  CHECK(found.size() == cases.size());
+}
+
+// Matches defaults that are quoted in prose, such as "`batch_bytes` (64 KiB)".
+TEST_CASE("defaults quoted in other documentation pages are correct", "[docs]") {
+  static const std::regex figure(
+      R"(`(?:\w+::)?(\w+)` \((\d[\d,]*(?: (?:[KMGT]iB|ms|s|min|h))?)\))");
+  for (const tidy::SourceFile& page : tidy::ReadTree(SourcePath("docs"))) {
+    const std::string& text = page.text;
+    for (std::sregex_iterator at(text.begin(), text.end(), figure), end; at != end; ++at) {
+      INFO(page.path << ": " << at->str());
+      std::vector<std::string> defaults;
+      for (const auto& [name, rows] : Reference()) {
+        for (const OptionRow& row : rows) {
+          if (row.names[0] == (*at)[1]) defaults.push_back(row.default_value);
+        }
+      }
+      if (defaults.empty()) continue;  // not an option
+      CHECK(std::find(defaults.begin(), defaults.end(), (*at)[2]) != defaults.end());
+    }
+  }
+}
+
+}  // namespace
+}  // namespace eventlog::test

@@ -1,0 +1,115 @@
+# shellcheck shell=bash
+# Sourced by ./dev. Runs clang-tidy on whole folders, and the linters of other languages.
+
+# tidy_folder <sources of one folder>: writes a file that includes them all, and prints clang-tidy's
+# arguments for it. The checks traverse all of Abseil and Catch2 for each input file, which takes
+# longer than a whole folder of our code. The file is named after one of the sources, because
+# clang-tidy uses the compile command of the closest name.
+tidy_folder() {
+  local file like=$1 space number=0
+  # Prefer an executable's source, whose compile command also has its definitions.
+  for file; do [[ $file != */main.cc && $file != *_test.cc ]] || like=$file; done
+  mkdir -p "build-clang/tidy/${1%/*}"
+  {
+    # Tests reuse names, so each gets its own copy of the namespace. Headers must be outside those
+    # copies, so they come first.
+    for file; do [[ $file != *_test.cc ]] || grep '^#include' "$file"; done | sort -u
+    for file; do
+      space=
+      [[ $file != *_test.cc ]] ||
+        space=$(sed -nE '/^namespace eventlog::(inline v1::)?(\w+) \{$/{s//\2/p;q}' "$file")
+      if [ -n "$space" ]; then
+        number=$((number + 1))
+        echo "namespace eventlog::$space {}"
+        echo "namespace eventlog::inline v1::${space}_$number { using namespace $space; }"
+        echo "#define $space ${space}_$number"
+      fi
+      echo "#include \"$PWD/$file\""
+      [ -z "$space" ] || echo "#undef $space"
+    done
+  } >"build-clang/tidy/$like"
+  echo "--checks=-bugprone-suspicious-include --extra-arg=-Wno-shadow" \
+    "--extra-arg=-iquote$PWD/${1%/*} build-clang/tidy/$like"
+}
+
+tidy_folders() {
+  local folder
+  mkdir -p build-clang/tidy/tests
+  cp tests/.clang-tidy build-clang/tidy/tests
+  for folder in $(dirname "$@" | sort -u); do
+    tidy_folder $(printf '%s\n' "$@" | grep -x "$folder/[^/]*")
+  done
+}
+
+# Runs ruff and mypy. pyproject.toml lists the files that they check.
+tidy_python() {
+  need_python
+  local bin=build-python/bin
+  if ! $bin/python -c 'import prometheus_client, wasmtime' 2>/dev/null; then
+    # The other packages provide type information.
+    $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
+      types-protobuf
+  fi
+  $bin/ruff check --quiet
+  $bin/mypy --no-error-summary
+  # Checked separately, because some module names collide with the others.
+  $bin/mypy --no-error-summary packages/python-library{/build,/eventlog} \
+    {tests/system,examples}/python/*.py
+}
+
+# Runs tsc and eslint on JavaScript and TypeScript.
+tidy_javascript() {
+  if ! command -v npm >/dev/null; then
+    echo "dev: npm is not installed; skipping the JavaScript checks"
+    return
+  fi
+  [ -x node_modules/.bin/eslint ] ||
+    npm install --silent --no-save --no-package-lock --ignore-scripts eslint@10.17.0 @eslint/js@10 \
+      typescript-eslint@8.76.0 typescript@6.0.3 @types/node@20 @jest/globals@30 \
+      jest-environment-node@30 vitest@4 kafkajs@2
+  node_modules/.bin/tsc --project packages/javascript/tsconfig.check.json
+  node_modules/.bin/tsc --project src/components/kafka/console/page
+  node_modules/.bin/eslint --config packages/javascript/eslint.config.mjs packages/javascript/src \
+    examples/clients tests/system/language_packages src/components/kafka/console/page
+}
+
+# Compiles the Java code, with warnings as errors.
+tidy_java() {
+  if ! command -v mvn >/dev/null; then
+    echo "dev: Maven is not installed; skipping the Java checks"
+    return
+  fi
+  need zip
+  packages/wasm/empty build-java
+  quietly packages/java/build build-java 0 build-java
+  quietly tests/components/streams/judge/compile.sh build-java/judge
+}
+
+tidy_go() {
+  if ! command -v go >/dev/null; then
+    echo "dev: Go is not installed; skipping the Go checks"
+    return
+  fi
+  (cd tests/core/multiprocess/linearizable && go vet . && ! gofmt -l . | grep .)
+}
+
+tidy() {
+  if [ $# = 0 ]; then
+    tidy_python
+    tidy_javascript
+    tidy_java
+    tidy_go
+  fi
+  need_base
+  need git clang-14 clang-tidy-14 libmbedtls-dev
+  # Configure with tests, whose compile commands are needed too. Nothing is built.
+  with_pythons clang
+  quietly cmake --preset clang -DEVENTLOG_BUILD_TESTS=ON -DEVENTLOG_UNITY=OFF
+  if [ $# -gt 0 ]; then
+    printf '%s\n' "$@"
+  else
+    # The code in misuse/ is wrong on purpose, and each source in cmake_package/ is an executable.
+    tidy_folders $(find src tests packages/python-library -name '*.cc' -not -path '*/misuse/*' \
+      -not -path 'tests/system/cmake_package/*' | sort)
+  fi | xargs -P "$jobs" -L 1 tests/checks/tidy/clang_tidy.sh build-clang
+}

@@ -1,0 +1,41 @@
+#include <nlohmann/json.hpp>
+
+#include "components/cli/tool.h"
+#include "eventlog/replica.h"
+#include "eventlog/testing/fault_network.h"
+#include "support/catch.h"
+
+namespace eventlog::test {
+namespace {
+
+TEST_CASE("replica status and stats print the status of a replica", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  FaultNetwork network(Clock::System());
+  auto replica = Replica::Open({.directory = log}, network.Node("a"));
+  REQUIRE(replica.ok());
+  REQUIRE(replica->AwaitLeadership(absl::Minutes(1)).ok());
+  REQUIRE(replica->log().Close().ok());
+
+  const std::string expected_status = "leads in epoch 2; replicas in sync: 1";
+  const ToolResult status = RunTool({"replica", "status", log});
+  CHECK(status.exit_code == 0);
+  CHECK(status.out.find(expected_status) == 0);
+  CHECK(nlohmann::json::parse(RunTool({"replica", "status", log, "--json"}).out)["leader"] == "a");
+  CHECK(RunTool({"stats", log}).out.find("\nA replica that " + expected_status) !=
+        std::string::npos);
+  CHECK(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out)["replica"]["epoch"] == 2);
+}
+
+TEST_CASE("replica status fails for a log that is not a replica", "[cli]") {
+  const TempDir directory;
+  const std::string log = directory / "log";
+  REQUIRE(RunTool({"topic", "create", log, "t"}).exit_code == 0);
+  const ToolResult status = RunTool({"replica", "status", log});
+  CHECK(status.exit_code != 0);
+  CHECK(status.err.find("no replica status found") != std::string::npos);
+  CHECK_FALSE(nlohmann::json::parse(RunTool({"stats", log, "--json"}).out).contains("replica"));
+}
+
+}  // namespace
+}  // namespace eventlog::test

@@ -1,0 +1,142 @@
+// Changes that are missing from the binlog: the source reports them, and can be told to skip them.
+#include <memory>
+#include <regex>
+#include <string>
+#include <vector>
+
+#include "components/mysql/fixture.h"
+#include "components/mysql/server.h"
+#include "eventlog/eventlog.h"
+#include "eventlog/mysql_source.h"
+#include "support/catch.h"
+
+namespace eventlog::test {
+namespace {
+
+// Returns the GTID that the error suggests skipping.
+std::string TransactionOf(const std::string& error) {
+  std::smatch found;
+  INFO(error);
+  REQUIRE(std::regex_search(error, found, std::regex("skip_transactions = \\[\"([-0-9]+)\"")));
+  return found[1];
+}
+
+}  // namespace
+
+TEST_CASE("the MariaDB source rejects a server whose binlog filters exclude the captured tables") {
+  Log log = *Log::Open({.memory = true});
+  const auto refuses = [&](const MariaDbServer& server, const std::string& table,
+                           const std::string& words) {
+    AwaitError(StartSource(log, server.options({table}), table), words);
+  };
+  {
+    const MariaDbServer server({"--binlog-ignore-db=shop", "--binlog-ignore-db=other"});
+    refuses(server, "shop.*",
+            "binlog_ignore_db keeps the changes of database shop out of the binlog");
+    server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY); CREATE DATABASE stock");
+    refuses(server, "*.orders",
+            "binlog_ignore_db keeps the changes of database shop out of the binlog");
+    Connector connector = StartSource(log, server.options({"stock.*", "*.parts"}));
+    CatchUp(connector);
+  }
+  const MariaDbServer server({"--binlog-do-db=stock"});
+  refuses(server, "shop.orders",
+          "binlog_do_db keeps the changes of database shop out of the binlog");
+}
+
+TEST_CASE("the MariaDB source rejects a replica that does not log replicated changes") {
+  const MariaDbServer server;
+  server.RunSql("CREATE TABLE orders(id INT PRIMARY KEY)");
+  const std::unique_ptr<SourceTask> source = MysqlSource(server.options({"shop.orders"}));
+  REQUIRE(source->Start("").ToString() == "OK");
+  for (SourceRecords read; !read.caught_up;) {
+    read = {};
+    REQUIRE(source->Poll(absl::Seconds(1), &read).ToString() == "OK");
+  }
+  server.RunSql("SET GLOBAL gtid_slave_pos = '1-9-5'");  // simulates the first replicated change
+  SourceRecords read;
+  CHECK_THAT(source->Poll(absl::Seconds(1), &read).ToString(),
+             Catch::Contains("needs log_slave_updates=ON"));
+  source->Stop();
+
+  // The server has a primary, but does not connect to it.
+  server.RunSql(
+      "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_USER = 'a'; START SLAVE SQL_THREAD");
+  CHECK_THAT(source->Start("").ToString(), Catch::Contains("needs log_slave_updates=ON"));
+  source->Stop();
+  server.RunSql("STOP SLAVE");
+  CHECK(source->Start("").ToString() == "OK");
+  source->Stop();
+}
+
+TEST_CASE("a statement-based binlog event is an error only if it changes a captured table") {
+  const MariaDbServer server;
+  server.RunSql(
+      "CREATE TABLE orders(id INT PRIMARY KEY); CREATE DATABASE tools;"
+      "CREATE TABLE tools.sums(id INT PRIMARY KEY)");
+  Log log = *Log::Open({.memory = true});
+  const MysqlSourceOptions options = server.options({"shop.*"});
+  {
+    Connector connector = StartSource(log, options);
+    CatchUp(connector);
+    CHECK(server.RunSql(
+              "SET binlog_format = STATEMENT;"
+              "REPLACE INTO tools.sums SELECT id + 1 FROM orders;"
+              "/* nightly */ INSERT INTO `tools`.`sums` VALUES (2), (3);"
+              "UPDATE tools.sums SET id = 5 WHERE id = 3;"
+              "SELECT seq FROM seq_10000_to_40000 INTO OUTFILE 'rows';"
+              "LOAD DATA INFILE 'rows' INTO TABLE tools.sums;"
+              "USE tools; DELETE FROM sums; CREATE TABLE copy SELECT * FROM shop.orders") == "");
+    server.RunSql("INSERT INTO orders VALUES (1)");
+    CatchUp(connector);
+  }
+  // Changes before such a statement still reach the log.
+  server.RunSql("INSERT INTO orders VALUES (2); SET binlog_format = STATEMENT; DELETE FROM orders");
+  const std::string error =
+      AwaitError(StartSource(log, options),
+                 "row changes in shop.orders: the binlog contains an SQL statement");
+  CHECK(Changes(log, "shop.orders") ==
+        std::vector<std::string>{R"(c {"id":1} {"id":1})", R"(c {"id":2} {"id":2})"});
+
+  MysqlSourceOptions skipping = options;
+  skipping.skip_transactions = {TransactionOf(error)};
+  {
+    Connector connector = StartSource(log, skipping);
+    CatchUp(connector);
+  }
+  Connector connector = StartSource(log, options);  // the position is now past the statement
+  server.RunSql("INSERT INTO orders VALUES (3)");
+  CatchUp(connector);
+  CHECK(Changes(log, "shop.orders").size() == 3);
+
+  // The binlog does not contain the rows of a table that was created this way.
+  server.RunSql("SET binlog_format = STATEMENT; CREATE TABLE copy SELECT * FROM orders");
+  AwaitError(connector, "row changes in shop.copy: the binlog contains an SQL statement");
+
+  skipping.skip_transactions = {"0-1"};
+  CHECK(absl::IsInvalidArgument(MysqlSource(skipping)->CheckOptions()));
+}
+
+TEST_CASE("the MariaDB source reports a binlog incident and can skip past it") {
+  const MariaDbServer server(
+      {"--max-binlog-stmt-cache-size=4096", "--binlog-stmt-cache-size=4096"});
+  server.RunSql(
+      "CREATE TABLE notes(text VARCHAR(1000)) ENGINE=MyISAM; INSERT INTO notes VALUES ('a')");
+  Log log = *Log::Open({.memory = true});
+  MysqlSourceOptions options = server.options({"shop.notes"});
+  Connector connector = StartSource(log, options);
+  CatchUp(connector);
+  CHECK_THAT(server.RunSql("INSERT INTO notes SELECT REPEAT('x', 900) FROM seq_1_to_100"),
+             Catch::Contains("max_binlog_stmt_cache_size"));
+  const std::string error =
+      AwaitError(connector, "the server has made changes that are not in its binlog");
+  CHECK(connector.Close().ok());
+  server.RunSql("INSERT INTO notes VALUES ('b')");
+  options.skip_transactions = {TransactionOf(error)};
+  Connector again = StartSource(log, options);
+  CatchUp(again);
+  CHECK(Changes(log, "shop.notes") ==
+        std::vector<std::string>{R"(r - {"text":"a"})", R"(c - {"text":"b"})"});
+}
+
+}  // namespace eventlog::test

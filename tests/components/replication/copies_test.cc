@@ -1,0 +1,189 @@
+// Tests full copies of the log, with concurrent writes and machine failures.
+
+#include "components/replication/machines.h"
+#include "io/durable_file.h"
+#include "support/catch.h"
+
+namespace eventlog::test {
+namespace {
+
+constexpr std::size_t kLarge = 100'000;
+
+void AppendLarge(Log& log, int count) {
+  auto topic = log.OpenTopic("t");
+  for (int i = 0; i < count; ++i) {
+    REQUIRE(topic->Append({.value = std::string(kLarge, 'x')}).ok());
+  }
+}
+
+// Accepts all available jobs and returns their number.
+int FinishJobs(Log& log) {
+  auto worker = log.NewShareConsumer({.group = "workers", .topics = {"jobs"}});
+  REQUIRE(worker.ok());
+  ConsumerRecords records;
+  for (int finished = 0;; ++finished) {
+    REQUIRE(worker->Poll({}, &records).ok());
+    if (records.empty()) return finished;
+    REQUIRE(worker->Accept(records[0]).ok());
+  }
+}
+
+TEST_CASE("a work queue that is reset during a full copy has the right state on the replica",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Log& log = leader.log();
+  for (int i = 0; i < 3; ++i) REQUIRE(log.OpenTopic("jobs")->Append({.value = "job"}).ok());
+  REQUIRE(FinishJobs(log) == 3);
+  AppendLarge(log, 30);
+  machines.copy_bytes_per_second = 1'000'000;
+  Replica standby = machines.Open(&machines.disks[1], "b", "a");
+  machines.Run(leader, absl::Seconds(1));
+  REQUIRE(EndOf(standby, "t") < 30);
+  REQUIRE(log.AlterOffsets("workers", {{"jobs", 0, 0}}).ok());  // redeliver all jobs
+  REQUIRE(FinishJobs(log) == 3);
+  machines.Run(leader, absl::Seconds(20));
+  REQUIRE(EndOf(standby, "t") == 30);
+  machines.network.Isolate("a");
+  REQUIRE(standby.Promote().ok());
+  CHECK(FinishJobs(standby.log()) == 0);
+}
+
+TEST_CASE("an interrupted full copy is completed from the new leader", "[replication]") {
+  Machines machines;
+  Replica old = machines.Open(&machines.disks[0], "a");
+  machines.max_write_bytes = 32 << 20;  // so that this replica keeps all entries
+  Replica third = machines.Open(&machines.disks[2], "c", "a");
+  machines.max_write_bytes = 1 << 20;
+  AppendLarge(old.log(), 30);
+  REQUIRE(old.log().AlterOffsets("g", {{"t", 0, 7}}).ok());
+  for (int i = 0; i < 40; ++i) {  // until the records of the first commit are deleted
+    REQUIRE(old.log().AlterOffsets("other", {{"t", 0, i % 30, -1, std::string(kLarge, 'x')}}).ok());
+  }
+  machines.Run(old, absl::Minutes(3));
+  machines.copy_bytes_per_second = 1'000'000;
+  {
+    Replica standby = machines.Open(&machines.disks[1], "b", "a");
+    machines.Run(old, absl::Seconds(2));
+    REQUIRE(EndOf(standby, "t") < 30);
+  }
+  old = Replica();
+  REQUIRE(third.Promote().ok());
+  machines.copy_bytes_per_second = 0;
+  Replica standby = machines.Open(&machines.disks[1], "b", "c");
+  machines.Run(third, absl::Seconds(20));
+  CHECK(EndOf(standby, "t") == 30);
+  const auto committed = standby.log().CommittedOffsets("g");
+  REQUIRE(committed->size() == 1);
+  CHECK(committed->front().offset == 7);
+}
+
+TEST_CASE("several standbys can make full copies of the log concurrently", "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  AppendLarge(leader.log(), 10);
+  for (int i = 0; i < 30; ++i) {  // make the copy's description span several messages
+    const std::string group = "group " + std::to_string(i);
+    REQUIRE(
+        leader.log().AlterOffsets(group, {{"t", 0, i % 10, -1, std::string(kLarge, 'x')}}).ok());
+  }
+  machines.Run(leader, absl::Minutes(3));
+  machines.copy_bytes_per_second = 10'000'000;
+  Replica second = machines.Open(&machines.disks[1], "b", "a");
+  Replica third = machines.Open(&machines.disks[2], "c", "a");
+  for (int i = 0; i < 100; ++i) {
+    REQUIRE(leader.log().OpenTopic("t")->Append({.value = "more"}).ok());
+    machines.Run(leader, absl::Milliseconds(100));
+  }
+  machines.Run(leader, absl::Seconds(5));
+  CHECK(EndOf(second, "t") == 110);
+  CHECK(EndOf(third, "t") == 110);
+  CHECK(third.log().ListGroups()->size() == 30);
+}
+
+TEST_CASE("Replica::Open rejects repair modes and advises copying the log again", "[replication]") {
+  Machines machines;
+  LogOptions options = machines.LogOn(&machines.disks[0]);
+  options.recovery_mode = RecoveryMode::kTruncate;
+  const absl::Status refused = Replica::Open(options, machines.network.Node("a")).status();
+  CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
+  CHECK(refused.message().find("copies the log again") != std::string::npos);
+}
+
+TEST_CASE("Replica::Open rejects read-only mode", "[replication]") {
+  Machines machines;
+  LogOptions options = machines.LogOn(&machines.disks[0]);
+  options.open_mode = OpenMode::kReadOnly;
+  const absl::Status refused = Replica::Open(options, machines.network.Node("a")).status();
+  CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
+  CHECK(refused.message().find("Log::Open") != std::string::npos);
+}
+
+TEST_CASE("Replica::Open rejects a shared log", "[replication]") {
+  Machines machines;
+  const absl::Status refused =
+      Replica::Open({.directory = "log", .shared = true}, machines.network.Node("a")).status();
+  CHECK(ReasonOf(refused) == ErrorReason::kInvalidOption);
+  CHECK(refused.message().find("cannot be shared") != std::string::npos);
+}
+
+TEST_CASE("a replica's full copy completes even if the leader deletes records during the copy",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  auto old = leader.log().OpenTopic("old");
+  REQUIRE(old->Append({.value = "deleted"}).ok());
+  AppendLarge(leader.log(), 30);
+  machines.Run(leader, absl::Seconds(1));  // the leader discards its oldest entries
+  machines.copy_bytes_per_second = 1'000'000;
+  Replica standby = machines.Open(&machines.disks[1], "b", "a");
+  machines.Run(leader, absl::Seconds(1));
+  REQUIRE(EndOf(standby, "old") == 0);
+  REQUIRE(old->DeleteRecords(0, 1).ok());
+  REQUIRE(old->Append({.value = "new"}).ok());
+  machines.Run(leader, absl::Minutes(1));
+  CHECK(EndOf(standby, "old") == 2);
+  CHECK(EndOf(standby, "t") == 30);
+}
+
+TEST_CASE("a producer's lingering records block neither replication nor deletion of old entries",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  auto topic = leader.log().OpenTopic("x", {.linger = absl::Hours(1)});
+  REQUIRE(topic.ok());
+  auto producer = leader.log().NewProducer();
+  REQUIRE(producer.ok());
+  REQUIRE(producer->Send(*topic, {.value = "waits"}).ok());
+  AppendLarge(leader.log(), 50);
+  machines.Run(leader, absl::Seconds(5));
+  CHECK(EndOf(follower, "t") == 50);
+  REQUIRE(producer->Flush().ok());
+  CHECK(topic->GetWatermarks(0)->high_watermark == 1);
+}
+
+TEST_CASE("a follower erases deleted records from its journal", "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  const Topic topic = *leader.log().OpenTopic("t");
+  machines.Run(leader, absl::Seconds(2));
+  REQUIRE(topic.Append({.value = std::string(5000, 'x') + "the-secret"}).ok());
+  machines.Run(leader, absl::Seconds(1));
+  const auto has_secret = [disk = &machines.disks[1]] {
+    const std::vector<std::string> names = *disk->List("log/journal");
+    return std::any_of(names.begin(), names.end(), [disk](const std::string& name) {
+      return internal::ReadWholeFile(disk, "log/journal/" + name, 1 << 30)->find("the-secret") !=
+             std::string::npos;
+    });
+  };
+  REQUIRE(has_secret());
+  REQUIRE(topic.DeleteRecords(0, 1).ok());
+  machines.Run(leader, absl::Seconds(1));
+  machines.Run(follower, absl::Minutes(3));
+  CHECK(!has_secret());
+}
+
+}  // namespace
+}  // namespace eventlog::test

@@ -1,0 +1,134 @@
+// Tests replicas whose disks are full, fail or contain forged data.
+#include <algorithm>
+#include <string>
+
+#include "components/replication/machines.h"
+#include "eventlog/errors.h"
+#include "eventlog/testing/fault_file_system.h"
+#include "support/catch.h"
+
+namespace eventlog::test {
+namespace {
+
+using Fault = FaultFileSystem::Fault;
+
+absl::StatusOr<RecordMetadata> AppendReplicated(Replica& replica, const std::string& value) {
+  auto topic = replica.log().OpenTopic("t", {.durability = Durability::kReplicated});
+  if (!topic.ok()) return topic.status();
+  return topic->Append({.value = value});
+}
+
+bool IsOfReplica(const FaultFileSystem::Call& call) {
+  return call.path.find("log/replica") != std::string::npos;
+}
+
+TEST_CASE("a follower that lags because its disk is full lets another follower become the leader",
+          "[replication]") {
+  Machines machines;
+  const int full = GENERATE(1, 2);  // either follower may claim the leadership first
+  FaultFileSystem disk(&machines.disks[full]);
+  const auto open = [&](int machine, const std::string& name) {
+    FileSystem* const files =
+        machine == full ? static_cast<FileSystem*>(&disk) : &machines.disks[machine];
+    return *Replica::Open(machines.LogOn(files), machines.network.Node(name));
+  };
+  Replica leader = open(0, "a");
+  Replica others[] = {open(1, "b"), open(2, "c")};
+  REQUIRE(AppendReplicated(leader, "first").ok());
+  machines.Run(leader, absl::Seconds(20));
+  // Its entry store has space, but its log does not.
+  disk.Intercept([](const FaultFileSystem::Call& call) {
+    const bool grows = call.name == "Allocate" || call.name == "WriteAt" || call.name == "OpenFile";
+    return grows && !IsOfReplica(call) ? FaultFileSystem::ErrorOf(Fault::kDiskFull, call)
+                                       : absl::OkStatus();
+  });
+  for (int i = 0; i < 5; ++i) {
+    REQUIRE(AppendReplicated(leader, std::string(100'000, 'x')).ok());
+  }
+  machines.Run(leader, absl::Seconds(20));
+  CHECK(others[full - 1].lag() > absl::Seconds(10));
+  CHECK(others[2 - full].lag() < absl::Seconds(5));
+  machines.network.Isolate("a");
+  CHECK(others[2 - full].AwaitLeadership(absl::Minutes(2)).ok());
+  CHECK(EndOf(others[2 - full], "t") == 6);
+}
+
+TEST_CASE("appends do not wait for a follower that is making a full copy", "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  machines.copy_bytes_per_second = 500'000;
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  const Topic topic = *leader.log().OpenTopic("t");
+  const std::string large(100'000, 'x');
+  REQUIRE(topic.Append({.value = large}).ok());
+  machines.Run(leader, absl::Seconds(5));
+  machines.network.Isolate("b");
+  for (int i = 1; i < 50; ++i) REQUIRE(topic.Append({.value = large}).ok());
+  machines.Run(leader, absl::Seconds(15));
+  machines.network.Heal();
+  absl::Duration longest;
+  for (int i = 0; i < 300; ++i) {
+    const absl::Duration begun = machines.clock.Monotonic();
+    REQUIRE(topic.Append({.value = "small"}).ok());
+    longest = std::max(longest, machines.clock.Monotonic() - begun);
+    machines.Run(leader, absl::Milliseconds(100));
+  }
+  CHECK(longest < absl::Seconds(1));
+  CHECK(EndOf(follower, "t") > 300);
+}
+
+// After the failed write, the record is in the leader's entry store but not in its log, until the
+// leader reapplies it.
+TEST_CASE("a new follower receives a record even if the leader's first write of it failed",
+          "[replication]") {
+  for (uint64_t seed = 0; seed < 60; ++seed) {
+    INFO("seed " << seed);
+    Machines machines;
+    FaultFileSystem disk(&machines.disks[0]);
+    {
+      Log log = *Log::Open(machines.LogOn(&disk));
+      REQUIRE(log.OpenTopic("t")->Append({.value = "before replicas"}).ok());
+    }
+    Replica leader = machines.Open(&disk, "a");
+    const Topic topic = *leader.log().OpenTopic("t");
+    REQUIRE(topic.Append({.value = "1"}).ok());
+    machines.network.Disturb(seed);
+    Replica follower = machines.Open(&machines.disks[1], "b", "a");
+    machines.Run(leader, absl::Milliseconds(5 * (seed % 60)));
+    bool has_failed = false;
+    disk.Intercept([&has_failed](const FaultFileSystem::Call& call) {
+      const bool fails = !has_failed && call.name == "WriteAt" && !IsOfReplica(call);
+      has_failed = has_failed || fails;
+      return fails ? FaultFileSystem::ErrorOf(Fault::kIoError, call) : absl::OkStatus();
+    });
+    static_cast<void>(topic.Append({.value = "2"}));
+    REQUIRE(leader.log().Reopen().ok());
+    machines.Run(leader, absl::Seconds(1));
+    machines.network.Heal();
+    machines.Run(leader, absl::Seconds(30));
+    REQUIRE(topic.Append({.value = "after"}).ok());
+    machines.Run(leader, absl::Seconds(30));
+    REQUIRE(EndOf(follower, "t") == EndOf(leader, "t"));
+  }
+}
+
+TEST_CASE("Replica::Open fails with DataLoss if a stored entry is older than its predecessor",
+          "[replication]") {
+  Machines machines;
+  { machines.Open(&machines.disks[0], "a"); }
+  {
+    LogOptions options = machines.LogOn(&machines.disks[0]);
+    options.directory = "log/replica";
+    Log log = *Log::Open(options);
+    std::string entry("\1\0",
+                      2);  // version; then predecessor (9, 9), entry (5, 1), committed (0, 0)
+    for (const int64_t number : {9, 9, 5, 1, 0, 0}) {
+      entry.append(reinterpret_cast<const char*>(&number), sizeof number);
+    }
+    REQUIRE(log.OpenTopic("cuts")->Append({.value = entry}).ok());
+  }
+  CHECK(absl::IsDataLoss(machines.TryOpen(&machines.disks[0], "a", "").status()));
+}
+
+}  // namespace
+}  // namespace eventlog::test

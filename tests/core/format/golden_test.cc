@@ -1,0 +1,341 @@
+// Golden files of every format. They must always remain decodable, and the encoders must reproduce
+// those of the current version. EVENTLOG_UPDATE_GOLDEN=1 rewrites them, for an unreleased version.
+//
+// All tests here cover [promise:released-formats].
+#include <lz4.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+
+#include "core/format/fixtures.h"
+#include "format/watermark_note.h"
+#include "support/catch.h"
+#include "support/paths.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+uint64_t Seed() { return FixtureIdentity().Seed(); }
+
+std::string GoldenPath(const std::string& name, int version) {
+  return test::SourcePath("tests/support/golden/v" + std::to_string(version) + "/" + name + ".bin");
+}
+
+std::string OldGolden(const std::string& name, int version) {
+  std::ifstream file(GoldenPath(name, version), std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// Returns the golden file's bytes. With EVENTLOG_UPDATE_GOLDEN, first writes `encoded` to it.
+std::string Golden(const std::string& name, const std::string& encoded, int version = 1) {
+  const char* update = std::getenv("EVENTLOG_UPDATE_GOLDEN");
+  if (update != nullptr && std::string_view(update) == "1") {
+    std::ofstream(GoldenPath(name, version), std::ios::binary) << encoded;
+  }
+  return OldGolden(name, version);
+}
+
+// Returns the records of a golden batch, and compares its header with `expected` where possible.
+std::string RecordsOf(const std::string& batch, const BatchHeader& expected) {
+  const auto header = DecodeBatchHeader(batch, Seed());
+  REQUIRE(header.ok());
+  BatchHeader comparable = *header;
+  comparable.attributes = static_cast<uint16_t>(header->attributes & ~kCompressionMask);
+  comparable.body_bytes = 0;
+  comparable.uncompressed_bytes = 0;
+  comparable.body_hash = 0;
+  CHECK((comparable == expected));
+  const std::string_view body = std::string_view(batch).substr(kBatchHeaderBytes);
+  REQUIRE(VerifyBatchBody(*header, body, Seed()).ok());
+  std::string buffer;
+  const auto records = RecordsSection(*header, body, &buffer);
+  REQUIRE(records.ok());
+  return std::string(*records);
+}
+
+TEST_CASE("the golden plain batch stays readable", "[format]") {
+  const std::string golden = Golden("record_batch_plain", FixtureBatch());
+  CHECK((golden == FixtureBatch()));
+  CHECK((RecordsOf(golden, FixtureBatchHeader()) == FixtureRecords()));
+}
+
+TEST_CASE("the golden LZ4 batch stays readable", "[format]") {
+  const std::string golden = Golden("record_batch_lz4", FixtureLz4Batch());
+  // Other LZ4 releases may compress the same contents differently.
+  if (LZ4_versionNumber() == 10904) CHECK((golden == FixtureLz4Batch()));
+  CHECK((RecordsOf(golden, FixtureLz4BatchHeader()) == FixtureLz4Records()));
+  const auto header = DecodeBatchHeader(golden, Seed());
+  REQUIRE(header.ok());
+  CHECK(CodecOf(header->attributes) == Codec::kLz4);
+}
+
+TEST_CASE("the golden segment header stays readable", "[format]") {
+  const std::string encoded = EncodeSegmentHeader(FixtureSegmentHeader());
+  const std::string golden = Golden("segment_header", encoded);
+  CHECK((golden == encoded));
+  const auto decoded = DecodeSegmentHeader(golden);
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureSegmentHeader()));
+}
+
+// A segment as compaction leaves it: a batch with gaps in its offsets, and a producer's last batch,
+// which has no records.
+std::string CompactedSegment() {
+  BatchHeader batch;
+  batch.base_offset = 1000;
+  batch.max_timestamp_ms = 9;
+  batch.delete_horizon_ms = 1'700'000'000'000;
+  batch.leader_epoch = 7;
+  batch.record_count = 2;
+  batch.last_offset_delta = 20;
+  const std::string records =
+      Encode({.key = "k", .value = nullptr}, 9, 3) + Encode({.key = "l", .value = "v"}, 5, 7);
+  BatchHeader empty;
+  empty.base_offset = 1021;
+  empty.writer = {9001, 2};
+  empty.base_sequence = 40;
+  empty.leader_epoch = 7;
+  empty.last_offset_delta = 4;
+  return EncodeSegmentHeader({FixtureIdentity(), 1000, 1'700'000'000'000}) +
+         SealedBytes(&batch, records, CompressionType::kNone, Seed()) +
+         SealedBytes(&empty, "", CompressionType::kNone, Seed());
+}
+
+TEST_CASE("the golden compacted segment stays readable", "[format]") {
+  const std::string golden = Golden("compacted_segment", CompactedSegment());
+  CHECK((golden == CompactedSegment()));
+  REQUIRE(DecodeSegmentHeader(golden).ok());
+  const std::string_view batches = std::string_view(golden).substr(kSegmentHeaderBytes);
+  const auto first = DecodeBatchHeader(batches, Seed());
+  REQUIRE(first.ok());
+  CHECK(first->next_offset() == 1021);
+  CHECK(first->delete_horizon_ms == 1'700'000'000'000);
+  std::string_view left = batches.substr(kBatchHeaderBytes, first->body_bytes);
+  for (const int32_t offset_delta : {3, 7}) {
+    EncodedRecord record;
+    REQUIRE(DecodeRecord(&left, &record).ok());
+    CHECK(record.offset_delta == offset_delta);
+  }
+  CHECK(left.empty());
+  const auto second =
+      DecodeBatchHeader(batches.substr(static_cast<std::size_t>(first->batch_bytes())), Seed());
+  REQUIRE(second.ok());
+  CHECK((second->writer == WriterIdentity{9001, 2}));
+  CHECK(second->record_count == 0);
+  CHECK(second->next_offset() == 1026);
+}
+
+TEST_CASE("the golden journal list stays readable", "[format]") {
+  const std::string encoded = EncodeJournalList(FixtureJournalList());
+  const std::string golden = Golden("journal_list", encoded);
+  CHECK((golden == encoded));
+  const auto decoded = DecodeJournalList(golden);
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureJournalList()));
+}
+
+TEST_CASE("the golden indexes stay readable", "[format]") {
+  const auto check = [](const std::string& name, const IndexFile& index,
+                        const HeaderFormat& format) {
+    const std::string encoded = EncodeIndexFile(index, format, Seed());
+    const std::string golden = Golden(name, encoded);
+    CHECK((golden == encoded));
+    const auto decoded = DecodeIndexFile(golden, format, Seed());
+    REQUIRE(decoded.ok());
+    CHECK((*decoded == index));
+  };
+  check("offset_index", FixtureOffsetIndex(), kOffsetIndexFormat);
+  check("time_index", FixtureTimeIndex(), kTimeIndexFormat);
+}
+
+TEST_CASE("the golden key indexes stay readable", "[format]") {
+  const std::string golden = Golden("key_index", FixtureKeyIndex(), 3);
+  CHECK((golden == FixtureKeyIndex()));
+  const auto decoded = DecodeKeyIndexFile(golden, Seed());
+  REQUIRE(decoded.ok());
+  CHECK((decoded->entries == FixtureKeyEntries()));
+
+  const std::string large_pages = OldGolden("key_index", 2);
+  CHECK(
+      (large_pages == EncodeOldKeyIndex(2, FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
+  CHECK((DecodeKeyIndexFile(large_pages, Seed()).value().entries == FixtureKeyEntries()));
+
+  const std::string old = OldGolden("key_index", 1);
+  CHECK((old == EncodeOldKeyIndex(1, FixtureKeyIndexHeader(), FixtureKeyEntries(), Seed())));
+  const auto without_places = DecodeKeyIndexFile(old, Seed());
+  REQUIRE(without_places.ok());
+  std::vector<KeyEntry> expected = FixtureKeyEntries();
+  for (KeyEntry& entry : expected) entry.place = {};
+  CHECK((without_places->entries == expected));
+}
+
+TEST_CASE("the golden key summary stays readable", "[format]") {
+  const std::string golden = Golden("key_summary", FixtureKeySummary(Seed()));
+  CHECK((golden == FixtureKeySummary(Seed())));
+  const auto header = DecodeKeySummaryHeader(golden, Seed());
+  REQUIRE(header.ok());
+  CHECK(header->file_bytes() == std::ssize(golden));
+  CHECK(CheckKeySummaryTable(*header, {11, 22}, Seed()).ok());
+}
+
+TEST_CASE("the golden journal group stays readable", "[format]") {
+  const std::string golden = Golden("journal_group", FixtureGroup());
+  CHECK((golden == FixtureGroup()));
+  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
+  REQUIRE(group.ok());
+  CHECK(group->sequence == 345);
+  CHECK(group->synced_upto == 343);
+  REQUIRE(group->frames.size() == 2);
+  CHECK(group->frames[0].records == FixtureRecords());
+  CHECK(group->frames[1].first_offset == 1001);
+  CHECK((group->frames[1].writer == WriterIdentity{9001, 2}));
+}
+
+TEST_CASE("the golden journal group without frames stays readable", "[format]") {
+  GroupBuilder builder;
+  const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
+  const std::string golden = Golden("journal_mark", encoded);
+  CHECK((golden == encoded));
+  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
+  REQUIRE(group.ok());
+  CHECK(group->sequence == 345);
+  CHECK(group->frames.empty());
+}
+
+TEST_CASE("the golden watermark note stays readable", "[format]") {
+  const std::vector<NotedWatermark> watermarks = {{3, 7, 1000}, {1 << 21, 0, int64_t{1} << 40}};
+  GroupBuilder builder;
+  AddWatermarkNote(watermarks, &builder);
+  const std::string encoded(builder.Finish(kFixtureGeneration, 345, 343, FixtureLogId()));
+  const std::string golden = Golden("journal_note", encoded);
+  CHECK((golden == encoded));
+  const auto group = DecodeGroup(golden, kFixtureGeneration, FixtureLogId());
+  REQUIRE(group.ok());
+  REQUIRE(group->frames.size() == 1);
+  CHECK(IsWatermarkNote(group->frames[0]));
+  CHECK((*DecodeWatermarkNote(group->frames[0]) == watermarks));
+}
+
+TEST_CASE("the golden arena chunk stays readable", "[format]") {
+  const std::string encoded = FixtureArenaSlot(FixtureArenaChunk()) + FixtureRecords();
+  const std::string golden = Golden("arena_chunk", encoded);
+  CHECK((golden == encoded));
+  std::string file(kArenaFileBytes, '\0');
+  file.replace(0, kArenaSlotBytes, golden.substr(0, kArenaSlotBytes));
+  file.replace(kArenaTableBytes, FixtureRecords().size(), golden.substr(kArenaSlotBytes));
+  std::optional<ArenaChunkHeader> header;
+  const auto frame = DecodeArenaChunk(file, 0, kFixtureGeneration, FixtureLogId(), &header);
+  REQUIRE((frame.ok() && frame->has_value()));
+  CHECK((*frame)->records == FixtureRecords());
+  CHECK((*frame)->first_offset == 1000);
+}
+
+TEST_CASE("the golden checkpoint stays readable", "[format]") {
+  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint());
+  const std::string golden = Golden("checkpoint", encoded, 6);
+  CHECK((golden == encoded));
+  const auto decoded = DecodeCheckpoint(golden);
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureCheckpoint()));
+}
+
+TEST_CASE("a log without transactions writes version 5 of the checkpoint", "[format]") {
+  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint5());
+  const std::string golden = Golden("checkpoint", encoded, 5);
+  CHECK((golden == encoded));
+  const auto decoded = DecodeCheckpoint(golden);
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureCheckpoint5()));
+}
+
+TEST_CASE("a log without share groups writes version 4 of the checkpoint", "[format]") {
+  const std::string encoded = EncodeCheckpoint(FixtureCheckpoint4());
+  const std::string golden = Golden("checkpoint", encoded, 4);
+  CHECK((golden == encoded));
+  const auto decoded = DecodeCheckpoint(golden);
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureCheckpoint4()));
+}
+
+// The fixture, reduced to the fields of version 3.
+Checkpoint FixtureCheckpoint3() {
+  Checkpoint checkpoint = FixtureCheckpoint4();
+  for (CommittedOffset& offset : checkpoint.offsets) offset.idle_since_ms = 0;
+  return checkpoint;
+}
+
+TEST_CASE("the golden checkpoint of version 3 stays readable", "[format]") {
+  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 3));
+  REQUIRE(decoded.ok());
+  CHECK((*decoded == FixtureCheckpoint3()));
+}
+
+TEST_CASE("the golden checkpoint of version 2 stays readable", "[format]") {
+  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 2));
+  REQUIRE(decoded.ok());
+  Checkpoint expected = FixtureCheckpoint3();
+  expected.made = {};
+  CHECK((*decoded == expected));
+}
+
+TEST_CASE("the golden checkpoint of version 1 stays readable", "[format]") {
+  const auto decoded = DecodeCheckpoint(OldGolden("checkpoint", 1));
+  REQUIRE(decoded.ok());
+  Checkpoint expected = FixtureCheckpoint4();
+  expected.made = {};
+  for (PartitionCheckpoint& entry : expected.partitions) entry.newest_append_ms = 0;
+  expected.offsets_upto = 0;
+  expected.offsets.clear();
+  CHECK((*decoded == expected));
+}
+
+TEST_CASE("the golden catalog stays readable", "[format]") {
+  CatalogFile catalog = FixtureCatalog();
+  for (const int version : {1, 2}) {  // an active log, and a handed-over one
+    catalog.hand_over = version == 1 ? HandOver::kNone : HandOver::kDone;
+    const std::string encoded = EncodeCatalog(catalog);
+    const std::string golden = Golden("catalog", encoded, version);
+    CHECK((golden == encoded));
+    const auto decoded = DecodeCatalog(golden);
+    REQUIRE(decoded.ok());
+    CHECK((*decoded == catalog));
+  }
+  const ChangedCatalog changed;
+  const std::string golden = Golden("catalog", changed.bytes, 3);
+  CHECK((golden == changed.bytes));
+  CHECK((DecodeCatalog(golden).value() == changed.catalog));
+}
+
+TEST_CASE("the golden offset commit stays readable", "[format]") {
+  const std::string encoded_key = EncodeOffsetCommitKey(FixtureCommitKey());
+  const std::string encoded_value = EncodeOffsetCommitValue(FixtureCommitValue());
+  const std::string golden_key = Golden("offset_commit_key", encoded_key);
+  const std::string golden_value = Golden("offset_commit_value", encoded_value);
+  CHECK((golden_key == encoded_key));
+  CHECK((golden_value == encoded_value));
+  const auto key = DecodeOffsetCommitKey(golden_key);
+  const auto value = DecodeOffsetCommitValue(golden_value);
+  REQUIRE(key.ok());
+  REQUIRE(value.ok());
+  CHECK((*key == FixtureCommitKey()));
+  CHECK((*value == FixtureCommitValue()));
+}
+
+TEST_CASE("the golden state of a share group stays readable", "[format]") {
+  const std::string encoded_key = EncodeShareStateKey(FixtureShareKey());
+  const std::string encoded_value = EncodeShareRanges(FixtureShareRanges());
+  const std::string golden_key = Golden("share_state_key", encoded_key);
+  const std::string golden_value = Golden("share_state_value", encoded_value);
+  CHECK((golden_key == encoded_key));
+  CHECK((golden_value == encoded_value));
+  const auto key = DecodeShareStateKey(golden_key);
+  const auto ranges = DecodeShareRanges(golden_value);
+  REQUIRE(key.ok());
+  REQUIRE(ranges.ok());
+  CHECK((*key == FixtureShareKey()));
+  CHECK((*ranges == FixtureShareRanges()));
+}
+
+}  // namespace
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,14 @@
+eventlog_test(shared
+  calls_test.cc groups_test.cc refusals_test.cc fake_owner_test.cc failover_test.cc waits_test.cc
+  ../../system/limits/limited_log.cc ../../system/limits/small_disk.cc)
+target_link_libraries(shared_tests PRIVATE eventlog_lab)
+
+add_executable(shared_history history.cc)
+target_link_libraries(shared_history PRIVATE eventlog_lab)
+find_program(GO go)
+if(GO AND EVENTLOG_TEST_CLIENTS)  # the test downloads a Go module
+  set(name "shared: multi-process histories with kills are linearizable (Porcupine)")
+  add_test(NAME ${name} COMMAND ${GO} run . $<TARGET_FILE:shared_history>
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/linearizable)
+  set_tests_properties(${name} PROPERTIES LABELS shared TIMEOUT ${eventlog_test_seconds})
+endif()

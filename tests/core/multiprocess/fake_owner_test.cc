@@ -1,0 +1,155 @@
+// Tests in which a fake plays the other side of the protocol, usually the owner.
+#include <future>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "client/handle_access.h"
+#include "core/multiprocess/processes.h"
+#include "eventlog/testing/fault_file_system.h"
+#include "format/file_names.h"
+#include "journal/sync_proof.h"
+#include "multiprocess/acceptor.h"
+#include "multiprocess/commit_batch.h"
+
+namespace eventlog::test {
+namespace {
+
+namespace multiprocess = internal::multiprocess;
+
+// A fake owner. An unshared log holds the lock and the files, and this object serves the socket.
+class FakeOwner {
+ public:
+  explicit FakeOwner(const SharedLogDir& place)
+      : log_(OpenLog({.directory = place.directory()})),
+        socket_(Must(internal::SocketEndpoint::Find(internal::SocketPath(place.directory())))),
+        proof_(Must(internal::SharedMemory::Create(sizeof(internal::SyncProof), &of_proof_))) {
+    Must(log_.OpenTopic("t"));
+  }
+
+  const internal::SocketEndpoint& place() const { return socket_; }
+
+  // Simulates the owner's exit and the start of the next owner.
+  void Replace() {
+    acceptor_.reset();
+    connections_.clear();
+    acceptor_ = Must(multiprocess::Acceptor::Open(&socket_, ++owners_, &wake_));
+  }
+  int64_t owners() const { return owners_; }
+
+  // Admits guests until `call` finishes. Marks each request as started, then passes it to `serve`.
+  template <typename Call, typename Serve>
+  auto While(Call call, Serve serve) {
+    auto done = std::async(std::launch::async, call);
+    while (done.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) {
+      for (multiprocess::Channel& channel : acceptor_->TakeConnections())
+        connections_.emplace_back(std::move(channel));
+      if (multiprocess::Channel* const asking = Listen()) serve(asking);
+    }
+    return done.get();
+  }
+
+ private:
+  struct Connection {
+    explicit Connection(multiprocess::Channel its) : channel(std::move(its)) {}
+    multiprocess::Channel channel;
+    bool has_said_hello = false;
+    std::optional<internal::ReceiptPage> page;
+  };
+
+  multiprocess::Channel* Listen() {
+    for (Connection& conn : connections_) {
+      conn.channel.Receive();
+      if (!conn.channel.Take().has_value()) continue;
+      if (conn.page.has_value() && conn.page->Begin()) return &conn.channel;
+      if (std::exchange(conn.has_said_hello, true)) continue;
+      if (const auto descriptor = conn.channel.TakeDescriptor()) {
+        conn.page.emplace(Must(internal::SharedMemory::Map(*descriptor, 1, 1 << 20)));
+        conn.channel.Send(multiprocess::Response());
+      } else {
+        conn.channel.Send(multiprocess::Welcome(), of_proof_->get());
+      }
+    }
+    return nullptr;
+  }
+
+  Log log_;
+  internal::SocketEndpoint socket_;
+  std::optional<internal::OwnedDescriptor> of_proof_;
+  std::shared_ptr<internal::SharedMemory> proof_;
+  internal::Event wake_;
+  int64_t owners_ = 0;
+  std::unique_ptr<multiprocess::Acceptor> acceptor_;
+  std::list<Connection> connections_;
+};
+
+TEST_CASE("a request that crashes three owners is not sent to a fourth", "[shared]") {
+  const SharedLogDir place;
+  FakeOwner fake_owner(place);
+  fake_owner.Replace();
+  const auto end = [&](multiprocess::Channel*) { fake_owner.Replace(); };
+  Log guest = Must(fake_owner.While([&] { return Log::Open(place.options()); }, end));
+  const Topic topic = Must(guest.OpenTopic("t"));
+  const bool is_append = GENERATE(true, false);
+  const absl::Status deadly = fake_owner.While(
+      [&] { return is_append ? topic.Append({.value = "v"}).status() : topic.Compact(); }, end);
+  CHECK(absl::IsInternal(deadly));
+  CHECK_THAT(deadly.ToString(), Catch::Contains("3 owners of the log exited"));
+  CHECK(fake_owner.owners() == 4);
+}
+
+TEST_CASE("a guest rejects malformed and incomplete responses from the owner", "[shared]") {
+  const SharedLogDir place;
+  FakeOwner fake_owner(place);
+  fake_owner.Replace();
+  Log guest = Must(fake_owner.While([&] { return Log::Open(place.options()); }, [](auto) {}));
+  const Topic topic = Must(guest.OpenTopic("t"));
+  const auto append_and_hear = [&](const auto& message) {
+    const auto append = [&] { return topic.Append({.value = "v"}).status().ToString(); };
+    return fake_owner.While(append, [&](multiprocess::Channel* line) { line->Send(message); });
+  };
+  CHECK_THAT(append_and_hear(multiprocess::Welcome{77}), Catch::Contains("malformed response"));
+  CHECK_THAT(append_and_hear(multiprocess::Response{.parts = {absl::OkStatus()}}),
+             Catch::Contains("does not cover all appended records"));
+}
+
+TEST_CASE("the owner does not report rolled-back records as stored in a guest's receipt",
+          "[shared]") {
+  MemoryFileSystem disk;
+  FaultFileSystem files(&disk);
+  Log log = OpenLog({.directory = "log", .background_thread = false, .file_system = &files});
+  Must(Must(log.OpenTopic("t")).Append({.value = "first"}));
+  std::optional<internal::OwnedDescriptor> descriptor;
+  internal::ReceiptPage page(Must(internal::SharedMemory::Create(4096, &descriptor)));
+  const std::string value(900'000, 'v');  // each append must allocate space
+  const auto records_in_receipt = [&] {
+    page.Prepare();
+    multiprocess::AppendRecords request = {.parts = {{{"t", 1}, 0, {{.value = value}}}}};
+    multiprocess::CommitBatch commit_batch(internal::HandleAccess::State(log).get());
+    commit_batch.Add(&request, page, [](const multiprocess::Response&) {});
+    commit_batch.Finish();
+    return page.Read().at(0).records;
+  };
+  CHECK(records_in_receipt() == 1);
+  files.FailAll("Allocate", FaultFileSystem::Fault::kDiskFull);
+  CHECK(records_in_receipt() == 0);
+}
+
+TEST_CASE("a protocol mismatch with the owner is reported with both protocol versions",
+          "[shared]") {
+  const SharedLogDir place;
+  const FakeOwner fake_owner(place);
+  internal::LocalSocket listener = Must(fake_owner.place().Listen());
+  auto opened = std::async(std::launch::async, [&] { return Log::Open(place.options()).status(); });
+  pollfd incoming = {listener.fd(), POLLIN, 0};
+  internal::WaitForAny({&incoming, 1}, kLong);
+  multiprocess::Channel(Must(listener.Accept()))
+      .Send(multiprocess::Greeting{.protocol = 99, .owner = 1});
+  CheckError(opened.get(), ErrorReason::kLocked,
+             "uses protocol 99, but this version of eventlog uses protocol 1");
+}
+
+}  // namespace
+}  // namespace eventlog::test

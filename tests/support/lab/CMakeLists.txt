@@ -1,0 +1,34 @@
+# The fault injection framework. tests/system/crash runs a sample of it, and `./dev torture`
+# the rest.
+add_library(eventlog_lab STATIC
+  appenders.cc application.cc compaction_history.cc damage.cc damage_generator.cc damage_verifier.cc
+  damaged_log.cc ext4_disk.cc ext4_power_loss.cc failovers.cc forgetful_files.cc kills.cc
+  labelled_record.cc log_image.cc oracle.cc paged_bytes.cc power_loss.cc process_pool.cc
+  random_history.cc random_work.cc scenarios.cc shared_facts.cc simulated_disk.cc simulated_file.cc
+  simulated_names.cc survivors.cc)
+target_include_directories(eventlog_lab PUBLIC
+  ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(eventlog_lab PUBLIC
+  eventlog_testing eventlog eventlog_compile absl::any_invocable absl::span absl::status
+  absl::statusor absl::time fmt::fmt-header-only)
+eventlog_precompile(eventlog_lab)
+eventlog_unity(eventlog_lab)
+
+eventlog_test(lab
+  labelled_record_test.cc oracle_test.cc power_loss_test.cc shared_facts_test.cc
+  simulated_disk_test.cc)
+target_link_libraries(lab_tests PRIVATE eventlog_lab)
+
+find_package(CLI11 REQUIRED)
+add_executable(torture torture.cc)
+target_link_libraries(torture PRIVATE eventlog_system_calls CLI11::CLI11)
+# The campaign with Kafka clients needs the server and librdkafka.
+if(TARGET eventlog_kafka AND TARGET eventlog_kafka_client)
+  add_library(eventlog_mixed_load STATIC mixed_backups.cc mixed_load.cc)
+  target_compile_options(eventlog_mixed_load PRIVATE -O0)
+  target_link_libraries(eventlog_mixed_load
+    PUBLIC eventlog_lab PRIVATE eventlog_kafka eventlog_kafka_client RdKafka::rdkafka)
+  target_link_libraries(torture PRIVATE eventlog_mixed_load)
+  target_compile_definitions(torture PRIVATE EVENTLOG_HAS_MIXED_LOAD)
+endif()
+add_test(NAME "torture: a two-second run finds no violation" COMMAND torture --seconds 2)

@@ -1,0 +1,133 @@
+#include "support/lab/process_pool.h"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "eventlog/status_macros.h"
+#include "fmt/format.h"
+
+namespace eventlog::test {
+
+ProcessPool::ProcessPool(LogOptions options, uint64_t seed, Begin begin)
+    : options_(std::move(options)), begin_(std::move(begin)), rng_(seed) {}
+
+ProcessPool::~ProcessPool() {
+  for (std::size_t slot = 0; slot < kSize; ++slot) Kill(slot);
+}
+
+std::string ProcessPool::Run(int failovers) {
+  for (std::size_t slot = 0; slot < kSize; ++slot) Start(slot);
+  AwaitSteps();
+  while (wrong_.empty() && failovers_ < failovers && processes_ + kSize <= kMaxProcesses) {
+    absl::SleepFor(absl::Microseconds(rng_.Below(20'000)));
+    const std::vector<std::size_t> ended = Disturb();
+    AwaitSteps();  // so that an existing guest takes over, not a new process
+    for (const std::size_t slot : ended) Start(slot);
+    AwaitSteps();
+  }
+  for (std::size_t slot = 0; slot < kSize && wrong_.empty(); ++slot) LetClose(slot);
+  return wrong_;
+}
+
+void ProcessPool::Start(std::size_t slot) {
+  Slot* const own = &(*slots_)[slot];
+  own->leaves.store(false);
+  const std::size_t process = processes_++;
+  children_[slot] = fork();
+  EVENTLOG_ASSERT(children_[slot] >= 0);
+  if (children_[slot] != 0) return;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  const absl::Status worked = Work(own, process);
+  if (!worked.ok()) worked.ToString().copy(own->error.data(), own->error.size() - 1);
+  _exit(worked.ok() ? 0 : 1);
+}
+
+absl::Status ProcessPool::Work(Slot* slot, std::size_t process) {
+  LogOptions options = options_;
+  options.shared = true;
+  options.lock_timeout = absl::Minutes(1);  // a loaded machine may delay the first owner
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open(std::move(options)));
+  {
+    EVENTLOG_ASSIGN_OR_RETURN(const Step step, begin_(&log, process));
+    for (; !slot->leaves.load(); ++slot->steps) EVENTLOG_RETURN_IF_ERROR(step());
+  }
+  return log.Close();
+}
+
+std::size_t ProcessPool::FindOwner() const {
+  pid_t owner = 0;
+  std::ifstream(options_.directory + "/lock") >> owner;
+  const auto* const found = std::find(children_.begin(), children_.end(), owner);
+  return owner == 0 ? kSize : static_cast<std::size_t>(found - children_.begin());
+}
+
+std::vector<std::size_t> ProcessPool::Disturb() {
+  const std::size_t owner = FindOwner();
+  if (owner == kSize) return {};
+  const uint64_t how = rng_.Below(8);
+  if (how == 0) {
+    const std::size_t guest = (owner + 1 + rng_.Below(kSize - 1)) % kSize;
+    Kill(guest);
+    return {guest};
+  }
+  ++failovers_;
+  how == 1 ? LetClose(owner) : Kill(owner);
+  if (how < 6) return {owner};
+  std::size_t next = FindOwner();
+  for (int looks = 0; next == kSize && looks < 10'000; ++looks, next = FindOwner()) {
+    absl::SleepFor(absl::Microseconds(100));
+  }
+  if (next == kSize) return {owner};
+  absl::SleepFor(absl::Microseconds(rng_.Below(5'000)));
+  Kill(next);
+  return {owner, next};
+}
+
+void ProcessPool::Kill(std::size_t slot) {
+  if (children_[slot] == 0) return;
+  ++kills_;
+  kill(children_[slot], SIGKILL);
+  int status = 0;
+  waitpid(std::exchange(children_[slot], 0), &status, 0);
+  if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL) NoteEnd(slot, status);
+}
+
+void ProcessPool::LetClose(std::size_t slot) {
+  (*slots_)[slot].leaves.store(true);
+  int status = 0;
+  waitpid(std::exchange(children_[slot], 0), &status, 0);
+  if (status != 0) NoteEnd(slot, status);
+}
+
+void ProcessPool::AwaitSteps() {
+  constexpr int64_t kSteps = 2;  // the first step may already have been in progress
+  const absl::Time end = absl::Now() + absl::Minutes(2);
+  for (std::size_t slot = 0; slot < kSize; ++slot) {
+    const std::atomic<int64_t>& steps = (*slots_)[slot].steps;
+    const int64_t enough = steps.load() + kSteps;
+    while (wrong_.empty() && children_[slot] != 0 && steps.load() < enough) {
+      absl::SleepFor(absl::Microseconds(200));
+      if (absl::Now() > end)
+        wrong_ = fmt::format("process {} is making no progress", children_[slot]);
+      int status = 0;
+      if (waitpid(children_[slot], &status, WNOHANG) <= 0) continue;
+      children_[slot] = 0;
+      NoteEnd(slot, status);
+    }
+  }
+}
+
+void ProcessPool::NoteEnd(std::size_t slot, int status) {
+  if (!wrong_.empty()) return;
+  wrong_ = fmt::format("a process exited with status {} after {} failovers: {}", status, failovers_,
+                       (*slots_)[slot].error.data());
+}
+
+}  // namespace eventlog::test

@@ -1,0 +1,5 @@
+# Parses the headers with the tidy test's code.
+eventlog_test(errors
+  observed_errors.cc backups.cc documented_errors.cc errors_test.cc faults.cc handles.cc
+  handles_test.cc lifecycle.cc reading.cc requests.cc
+  ../../checks/tidy/outline.cc ../../checks/tidy/source.cc)

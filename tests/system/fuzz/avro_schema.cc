@@ -1,0 +1,21 @@
+// Input: two Avro schemas, separated by a NUL. A schema must be compatible with itself.
+#include "kafka/registry/avro_schema.h"
+
+#include "absl/strings/match.h"
+#include "kafka/registry/avro_resolution.h"
+#include "system/fuzz/target.h"
+
+namespace eventlog::test {
+
+FUZZ_TARGET(avro_schema) {
+  const std::size_t middle = input.find('\0');
+  const auto reader = kafka::ParseAvro(input.substr(0, middle));
+  const auto writer = kafka::ParseAvro(input.substr(middle + 1));
+  if (!reader.ok() || !writer.ok()) return Outcome::kRejected;
+  kafka::CheckReads(*reader, *writer).IgnoreError();
+  const absl::Status reads_itself = kafka::CheckReads(*reader, *reader);
+  EVENTLOG_ASSERT(reads_itself.ok() || absl::StrContains(reads_itself.message(), "too deeply"));
+  return Outcome::kDecoded;
+}
+
+}  // namespace eventlog::test

@@ -1,0 +1,225 @@
+// Seeds with the requests and batches of Kafka clients, built with the encoders of eventlog::kafka.
+#include <string>
+#include <utility>
+
+#include "core/format/fixtures.h"
+#include "kafka/protocol/admin_messages.h"
+#include "kafka/protocol/batch.h"
+#include "kafka/protocol/cluster_messages.h"
+#include "kafka/protocol/consumer_group_messages.h"
+#include "kafka/protocol/data_messages.h"
+#include "kafka/protocol/group_messages.h"
+#include "kafka/protocol/requests.h"
+#include "kafka/protocol/share_messages.h"
+#include "kafka/protocol/transaction_messages.h"
+#include "kafka/security/acls.h"
+#include "kafka/security/users.h"
+#include "kafka/transactions/transactional_id.h"
+#include "system/fuzz/corpus.h"
+
+namespace eventlog::test {
+namespace {
+
+using namespace kafka;  // NOLINT(google-build-using-namespace): the message types
+
+std::string Batch() {
+  internal::StoredBatch stored;
+  const std::string records = internal::FixtureRecords();
+  stored.header = internal::FixtureBatchHeader();
+  stored.header.base_offset = 0;
+  stored.header.kafka_crc = 0;
+  stored.header.attributes = 0;
+  stored.records = records;
+  std::string batch;
+  AppendBatch(stored, &batch);
+  return batch;
+}
+
+// Encodes a request in the newest version, or `older` versions before it.
+template <typename Request>
+std::string Sent(Request request, int older = 0) {
+  std::size_t place = 0;
+  while (kApis[place].key != Request::kApi.key) ++place;
+  const auto version = static_cast<int16_t>(Request::kApi.max_version - older);
+  std::string body;
+  Encoder(&body, version, version >= Request::kApi.flexible_from).Field(request);
+  return static_cast<char>(place) +
+         std::string(1, static_cast<char>(version - Request::kApi.min_version)) +
+         static_cast<char>(body.size() & 0xff) + static_cast<char>(body.size() >> 8) + body;
+}
+
+// Adds seeds for the state that the Kafka server stores internally.
+void AddStates(Corpus* states) {
+  TransactionalId id;
+  const auto new_id = [] { return 7; };
+  id.Init({-1, -1}, 60'000, {1, 2}, new_id);
+  id.Begin({3, 4});
+  id.Add({"t", 1});
+  id.Add({"t", 2});
+  id.AddOffsets({"g", {{"t", 1, 5}}}, [](const auto&, const auto&) { return 6; });
+  (*states)["seed-transaction"] = '\0' + id.Encode();
+  id.End(id.producer(), /*commits=*/true, /*raises_epoch=*/true, {7, 8}, new_id);
+  (*states)["seed-decided"] = '\0' + id.Encode();
+  (*states)["seed-acl"] =
+      '\1' + EncodeAcl({AclResource::kTopic, "t", AclPattern::kPrefixed, "User:a", "*",
+                        AclOperation::kRead, AclPermission::kAllow});
+  (*states)["seed-cut"] = (*states)["seed-acl"].substr(0, 9);
+  (*states)["seed-user"] = '\2' + EncodeScramKey({"a", ScramMechanism::kSha256});
+  (*states)["seed-credential"] = '\3' + EncodeScramCredential({4096, "salt", "stored", "server"});
+}
+
+// Returns the request that creates topic "t", with which the following sessions begin.
+std::string WithTopic() {
+  MetadataRequest metadata;
+  metadata.topics.emplace().push_back({{}, "t"});
+  metadata.allow_auto_topic_creation = true;
+  return Sent(metadata);
+}
+
+// Uses versions with topic names. Later versions use topic IDs, which differ between runs.
+std::string RecordSession(const std::string& batch) {
+  ProduceRequest produce;
+  produce.acks = -1;
+  produce.topics = {{"t", {}, {{0, BytesInFrame{batch}}}}};
+  FetchRequest fetch;
+  fetch.max_bytes = 1 << 20;
+  FetchRequest::Partition partition;
+  partition.max_bytes = 1 << 20;
+  fetch.topics = {{"t", {}, {partition}}};
+  return WithTopic() + Sent(produce, 1) + Sent(fetch, 6) + Sent(produce, 6);
+}
+
+std::string GroupSession() {
+  JoinGroupRequest join;
+  join.group_id = "g";
+  join.session_timeout_ms = 10'000;
+  join.protocol_type = "consumer";
+  join.protocols = {{"range", {}}};
+  OffsetCommitRequest commit;
+  commit.group_id = "g";
+  commit.topics = {{"t", {}, {OffsetCommitRequest::Partition()}}};
+  return WithTopic() + Sent(join) + Sent(join, 9) + Sent(commit, 1) + Sent(ListGroupsRequest());
+}
+
+std::string NewGroupSession() {
+  ConsumerGroupHeartbeatRequest heartbeat;
+  heartbeat.group_id = heartbeat.member_id = "m";
+  heartbeat.rebalance_timeout_ms = 1000;
+  heartbeat.subscribed_topic_names = {"t"};
+  return WithTopic() + Sent(heartbeat) + Sent(ConsumerGroupDescribeRequest{{"m"}, false});
+}
+
+std::string ShareGroupSession() {
+  ShareGroupHeartbeatRequest share;
+  share.group_id = share.member_id = "s";
+  share.subscribed_topic_names = {"t"};
+  ShareFetchRequest take;
+  take.group_id = take.member_id = "s";
+  take.max_records = take.max_bytes = 100;
+  take.topics = {{{}, {}, {{0, {}}}}};
+  ShareAcknowledgeRequest accept;
+  accept.group_id = accept.member_id = "s";
+  accept.share_session_epoch = 1;
+  accept.topics = {{{}, {}, {{0, {{0, 1, {AcknowledgeType::kAccept}}}}}}};
+  return WithTopic() + Sent(share) + Sent(take) + Sent(accept) +
+         Sent(DescribeShareGroupOffsetsRequest());
+}
+
+std::string TransactionSession() {
+  constexpr int64_t kFirstId = 946'684'800'000'000;  // the first producer ID in kafka_session
+  InitProducerIdRequest init;
+  init.transactional_id = "p";
+  init.transaction_timeout_ms = 1000;
+  AddPartitionsToTxnRequest add;
+  add.transactional_id = "p";
+  add.producer_id = kFirstId;
+  add.topics = {{"t", {0}}};
+  TxnOffsetCommitRequest offsets;
+  offsets.transactional_id = offsets.group_id = "p";
+  offsets.producer_id = kFirstId;
+  offsets.producer_epoch = 0;
+  offsets.topics.emplace_back().name = "t";
+  offsets.topics[0].partitions = {{0, 1, -1, ""}};
+  const EndTxnRequest end = {"p", kFirstId, 0, true};
+  WriteTxnMarkersRequest markers;
+  markers.markers.emplace_back().producer_id = kFirstId;
+  markers.markers[0].producer_epoch = 0;
+  markers.markers[0].topics = {{"t", {0}}};
+  return WithTopic() + Sent(init) + Sent(add, 2) + Sent(offsets, 1) + Sent(markers) + Sent(end, 1) +
+         Sent(DescribeTransactionsRequest{{"p"}});
+}
+
+std::string TopicSession() {
+  CreateTopicsRequest create;
+  create.topics.emplace_back();
+  create.topics[0].name = "t";
+  create.topics[0].num_partitions = 2;
+  DeleteTopicsRequest remove;
+  remove.topics = {{"t", {}}};
+  return Sent(create) + Sent(DescribeTopicPartitionsRequest()) + Sent(DescribeLogDirsRequest()) +
+         Sent(remove) + Sent(create, 5);
+}
+
+void AddHttpSeeds(Corpus* requests) {
+  const std::string post = "POST /faults?a=%20b&c HTTP/1.1\r\nHost: a:1\r\n";
+  (*requests)["seed-length"] = post + "Content-Length: \t3 \r\n\r\nabcGET / HTTP/1.0\r\n\r\n";
+  (*requests)["seed-chunks"] =
+      post + "Transfer-Encoding: chunked\r\n\r\n1;a\r\nx\r\nA\r\n0123456789\r\n0\r\nB: c\r\n\r\n";
+  (*requests)["seed-wishes"] = post + "Expect: 100-continue\r\nConnection: a, close\r\n\r\n";
+  (*requests)["seed-two-lengths"] = post + "Content-Length: 3\r\nContent-Length: 3\r\n\r\nabc";
+  (*requests)["seed-bare-lines"] = "GET / HTTP/1.1\nHost: a\n\n";
+  (*requests)["seed-cut"] = post;
+}
+
+void AddAvroSeeds(Corpus* schemas) {
+  const std::string order = R"({"type":"record","name":"Order","namespace":"shop","aliases":["O"],
+    "fields":[{"name":"next","type":["null","Order"],"default":null,"aliases":["after"]},
+    {"name":"state","type":{"type":"enum","name":"a.State","symbols":["A","B"],"default":"A"}},
+    {"name":"id","type":{"type":"fixed","name":"Id","size":16}},
+    {"name":"days","type":{"type":"map","values":{"type":"array","items":{"type":"int"}}}}]})";
+  (*schemas)["seed-order"] = order;
+  (*schemas)["seed-two"] = order + '\0' + order;
+  (*schemas)["seed-unions"] = std::string(R"(["long","bytes"])") + '\0' + R"(["int","string"])";
+  (*schemas)["seed-cut"] = order.substr(0, 100);
+  (*schemas)["seed-unknown"] = R"("Order")";
+}
+
+void AddLineSeeds(Corpus* files) {
+  const std::string topic = R"({"topic":"a","partitions":2,"configs":{"retention.ms":1000000}})";
+  const std::string record =
+      R"({"topic":"a","key":{"base64":"/w=="},"value":[1],"headers":[["b",null]],"partition":1})";
+  (*files)["seed-both"] = topic + "\n" + record;
+  (*files)["seed-windows"] = "\xef\xbb\xbf" + record + "\r\n\r\n" + record;
+  (*files)["seed-time"] = R"({"topic":"a","value":null,"timestamp":"2026-11-21T16:08:00.000Z"})";
+  (*files)["seed-twice"] = topic + "\n" + topic;
+  (*files)["seed-cut"] = record.substr(0, 30);
+}
+
+}  // namespace
+
+void AddKafkaSeeds(std::map<std::string, Corpus>* corpora) {
+  const std::string batch = Batch();
+  Corpus& batches = (*corpora)["kafka_batch"];
+  batches["seed-good"] = '\0' + batch;
+  batches["seed-unhashed"] = '\1' + batch;
+  batches["seed-two"] = '\0' + batch + batch;
+  batches["seed-cut"] = '\1' + batch.substr(0, batch.size() - 3);
+  batches["seed-damaged"] = '\0' + batch.substr(0, batch.size() - 1) + '!';
+  AddStates(&(*corpora)["kafka_state"]);
+  AddHttpSeeds(&(*corpora)["http_request"]);
+  AddAvroSeeds(&(*corpora)["avro_schema"]);
+  AddLineSeeds(&(*corpora)["record_lines"]);
+
+  Corpus& sessions = (*corpora)["kafka_session"];
+  sessions["seed-nothing"] = "";
+  sessions["seed-versions"] = Sent(ApiVersionsRequest()) + Sent(ApiVersionsRequest(), 5);
+  sessions["seed-records"] = RecordSession(batch);
+  sessions["seed-group"] = GroupSession();
+  sessions["seed-new-group"] = NewGroupSession();
+  sessions["seed-share-group"] = ShareGroupSession();
+  sessions["seed-transaction"] = TransactionSession();
+  sessions["seed-topics"] = TopicSession();
+  sessions["seed-damaged"] = std::string("\0\0\4\0damaged", 11);
+}
+
+}  // namespace eventlog::test
