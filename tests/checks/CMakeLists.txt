@@ -1,5 +1,5 @@
-# Checks of the source tree, the documentation and the budgets. `./dev mutants` and `./dev coverage`
-# run the other two folders.
-foreach(folder tidy budget docs)
+# Checks of the source tree, the public headers, the budgets and the documentation. `./dev mutants`
+# and `./dev coverage` run the other two folders.
+foreach(folder tidy headers budget docs)
   add_subdirectory(${folder})
 endforeach()

@@ -6,28 +6,11 @@
 # longer than a whole folder of our code. The file is named after one of the sources, because
 # clang-tidy uses the compile command of the closest name.
 tidy_folder() {
-  local file like=$1 space number=0
+  local file like=$1
   # Prefer an executable's source, whose compile command also has its definitions.
   for file; do [[ $file != */main.cc && $file != *_test.cc ]] || like=$file; done
   mkdir -p "build-clang/tidy/${1%/*}"
-  {
-    # Tests reuse names, so each gets its own copy of the namespace. Headers must be outside those
-    # copies, so they come first.
-    for file; do [[ $file != *_test.cc ]] || grep '^#include' "$file"; done | sort -u
-    for file; do
-      space=
-      [[ $file != *_test.cc ]] ||
-        space=$(sed -nE '/^namespace eventlog::(inline v1::)?(\w+) \{$/{s//\2/p;q}' "$file")
-      if [ -n "$space" ]; then
-        number=$((number + 1))
-        echo "namespace eventlog::$space {}"
-        echo "namespace eventlog::inline v1::${space}_$number { using namespace $space; }"
-        echo "#define $space ${space}_$number"
-      fi
-      echo "#include \"$PWD/$file\""
-      [ -z "$space" ] || echo "#undef $space"
-    done
-  } >"build-clang/tidy/$like"
+  tests/support/unity_source.sh "${@/#/$PWD/}" >"build-clang/tidy/$like"
   echo "--checks=-bugprone-suspicious-include --extra-arg=-Wno-shadow" \
     "--extra-arg=-iquote$PWD/${1%/*} build-clang/tidy/$like"
 }

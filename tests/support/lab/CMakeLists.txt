@@ -13,6 +13,9 @@ target_link_libraries(eventlog_lab PUBLIC
   absl::statusor absl::time fmt::fmt-header-only)
 eventlog_precompile(eventlog_lab)
 eventlog_unity(eventlog_lab)
+if(EVENTLOG_TEST_CORE_ONLY)
+  return()
+endif()
 
 eventlog_test(lab
   labelled_record_test.cc oracle_test.cc power_loss_test.cc shared_facts_test.cc

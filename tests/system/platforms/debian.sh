@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# debian.sh <suite>: bootstraps a fresh Debian of this suite, such as trixie, and runs both commands
+# debian.sh <suite>: bootstraps a fresh Debian of this suite, such as trixie, and runs the commands
 # of the README in a clone of the last commit. Needs root, debootstrap and a Debian mirror.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
@@ -25,8 +25,8 @@ in_system() {
     "$root" "$@"
 }
 
-for command in demo test; do
-  log=build/systems/$suite-$command.log
+for command in 'test core' demo test; do
+  log=build/systems/$suite-${command// /-}.log
   mkdir -p build/systems
   started=$SECONDS
   status=0
