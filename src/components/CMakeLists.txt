@@ -14,6 +14,7 @@ function(eventlog_component name)
             $<BUILD_INTERFACE:fmt::fmt-header-only>)
   set_target_properties(eventlog_${name} PROPERTIES
     EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
+  eventlog_build_on_demand(eventlog_${name})
   list(LENGTH with_SOURCES count)
   if(count GREATER 1)
     eventlog_precompile(eventlog_${name})

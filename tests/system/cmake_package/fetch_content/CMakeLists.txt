@@ -36,5 +36,7 @@ add_test(NAME app COMMAND app ${CMAKE_CURRENT_BINARY_DIR}/app-log)
 add_test(NAME clock COMMAND clock)
 add_test(NAME flags COMMAND ${CMAKE_COMMAND} -DBUILD=${CMAKE_CURRENT_BINARY_DIR}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/flags.cmake)
+add_test(NAME only_linked COMMAND ${CMAKE_COMMAND} -DBUILD=${CMAKE_CURRENT_BINARY_DIR}
+  -P ${CMAKE_CURRENT_SOURCE_DIR}/only_linked.cmake)
 add_test(NAME nothing_installed COMMAND ${CMAKE_COMMAND} -DBUILD=${CMAKE_CURRENT_BINARY_DIR}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/nothing_installed.cmake)
