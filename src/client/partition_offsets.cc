@@ -65,7 +65,7 @@ absl::StatusOr<int64_t> PartitionOffsets::EndOfEpoch(int32_t leader_epoch, int64
 // and leader elections increase only the epoch.
 bool PartitionOffsets::IsFromOtherRestore(int32_t leader_epoch, int32_t record_epoch) const {
   const Engine& engine = *topic_->engine();
-  return engine.kind() == LogKind::kDisk &&
+  return engine.storage().kind() == LogKind::kDisk &&
          internal::IsFromOtherRestore(
              leader_epoch, {partition()->leader_epoch(), record_epoch, engine.generation()});
 }

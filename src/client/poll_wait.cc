@@ -7,14 +7,15 @@ namespace eventlog::inline v1::internal {
 void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
                     absl::FunctionRef<bool()> has_updates) {
   Clock* const clock = engine->clock();
-  const bool runs_tasks = engine->callers_run_tasks();
-  if (runs_tasks) sets.push_back(engine->task_waiters());
+  const bool runs_tasks = engine->scheduler()->callers_run_tasks();
+  if (runs_tasks) sets.push_back(engine->scheduler()->waiters());
   Event event;
   const WaitRegistration registration(&event, std::move(sets));
   absl::Duration end = deadline;
   if (runs_tasks) {
-    engine->RunOneDue();  // may publish records of a producer or of another process
-    end = std::min(deadline, clock->Monotonic() + engine->UntilDue());
+    engine->scheduler()->RunDue(
+        absl::ZeroDuration());  // may publish records of a producer or of another process
+    end = std::min(deadline, clock->Monotonic() + engine->scheduler()->UntilDue());
   }
   if (has_updates()) return;
   if (clock->IsManual() && end != absl::InfiniteDuration()) return clock->AdvanceTo(end);

@@ -43,7 +43,7 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
       offer = queue->records.Next(now_, taking->reader->end());
     }
     if (!offer.has_value()) break;
-    EVENTLOG_RETURN_IF_ERROR(engine_->CheckWritable());
+    EVENTLOG_RETURN_IF_ERROR(engine_->role().CheckWritable());
     const absl::StatusOr<bool> taken = TakeOffer(*offer, taking);
     if (ReasonOf(taken.status()) == ErrorReason::kBelowLogStart) continue;  // deleted by retention
     if (!taken.ok() && !offer->is_untouched) {
@@ -91,7 +91,7 @@ absl::Status ShareAcquirer::DeadLetterExhausted(const SharePartition::Offer& off
     MutexLock lock(&from_.queue->mutex);
     from_.queue->records.Hold(offer.begin, holder, offer.deliveries);
   }
-  return WriteDeadLetter(engine_, {from_.topic, from_.queue, offer.begin, holder},
+  return WriteDeadLetter(engine_->queues(), {from_.topic, from_.queue, offer.begin, holder},
                          dead_letter_topic_, "delivery count limit reached");
 }
 

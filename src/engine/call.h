@@ -22,7 +22,7 @@ class Call {
   ~Call() {
     if (!status_.ok()) return;
     engine_->gate()->Leave();
-    engine_->DispatchEvents();
+    engine_->notifier()->Dispatch();
   }
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;

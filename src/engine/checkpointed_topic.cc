@@ -3,7 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "eventlog/status_macros.h"
+
 namespace eventlog::inline v1::internal {
+
+absl::Status CatchUp(CheckpointedTopics topics) {
+  for (CheckpointedTopic* each : topics) EVENTLOG_RETURN_IF_ERROR(each->CatchUp());
+  return absl::OkStatus();
+}
 
 LogStart CoveredUpTo(std::shared_ptr<Partition> partition, int64_t upto) {
   int64_t log_start = partition->log_start_offset();

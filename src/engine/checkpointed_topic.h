@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "catalog/topic_config.h"
 #include "format/checkpoint.h"
 #include "partition/partition.h"
 
@@ -39,6 +41,21 @@ class CheckpointedTopic {
   // is durable. `checkpoint` is null in a memory log.
   virtual std::vector<LogStart> Covered(const Checkpoint* checkpoint) const = 0;
 };
+
+// `segment_bytes` should be small, because only whole segments are deleted.
+inline TopicConfig ConfigOfCheckpointedTopic(int32_t partitions, int64_t segment_bytes) {
+  TopicConfig config;
+  config.partitions = partitions;
+  config.durability = Durability::kProcess;
+  config.segment_bytes = segment_bytes;
+  return config;
+}
+
+// All such topics of one log.
+using CheckpointedTopics = absl::Span<CheckpointedTopic* const>;
+
+// Brings committed offsets and work queues up to date.
+absl::Status CatchUp(CheckpointedTopics topics);
 
 // Returns the log start offset that deletes every segment whose records are all below `upto`.
 LogStart CoveredUpTo(std::shared_ptr<Partition> partition, int64_t upto);

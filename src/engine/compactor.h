@@ -1,7 +1,6 @@
 // Compacts topics, either incrementally on the background thread or synchronously for a caller.
 #pragma once
 
-#include <functional>
 #include <memory>
 
 #include "absl/functional/function_ref.h"
@@ -11,10 +10,11 @@
 #include "base/health.h"
 #include "base/log_time.h"
 #include "base/mutex.h"
+#include "engine/checkpointer.h"
 #include "engine/eraser.h"
+#include "engine/log_storage.h"
 #include "engine/open_topics.h"
 #include "engine/scheduler.h"
-#include "io/file_cache.h"
 #include "partition/compaction.h"
 
 namespace eventlog::inline v1::internal {
@@ -26,17 +26,16 @@ struct CompactorEnvironment {
   const Health* health = nullptr;
   const Gate* gate = nullptr;
   Scheduler* scheduler = nullptr;
+  const LogStorage* storage = nullptr;
+  Checkpointer* checkpointer = nullptr;
   Eraser* eraser = nullptr;
 };
 
-// Thread-safe. Lock order: call_mutex_, the engine's checkpoint lock, mutex_.
+// Thread-safe. Lock order: call_mutex_, the Checkpointer's lock, mutex_.
 class Compactor {
  public:
-  // `make_checkpoint` is called after segments are rolled, to make them eligible for compaction.
-  Compactor(const CompactorEnvironment& environment, std::function<absl::Status()> make_checkpoint);
+  explicit Compactor(const CompactorEnvironment& environment);
 
-  // Sets the file cache of the opened log. Must be called before any other method.
-  void Start(FileCache* files) { files_ = files; }
   // Schedules a search for partitions to compact. The background thread compacts them in steps.
   void Schedule() { log_.scheduler->Schedule(task_, absl::ZeroDuration()); }
   // Rolls each active segment that has reached max.compaction.lag.ms, so that it can be compacted.
@@ -61,9 +60,7 @@ class Compactor {
   void DoStep();
 
   const CompactorEnvironment log_;
-  const std::function<absl::Status()> make_checkpoint_;
   const Scheduler::TaskId task_;
-  FileCache* files_ = nullptr;
   bool needs_checkpoint_ = false;                                // used by RollOverdueSegments only
   Mutex call_mutex_;                                             // one Compact at a time
   Mutex mutex_;                                                  // one step at a time

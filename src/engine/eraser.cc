@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "engine/engine.h"
 #include "engine/topic_state.h"
 
 namespace eventlog::inline v1::internal {
@@ -17,11 +16,8 @@ std::pair<int32_t, int32_t> KeyOf(const Partition& partition) {
 
 }  // namespace
 
-Eraser::Eraser(Engine* engine, Scheduler* scheduler, CheckpointAfter checkpoint_after)
-    : engine_(engine),
-      scheduler_(scheduler),
-      checkpoint_after_(std::move(checkpoint_after)),
-      task_(scheduler->Add([this] { RunPending(); })) {}
+Eraser::Eraser(const EraserEnvironment& environment)
+    : log_(environment), task_(log_.scheduler->Add([this] { RunPending(); })) {}
 
 absl::Status Eraser::Erase() {
   MutexLock lock(&mutex_);
@@ -50,9 +46,9 @@ absl::Status Eraser::EraseAfterInterruption() {
 }
 
 void Eraser::Schedule() {
-  if (engine_->options().memory) return;
+  if (log_.options->memory) return;
   is_pending_.store(true);
-  scheduler_->Schedule(task_, engine_->options().tuning.checkpoint_interval);
+  log_.scheduler->Schedule(task_, log_.options->tuning.checkpoint_interval);
 }
 
 void Eraser::RunPending() {
@@ -69,13 +65,13 @@ bool Eraser::IsErasedBelow(const Partition& partition, int64_t offset) const {
 absl::Status Eraser::EraseOrReport() {
   const absl::Status erased = EraseLocked();
   if (erased.ok()) return erased;
-  engine_->ReportSoon({.kind = LogEvent::Kind::kErasureIncomplete,
-                       .message = std::string(ToStd(erased.message()))});
-  return engine_->health().Check();
+  log_.notifier->ReportSoon({.kind = LogEvent::Kind::kErasureIncomplete,
+                             .message = std::string(ToStd(erased.message()))});
+  return log_.health->Check();
 }
 
 absl::Status Eraser::EraseLocked() {
-  if (engine_->options().memory) return absl::OkStatus();
+  if (log_.options->memory) return absl::OkStatus();
   is_pending_.store(false);
   Offsets erased_below;
   if (const absl::Status erased = RunSteps(&erased_below); !erased.ok()) {
@@ -90,12 +86,15 @@ absl::Status Eraser::EraseLocked() {
 }
 
 absl::Status Eraser::RunSteps(Offsets* erased_below) {
-  Journal* const journal = engine_->journal();
-  Arena* const arena = engine_->arena();
+  Journal* const journal = log_.storage->journal();
+  Arena* const arena = log_.storage->arena();
   absl::Status unmapped;
-  const auto mark_stale = [&] {
-    EVENTLOG_RETURN_IF_ERROR(engine_->health().Check());
-    for (const auto& partition : engine_->topics().Partitions()) {
+  {
+    // No other checkpoint may run between the marking and this checkpoint. It could copy old
+    // records into a journal file that is not marked as stale (see partition/carry_over.h).
+    const Checkpointer::Guard no_checkpoint(log_.checkpointer);
+    EVENTLOG_RETURN_IF_ERROR(log_.health->Check());
+    for (const auto& partition : log_.topics->Partitions()) {
       (*erased_below)[KeyOf(*partition)] = partition->high_watermark();
     }
     // Wait for the journal group that is being written, because it may contain records of a topic
@@ -103,13 +102,10 @@ absl::Status Eraser::RunSteps(Offsets* erased_below) {
     EVENTLOG_RETURN_IF_ERROR(journal->SyncAndMark().status());
     journal->MarkStale();
     unmapped = arena->MarkStale();
-    return absl::OkStatus();
-  };
-  // No other checkpoint may run between the marking and this checkpoint. It could copy old records
-  // into a journal file that is not marked as stale (see partition/carry_over.h).
-  EVENTLOG_RETURN_IF_ERROR(checkpoint_after_(mark_stale));
+    EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->MakeGuarded());
+  }
   absl::Status erased = journal->EraseStale();
-  EVENTLOG_RETURN_IF_ERROR(engine_->health().Check());
+  EVENTLOG_RETURN_IF_ERROR(log_.health->Check());
   erased.Update(arena->EraseStale());
   erased.Update(unmapped);
   return erased;

@@ -12,30 +12,39 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "base/mutex.h"
+#include "engine/checkpointer.h"
+#include "engine/log_storage.h"
+#include "engine/notifier.h"
+#include "engine/open_topics.h"
 #include "engine/scheduler.h"
 #include "partition/partition.h"
 
 namespace eventlog::inline v1::internal {
 
-class Engine;
 class TopicState;
 
+// The parts of the log that the Eraser uses. They must outlive it.
+struct EraserEnvironment {
+  const LogOptions* options = nullptr;
+  const Health* health = nullptr;
+  Scheduler* scheduler = nullptr;
+  Notifier* notifier = nullptr;
+  const LogStorage* storage = nullptr;
+  const OpenTopics* topics = nullptr;
+  Checkpointer* checkpointer = nullptr;
+};
+
 // Thread-safe. Every method blocks on disk I/O, and does nothing in a memory log. A failed erasure
-// is retried every checkpoint_interval and at Close. Lock order: mutex_, then the checkpoint lock.
+// is retried every checkpoint_interval and at Close. Lock order: mutex_, then the Checkpointer's
+// lock.
 class Eraser {
  public:
-  // Runs its argument and then makes a checkpoint, with no other checkpoint in between.
-  using CheckpointAfter = std::function<absl::Status(absl::FunctionRef<absl::Status()>)>;
-
-  // `engine` and `scheduler` must outlive this object.
-  Eraser(Engine* engine, Scheduler* scheduler, CheckpointAfter checkpoint_after);
+  explicit Eraser(const EraserEnvironment& environment);
 
   // Erases the leftover copies of all records that have been deleted so far. Errors:
   // ResourceExhausted (kDiskFull), FailedPrecondition (kPoisoned).
@@ -68,9 +77,7 @@ class Eraser {
   absl::Status EraseOrReport() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status RunSteps(Offsets* erased_below);
 
-  Engine* const engine_;
-  Scheduler* const scheduler_;
-  const CheckpointAfter checkpoint_after_;
+  const EraserEnvironment log_;
   const Scheduler::TaskId task_;
   std::atomic<bool> is_pending_{false};
   std::atomic<bool> is_current_{false};  // an erasure has completed since the last recovery

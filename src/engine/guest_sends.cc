@@ -23,12 +23,12 @@ constexpr std::size_t kRequestParts = 128;
 absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition,
                                       const ProducerRecord& record, SendQueue::Send* send) {
   MutexLock lock(&mutex_);
-  if (queues_.empty() && !engine_->is_guest()) return false;
+  if (queues_.empty() && !log_.role->is_guest()) return false;
   if (is_closed_) return ClosedError("the log");
   const Key key = {topic.id(), partition};
   auto queue = queues_.find(key);
   if (queue == queues_.end()) {
-    EVENTLOG_ASSIGN_OR_RETURN(auto kept, engine_->topics().Find(*topic.name(), topic.id()));
+    EVENTLOG_ASSIGN_OR_RETURN(auto kept, log_.topics->Find(*topic.name(), topic.id()));
     queue = queues_.emplace(key, Queue{std::move(kept), {}}).first;
   }
   Item& item = queue->second.items.emplace_back();
@@ -39,8 +39,7 @@ absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition
   EncodedRecord copy;
   EVENTLOG_ASSERT(DecodeRecord(&bytes, &copy).ok());
   item.record = ToProducerRecord(copy);
-  item.record.timestamp =
-      absl::FromUnixMillis(TimestampMs(record, engine_->log_time().Now().wall_ms));
+  item.record.timestamp = absl::FromUnixMillis(TimestampMs(record, log_.time->Now().wall_ms));
   item.record.partition = record.partition;
   item.record.expected_version = record.expected_version;
   item.record.expected_offset = record.expected_offset;
@@ -77,10 +76,10 @@ bool GuestSends::Run() {
   if (parts.empty()) return false;
   // Enter the log's gate directly instead of creating a Call. The destructor of Call would run the
   // observer callback, which must not run inside a scheduler task.
-  absl::Status sent = engine_->gate()->Enter();
+  absl::Status sent = log_.gate->Enter();
   if (sent.ok()) {
-    sent = engine_->sharing()->owner_client()->Append(absl::MakeSpan(parts), /*wall_ms=*/0);
-    engine_->gate()->Leave();
+    sent = log_.role->sharing()->owner_client()->AppendParts(absl::MakeSpan(parts), /*wall_ms=*/0);
+    log_.gate->Leave();
   }
   MutexLock lock(&mutex_);
   for (const GuestPart& part : parts) Finish(part);

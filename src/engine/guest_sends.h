@@ -14,18 +14,32 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/gate.h"
 #include "base/mutex.h"
+#include "engine/log_storage.h"
+#include "engine/open_topics.h"
+#include "engine/role.h"
+#include "engine/scheduler.h"
 #include "engine/send_queue.h"
 #include "engine/sharing.h"
 
 namespace eventlog::inline v1::internal {
 
-class Engine;
+// The parts of the log that the Sender and its GuestSends use. They must outlive them.
+struct SenderEnvironment {
+  const LogOptions* options = nullptr;
+  const LogTime* time = nullptr;
+  Gate* gate = nullptr;
+  Scheduler* scheduler = nullptr;
+  const LogRole* role = nullptr;
+  const LogStorage* storage = nullptr;
+  const OpenTopics* topics = nullptr;
+};
 
 // Thread-safe. Lock order: mutex_, then ProducerState::mutex_.
 class GuestSends {
  public:
-  explicit GuestSends(Engine* engine) : engine_(engine) {}
+  explicit GuestSends(const SenderEnvironment& environment) : log_(environment) {}
 
   // Queues a copy of the validated record and consumes *send. Returns false if this process is the
   // owner and the queue is empty; the caller must then append the record itself. Fails with
@@ -61,7 +75,7 @@ class GuestSends {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void FlushResults() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  Engine* const engine_;
+  const SenderEnvironment log_;
   Mutex mutex_;
   std::map<Key, Queue> queues_ ABSL_GUARDED_BY(mutex_);  // only non-empty queues
   // The partition at which the next request starts, so that the partitions are served round-robin.

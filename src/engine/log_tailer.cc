@@ -1,272 +1,92 @@
 #include "engine/log_tailer.h"
 
-#include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "base/error.h"
-#include "engine/open_topics.h"
-#include "engine/topic_state.h"
-#include "format/file_names.h"
-#include "inspect/reader_sync.h"
-#include "io/durable_file.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-// Refresh at least this often, because a file change notification may be lost.
-constexpr absl::Duration kMaxRefreshInterval = absl::Milliseconds(200);
+// Whether tailing can continue after a refresh with this status. That is the case if it is OK, if
+// the writer changed the files during the read, or if the process ran out of file descriptors.
+bool IsTransient(const absl::Status& status) {
+  return status.ok() || absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
+}
 
 }  // namespace
 
-LogTailer::LogTailer(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files, Clock* clock,
-                     inspect::SyncedByWriter synced)
-    : metadata_(std::move(metadata)),
-      tail_(std::make_shared<inspect::LogTail>(metadata_, clock, std::move(synced))),
-      files_(files) {
-  if (!tail_->waits_for_writer()) return;
-  const std::string& directory = metadata_->directory();
-  watch_.emplace().Add(directory);
-  watch_->Add(JournalDirectory(directory));
-  segments_ = watch_->Add(SegmentsDirectory(directory));
+absl::StatusOr<std::unique_ptr<LogTailer>> LogTailer::Open(const TailerEnvironment& environment,
+                                                           inspect::SyncedByWriter synced) {
+  const LogOptions& options = *environment.options;
+  EVENTLOG_ASSIGN_OR_RETURN(auto partitions,
+                            PartitionTailer::Open(environment.storage->files(), options.directory,
+                                                  options.clock, std::move(synced)));
+  return std::unique_ptr<LogTailer>(new LogTailer(environment, std::move(partitions)));
 }
 
-absl::StatusOr<std::unique_ptr<LogTailer>> LogTailer::Open(FileCache* files,
-                                                           const std::string& directory,
-                                                           Clock* clock,
-                                                           inspect::SyncedByWriter synced) {
-  EVENTLOG_ASSIGN_OR_RETURN(auto metadata,
-                            inspect::LogMetadata::Open(files->file_system(), directory));
-  return std::unique_ptr<LogTailer>(
-      new LogTailer(std::move(metadata), files, clock, std::move(synced)));
+LogTailer::LogTailer(const TailerEnvironment& environment,
+                     std::unique_ptr<PartitionTailer> partitions)
+    : log_(environment), partitions_(std::move(partitions)) {
+  log_.storage->SetExternalWriter(partitions_.get());
+  log_.topics->ReadOnUse([this](const TopicState& topic) { partitions_->Follow(topic); });
+}
+
+void LogTailer::StartTask() {
+  task_ = log_.scheduler->Add([this] { TailWriter(); });
+  log_.scheduler->Schedule(task_, absl::ZeroDuration());
+}
+
+// The task that keeps a read-only log up to date. On a background thread, it waits for a file
+// change and then refreshes. Without a background thread, it refreshes once and reschedules itself,
+// to be run by a caller that is waiting for records.
+void LogTailer::TailWriter() {
+  if (has_background_thread()) partitions_->Wait();
+  const absl::Status read = Refresh();
+  if (!IsTransient(read)) {
+    log_.gate->Shut(read, absl::ZeroDuration());  // every later call returns this error
+    log_.notifier->sleepers()->Notify();
+    return;
+  }
+  log_.scheduler->Schedule(
+      task_, has_background_thread() ? absl::ZeroDuration() : FileWatch::kMinInterval);
+}
+
+// Without a background thread, refresh by running the scheduled task. That also postpones the
+// task's next run, so that the application's event loop can sleep until then.
+absl::Status LogTailer::RunMaintenance() {
+  if (has_background_thread()) return Refresh();
+  log_.scheduler->RunNow(task_);
+  return log_.gate->Check();
 }
 
 absl::Status LogTailer::Refresh() {
-  MutexLock lock(&mutex_);
-  for (int attempts = 1;; ++attempts) {
-    missed_ = absl::OkStatus();
-    EVENTLOG_RETURN_IF_ERROR(RefreshOnce());
-    // A guest must see every acknowledged record, so it retries a skipped partition now or returns
-    // the error. A read-only log leaves the partition to the next refresh.
-    if (missed_.ok() || tail_->waits_for_writer()) return absl::OkStatus();
-    if (attempts == kMaxReadAttempts || !absl::IsUnavailable(missed_)) return OwnCopy(missed_);
+  const TopicManager::Guard no_topic_change(log_.topic_manager);
+  EVENTLOG_RETURN_IF_ERROR(partitions_->Refresh());
+  if (const auto catalog = partitions_->TakeNewCatalog(); catalog.has_value()) {
+    EVENTLOG_RETURN_IF_ERROR(log_.topic_manager->AdoptCatalog(
+        *catalog, [this](const TopicState& topic) { partitions_->FollowNew(topic); }));
   }
-}
-
-absl::Status LogTailer::RefreshOnce() {
-  EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
-  // A new generation means that a writer has opened the log. Close the cached files, because the
-  // directory may have been replaced by a copy of the log before that.
-  if (generation_ != tail_->generation()) files_->ForgetAll();
-  generation_ = tail_->generation();
-  for (auto next = followed_.begin(); next != followed_.end();) {
-    const auto entry = next++;
-    if (!Refresh(&entry->second).ok()) followed_.erase(entry);
+  if (auto checkpoint = partitions_->TakeNewCheckpoint(); checkpoint.has_value()) {
+    log_.checkpointer->SetGeneration(checkpoint->generation);
+    // If the state in memory is older than the checkpoint, load it from the checkpoint. It cannot
+    // be replayed, because the writer may already have deleted those records.
+    bool is_ahead = false;
+    for (CheckpointedTopic* each : log_.checkpointed) {
+      if (each->IsBehind(*checkpoint))
+        EVENTLOG_RETURN_IF_ERROR(each->Load(&*checkpoint, &is_ahead));
+    }
   }
-  return absl::OkStatus();
+  const absl::Status folded = CatchUp(log_.checkpointed);
+  return ReasonOf(folded) == ErrorReason::kBelowLogStart ? absl::OkStatus() : folded;
 }
 
-absl::Status LogTailer::RefreshMetadata() {
-  MutexLock lock(&mutex_);
-  const int64_t before = metadata_->checkpoint_version();
-  EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
-  // The writer deletes segments after a checkpoint. Close the cached files, so that the disk space
-  // of deleted segments is freed.
-  if (metadata_->checkpoint_version() != before) files_->ForgetAll();
-  return absl::OkStatus();
-}
-
-void LogTailer::SetPaused(bool paused) {
-  MutexLock lock(&mutex_);
-  is_paused_ = paused;
-  // Free the buffered records, which would otherwise stay in memory while this process is the
-  // owner.
-  if (paused) tail_->Forget();
-}
-
-absl::Status LogTailer::Refresh(Followed* followed) {
-  if (!followed->stored.has_value()) {
-    // Retry a corrupt partition only when the checkpoint has changed, because every repair writes a
-    // new checkpoint.
-    const bool is_as_before = followed->damaged_at == metadata_->checkpoint_version();
-    return is_as_before ? absl::OkStatus() : Open(followed);
-  }
-  const absl::Status refreshed = std::exchange(followed->has_failed, false)
-                                     ? followed->stored->Reload()
-                                     : followed->stored->Refresh(followed->files_changed);
-  followed->files_changed = !is_watching_;
-  return Settle(Publish(refreshed, followed), followed);
-}
-
-absl::Status LogTailer::Open(Followed* followed) {
-  const PartitionName& name = followed->shown->name();
-  const CatalogTopic* const topic = metadata_->FindTopic(name.topic_id);
-  if (topic == nullptr) return Settle(UnknownTopic(name.topic), followed);
-  auto opened = inspect::StoredPartition::Open(tail_, *topic, name.identity.partition,
-                                               /*tail_is_new=*/true);
-  if (!opened.ok()) return Settle(opened.status(), followed);
-  followed->stored = *std::move(opened);
-  return Settle(Publish(absl::OkStatus(), followed), followed);
-}
-
-absl::Status LogTailer::Settle(const absl::Status& refresh_status, Followed* followed) {
-  if (refresh_status.ok()) return refresh_status;
-  if (ReasonOf(refresh_status) == ErrorReason::kUnknownTopic) {
-    followed->shown->Delete().IgnoreError();  // its files may already be deleted
-    return refresh_status;
-  }
-  const bool is_transient =
-      absl::IsUnavailable(refresh_status) || absl::IsResourceExhausted(refresh_status);
-  if (is_transient) missed_ = refresh_status;
-  if (is_transient && followed->generation > 0) {  // keep serving the records found earlier
-    followed->has_failed = true;
-    return absl::OkStatus();
-  }
-  followed->stored.reset();
-  followed->generation = 0;
-  followed->damaged_at = IsDamage(refresh_status) ? metadata_->checkpoint_version() : 0;
-  const PartitionName& name = followed->shown->name();
-  const PartitionCheckpoint proven = metadata_->EntryOf({name.topic_id, name.identity.partition});
-  // Publish the error together with the offsets from the checkpoint, so that a waiting reader wakes
-  // up and sees the error.
-  followed->shown->PublishWritten(
-      {.leader_epoch = metadata_->checkpoint().leader_epoch,
-       .log_start_offset = proven.log_start_offset,
-       .end_offset = std::max(proven.log_start_offset, proven.end_offset),
-       .unreadable = refresh_status});
-  return absl::OkStatus();
-}
-
-// Makes the partition's new records visible in this process. `refreshed` is the result of reading
-// the files. If it is kLogTruncated, the truncation is reported to the partition's readers instead
-// of being returned.
-absl::Status LogTailer::Publish(const absl::Status& refreshed, Followed* followed) {
-  const bool is_cut = ReasonOf(refreshed) == ErrorReason::kLogTruncated;
-  if (!is_cut) EVENTLOG_RETURN_IF_ERROR(refreshed);
-  inspect::StoredPartition& stored = *followed->stored;
-  Partition& shown = *followed->shown;
-  const uint64_t generation = stored.sealed().generation();
-  if (generation == followed->generation && stored.sealed().end_offset() == followed->sealed_end &&
-      stored.end_offset() <= shown.high_watermark() &&
-      stored.log_start_offset() <= shown.log_start_offset()) {
-    return absl::OkStatus();
-  }
-  // Extents() lists the directory again if a segment file is missing, which may also change the log
-  // start offset.
-  EVENTLOG_ASSIGN_OR_RETURN(const auto extents, stored.sealed().Extents());
-  if (stored.sealed().generation() != generation) {
-    return absl::UnavailableError("another process opened the log during the read; retry");
-  }
-  const int64_t sealed_end = stored.sealed().end_offset();
-  WrittenPartition written = {.leader_epoch = metadata_->checkpoint().leader_epoch,
-                              .log_start_offset = stored.log_start_offset(),
-                              .end_offset = stored.end_offset()};
-  for (const auto& extent : extents) {
-    written.segments.push_back({extent.name, extent.end_offset, extent.end_position});
-  }
-  written.transactions = stored.sealed().transactions();
-  if (generation != followed->generation) {
-    written.recovered_upto =
-        is_cut ? *ActualOffset(refreshed) : std::numeric_limits<int64_t>::max();
-    // If the partition was unreadable until now and has become shorter, a repair has truncated it.
-    const bool is_shorter = written.end_offset < shown.high_watermark();
-    if (followed->generation == 0 && is_shorter) written.recovered_upto = written.end_offset;
-  }
-  const int64_t shown_end =
-      std::min(shown.high_watermark(), written.recovered_upto.value_or(shown.high_watermark()));
-  for (const inspect::TailFrame* const frame : stored.FramesFrom(shown_end)) {
-    written.frames.push_back(frame->frame);
-  }
-  shown.PublishWritten(written);
-  followed->generation = generation;
-  followed->sealed_end = sealed_end;
-  stored.MarkRead(shown.high_watermark(), written.leader_epoch);
-  return absl::OkStatus();
-}
-
-std::optional<CatalogFile> LogTailer::TakeNewCatalog() {
-  MutexLock lock(&mutex_);
-  if (std::exchange(catalog_version_, metadata_->catalog_version()) == catalog_version_) {
-    return std::nullopt;
-  }
-  return metadata_->catalog();
-}
-
-std::optional<Checkpoint> LogTailer::TakeNewCheckpoint() {
-  MutexLock lock(&mutex_);
-  if (std::exchange(checkpoint_version_, metadata_->checkpoint_version()) == checkpoint_version_) {
-    return std::nullopt;
-  }
-  return metadata_->checkpoint();
-}
-
-void LogTailer::Follow(const TopicState& topic) {
-  MutexLock lock(&mutex_);
-  if (!is_paused_) tail_->Refresh().IgnoreError();  // the next Refresh reports the error
-  FollowAll(topic);
-}
-
-void LogTailer::FollowNew(const TopicState& topic) {
-  MutexLock lock(&mutex_);
-  const auto first = followed_.lower_bound({topic.id(), 0});
-  if (first != followed_.end() && first->first.first == topic.id()) FollowAll(topic);
-}
-
-void LogTailer::FollowAll(const TopicState& topic) {
-  for (const auto& partition : topic.partitions()) {
-    const auto [entry, is_new] = followed_.try_emplace(
-        {topic.id(), partition->name().identity.partition}, Followed{partition});
-    if (is_new && !is_paused_ && !Open(&entry->second).ok()) followed_.erase(entry);
-  }
-}
-
-void LogTailer::Reload(const PartitionIdentity& partition) {
-  MutexLock lock(&mutex_);
-  const auto entry = std::find_if(followed_.begin(), followed_.end(), [&](const auto& followed) {
-    return followed.second.shown->name().identity == partition;
-  });
-  if (is_paused_ || entry == followed_.end() || !entry->second.stored.has_value()) return;
-  Followed* const followed = &entry->second;
-  followed->sealed_end = -1;  // force an update even if the end offset is the same
-  // Ignore kUnknownTopic: the next Refresh also detects a deleted topic.
-  Settle(Publish(followed->stored->Reload(), followed), followed).IgnoreError();
-}
-
-// Returns whether Wait must use a short timeout. Neither an fsync nor a store into the arena causes
-// a file change notification, so records that depend on either are found only by polling. Arena
-// records of internal topics are not urgent, and wait for the next periodic refresh.
-bool LogTailer::NeedsPolling() const {
-  return tail_->HasUnproven() ||
-         std::any_of(followed_.begin(), followed_.end(), [](const auto& entry) {
-           const auto& stored = entry.second.stored;
-           if (entry.second.is_new || !stored.has_value()) return entry.second.is_new;
-           return stored->HasUnproven() ||
-                  (stored->MayBeInArena() && !IsReservedTopic(stored->topic()));
-         });
-}
-
-void LogTailer::Wait() {
-  bool soon = false;
-  {
-    MutexLock lock(&mutex_);
-    is_watching_ = true;
-    soon = NeedsPolling();
-  }
-  watch_->Wait(soon ? inspect::ReaderSync::kWriterSyncTimeout : kMaxRefreshInterval);
-  MutexLock lock(&mutex_);
-  for (auto& [key, followed] : followed_) NoteChanges(&followed);
-}
-
-// Records whether the partition's files may contain new records that bypassed the journal.
-void LogTailer::NoteChanges(Followed* followed) {
-  if (followed->watch != FileWatch::kMissing) {
-    followed->files_changed = followed->files_changed || watch_->HasChanged(followed->watch);
-    return;
-  }
-  // A partition's directory is created with its first segment.
-  if (!std::exchange(followed->is_new, false) && !watch_->HasChanged(segments_)) return;
-  followed->watch = watch_->Add(followed->shown->name().directory);
-  followed->files_changed = true;
+absl::Status LogTailer::RefreshTopics() {
+  const TopicManager::Guard no_topic_change(log_.topic_manager);
+  EVENTLOG_RETURN_IF_ERROR(partitions_->RefreshMetadata());
+  const auto catalog = partitions_->TakeNewCatalog();
+  if (!catalog.has_value()) return absl::OkStatus();
+  return log_.topic_manager->AdoptCatalog(
+      *catalog, [this](const TopicState& topic) { partitions_->FollowNew(topic); });
 }
 
 }  // namespace eventlog::inline v1::internal

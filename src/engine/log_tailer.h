@@ -1,112 +1,62 @@
-// Tails a log that another process may be writing, for OpenMode::kReadOnly and for guests. It reads
-// new records from the files, using the classes in inspect/, and publishes them: it adds them to
-// this process's Partition objects, where consumers can read them.
+// Exposes the topics, records and groups that another process writes, in a read-only log and in a
+// guest. It modifies no file.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
-#include <optional>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "base/mutex.h"
-#include "eventlog/clock.h"
-#include "eventlog/file_system.h"
-#include "format/catalog_file.h"
-#include "format/checkpoint.h"
-#include "inspect/log_tail.h"
-#include "inspect/stored_partition.h"
-#include "io/file_cache.h"
-#include "io/file_watch.h"
-#include "partition/partition.h"
+#include "base/gate.h"
+#include "engine/checkpointer.h"
+#include "engine/log_storage.h"
+#include "engine/notifier.h"
+#include "engine/open_topics.h"
+#include "engine/partition_tailer.h"
+#include "engine/scheduler.h"
+#include "engine/tailer.h"
+#include "engine/topic_manager.h"
 
 namespace eventlog::inline v1::internal {
 
-class TopicState;
+// The parts of the log that the LogTailer uses. They must outlive it.
+struct TailerEnvironment {
+  const LogOptions* options = nullptr;
+  Gate* gate = nullptr;
+  Scheduler* scheduler = nullptr;
+  Notifier* notifier = nullptr;
+  LogStorage* storage = nullptr;
+  OpenTopics* topics = nullptr;
+  CheckpointedTopics checkpointed = {};
+  Checkpointer* checkpointer = nullptr;
+  TopicManager* topic_manager = nullptr;
+};
 
-// Thread-safe, except that only one thread may call Wait.
-class LogTailer final : public ExternalWriterView {
+class LogTailer final : public Tailer {
  public:
-  // `files` is the cache that the partitions' readers use. The pointers must outlive this object. A
-  // guest passes `synced` (see inspect::LogTail) and never calls Wait, because the owner notifies
-  // it of changes. Fails like inspect::LogMetadata.
-  static absl::StatusOr<std::unique_ptr<LogTailer>> Open(FileCache* files,
-                                                         const std::string& directory, Clock* clock,
+  // Call it before the log has any topic. A guest passes `synced` (see inspect::LogTail). Fails
+  // like inspect::LogMetadata.
+  static absl::StatusOr<std::unique_ptr<LogTailer>> Open(const TailerEnvironment& environment,
                                                          inspect::SyncedByWriter synced = nullptr);
 
-  // Publishes the records written since the last call. Fails like inspect::LogTail. If reading one
-  // partition fails, the error is reported to that partition's readers, and the next call retries.
-  // In a guest, a transient error in one partition is returned to the caller instead.
-  absl::Status Refresh();
-  // Refreshes only the catalog and the checkpoint. Fails like inspect::LogMetadata.
-  absl::Status RefreshMetadata();
-  // Pauses or resumes tailing. The tailer is paused while this process is the owner and writes the
-  // partitions itself.
-  void SetPaused(bool paused);
-  // These return the catalog or the checkpoint that the last Refresh read, or nullopt if it has not
-  // changed since the previous call.
-  std::optional<CatalogFile> TakeNewCatalog();
-  std::optional<Checkpoint> TakeNewCheckpoint();
-  // Starts tailing the topic's partitions, until the topic is deleted.
-  void Follow(const TopicState& topic) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Starts tailing any new partitions of a topic that is already tailed.
-  void FollowNew(const TopicState& topic) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Schedules the task that keeps a read-only log up to date. A guest has no such task, because the
+  // owner notifies it of changes.
+  void StartTask();
 
-  // Blocks until the files may have changed, or until Stop.
-  void Wait();
-
-  void Reload(const PartitionIdentity& partition) override;
-  void Stop() override {
-    if (watch_.has_value()) watch_->Stop();
-  }
+  absl::Status Refresh() override;
+  absl::Status RefreshTopics() override;
+  absl::Status RunMaintenance() override;
+  void SetPaused(bool paused) override { partitions_->SetPaused(paused); }
+  void Stop() override { partitions_->Stop(); }
 
  private:
-  struct Followed {
-    std::shared_ptr<Partition> shown;
-    std::optional<inspect::StoredPartition> stored = {};  // nullopt if unreadable
-    int64_t damaged_at = 0;   // checkpoint version at which corruption was found
-    uint64_t generation = 0;  // log generation at the last publish
-    int64_t sealed_end = 0;   // end offset of the segments at the last publish
-    bool files_changed = true;
-    bool has_failed = false;          // the last refresh had a transient error
-    bool is_new = true;               // not seen by Wait yet
-    int watch = FileWatch::kMissing;  // file watch of the partition's directory
-  };
+  LogTailer(const TailerEnvironment& environment, std::unique_ptr<PartitionTailer> partitions);
+  bool has_background_thread() const { return *log_.options->background_thread; }
+  void TailWriter();
 
-  LogTailer(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files, Clock* clock,
-            inspect::SyncedByWriter synced);
-  absl::Status RefreshOnce() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Fails with NotFound (kUnknownTopic) if the topic was deleted.
-  absl::Status Refresh(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Open(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Handles the result of refreshing a partition, by reporting any error to the partition's
-  // readers. Returns an error only if the topic was deleted (kUnknownTopic).
-  absl::Status Settle(const absl::Status& refresh_status, Followed* followed)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Starts tailing all partitions of the topic that are not tailed yet. Refresh tail_ first.
-  void FollowAll(const TopicState& topic) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Publish(const absl::Status& refreshed, Followed* followed)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool NeedsPolling() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteChanges(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-
-  const std::shared_ptr<inspect::LogMetadata> metadata_;  // guarded by mutex_, like tail_
-  const std::shared_ptr<inspect::LogTail> tail_;
-  FileCache* const files_;
-  mutable Mutex mutex_;
-  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;  // log generation at the last refresh
-  std::map<inspect::PartitionKey, Followed> followed_ ABSL_GUARDED_BY(mutex_);
-  int64_t catalog_version_ ABSL_GUARDED_BY(mutex_) = 0;     // last seen by TakeNewCatalog
-  int64_t checkpoint_version_ ABSL_GUARDED_BY(mutex_) = 0;  // last seen by TakeNewCheckpoint
-  // The transient error that made a refresh skip a partition.
-  absl::Status missed_ ABSL_GUARDED_BY(mutex_);
-  bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
-  // Used by Wait.
-  std::optional<FileWatch> watch_;  // nullopt in a guest
-  int segments_ = FileWatch::kMissing;
-  bool is_watching_ ABSL_GUARDED_BY(mutex_) = false;
+  const TailerEnvironment log_;
+  const std::unique_ptr<PartitionTailer> partitions_;
+  Scheduler::TaskId task_ = 0;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -167,12 +167,12 @@ std::string TextOfConnectors(const std::vector<ConnectorCounts>& connectors) {
 }
 
 std::string TextOfSharing(const Engine& engine) {
-  if (engine.sharing() == nullptr) return {};
+  if (engine.role().sharing() == nullptr) return {};
   Metric role("eventlog_shared_owner", "gauge", "1: this process is the owner of the shared log.");
   Metric guests("eventlog_shared_guests", "gauge", "Guests that this process serves as the owner.");
   Metric available("eventlog_shared_owner_available", "gauge",
                    "0 if the owner is unresponsive or no process can become the owner, else 1.");
-  const Sharing::Counts counts = engine.sharing()->Count();
+  const Sharing::Counts counts = engine.role().sharing()->Count();
   role.Add({}, engine.is_guest() ? 0 : 1);
   guests.Add({}, counts.guests);
   available.Add({}, counts.has_owner ? 1 : 0);
@@ -212,15 +212,17 @@ std::string PrometheusText(Engine* engine) {
   const bool is_reopening = ReasonOf(call.status()) == ErrorReason::kPoisoned;
   if (!call.status().ok() && !is_reopening) return {};
   Metric poisoned("eventlog_poisoned", "gauge", "1: appends fail until the log is reopened.");
-  const OwnerClient* const owner_client = engine->owner_client();
-  const absl::Status health =
-      owner_client != nullptr ? owner_client->CheckWritable() : engine->health().Check();
-  poisoned.Add({}, is_reopening || ReasonOf(health) == ErrorReason::kPoisoned ? 1 : 0);
+  // In a guest, CheckWritable returns the owner's health.
+  const bool is_poisoned =
+      is_reopening || engine->health().poisoned() ||
+      ReasonOf(engine->Mutate([&](auto& log) { return log.CheckWritable(); })) ==
+          ErrorReason::kPoisoned;
+  poisoned.Add({}, is_poisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();
   engine->Refresh().IgnoreError();  // stale numbers are better than none
   return TextOfPartitions(engine->topics()) + TextOfGroups(engine) +
          TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
-         TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage_errors()) +
+         TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage().errors()) +
          poisoned.Text();
 }
 

@@ -51,6 +51,13 @@ std::shared_ptr<TopicState> OpenTopics::ById(int32_t id) const {
   return topic;
 }
 
+absl::Status OpenTopics::CheckContains(const TopicState* topic) const {
+  if (topic == nullptr || topic->engine() == nullptr || &topic->engine()->topics() != this) {
+    return MakeError(ErrorReason::kWrongLog, "the topic does not belong to this log");
+  }
+  return topic->CheckNotDeleted();
+}
+
 OpenTopics::Topics OpenTopics::all() const {
   MutexLock lock(&mutex_);
   return topics_;

@@ -1,5 +1,4 @@
-// The set of open topics. Code that only looks up topics or iterates over partitions depends on
-// this class instead of Engine.
+// The set of open topics, for lookups and iteration. TopicManager changes it.
 #pragma once
 
 #include <atomic>
@@ -42,6 +41,9 @@ class OpenTopics {
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const;
   // Returns null if no topic has this ID.
   std::shared_ptr<TopicState> ById(int32_t id) const;
+  // Checks that the topic belongs to this log and is not deleted. Errors: FailedPrecondition
+  // (kWrongLog), NotFound (kUnknownTopic).
+  absl::Status CheckContains(const TopicState* topic) const;
   Topics all() const;
   // Returns the topic names, excluding internal topics.
   std::vector<std::string> Names() const;

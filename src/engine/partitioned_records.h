@@ -1,8 +1,10 @@
 // Groups the records of one AppendAll or Write call by partition.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -14,6 +16,22 @@
 #include "partition/write_part.h"
 
 namespace eventlog::inline v1::internal {
+
+inline bool AreAllEqual(absl::Span<const int32_t> partitions) {
+  return std::adjacent_find(partitions.begin(), partitions.end(), std::not_equal_to()) ==
+         partitions.end();
+}
+
+// Adds the metadata of records that were appended to one partition, starting at `first_offset`.
+// Does nothing if `metadata` is null.
+inline void AddMetadata(absl::Span<const ProducerRecord> records, int32_t partition,
+                        int64_t first_offset, const LogMoment& now,
+                        std::vector<RecordMetadata>* metadata) {
+  if (metadata == nullptr) return;
+  for (const ProducerRecord& record : records) {
+    metadata->push_back(MetadataOf(record, partition, first_offset++, now.wall_ms));
+  }
+}
 
 // Not thread-safe.
 class PartitionedRecords {

@@ -44,6 +44,9 @@ class Scheduler {
   // Returns the time until the next task is due: zero if one is due now, infinite if none is
   // scheduled.
   absl::Duration UntilDue() const;
+  // Whether blocking API calls must run the tasks themselves, because there is no background thread
+  // or the clock is manual.
+  bool callers_run_tasks() const { return !background_ || clock_->IsManual(); }
   // Notified when a task is scheduled, for callers that run the tasks while they wait.
   WaitSet* waiters() { return &waiters_; }
   // Runs `work` while no task is running.

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "engine/acknowledgements.h"
+#include "engine/mutations.h"
 #include "eventlog/log.h"
 #include "group/memberships.h"
 #include "partition/wait_set.h"
@@ -22,14 +22,6 @@
 namespace eventlog::inline v1::internal {
 
 class TopicState;
-class WriteBatchState;
-
-// How long a guest's call waits for an unresponsive owner.
-enum class WaitPolicy {
-  kForCall,
-  kForDestructor,  // one second
-  kForPoll,        // very briefly, because Poll has its own timeout
-};
 
 // The records that a guest appends to one partition.
 struct GuestPart {
@@ -87,39 +79,14 @@ class WorkerRegistration {
 
 // A guest's client for the owner process. The caller must hold a Call (see call.h) and no lock,
 // because the methods leave the gate while they wait for the owner. After a failover they continue
-// with the new owner, which may be this process, and never store a write twice. They fail like the
-// public functions of the same names, and as documented for LogOptions::shared. Thread-safe.
-class OwnerClient {
+// with the new owner, which may be this process, and never store a write twice. They can also fail
+// as documented for LogOptions::shared. Thread-safe.
+class OwnerClient : public Mutations {
  public:
-  virtual ~OwnerClient() = default;
-
   // Appends records to several partitions, with one GuestPart per partition. Records without a
   // timestamp use `wall_ms`. A returned error applies to all records that received no offset.
-  virtual absl::Status Append(absl::Span<GuestPart> parts, int64_t wall_ms) = 0;
-  // Appends validated records. `partitions` holds the partition of each record.
-  virtual absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
-                                 absl::Span<const ProducerRecord> records, int64_t wall_ms,
-                                 std::vector<RecordMetadata>* metadata) = 0;
-  virtual absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
-                             WaitPolicy wait_policy) = 0;
-
-  // These changes are visible in the guest's engine when the call returns.
-  virtual absl::Status OpenTopic(std::string_view name, const TopicOptions& options,
-                                 bool must_be_new) = 0;
-  virtual absl::Status AlterTopic(std::string_view name, const TopicOptions& options) = 0;
-  virtual absl::Status DeleteTopic(std::string_view name) = 0;
-
-  virtual absl::Status DeleteRecords(const TopicState& topic, int32_t partition,
-                                     int64_t offset) = 0;
-  virtual absl::Status Compact(const TopicState& topic) = 0;
-  virtual absl::Status AlterOffsets(std::string_view group,
-                                    absl::Span<const TopicPartitionOffset> offsets) = 0;
-  virtual absl::Status DeleteGroup(std::string_view group) = 0;
-  virtual absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) = 0;
-  virtual absl::Status RunMaintenance(absl::Duration budget) = 0;
+  virtual absl::Status AppendParts(absl::Span<GuestPart> parts, int64_t wall_ms) = 0;
   virtual absl::Status Reopen() = 0;
-  // Returns whether the owner accepts writes, according to its last known state. Does not block.
-  virtual absl::Status CheckWritable() const = 0;
 
   // These register a consumer or a share consumer with the owner. They fail like Log::NewConsumer
   // and Log::NewShareConsumer. They fail with Unavailable if this process has become the owner; the
@@ -130,11 +97,6 @@ class OwnerClient {
       Membership* member) = 0;
   virtual absl::StatusOr<std::unique_ptr<WorkerRegistration>> Join(
       const ShareConsumerOptions& options) = 0;
-  // Like Queues::Release and WriteDeadLetter. To accept a job, use Write.
-  virtual absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
-                               absl::Duration delay) = 0;
-  virtual absl::Status Reject(const HeldRecord& job, std::string_view dead_letter_topic,
-                              std::string_view reason) = 0;
 };
 
 // Thread-safe.

@@ -28,7 +28,7 @@ absl::Status AppendUnusedMarker(Partition* partition, const LogMoment& now) {
 absl::StatusOr<bool> SkipCollidingOffsets(const TopicState& topic, const KeySearch& search,
                                           absl::Span<const ProducerRecord> records,
                                           std::vector<AppendCondition>* conditions) {
-  if (!search.has_other_partitions() || topic.engine()->kind() == LogKind::kReplicated) {
+  if (!search.has_other_partitions() || topic.engine()->storage().kind() == LogKind::kReplicated) {
     return false;
   }
   // Only the last record of the key becomes its version.

@@ -8,24 +8,41 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/acknowledgements.h"
-#include "engine/engine.h"
+#include "engine/appender.h"
 #include "engine/expectations.h"
+#include "engine/group_offsets.h"
+#include "engine/log_storage.h"
 #include "engine/offset_records.h"
+#include "engine/open_topics.h"
 #include "engine/partitioned_records.h"
+#include "engine/queues.h"
+#include "engine/replicator.h"
 #include "engine/write_batch_state.h"
 
 namespace eventlog::inline v1::internal {
+
+// The parts of the log that a BatchWrite uses.
+struct WriteEnvironment {
+  const LogOptions* options = nullptr;
+  const LogTime* time = nullptr;
+  const Replicator* replicator = nullptr;
+  const LogStorage* storage = nullptr;
+  const OpenTopics* topics = nullptr;
+  const Appender* appender = nullptr;
+  GroupOffsets* groups = nullptr;
+  Queues* queues = nullptr;
+};
 
 // Call Prepare, then Run or RunTogether, then Finish, all while holding a Call. Fails like
 // Log::Write.
 class BatchWrite {
  public:
-  // The batch must not be empty, and must outlive this object.
-  BatchWrite(Engine* engine, const WriteBatchState& batch)
-      : engine_(engine),
+  // The batch must not be empty. Both arguments must outlive this object.
+  BatchWrite(const WriteEnvironment& environment, const WriteBatchState& batch)
+      : log_(environment),
         batch_(batch),
         records_(batch.records().size()),
-        expectations_(engine->journal()) {}
+        expectations_(environment.storage->journal()) {}
 
   // Validates the batch and splits it into one WritePart per partition.
   absl::Status Prepare();
@@ -33,7 +50,7 @@ class BatchWrite {
   void SetGuest(Receipt* receipt, int64_t wall_ms);
   const std::vector<WritePart>& parts() const { return parts_; }
 
-  absl::Status Run() { return engine_->WriteParts(&parts_, expectations_, now_, sync_); }
+  absl::Status Run() { return log_.appender->WriteParts(&parts_, expectations_, now_, sync_); }
   // Runs the writes in one group commit and returns each result. Not for memory logs.
   static std::vector<absl::Status> RunTogether(absl::Span<BatchWrite* const> writes);
 
@@ -45,7 +62,7 @@ class BatchWrite {
   absl::Status AddCommit(const WriteBatchState::CommitEntry& entry);
   absl::Status AddExpectedVersions();
 
-  Engine* const engine_;
+  const WriteEnvironment& log_;
   const WriteBatchState& batch_;
   std::vector<ProducerRecord> views_;
   PartitionedRecords records_;

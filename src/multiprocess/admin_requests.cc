@@ -32,15 +32,17 @@ class AdminRequestVisitor {
     const bool is_repeated =
         known.ok() && (*known)->partition(0)->name().identity.topic == request.uuid;
     if (is_repeated) return absl::OkStatus();
-    return engine_->OpenTopic(request.name, request.options, request.must_be_new, &request.uuid)
+    return engine_->topic_manager()
+        ->OpenTopic(request.name, request.options, request.must_be_new, &request.uuid)
         .status();
   }
   absl::Status operator()(const AlterTopic& request) {
-    return engine_->AlterTopic(request.topic.name, request.options, request.topic.id);
+    return engine_->topic_manager()->AlterTopic(request.topic.name, request.options,
+                                                request.topic.id);
   }
   absl::Status operator()(const DeleteTopic& request) {
     const EventQueue::Tap tap(&response_->events);
-    return engine_->DeleteTopic(request.topic.name, request.topic.id);
+    return engine_->topic_manager()->DeleteTopic(request.topic.name, request.topic.id);
   }
   absl::Status operator()(const DeleteRecords& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, HandleOf(request.topic));
@@ -66,8 +68,8 @@ class AdminRequestVisitor {
   // free disk space now, so run retention even if it is not due.
   absl::Status operator()(const RunMaintenance& request) {
     const EventQueue::Tap tap(&response_->events);
-    engine_->RunRetention();
-    return engine_->RunMaintenance(request.budget);
+    engine_->retention()->RunNow();
+    return engine_->local_mutations().RunMaintenance(request.budget);
   }
   absl::Status operator()(const ReleaseJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
@@ -75,7 +77,8 @@ class AdminRequestVisitor {
   }
   absl::Status operator()(const RejectJob& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
-    return WriteDeadLetter(engine_, job, request.dead_letter_topic, request.reason, receipt_);
+    return WriteDeadLetter(engine_->queues(), job, request.dead_letter_topic, request.reason,
+                           receipt_);
   }
   template <typename Other>
   absl::Status operator()(const Other&) {
@@ -131,7 +134,7 @@ Response RunAdminRequest(const Request& request, Receipt* receipt, Engine* engin
   Response response;
   if (std::holds_alternative<ReopenLog>(request)) {
     response.status = engine->Reopen();
-    engine->DispatchEvents();
+    engine->notifier()->Dispatch();
     return response;
   }
   const Call call(engine);

@@ -55,8 +55,8 @@ void CommitBatch::Add(AppendRecords* request, const ReceiptPage& page, Respond r
   for (std::size_t i = 0; i < topics.size(); ++i) {
     const AppendRecords::Part& part = request->parts[i];
     const std::shared_ptr<Partition>& partition = topics[i]->partition(part.partition);
-    auto appended = engine_->BeginAppend(*topics[i], part.partition, part.records, now,
-                                         appending.receipt.get());
+    auto appended = engine_->appender().BeginAppend(*topics[i], part.partition, part.records, now,
+                                                    appending.receipt.get());
     results[i] = appended.status();
     if (!appended.ok()) continue;
     waits = waits || !partition->IsAcknowledged(*appended);
@@ -119,7 +119,8 @@ absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room
     const absl::Status added = AddElement(request.elements[i], &writing->batch);
     if (!added.ok()) return WithFailedIndex(added, i);
   }
-  BatchWrite& write = writing->write.emplace(engine_, writing->batch);
+  BatchWrite& write =
+      writing->write.emplace(engine_->local_mutations().write_environment(), writing->batch);
   EVENTLOG_RETURN_IF_ERROR(write.Prepare());
   if (write.parts().size() > room) return NoRoomForReceipt();
   write.SetGuest(writing->receipt.get(), request.wall_ms);

@@ -182,7 +182,7 @@ void ConsumerRegistry::Refuse(Registration* consumer, const absl::Status& why) {
   consumer->refusal_ = OwnCopy(why);
   consumer->is_refused_.store(true);
   has_changed_ = true;
-  engine_->sleepers()->Notify();
+  engine_->notifier()->sleepers()->Notify();
 }
 
 void ConsumerRegistry::EndSession() {

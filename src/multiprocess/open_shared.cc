@@ -51,7 +51,7 @@ absl::StatusOr<Log> OpenShared(LogOptions options, const Times& times) {
   Log log = HandleAccess::Make<Log>(engine);  // on error, its destructor cleans up
   EVENTLOG_RETURN_IF_ERROR(engine->Share(std::move(made), id));
   absl::Status opened = process->Open();
-  engine->DispatchEvents();
+  engine->notifier()->Dispatch();
   EVENTLOG_RETURN_IF_ERROR(opened);
   return log;
 }

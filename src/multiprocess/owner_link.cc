@@ -51,7 +51,7 @@ absl::Status OwnerLink::Wait::Tick() {
   if (waited >= kTick) {
     // Deliver events to the observer here, because the background thread may also be waiting for
     // the owner.
-    link_->engine_->DispatchEvents();
+    link_->engine_->notifier()->Dispatch();
     if (IsInterrupted()) {
       return MakeError(ErrorReason::kTimedOut, "the wait for the owner of the log was interrupted");
     }
@@ -226,7 +226,7 @@ void OwnerLink::SetSilence(absl::Duration silence, std::string why) {
     why_silent_ = std::move(why);
     if (silence == absl::ZeroDuration()) needs_probe_ = false;
   }
-  if (is_back) engine_->sleepers()->Notify();  // share consumers can request jobs again
+  if (is_back) engine_->notifier()->sleepers()->Notify();  // share consumers can request jobs again
 }
 
 void OwnerLink::Hurry() {

@@ -89,7 +89,7 @@ absl::StatusOr<std::vector<int32_t>> RemoteOwner::Count(const std::vector<Receip
   return std::vector<int32_t>();
 }
 
-absl::Status RemoteOwner::Append(absl::Span<GuestPart> parts, int64_t wall_ms) {
+absl::Status RemoteOwner::AppendParts(absl::Span<GuestPart> parts, int64_t wall_ms) {
   OwnerLink::Wait wait(link_, WaitPolicy::kForCall);
   for (;;) {
     Request request = AppendRecords{wall_ms};
@@ -116,9 +116,19 @@ absl::Status RemoteOwner::Append(absl::Span<GuestPart> parts, int64_t wall_ms) {
   }
 }
 
+absl::StatusOr<int64_t> RemoteOwner::Append(const TopicState& topic, int32_t partition,
+                                            const ProducerRecord& record, const LogMoment& now) {
+  EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
+  GuestPart part = {&topic, partition, {&record, 1}};
+  EVENTLOG_RETURN_IF_ERROR(AppendParts({&part, 1}, now.wall_ms));
+  EVENTLOG_RETURN_IF_ERROR(part.status);
+  return part.offsets.front();
+}
+
 absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
-                                    absl::Span<const ProducerRecord> records, int64_t wall_ms,
+                                    absl::Span<const ProducerRecord> records, const LogMoment& now,
                                     std::vector<RecordMetadata>* metadata) {
+  const int64_t wall_ms = now.wall_ms;
   // Send records with preconditions as one atomic write. If a failover interrupted a plain append
   // partway, the records already stored could make the preconditions of the remaining ones fail on
   // retry.
@@ -143,7 +153,7 @@ absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const in
     }
     parts.back().records = {parts.back().records.data(), parts.back().records.size() + 1};
   }
-  EVENTLOG_RETURN_IF_ERROR(Append(absl::MakeSpan(parts), wall_ms));
+  EVENTLOG_RETURN_IF_ERROR(AppendParts(absl::MakeSpan(parts), wall_ms));
   std::vector<RecordMetadata> stored(records.size());
   for (const GuestPart& part : parts) {
     const auto first = static_cast<std::size_t>(part.records.data() - sorted.data());
@@ -188,16 +198,17 @@ absl::StatusOr<Reply> RemoteOwner::Change(const Request& request, std::size_t pa
 
 absl::StatusOr<JobRef> RemoteOwner::RefOf(const HeldRecord& job) const {
   if (job.queue == nullptr) return Acknowledgements().Add(job).status();  // the job is not held
-  EVENTLOG_RETURN_IF_ERROR(engine_->CheckTopic(job.topic.get()));
+  EVENTLOG_RETURN_IF_ERROR(engine_->topics().CheckContains(job.topic.get()));
   const ShareStateKey& key = job.queue->key;
   return JobRef{key.group, RefOfTopic(*job.topic), key.partition, job.offset, job.holder};
 }
 
 absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch) {
+  EVENTLOG_RETURN_IF_ERROR(batch.CheckSize(engine_->options()));
   GuestWrite write(engine_->log_time().Now().wall_ms, batch.size());
   for (const auto& entry : batch.records()) {
     const ProducerRecord record = batch.View(entry);
-    absl::Status refused = engine_->CheckTopic(entry.topic.get());
+    absl::Status refused = engine_->topics().CheckContains(entry.topic.get());
     if (refused.ok()) refused = entry.topic->CheckLatest(record);
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
     write.SetRecord(entry.element, *entry.topic, record, entry.topic->Route(record));
@@ -206,7 +217,7 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
     write.Set(entry.element, WriteElements::Commit{entry.group, entry.offset});
   }
   for (const auto& entry : batch.versions()) {
-    const absl::Status refused = engine_->CheckTopic(entry.topic.get());
+    const absl::Status refused = engine_->topics().CheckContains(entry.topic.get());
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
     write.Set(entry.element,
               WriteElements::Version{RefOfTopic(*entry.topic), batch.KeyOf(entry), entry.version});
@@ -219,11 +230,11 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
   return write;
 }
 
-absl::Status RemoteOwner::Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
-                                WaitPolicy wait_policy) {
-  EVENTLOG_RETURN_IF_ERROR(batch.CheckSize(engine_->options()));
+absl::Status RemoteOwner::Write(const WriteBatchState& batch,
+                                std::vector<RecordMetadata>* metadata) {
+  if (batch.size() == 0) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const GuestWrite write, ElementsOf(batch));
-  return SendWrite(write, metadata, wait_policy);
+  return SendWrite(write, metadata, WaitPolicy::kForCall);
 }
 
 absl::Status RemoteOwner::SendWrite(const GuestWrite& write, std::vector<RecordMetadata>* metadata,
@@ -260,24 +271,32 @@ absl::StatusOr<TopicRef> RemoteOwner::FindTopic(std::string_view name) {
   return RefOfTopic(*topic);
 }
 
-absl::Status RemoteOwner::OpenTopic(std::string_view name, const TopicOptions& options,
-                                    bool must_be_new) {
+absl::StatusOr<std::shared_ptr<TopicState>> RemoteOwner::OpenTopic(std::string_view name,
+                                                                   const TopicOptions& options,
+                                                                   bool must_be_new) {
+  EVENTLOG_RETURN_IF_ERROR(CheckUserTopicName(name));
+  EVENTLOG_RETURN_IF_ERROR(ConfigFromOptions(options).status());
   EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
-  const auto known = engine_->topics().Find(name);
-  if (known.ok() && !must_be_new) return CheckCompatible((*known)->config(), options);
+  if (auto known = engine_->topics().Find(name); known.ok() && !must_be_new) {
+    EVENTLOG_RETURN_IF_ERROR(CheckCompatible((*known)->config(), options));
+    return known;
+  }
   const multiprocess::OpenTopic request = {std::string(name), options, must_be_new,
                                            Uuid::Generate(engine_->options().random)};
   EVENTLOG_RETURN_IF_ERROR(Change(request).status());
-  return engine_->RefreshTopics();
+  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
+  return engine_->topics().Find(name);
 }
 
 absl::Status RemoteOwner::AlterTopic(std::string_view name, const TopicOptions& options) {
+  EVENTLOG_RETURN_IF_ERROR(CheckUserTopicName(name));
   EVENTLOG_ASSIGN_OR_RETURN(const TopicRef topic, FindTopic(name));
   EVENTLOG_RETURN_IF_ERROR(Change(multiprocess::AlterTopic{topic, options}).status());
   return engine_->RefreshTopics();
 }
 
 absl::Status RemoteOwner::DeleteTopic(std::string_view name) {
+  EVENTLOG_RETURN_IF_ERROR(CheckUserTopicName(name));
   const absl::StatusOr<TopicRef> topic = FindTopic(name);
   if (!topic.ok() && !absl::IsNotFound(topic.status())) return topic.status();
   // The request is sent for a missing topic too, so that the owner completes an interrupted
@@ -301,7 +320,8 @@ absl::Status RemoteOwner::DeleteRecords(const TopicState& topic, int32_t partiti
 absl::Status RemoteOwner::ReportEvents(const absl::StatusOr<Reply>& reply) {
   EVENTLOG_RETURN_IF_ERROR(reply.status());
   if (!engine_->is_guest()) return absl::OkStatus();  // this process already reported them
-  for (const EventQueue::Event& event : reply->response->events) engine_->ReportSoon(event);
+  for (const EventQueue::Event& event : reply->response->events)
+    engine_->notifier()->ReportSoon(event);
   return absl::OkStatus();
 }
 
@@ -310,6 +330,12 @@ absl::Status RemoteOwner::Compact(const TopicState& topic) {
 }
 
 absl::Status RemoteOwner::RunMaintenance(absl::Duration budget) {
+  {
+    // Leave the gate while running this process's tasks. The send task may wait for the owner, and
+    // a thread that waits inside the gate would block a failover.
+    const Gate::Outside outside(engine_->gate());
+    engine_->scheduler()->RunDue(budget);
+  }
   return ReportEvents(Change(multiprocess::RunMaintenance{budget}));
 }
 
@@ -325,6 +351,15 @@ absl::Status RemoteOwner::CheckWritable() const {
 }
 
 // --- Groups
+
+absl::Status RemoteOwner::Commit(const ConsumerGroupMetadata& member,
+                                 std::vector<TopicPartitionOffset> offsets,
+                                 WaitPolicy wait_policy) {
+  WriteBatchState batch;
+  batch.CommitOffsets(member, offsets);
+  EVENTLOG_ASSIGN_OR_RETURN(const GuestWrite write, ElementsOf(batch));
+  return SendWrite(write, nullptr, wait_policy);
+}
 
 absl::Status RemoteOwner::AlterOffsets(std::string_view group,
                                        absl::Span<const TopicPartitionOffset> offsets) {
@@ -360,6 +395,12 @@ absl::StatusOr<std::unique_ptr<WorkerRegistration>> RemoteOwner::Join(
   return std::make_unique<GuestWorker>(link_, consumers_, std::move(consumer), options);
 }
 
+absl::Status RemoteOwner::Accept(const HeldRecord& job) {
+  WriteBatchState batch;
+  batch.Accept(job);
+  return Write(batch, nullptr);
+}
+
 absl::Status RemoteOwner::Release(const HeldRecord& job, const ShareRetries& retries,
                                   absl::Duration delay) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
@@ -368,8 +409,9 @@ absl::Status RemoteOwner::Release(const HeldRecord& job, const ShareRetries& ret
   return absl::OkStatus();
 }
 
-absl::Status RemoteOwner::Reject(const HeldRecord& job, std::string_view dead_letter_topic,
-                                 std::string_view reason) {
+// The owner reads the record from the log.
+absl::Status RemoteOwner::Reject(const HeldRecord& job, const RecordView& /*record*/,
+                                 std::string_view dead_letter_topic, std::string_view reason) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
   EVENTLOG_RETURN_IF_ERROR(
       Change(RejectJob{ref, std::string(dead_letter_topic), std::string(reason)}).status());

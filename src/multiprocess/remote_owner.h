@@ -23,36 +23,43 @@ class RemoteOwner final : public OwnerClient {
   RemoteOwner(Engine* engine, OwnerLink* link, ConsumerRegistry* consumers)
       : engine_(engine), link_(link), consumers_(consumers) {}
 
-  absl::Status Append(absl::Span<GuestPart> parts, int64_t wall_ms) override;
+  absl::Status CheckWritable() const override;
+  absl::Status PrepareSend() override { return CheckWritable(); }
+  absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
+                                 const ProducerRecord& record, const LogMoment& now) override;
+  absl::Status AppendParts(absl::Span<GuestPart> parts, int64_t wall_ms) override;
   absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
-                         absl::Span<const ProducerRecord> records, int64_t wall_ms,
+                         absl::Span<const ProducerRecord> records, const LogMoment& now,
                          std::vector<RecordMetadata>* metadata) override;
-  absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata,
-                     WaitPolicy wait_policy) override;
+  absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata) override;
 
-  absl::Status OpenTopic(std::string_view name, const TopicOptions& options,
-                         bool must_be_new) override;
+  absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic(std::string_view name,
+                                                        const TopicOptions& options,
+                                                        bool must_be_new) override;
   absl::Status AlterTopic(std::string_view name, const TopicOptions& options) override;
   absl::Status DeleteTopic(std::string_view name) override;
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) override;
   absl::Status Compact(const TopicState& topic) override;
+  absl::Status RunMaintenance(absl::Duration budget) override;
+  absl::Status Reopen() override;
+
+  absl::Status Commit(const ConsumerGroupMetadata& member,
+                      std::vector<TopicPartitionOffset> offsets, WaitPolicy wait_policy) override;
   absl::Status AlterOffsets(std::string_view group,
                             absl::Span<const TopicPartitionOffset> offsets) override;
   absl::Status DeleteGroup(std::string_view group) override;
   absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) override;
-  absl::Status RunMaintenance(absl::Duration budget) override;
-  absl::Status Reopen() override;
-  absl::Status CheckWritable() const override;
-
   absl::StatusOr<std::unique_ptr<ConsumerRegistration>> Join(
       const ConsumerOptions& options, absl::Span<const std::shared_ptr<TopicState>> named,
       Membership* member) override;
+
   absl::StatusOr<std::unique_ptr<WorkerRegistration>> Join(
       const ShareConsumerOptions& options) override;
+  absl::Status Accept(const HeldRecord& job) override;
   absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
                        absl::Duration delay) override;
-  absl::Status Reject(const HeldRecord& job, std::string_view dead_letter_topic,
-                      std::string_view reason) override;
+  absl::Status Reject(const HeldRecord& job, const RecordView& record,
+                      std::string_view dead_letter_topic, std::string_view reason) override;
 
  private:
   // Sends a request that the owner applies atomically, and retries it after a failover unless it

@@ -156,7 +156,7 @@ void ServedGuest::FindWatched() {
 // adds no cost to appends.
 void ServedGuest::Listen() {
   if (registration_.has_value()) return;
-  std::vector<WaitSet*> sets = {engine_->guests()};
+  std::vector<WaitSet*> sets = {engine_->notifier()->guests()};
   for (const auto& [key, watched] : watched_) sets.push_back(watched.partition->waiters());
   for (const auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr) sets.push_back(consumer.member->waiters());

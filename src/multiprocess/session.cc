@@ -102,8 +102,8 @@ absl::Status Session::TakeNotification(std::string_view message) {
   consumers_->Apply(notification, looked);
   generation_ = ProofIn(*proof_).generation();
   if (link_->SetHealth(notification.health) && !notification.health.ok()) {
-    engine_->ReportSoon({.kind = LogEvent::Kind::kPoisoned,
-                         .message = std::string(ToStd(notification.health.message()))});
+    engine_->notifier()->ReportSoon({.kind = LogEvent::Kind::kPoisoned,
+                                     .message = std::string(ToStd(notification.health.message()))});
   }
   return absl::OkStatus();
 }

@@ -50,8 +50,8 @@ void SharedProcess::Run() {
   if (IsGone(ended)) {  // all further calls fail with this error
     link_.SetFailure(ended);
     engine_->gate()->Shut(ended, absl::ZeroDuration());
-    engine_->sleepers()->Notify();
-    engine_->ReportSoon(
+    engine_->notifier()->sleepers()->Notify();
+    engine_->notifier()->ReportSoon(
         {.kind = LogEvent::Kind::kNoOwner, .message = std::string(ended.message())});
   }
   GuestServer* server = nullptr;
@@ -116,9 +116,9 @@ absl::Status SharedProcess::HandleFailedAttempt(const absl::Status& failed, Sear
   }
   if (Now() - search->failing_since < times_.for_listener) return absl::OkStatus();
   link_.SetFailure(failed);
-  engine_->sleepers()->Notify();
+  engine_->notifier()->sleepers()->Notify();
   if (!std::exchange(has_reported_failure_, true)) {
-    engine_->ReportSoon(
+    engine_->notifier()->ReportSoon(
         {.kind = LogEvent::Kind::kNoOwner, .message = std::string(failed.message())});
   }
   return absl::OkStatus();
@@ -169,9 +169,9 @@ absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening)
   }
   NoteLife();
   link_.SetOwner(id_);  // pending calls now connect to this process
-  engine_->ReportSoon({.kind = LogEvent::Kind::kOwner,
-                       .message = is_opening ? "this process is the owner of the log"
-                                             : "this process has taken over the log"});
+  engine_->notifier()->ReportSoon({.kind = LogEvent::Kind::kOwner,
+                                   .message = is_opening ? "this process is the owner of the log"
+                                                         : "this process has taken over the log"});
   return absl::OkStatus();
 }
 
@@ -211,7 +211,7 @@ absl::Status SharedProcess::BecomeGuest(bool is_opening) {
   has_reported_failure_ = false;
   NoteLife();
   link_.SetOwner(session_->owner());
-  engine_->sleepers()->Notify();  // share consumers can request jobs again
+  engine_->notifier()->sleepers()->Notify();  // share consumers can request jobs again
   return absl::OkStatus();
 }
 
@@ -261,7 +261,7 @@ void SharedProcess::ProbeOwner(const absl::Status& locked) {
                                       ToStd(locked.message()));
   if (silence >= times_.report_unresponsive && !has_reported_failure_ &&
       !has_reported_silence_.exchange(true)) {
-    engine_->ReportSoon(
+    engine_->notifier()->ReportSoon(
         {.kind = LogEvent::Kind::kOwnerSilent, .duration = silence, .message = why});
   }
   link_.SetSilence(silence, std::move(why));
@@ -295,7 +295,7 @@ void SharedProcess::Stop(absl::Duration timeout) {
   MutexLock stopping(&stop_mutex_);
   if (stops_.load()) return;
   link_.Hurry();
-  while (engine_->sender()->guest_sends()->Close()) engine_->RunSends();
+  while (engine_->sender()->guest_sends()->Close()) engine_->sender()->RunNow();
   link_.Close(timeout);
   engine_->gate()->Shut(ClosedError("the log"), absl::ZeroDuration());  // aborts slow requests
   StopThread();

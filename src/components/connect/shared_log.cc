@@ -29,7 +29,7 @@ absl::Status SharedLog::Check(std::string_view topic, const ProducerRecord& reco
 }
 
 void SharedLog::Report(LogEvent::Kind kind, std::string message) {
-  HandleAccess::State(log_)->Report({.kind = kind, .message = std::move(message)});
+  HandleAccess::State(log_)->notifier()->Report({.kind = kind, .message = std::move(message)});
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -333,7 +333,7 @@ void RequestHandler::Refresh() {
   // Replication changes the users and ACLs only on a follower, so a leader can skip the check. A
   // new leader checks once more, for changes that it received as a follower since the previous
   // request.
-  const bool follows = !engine_->CheckWritable().ok();
+  const bool follows = !engine_->role().CheckWritable().ok();
   const bool has_followed = std::exchange(follows_, follows);
   if ((!follows && !has_followed) || (!users_.HasChanged() && !acls_.HasChanged())) return;
   const internal::Call call(engine_.get());
@@ -405,7 +405,7 @@ void RequestHandler::Reset() {
   Clear();
   live_members_.Reset();
   for (const std::string& name : engine_->topics().Names())
-    engine_->DeleteTopic(name).IgnoreError();
+    engine_->topic_manager()->DeleteTopic(name).IgnoreError();
   for (const std::string& group : engine_->offsets()->Groups()) {
     engine_->groups()->DeleteGroup(group).IgnoreError();
   }
@@ -569,7 +569,7 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
   // does not store transactions. We report an authorization failure because clients would retry any
   // other error.
   const bool has_any = request.key_type != CoordinatorType::kTransaction ||
-                       engine_->kind() != internal::LogKind::kReplicated;
+                       engine_->storage().kind() != internal::LogKind::kReplicated;
   const auto find = [&](const std::string& key) -> FindCoordinatorResponse::Coordinator {
     if (!IsCoordinatorKey(request.key_type, key, version)) {
       return {.key = key, .error_code = ErrorCode::kInvalidRequest};

@@ -12,9 +12,9 @@ absl::StatusOr<CopyResponse> CopySource::Answer(Engine* engine, const CopyReques
                                                 absl::FunctionRef<Newest()> newest) {
   if (request.topic_id < 0) return Describe(engine, request, applied, newest);
   CopyResponse response;
-  EVENTLOG_ASSIGN_OR_RETURN(
-      response.bytes,
-      engine->ReadForCopy({request.topic_id, request.partition}, request.offset, kMaxBytes));
+  EVENTLOG_ASSIGN_OR_RETURN(response.bytes,
+                            engine->copier().ReadForCopy({request.topic_id, request.partition},
+                                                         request.offset, kMaxBytes));
   response.copy = request.copy;
   response.size = response.bytes.size();
   const uint64_t from = std::min<uint64_t>(request.position, response.size);
@@ -36,7 +36,7 @@ absl::StatusOr<CopyResponse> CopySource::Describe(Engine* engine, const CopyRequ
   // topics and log start offsets change only through entries.
   if (!resumes) described = find(applied);
   if (described == descriptions_.end()) {
-    EVENTLOG_ASSIGN_OR_RETURN(const LogCopy copy, engine->DescribeForCopy());
+    EVENTLOG_ASSIGN_OR_RETURN(const LogCopy copy, engine->copier().DescribeForCopy());
     const Newest now = newest();
     // An entry after `applied` has changed a work queue, and the description may include that
     // change. The follower would apply the entry again after the copy, which would undo the

@@ -55,7 +55,7 @@ absl::StatusOr<bool> CopyTarget::Store() {
     EVENTLOG_RETURN_IF_ERROR(std::exchange(partition_, nullptr)->AppendStored(taken_));
   }
   if (!has_description_ || !wanted_.empty()) return false;
-  EVENTLOG_RETURN_IF_ERROR(engine_->FinishCopy(std::move(description_)));
+  EVENTLOG_RETURN_IF_ERROR(engine_->copier().FinishCopy(std::move(description_)));
   return true;
 }
 
@@ -74,7 +74,8 @@ absl::Status CopyTarget::Begin(std::string_view description) {
                    "its length does not match the sizes of the catalog and checkpoint in it");
   EVENTLOG_ASSIGN_OR_RETURN(description_.catalog, DecodeCatalog(catalog));
   EVENTLOG_ASSIGN_OR_RETURN(description_.checkpoint, DecodeCheckpoint(checkpoint));
-  EVENTLOG_ASSIGN_OR_RETURN(std::vector<MissingRecords> missing, engine_->BeginCopy(description_));
+  EVENTLOG_ASSIGN_OR_RETURN(std::vector<MissingRecords> missing,
+                            engine_->copier().BeginCopy(description_));
   for (MissingRecords& records : missing) {
     const int64_t next_offset = records.partition->high_watermark();
     wanted_.push_back({std::move(records), next_offset});

@@ -140,8 +140,10 @@ absl::StatusOr<std::unique_ptr<EntryStore>> EntryStore::Open(LogOptions options,
 EntryStore::~EntryStore() { static_cast<void>(engine_->Close(absl::InfiniteDuration())); }
 
 absl::Status EntryStore::Load(Contents* contents) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto entries_topic, engine_->OpenTopic("cuts", {}));
-  EVENTLOG_ASSIGN_OR_RETURN(const auto notes_topic, engine_->OpenTopic("notes", {}));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto entries_topic,
+                            engine_->topic_manager()->OpenTopic("cuts", {}));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto notes_topic,
+                            engine_->topic_manager()->OpenTopic("notes", {}));
   entries_ = entries_topic->partition(0);
   notes_ = notes_topic->partition(0);
   first_write_ = entries_->high_watermark();
@@ -172,7 +174,7 @@ ReplicaId EntryStore::replica_id() const {
   return LoadLe<ReplicaId>(engine_->log_id().bytes.data());
 }
 
-absl::Status EntryStore::EnsureJournalSpace() { return engine_->EnsureJournalSpace(); }
+absl::Status EntryStore::EnsureJournalSpace() { return engine_->appender().EnsureJournalSpace(); }
 
 absl::Status EntryStore::Write(const JournalWrite& write, const EntryId& committed) {
   const std::string value = EncodeEntry(write, committed);
@@ -186,7 +188,7 @@ absl::Status EntryStore::Write(const JournalWrite& write, const EntryId& committ
 
 absl::Status EntryStore::Sync() {
   const absl::Status synced = AwaitAppend(engine_->journal(), entries_, entries_->AppendedSoFar());
-  engine_->DispatchEvents();
+  engine_->notifier()->Dispatch();
   return synced;
 }
 
@@ -207,7 +209,7 @@ absl::Status EntryStore::Reset(const ReplicaNotes& notes) {
   EVENTLOG_RETURN_IF_ERROR(Sync());
   offsets_.clear();
   first_write_ = entries_->high_watermark();
-  const absl::Status deleted = engine_->DeleteRecords(entries_, first_write_);
+  const absl::Status deleted = engine_->retention()->DeleteRecords(entries_, first_write_);
   // If the log start offset has advanced, the entries are logically deleted. An error then only
   // means that a segment file could not be removed, so it is ignored.
   return entries_->log_start_offset() >= first_write_ ? absl::OkStatus() : deleted;
@@ -222,7 +224,7 @@ int64_t EntryStore::Forget(const EntryId& base) {
 }
 
 absl::Status EntryStore::DeleteBelow(int64_t offset) {
-  return engine_->DeleteRecords(entries_, offset);
+  return engine_->retention()->DeleteRecords(entries_, offset);
 }
 
 }  // namespace eventlog::inline v1::internal

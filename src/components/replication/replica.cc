@@ -68,7 +68,7 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
   node = std::make_shared<internal::ReplicaNode>(log, std::move(options));
   auto engine = std::make_shared<internal::Engine>(node->log_options(), node);
   const absl::Status opened = engine->Open();
-  engine->DispatchEvents();
+  engine->notifier()->Dispatch();
   EVENTLOG_RETURN_IF_ERROR(opened);
   replica.state_->log = internal::HandleAccess::Make<Log>(engine);
   EVENTLOG_RETURN_IF_ERROR(node->Start(engine.get()));

@@ -163,7 +163,7 @@ std::optional<Leadership> ReplicaNode::NextRecord(const Leadership& stored) {
       return std::nullopt;
     }
     const int64_t epoch =
-        std::max<int64_t>(protocol_->chain().last().epoch, engine_->leader_epoch());
+        std::max<int64_t>(protocol_->chain().last().epoch, engine_->applier().leader_epoch());
     Lineage lineage = notes_.lineage;
     if (is_promoted_) lineage = {Uuid(), lineage.log, protocol_->chain().last()};
     if (lineage.log == Uuid()) lineage.log = Uuid::Generate(log_options_.random);
@@ -232,7 +232,7 @@ void ReplicaNode::ReportError(const std::string& error) {
   if (error.empty()) next_report_ = now + options_.replica_lag_time_max;
   if (now < next_report_) return;
   next_report_ = now + kReportAgain;
-  engine_->Report({.kind = LogEvent::Kind::kReplicaError, .message = error});
+  engine_->notifier()->Report({.kind = LogEvent::Kind::kReplicaError, .message = error});
 }
 
 }  // namespace eventlog::inline v1::internal

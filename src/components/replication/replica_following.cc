@@ -144,8 +144,9 @@ void ReplicaNode::ApplyCommitted() {
     }
     const absl::Status applied = UseLog([&] {
       if (is_applied) return absl::OkStatus();
-      return entry.name.number == 0 ? engine_->BeginEpoch(static_cast<int32_t>(entry.name.epoch))
-                                    : engine_->Apply(entry.body);
+      return entry.name.number == 0
+                 ? engine_->applier().BeginEpoch(static_cast<int32_t>(entry.name.epoch))
+                 : engine_->applier().Apply(entry.body);
     });
     MutexLock lock(&mutex_);
     if (!applied.ok()) {
@@ -175,7 +176,7 @@ void ReplicaNode::ChangeRole() {
         follows_ && protocol_->leads() && applied_ == protocol_->chain().last();
     if (!begins_to_follow && !begins_to_lead) return;
   }
-  engine_->SetFollows(begins_to_follow);
+  engine_->applier().SetFollows(begins_to_follow);
   MutexLock lock(&mutex_);
   follows_ = begins_to_follow;
   takes_changes_ = !begins_to_follow && protocol_->leads();

@@ -197,7 +197,7 @@ void ReplicaNode::ServeCopies() {
 void ReplicaNode::DiscardEntries() {
   const std::optional<EntryId> applied = NewestApplied();
   if (!applied.has_value()) return copies_->Schedule(forget_task_, kRetry);
-  const absl::Status checkpointed = UseLog([&] { return engine_->MakeCheckpoint(); });
+  const absl::Status checkpointed = UseLog([&] { return engine_->checkpointer()->Make(); });
   if (!checkpointed.ok()) return;  // retried when the next entry is written
   int64_t kept_from = 0;
   {

@@ -81,7 +81,7 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   // The log has never been replicated if it has neither entries nor a lineage. With a lineage but
   // no entries, its data comes from an unfinished full copy of the leader's log.
   const bool was_alone = found.chain.last() == EntryId() && found.notes.lineage == Lineage();
-  if (was_alone && !engine->IsEmpty()) {
+  if (was_alone && !engine->applier().IsEmpty()) {
     found.notes.base = kBeforeReplicas;
     EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(found.notes));
     found.chain = EntryChain(kBeforeReplicas);

@@ -28,7 +28,7 @@ TEST_CASE("record counts of a log with transactions are labelled as upper bounds
   {
     const Log opened = *Log::Open({.directory = log});
     const auto& engine = internal::HandleAccess::State(opened);
-    REQUIRE(engine->OpenStateTopic(internal::kTransactionStateTopic).ok());
+    REQUIRE(engine->topic_manager()->OpenStateTopic(internal::kTransactionStateTopic).ok());
   }
   for (const Arguments& command : {Arguments{"stats", log}, Arguments{"topic", "describe", log},
                                    Arguments{"top", log, "-n", "1", "-d", "0.1"}}) {

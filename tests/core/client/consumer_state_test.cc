@@ -114,7 +114,7 @@ TEST_CASE("destroying a consumer in a forked child does not deadlock", "[client]
   REQUIRE(state->ReadyFd().ok());
   std::atomic<bool> stop{false};
   std::thread notifier([&] {  // may hold a lock at the fork, which the child never gets
-    while (!stop) opened.core->sleepers()->Notify();
+    while (!stop) opened.core->notifier()->sleepers()->Notify();
   });
   int wrong = 0;
   for (int i = 0; i < 50 && wrong == 0; ++i) {

@@ -85,20 +85,21 @@ TEST_CASE("a rejected record does not occupy the producer's buffer", "[client]")
 
 TEST_CASE("results that arrive during a callback are reported after it returns", "[client]") {
   ProducerFixture fixture;
-  REQUIRE(fixture.producer
-              .Send(fixture.topic, {.value = "1"},
-                    [&](const absl::StatusOr<RecordMetadata>&) {
-                      fixture.reported.push_back(1);
-                      REQUIRE(fixture.producer
-                                  .Send(fixture.topic, {.value = "2"},
-                                        [&](const absl::StatusOr<RecordMetadata>&) {
-                                          fixture.reported.push_back(2);
-                                        })
-                                  .ok());
-                      fixture.state->engine()->RunSends();  // as a poll on a manual clock does
-                      fixture.reported.push_back(10);
-                    })
-              .ok());
+  REQUIRE(
+      fixture.producer
+          .Send(fixture.topic, {.value = "1"},
+                [&](const absl::StatusOr<RecordMetadata>&) {
+                  fixture.reported.push_back(1);
+                  REQUIRE(fixture.producer
+                              .Send(fixture.topic, {.value = "2"},
+                                    [&](const absl::StatusOr<RecordMetadata>&) {
+                                      fixture.reported.push_back(2);
+                                    })
+                              .ok());
+                  fixture.state->engine()->sender()->RunNow();  // as a poll on a manual clock does
+                  fixture.reported.push_back(10);
+                })
+          .ok());
   REQUIRE(fixture.producer.Flush().ok());
   CHECK(fixture.reported == std::vector<int>{1, 10, 2});
 }

@@ -23,7 +23,7 @@ struct BareEngine {
   }
   explicit BareEngine(Observer observer = nullptr) : engine(Options(&files, std::move(observer))) {
     REQUIRE(engine.Open().ok());
-    engine.DispatchEvents();
+    engine.notifier()->Dispatch();
   }
 
   MemoryFileSystem memory;
@@ -64,7 +64,7 @@ TEST_CASE("the observer is notified of poisoning once, after the call that cause
   });
   {
     const Call call(&bare.engine);
-    CHECK_FALSE(bare.engine.OpenTopic("t", {}).ok());
+    CHECK_FALSE(bare.engine.topic_manager()->OpenTopic("t", {}).ok());
     CHECK(reported.empty());
   }
   CHECK(reported == std::vector{LogEvent::Kind::kStorageError, LogEvent::Kind::kPoisoned});

@@ -52,7 +52,7 @@ struct Replica {
   // Applies all changes from the first, including those that were already applied.
   void CatchUp(const Changes& changes) {
     for (const std::string& change : changes.all) {
-      const absl::Status applied = engine->Apply(change);
+      const absl::Status applied = engine->applier().Apply(change);
       INFO(applied);
       REQUIRE(applied.ok());
     }
@@ -148,7 +148,7 @@ TEST_CASE("a follower that applies the leader's changes has an identical log",
   std::minstd_rand random(seed);
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   Changes none;
   Replica follower(&none);
   for (int step = 1; step <= 60; ++step) {
@@ -167,21 +167,22 @@ TEST_CASE("a follower that applies the leader's changes has an identical log",
 
 // Copies the records that the follower lacks, one batch at a time.
 void Copy(Replica* leader, Replica* follower) {
-  const auto copy = leader->engine->DescribeForCopy();
+  const auto copy = leader->engine->copier().DescribeForCopy();
   REQUIRE(copy.ok());
-  const auto missing = follower->engine->BeginCopy(*copy);
+  const auto missing = follower->engine->copier().BeginCopy(*copy);
   INFO(missing.status());
   REQUIRE(missing.ok());
   for (const internal::MissingRecords& each : *missing) {
     while (each.partition->high_watermark() < each.end_offset) {
-      const auto piece = leader->engine->ReadForCopy(each.key, each.partition->high_watermark(), 1);
+      const auto piece =
+          leader->engine->copier().ReadForCopy(each.key, each.partition->high_watermark(), 1);
       REQUIRE(piece.ok());
       const absl::Status appended = each.partition->AppendStored(*piece);
       INFO(appended);
       REQUIRE(appended.ok());
     }
   }
-  REQUIRE(follower->engine->FinishCopy(*copy).ok());
+  REQUIRE(follower->engine->copier().FinishCopy(*copy).ok());
 }
 
 void CompactAll(Log* log) {
@@ -197,7 +198,7 @@ TEST_CASE("a follower that is too far behind catches up by copying the log",
   std::minstd_rand random(seed);
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   Changes none;
   Replica follower(&none);
   for (int step = 1; step <= 80; ++step) {
@@ -225,16 +226,16 @@ TEST_CASE("a follower that is too far behind catches up by copying the log",
 TEST_CASE("ReadForCopy returns as many whole batches as fit in max_bytes", "[engine]") {
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   auto topic = leader.log.CreateTopic("t");
   for (int i = 0; i < 2000; ++i) REQUIRE(topic->Append({.value = std::string(1000, 'x')}).ok());
   REQUIRE(leader.log.Close().ok());
   leader.Open();
-  const auto copy = leader.engine->DescribeForCopy();
+  const auto copy = leader.engine->copier().DescribeForCopy();
   REQUIRE(copy.ok());
   const internal::PartitionKey key = {copy->catalog.topics.front().id, 0};
   const auto size = [&](int64_t max_bytes) {
-    const auto piece = leader.engine->ReadForCopy(key, 0, max_bytes);
+    const auto piece = leader.engine->copier().ReadForCopy(key, 0, max_bytes);
     REQUIRE(piece.ok());
     return static_cast<int64_t>(piece->size());
   };
@@ -249,7 +250,7 @@ TEST_CASE("ReadForCopy returns as many whole batches as fit in max_bytes", "[eng
 TEST_CASE("a follower rejects writes and applies only the leader's changes", "[engine]") {
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   REQUIRE(leader.log.CreateTopic("t")->Append({.value = "1"}).ok());
   Changes none;
   none.refusal = internal::NotLeaderError();
@@ -281,7 +282,7 @@ TEST_CASE("a follower rejects writes and applies only the leader's changes", "[e
 TEST_CASE("resetting or deleting a work queue is replicated", "[engine]") {
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   auto jobs = leader.log.OpenTopic("jobs");
   for (int i = 0; i < 5; ++i) REQUIRE(jobs->Append({.value = "job"}).ok());
   {
@@ -301,7 +302,7 @@ TEST_CASE("resetting or deleting a work queue is replicated", "[engine]") {
   follower.Open();
   CHECK(follower.log.CommittedOffsets("g")->front().offset == 2);
   REQUIRE(leader.log.DeleteGroup("g").ok());
-  REQUIRE(follower.engine->Apply(changes.all.back()).ok());
+  REQUIRE(follower.engine->applier().Apply(changes.all.back()).ok());
   CHECK(follower.log.ListGroups()->empty());
 }
 
@@ -309,7 +310,7 @@ TEST_CASE("a change that fails to replicate is applied neither on the leader nor
           "[engine]") {
   Changes changes;
   Replica leader(&changes);
-  leader.engine->SetFollows(false);
+  leader.engine->applier().SetFollows(false);
   auto topic = leader.log.CreateTopic("t");
   REQUIRE(topic->Append({.value = "1"}).ok());
   changes.refusal = internal::MakeError(ErrorReason::kTimedOut, "another one leads");

@@ -47,7 +47,7 @@ TEST_CASE("CreateTopics uses one catalog write and returns a result per topic", 
     syncs += call.name == "SyncData" ? 1 : 0;
     return absl::OkStatus();
   });
-  std::vector<Engine::NewTopic> wanted;
+  std::vector<TopicManager::NewTopic> wanted;
   for (const char* name : {"a", "old", "no name", "b", "a"})
     wanted.emplace_back(name, TopicConfig());
   const auto made = HandleAccess::State(log)->CreateTopics(wanted);

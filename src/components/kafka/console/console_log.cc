@@ -56,7 +56,7 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
     auto description = engine_->groups()->Describe(name);
     if (!description.ok()) continue;  // the group was deleted concurrently
     std::optional<bool> is_active;
-    if (!engine_->is_read_only()) {
+    if (engine_->role().writes_files()) {
       is_active = !description->members.empty() || engine_->offsets()->IsActive(name);
     }
     groups.push_back({*std::move(description), is_active});
@@ -91,7 +91,7 @@ absl::Status ConsoleLog::Move(const std::string& group,
                               absl::Span<const TopicPartitionOffset> offsets) {
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  if (engine_->is_read_only()) {
+  if (!engine_->role().writes_files()) {
     return absl::PermissionDeniedError(
         "cannot reset offsets in a read-only log: use the process that has the log open for "
         "writing");

@@ -177,7 +177,7 @@ absl::Status ShareRecords::Accept(const Settled* first, const Settled* end) {
       batch.Accept({partition->of.topic, partition->of.queue, offset, partition->holder});
     }
   }
-  return engine_->Write(batch, nullptr);
+  return engine_->Mutate([&](auto& log) { return log.Write(batch, nullptr); });
 }
 
 std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitions) {
@@ -194,7 +194,7 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
     for (const int64_t offset : partition.acks.rejected) {
       if (!status.ok()) break;
       status = internal::WriteDeadLetter(
-          engine_, {partition.of.topic, partition.of.queue, offset, partition.holder},
+          engine_->queues(), {partition.of.topic, partition.of.queue, offset, partition.holder},
           DeadLetterTopicFor(partition.of.queue->key.group), "rejected by a client");
     }
     codes[i] = CodeOf(status);

@@ -431,7 +431,7 @@ void ShareSessions::Wait(const std::shared_ptr<Waiting>& fetch) {
   for (const auto& [id, part] : fetch->session->parts) {
     if (part.HasRoom(max_locks)) fetch->watched.push_back(part.locks.of());
   }
-  std::vector<internal::WaitSet*> sets = {engine_->sleepers()};
+  std::vector<internal::WaitSet*> sets = {engine_->notifier()->sleepers()};
   for (const SharedPartition& partition : fetch->watched) {
     sets.push_back(partition.partition()->waiters());
     sets.push_back(&partition.queue->waiters);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/error.h"
+#include "engine/call.h"
 #include "engine/replay.h"
 #include "engine/topic_state.h"
 
@@ -52,7 +53,9 @@ absl::Status StateTopic::Load(
 
 absl::Status StateTopic::Write(absl::Span<const internal::OffsetCommits> commits,
                                const ProducerRecord& record) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto topic, engine_->OpenStateTopic(topic_));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto topic, engine_->topic_manager()->OpenStateTopic(topic_));
+  const internal::Call call(engine_);
+  EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(engine_->groups()->CommitWith(commits, *topic, record));
   known_end_.store(topic->partition(0)->high_watermark());
   return absl::OkStatus();

@@ -270,7 +270,7 @@ Configs::Outcome Configs::ApplyToTopic(const std::string& topic, const std::vect
   const bool is_incremental = !replaces && found.topic != nullptr;
   status.Update(SetTopicConfigs(is_incremental ? found.topic->config() : internal::TopicConfig(),
                                 configs, &options));
-  if (status.ok() && !validate_only) status = engine_->AlterTopic(topic, options);
+  if (status.ok() && !validate_only) status = engine_->topic_manager()->AlterTopic(topic, options);
   const bool is_invalid = absl::IsInvalidArgument(status);
   return {is_invalid ? ErrorCode::kInvalidConfig : CodeOf(status), std::string(status.message())};
 }

@@ -108,7 +108,7 @@ void Fetches::Finish(const std::shared_ptr<Waiting>& fetch, Result result) {
 }
 
 void Fetches::Wait(const std::shared_ptr<Waiting>& fetch) {
-  std::vector<internal::WaitSet*> sets = {engine_->sleepers()};
+  std::vector<internal::WaitSet*> sets = {engine_->notifier()->sleepers()};
   fetch->watched.clear();
   for (const auto& topic : fetch->request.topics) {
     const TopicFinder::Found found = topics_->Find(topic);

@@ -51,7 +51,7 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   const std::string name = wanted.name.value_or("");
   TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
   if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create) {
-    auto created = engine_->OpenTopic(name, {.partitions = num_partitions_});
+    auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
     found.error_code = CodeOf(created.status());
     if (created.ok()) found.topic = *std::move(created);
   }

@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "base/error.h"
 #include "client/partition_offsets.h"
+#include "engine/call.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/record.h"
@@ -119,10 +120,12 @@ ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view
 absl::StatusOr<int64_t> Append(TopicState* topic, int32_t partition, const ClientBatch& batch) {
   // Do not wait long for replicas: other clients need this thread, and the producer retries after
   // an error.
-  EVENTLOG_RETURN_IF_ERROR(topic->engine()->AwaitReplicas(*topic, /*may_wait=*/false));
-  return topic->engine()->AppendEncoded(*topic, partition,
-                                        {batch.header, batch.body, batch.records, batch.pin},
-                                        topic->engine()->log_time().Now());
+  EVENTLOG_RETURN_IF_ERROR(topic->engine()->replicator().AwaitReplicas(*topic, /*may_wait=*/false));
+  const internal::Call call(topic->engine());
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return topic->engine()->appender().AppendEncoded(
+      *topic, partition, {batch.header, batch.body, batch.records, batch.pin},
+      topic->engine()->log_time().Now());
 }
 
 // Finds the largest record timestamp by binary search. The partition must not be empty.
@@ -346,9 +349,8 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
         answer.error_code = ErrorCode::kOffsetOutOfRange;
         continue;
       }
-      absl::Status deleted = engine_->DeleteRecords(of, before);
-      if (deleted.ok()) deleted = engine_->eraser()->EraseDeletedSegments(*of);
-      answer.error_code = CodeOf(deleted);
+      answer.error_code = CodeOf(engine_->Mutate(
+          [&](auto& log) { return log.DeleteRecords(*found.topic, partition.index, before); }));
       answer.low_watermark = of->log_start_offset();
     }
   }

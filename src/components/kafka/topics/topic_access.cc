@@ -19,7 +19,7 @@ absl::StatusOr<Topic> OpenToAppend(const std::shared_ptr<internal::Engine>& engi
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckUserTopicName(name));
   auto topic = engine->topics().Find(name);
-  if (!topic.ok()) topic = engine->OpenTopic(name, {.partitions = num_partitions});
+  if (!topic.ok()) topic = engine->topic_manager()->OpenTopic(name, {.partitions = num_partitions});
   EVENTLOG_RETURN_IF_ERROR(topic.status());
   return HandleAccess::Make<Topic>(internal::KeepWith(engine, *std::move(topic)));
 }

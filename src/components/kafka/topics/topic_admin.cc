@@ -77,11 +77,11 @@ ErrorCode CheckAssignments(const CreateTopicsRequest::Topic& topic, std::string*
 
 CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request) {
   CreateTopicsResponse response;
-  std::vector<internal::Engine::NewTopic> wanted;
+  std::vector<internal::TopicManager::NewTopic> wanted;
   response.topics = ChangeEach<CreateTopicsResponse::Topic>(
       request.topics, [&](const auto& topic) { return CheckTopic(topic, &wanted); });
   if (request.validate_only) return response;
-  const auto made = engine_->CreateTopics(wanted);
+  const auto made = engine_->topic_manager()->CreateTopics(wanted);
   auto next = made.begin();
   for (CreateTopicsResponse::Topic& answer : response.topics) {
     if (answer.error_code != ErrorCode::kNone) continue;
@@ -99,8 +99,8 @@ CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request
   return response;
 }
 
-CreateTopicsResponse::Topic TopicAdmin::CheckTopic(const CreateTopicsRequest::Topic& wanted,
-                                                   std::vector<internal::Engine::NewTopic>* good) {
+CreateTopicsResponse::Topic TopicAdmin::CheckTopic(
+    const CreateTopicsRequest::Topic& wanted, std::vector<internal::TopicManager::NewTopic>* good) {
   CreateTopicsResponse::Topic answer;
   answer.name = wanted.name;
   const auto fail = [&](ErrorCode code, std::optional<std::string> why) {
@@ -164,7 +164,7 @@ DeleteTopicsResponse::Result TopicAdmin::DeleteTopic(const DeleteTopicsRequest::
   if (found.topic == nullptr) return result;
   result.name = *found.topic->name();
   result.topic_id = IdOf(*found.topic);
-  const absl::Status status = engine_->DeleteTopic(*found.topic->name());
+  const absl::Status status = engine_->topic_manager()->DeleteTopic(*found.topic->name());
   result.error_code = CodeOf(status);
   result.error_message = MessageOf(status);
   return result;
@@ -198,7 +198,8 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
     return result;
   }
   if (validate_only) return result;
-  const absl::Status status = engine_->AlterTopic(wanted.name, {.partitions = wanted.count});
+  const absl::Status status =
+      engine_->topic_manager()->AlterTopic(wanted.name, {.partitions = wanted.count});
   result.error_code = CodeOfChange(status, ErrorCode::kInvalidPartitions);
   result.error_message = MessageOf(status);
   return result;

@@ -22,7 +22,7 @@ class TopicAdmin {
   // Validates one topic of a CreateTopics request, and returns its response entry, which has no
   // topic id yet. Adds a valid topic to `good`.
   CreateTopicsResponse::Topic CheckTopic(const CreateTopicsRequest::Topic& wanted,
-                                         std::vector<internal::Engine::NewTopic>* good);
+                                         std::vector<internal::TopicManager::NewTopic>* good);
   DeleteTopicsResponse::Result DeleteTopic(const DeleteTopicsRequest::Topic& wanted);
   CreatePartitionsResponse::Result AddPartitions(const CreatePartitionsRequest::Topic& wanted,
                                                  bool validate_only);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "engine/call.h"
 #include "format/transactions.h"
 #include "partition/partition.h"
 
@@ -138,8 +139,9 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
     if (again != producer.sent.end()) {
       // The batch is a duplicate. Check before acknowledging it again: the original may not have
       // been replicated, and another replica may be the leader by now.
-      absl::Status committed = topic->engine()->CheckWritable();
-      if (committed.ok()) committed = topic->engine()->AwaitReplicas(*topic, /*may_wait=*/false);
+      absl::Status committed = topic->engine()->role().CheckWritable();
+      if (committed.ok())
+        committed = topic->engine()->replicator().AwaitReplicas(*topic, /*may_wait=*/false);
       return {CodeOf(committed), again->first_offset};
     }
   }
@@ -170,8 +172,11 @@ absl::Status Producers::AppendMarker(const std::shared_ptr<internal::TopicState>
   internal::MutexLock lock(&known->mutex);
   known->LoadOnce(topic->partition(partition).get());
   const internal::LogMoment now = topic->engine()->log_time().Now();
+  const internal::Call call(topic->engine());
+  EVENTLOG_RETURN_IF_ERROR(call.status());
   const auto marker = internal::MarkerBatch(writer, commits, kCoordinatorEpoch, now.wall_ms);
-  EVENTLOG_RETURN_IF_ERROR(topic->engine()->AppendEncoded(*topic, partition, marker, now).status());
+  EVENTLOG_RETURN_IF_ERROR(
+      topic->engine()->appender().AppendEncoded(*topic, partition, marker, now).status());
   NoteMarker(writer, &known->producers[writer.producer_id]);
   return absl::OkStatus();
 }

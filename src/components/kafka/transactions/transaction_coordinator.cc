@@ -230,7 +230,7 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
   if (name.empty()) return refuse(ErrorCode::kInvalidRequest);
   // Replicated logs do not support transactions, because replicas copy the journal, and the journal
   // does not store transactions.
-  if (engine_->kind() == internal::LogKind::kReplicated) {
+  if (engine_->storage().kind() == internal::LogKind::kReplicated) {
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed);
   }
   if (request.transaction_timeout_ms <= 0 || request.transaction_timeout_ms > kMaxTimeoutMs) {
@@ -385,7 +385,7 @@ ErrorCode TransactionCoordinator::WriteMarker(const TopicPartition& partition,
 WriteTxnMarkersResponse TransactionCoordinator::WriteMarkers(
     const WriteTxnMarkersRequest& request) {
   WriteTxnMarkersResponse response;
-  const bool is_possible = engine_->kind() != internal::LogKind::kReplicated;
+  const bool is_possible = engine_->storage().kind() != internal::LogKind::kReplicated;
   for (const auto& marker : request.markers) {
     auto& answer = response.markers.emplace_back();
     answer.producer_id = marker.producer_id;

@@ -12,22 +12,21 @@
 namespace eventlog::inline v1::internal {
 
 absl::Status Engine::Share(std::unique_ptr<Sharing> sharing, int64_t last_id) {
-  sharing_ = std::move(sharing);
+  role_.SetSharing(std::move(sharing));
   auto files = std::make_unique<SwitchedFiles>(options_.file_system);
   shared_files_ = files.get();
-  own_file_system_ = std::move(files);
-  MakeParts(shared_files_);
+  OpenStorage(std::move(files));
   memberships()->Hold(last_id);
   shares()->Hold(static_cast<ShareHolder>(last_id));
-  return scheduler_->Start();
+  return scheduler_.Start();
 }
 
 absl::Status Engine::OpenAsOwner(LockedDirectory locked, SyncProof* proof) {
   MutexLock lifecycle(&lifecycle_mutex_);
-  lock_ = std::move(locked.lock);
+  storage_.SetLock(std::move(locked.lock));
   shared_files_->SwitchTo(std::move(locked.files));
-  journal_->ProveIn(proof);
-  EVENTLOG_RETURN_IF_ERROR(OpenOrCreate());
+  journal()->ProveIn(proof);
+  EVENTLOG_RETURN_IF_ERROR(loader_.OpenOrCreate());
   open_ = true;
   ScheduleFirstTasks();
   return absl::OkStatus();
@@ -39,31 +38,20 @@ absl::Status Engine::OpenAsGuest(inspect::SyncedByWriter synced, int64_t log_ms)
   // count the time between the opening of this guest and the last checkpoint twice, and all records
   // would appear older by that much.
   time_.Set(log_ms);
-  is_guest_.store(true);
-  EVENTLOG_ASSIGN_OR_RETURN(
-      auto opened, LogTailer::Open(files_.get(), options_.directory, clock(), std::move(synced)));
-  UseTailer(std::move(opened));
-  read_written_ = [this] { return ReadWritten(tailer()); };
-  EVENTLOG_RETURN_IF_ERROR(ReadTopics());
+  role_.Set(Role::kGuest);
+  EVENTLOG_ASSIGN_OR_RETURN(auto tailer, LogTailer::Open(ForTailer(), std::move(synced)));
+  role_.SetTailer(std::move(tailer));
+  EVENTLOG_RETURN_IF_ERROR(role_.tailer()->RefreshTopics());
   open_ = true;
   return absl::OkStatus();
 }
 
-LogTailer* Engine::tailer() const { return static_cast<LogTailer*>(tailer_.get()); }
-
 absl::Status Engine::RefreshTopics() {
-  if (is_guest()) return ReadTopics();
+  if (is_guest()) return role_.tailer()->RefreshTopics();
   // In the owner, wait for any topic change in progress. A guest may already have read the change
   // from the catalog file before the owner has applied it in memory.
-  MutexLock changed(&topic_change_mutex_);
+  const TopicManager::Guard no_topic_change(&topic_manager_);
   return absl::OkStatus();
-}
-
-absl::Status Engine::ReadTopics() {
-  MutexLock changing(&topic_change_mutex_);
-  EVENTLOG_RETURN_IF_ERROR(tailer()->RefreshMetadata());
-  const auto catalog = tailer()->TakeNewCatalog();
-  return catalog.has_value() ? TakeTopics(*catalog, tailer()) : absl::OkStatus();
 }
 
 absl::Status Engine::FailOver(LockedDirectory* locked, SyncProof* proof,
@@ -78,46 +66,43 @@ absl::Status Engine::FailOver(LockedDirectory* locked, SyncProof* proof,
                                   "cannot become the owner of the shared log: an API call in this "
                                   "process has not returned");
   if (status.ok()) {
-    lock_ = std::move(locked->lock);
+    storage_.SetLock(std::move(locked->lock));
     claim();
-    is_guest_.store(false);
+    role_.Set(Role::kWriter);
     ScheduleFirstTasks();
   }
   gate_.Resume();
-  sleepers_.Notify();
+  notifier_.sleepers()->Notify();
   return status;
 }
 
 absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, SyncProof* proof) {
   // The previous owner may have deleted and recreated a topic. This also verifies that the
   // directory still contains the same log.
-  EVENTLOG_RETURN_IF_ERROR(ReadTopics());
-  MutexLock changing(&topic_change_mutex_);
-  tailer()->SetPaused(true);
+  EVENTLOG_RETURN_IF_ERROR(role_.tailer()->RefreshTopics());
+  const TopicManager::Guard no_topic_change(&topic_manager_);
+  role_.tailer()->SetPaused(true);
   shared_files_->SwitchTo(std::move(locked->files));
-  journal_->ProveIn(proof);
+  journal()->ProveIn(proof);
   // Open the checkpoint file anew, because another process may have replaced it since this process
   // last tried to become the owner.
-  checkpoint_file_ =
-      std::make_unique<ReplacedFile>(monitored_files_.get(), CheckpointPath(options_.directory));
-  absl::Status recovered = Recover(RecoveryMode::kRefuse);
+  checkpointer_.OpenFile();
+  absl::Status recovered = loader_.Recover(RecoveryMode::kRefuse);
   if (recovered.ok()) return recovered;
   // The recovery failed, so another process may become the owner. Close everything that could still
   // write to the log's files.
-  journal_->Close();
-  journal_->ProveIn(nullptr);
-  arena_->Close();
+  storage_.CloseFiles();
+  journal()->ProveIn(nullptr);
   shared_files_->SwitchTo(nullptr);
-  files_->ForgetAll();
   health_.Clear();
-  tailer()->SetPaused(false);
+  role_.tailer()->SetPaused(false);
   return recovered;
 }
 
 void Engine::ResumeGroups() {
   memberships()->Resume();
   shares()->Resume();
-  sleepers_.Notify();
+  notifier_.sleepers()->Notify();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -1,15 +1,10 @@
-// Copies the whole log to a follower that is too far behind to catch up from the replication
-// entries that the leader still retains. The leader first sends a LogCopy, which lists the topics
-// and the start and end offsets of their partitions. The follower then fetches the missing records,
-// partition by partition, while the leader keeps accepting writes. It receives those newer writes
-// as normal replication entries.
+#include "engine/replica_copier.h"
+
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
 #include "base/error.h"
-#include "engine/engine.h"
 #include "engine/topic_state.h"
 
 namespace eventlog::inline v1::internal {
@@ -17,9 +12,9 @@ namespace eventlog::inline v1::internal {
 // The copied state of a work queue must not refer to jobs that the copy lacks. So the end offsets
 // of __share_group_state are determined before those of all other topics. The follower receives
 // later state changes as replication entries.
-absl::StatusOr<std::map<PartitionKey, int64_t>> Engine::SealShareState() {
+absl::StatusOr<std::map<PartitionKey, int64_t>> ReplicaCopier::SealShareState() const {
   std::map<PartitionKey, int64_t> ends;
-  const auto topic = topics_.Find(kShareStateTopic);
+  const auto topic = log_.topics->Find(kShareStateTopic);
   if (!topic.ok()) return ends;
   for (const auto& partition : (*topic)->partitions()) {
     EVENTLOG_RETURN_IF_ERROR(partition->SealAll());
@@ -29,13 +24,14 @@ absl::StatusOr<std::map<PartitionKey, int64_t>> Engine::SealShareState() {
   return ends;
 }
 
-absl::StatusOr<LogCopy> Engine::DescribeForCopy() {
-  MutexLock changing(&topic_change_mutex_);
+absl::StatusOr<LogCopy> ReplicaCopier::DescribeForCopy() const {
+  const TopicManager::Guard no_topic_change(log_.topic_manager);
   EVENTLOG_ASSIGN_OR_RETURN(const auto share_state_ends, SealShareState());
-  EVENTLOG_RETURN_IF_ERROR(MakeCheckpoint());
-  MutexLock checkpointing(&checkpoint_mutex_);
+  EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->Make());
+  const Checkpointer::Guard no_checkpoint(log_.checkpointer);
   LogCopy copy;
-  EVENTLOG_ASSIGN_OR_RETURN(copy.checkpoint, ReadCheckpoint(file_system_, options_.directory));
+  EVENTLOG_ASSIGN_OR_RETURN(copy.checkpoint,
+                            ReadCheckpoint(log_.storage->file_system(), log_.options->directory));
   for (PartitionCheckpoint& entry : copy.checkpoint.partitions) {
     const auto end = share_state_ends.find({entry.topic_id, entry.partition});
     if (end == share_state_ends.end() || end->second >= entry.end_offset) continue;
@@ -46,16 +42,16 @@ absl::StatusOr<LogCopy> Engine::DescribeForCopy() {
     }
     entry.end_offset = end->second;
   }
-  copy.catalog.log_id = catalog_->log_id();
-  copy.catalog.next_topic_id = catalog_->next_topic_id();
-  copy.catalog.topics = catalog_->topics();
+  copy.catalog.log_id = catalog()->log_id();
+  copy.catalog.next_topic_id = catalog()->next_topic_id();
+  copy.catalog.topics = catalog()->topics();
   return copy;
 }
 
-absl::StatusOr<std::string> Engine::ReadForCopy(const PartitionKey& key, int64_t offset,
-                                                int64_t max_bytes) {
-  const std::shared_ptr<TopicState> topic = topics_.ById(key.first);
-  if (topic == nullptr && key.first >= catalog_->next_topic_id()) {
+absl::StatusOr<std::string> ReplicaCopier::ReadForCopy(const PartitionKey& key, int64_t offset,
+                                                       int64_t max_bytes) const {
+  const std::shared_ptr<TopicState> topic = log_.topics->ById(key.first);
+  if (topic == nullptr && key.first >= catalog()->next_topic_id()) {
     return absl::UnavailableError(
         "cannot copy the topic from this replica: it does not have the topic yet");
   }
@@ -87,23 +83,25 @@ absl::StatusOr<std::string> Engine::ReadForCopy(const PartitionKey& key, int64_t
   return bytes;
 }
 
-absl::StatusOr<std::vector<MissingRecords>> Engine::BeginCopy(const LogCopy& copy) {
+absl::StatusOr<std::vector<MissingRecords>> ReplicaCopier::BeginCopy(const LogCopy& copy) const {
   // Store the leader epoch in the checkpoint before writing any batch with that epoch (R15).
-  EVENTLOG_RETURN_IF_ERROR(BeginEpoch(copy.checkpoint.leader_epoch));
+  EVENTLOG_RETURN_IF_ERROR(log_.applier->BeginEpoch(copy.checkpoint.leader_epoch));
   std::set<int32_t> ids;
   for (const CatalogTopic& topic : copy.catalog.topics) ids.insert(topic.id);
-  const std::vector<CatalogTopic> known = catalog_->topics();
+  const std::vector<CatalogTopic> known = catalog()->topics();
   for (const CatalogTopic& topic : known) {  // delete first: a new topic may reuse the name
-    if (!ids.contains(topic.id)) EVENTLOG_RETURN_IF_ERROR(Apply(DeletedTopic{topic.id}));
+    if (!ids.contains(topic.id))
+      EVENTLOG_RETURN_IF_ERROR(log_.topic_manager->ApplyDelete(topic.id));
   }
-  for (const CatalogTopic& topic : copy.catalog.topics) EVENTLOG_RETURN_IF_ERROR(Apply(topic));
-  EVENTLOG_RETURN_IF_ERROR(catalog_->SkipIds(copy.catalog.next_topic_id));
+  for (const CatalogTopic& topic : copy.catalog.topics)
+    EVENTLOG_RETURN_IF_ERROR(log_.topic_manager->ApplyPut(topic));
+  EVENTLOG_RETURN_IF_ERROR(catalog()->SkipIds(copy.catalog.next_topic_id));
   std::vector<MissingRecords> missing;
   // Block checkpoints from here on. A checkpoint that included only some of the new log start
   // offsets could delete segments before all those offsets are durable.
-  MutexLock checkpointing(&checkpoint_mutex_);
+  const Checkpointer::Guard no_checkpoint(log_.checkpointer);
   for (const PartitionCheckpoint& entry : copy.checkpoint.partitions) {
-    const std::shared_ptr<TopicState> topic = topics_.ById(entry.topic_id);
+    const std::shared_ptr<TopicState> topic = log_.topics->ById(entry.topic_id);
     if (topic == nullptr) continue;
     EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(entry.partition).status());
     const std::shared_ptr<Partition>& partition = topic->partition(entry.partition);
@@ -111,17 +109,17 @@ absl::StatusOr<std::vector<MissingRecords>> Engine::BeginCopy(const LogCopy& cop
     missing.push_back({partition, {entry.topic_id, entry.partition}, entry.end_offset});
   }
   // After this checkpoint, nothing references the segments below the new log start offsets.
-  EVENTLOG_RETURN_IF_ERROR(MakeCheckpointLocked(/*max_carried_bytes=*/0, {}));
+  EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->MakeGuarded());
   for (const MissingRecords& each : missing) {
     each.partition->RemoveBelowLogStart().IgnoreError();  // a leftover file is harmless
   }
   return missing;
 }
 
-absl::Status Engine::FinishCopy(LogCopy copy) {
+absl::Status ReplicaCopier::FinishCopy(LogCopy copy) const {
   Checkpoint& checkpoint = copy.checkpoint;
   for (const PartitionCheckpoint& entry : checkpoint.partitions) {
-    const std::shared_ptr<TopicState> topic = topics_.ById(entry.topic_id);
+    const std::shared_ptr<TopicState> topic = log_.topics->ById(entry.topic_id);
     if (topic != nullptr &&
         topic->partition(entry.partition)->high_watermark() < entry.end_offset) {
       return absl::UnavailableError(
@@ -129,17 +127,17 @@ absl::Status Engine::FinishCopy(LogCopy copy) {
     }
   }
   bool is_ahead = false;  // unused: the next checkpoint stores the state
-  for (CheckpointedTopic* each : checkpointed_)
+  for (CheckpointedTopic* each : log_.checkpointed)
     EVENTLOG_RETURN_IF_ERROR(each->Load(&checkpoint, &is_ahead));
   std::vector<LogStart> log_starts;
   for (const PartitionCheckpoint& entry : checkpoint.partitions) {
-    const std::shared_ptr<TopicState> topic = topics_.ById(entry.topic_id);
+    const std::shared_ptr<TopicState> topic = log_.topics->ById(entry.topic_id);
     if (topic != nullptr) {
       topic->key_placement()->Resample();
       log_starts.push_back({topic->partition(entry.partition), entry.log_start_offset});
     }
   }
-  return DeleteBelow(log_starts);
+  return log_.checkpointer->DeleteBelow(log_starts);
 }
 
 }  // namespace eventlog::inline v1::internal

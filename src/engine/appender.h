@@ -1,0 +1,84 @@
+// The slow append path, for appends that Partition::TryAppend could not complete. Such an append
+// first makes a checkpoint if the journal is full. It then calls Partition::Append, and waits in
+// AwaitAppends until the records are acknowledged.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/background_tasks.h"
+#include "engine/expectations.h"
+#include "engine/log_storage.h"
+#include "engine/replicator.h"
+#include "engine/role.h"
+#include "partition/encoded_batch.h"
+#include "partition/write_part.h"
+
+namespace eventlog::inline v1::internal {
+
+class AtomicWrite;
+class TopicState;
+
+// The parts of the log that the Appender uses. They must outlive it.
+struct AppenderEnvironment {
+  const LogRole* role = nullptr;
+  const LogStorage* storage = nullptr;
+  const Replicator* replicator = nullptr;
+  BackgroundTasks* tasks = nullptr;
+};
+
+// Thread-safe. The caller must hold a Call (see call.h), and must have validated the records.
+// Methods block and fail like Topic::Append.
+class Appender {
+ public:
+  explicit Appender(const AppenderEnvironment& environment) : log_(environment) {}
+
+  // Checks that this process may append, and calls BackgroundTasks::BeforeAppend. The other methods
+  // call it themselves.
+  absl::Status EnsureJournalSpace() const;
+
+  // Appends records to one partition, waits until they are acknowledged, and returns the first
+  // offset.
+  absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
+                                 absl::Span<const ProducerRecord> records,
+                                 const LogMoment& now) const;
+  // Like Append, for a batch that a Kafka client has already encoded.
+  absl::StatusOr<int64_t> AppendEncoded(const TopicState& topic, int32_t partition,
+                                        const EncodedBatch& batch, const LogMoment& now) const;
+  // Like Append, for several partitions of one topic. Sets first_offset in each part.
+  absl::Status AppendToSeveral(const TopicState& topic, absl::Span<WritePart> parts,
+                               const Expectations& expectations, const LogMoment& now) const;
+  // Appends records on behalf of a guest, without waiting for the acknowledgement. The caller
+  // afterwards waits with AwaitResolved.
+  absl::StatusOr<Appended> BeginAppend(const TopicState& topic, int32_t partition,
+                                       absl::Span<const ProducerRecord> records,
+                                       const LogMoment& now, Receipt* receipt) const;
+  // Atomically appends records to several partitions (one WritePart each), in one journal group.
+  // `sync` forces an fsync even if no topic requires one.
+  absl::Status WriteParts(std::vector<WritePart>* parts, const Expectations& expectations,
+                          const LogMoment& now, bool sync) const;
+  // Like WriteParts, without preconditions.
+  absl::Status WriteParts(std::vector<WritePart>* parts, const LogMoment& now, bool sync) const {
+    return WriteParts(parts, Expectations(journal()), now, sync);
+  }
+
+ private:
+  Journal* journal() const { return log_.storage->journal(); }
+  absl::StatusOr<Appended> AppendExpected(const TopicState& topic, int32_t partition,
+                                          absl::Span<const ProducerRecord> records,
+                                          const LogMoment& now, Receipt* receipt = nullptr) const;
+  absl::Status AppendAndAwait(absl::Span<WritePart> parts, const Expectations& expectations,
+                              const LogMoment& now) const;
+
+  const AppenderEnvironment log_;
+};
+
+// Returns the write that stores `parts` in one journal group, if `conditions` hold.
+std::shared_ptr<AtomicWrite> NewAtomicWrite(const std::vector<WritePart>& parts,
+                                            const LogMoment& now, bool sync,
+                                            absl::Span<const AppendCondition> conditions);
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,121 @@
+#include "engine/background_tasks.h"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// Delay between a segment roll and the retention check that follows it. The delay limits the rate
+// of checkpoints, because each retention check that deletes records makes a checkpoint.
+constexpr absl::Duration kAfterRoll = absl::Seconds(1);
+
+}  // namespace
+
+// The tasks ignore errors: either the log is now poisoned, or the next run retries.
+BackgroundTasks::BackgroundTasks(const TasksEnvironment& environment)
+    : log_(environment),
+      checkpoint_task_(log_.scheduler->Add([this] { MakeCheckpoint(); })),
+      seal_task_(log_.scheduler->Add([this] { SealAged(); })),
+      journal_task_(log_.scheduler->Add([this] { MaintainJournal(); })),
+      keys_task_(log_.scheduler->Add([this] { IndexKeys(); })) {}
+
+// The journal itself never rejects records for being full. Its size is bounded only because every
+// append first calls this function.
+absl::Status BackgroundTasks::BeforeAppend() {
+  if (log_.options->memory) {
+    // A memory log gains no durability from sealing batches. It seals them only if a topic has a
+    // retention limit, because retention deletes whole segments.
+    if (log_.retention->is_needed()) ScheduleAging();
+    ScheduleAfterRoll();
+    return absl::OkStatus();
+  }
+  if (journal()->IsFull())
+    EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->FreeJournal(/*only_if_full=*/true));
+  if (journal()->WantsCheckpoint() || journal()->WantsSpare()) {
+    log_.scheduler->Schedule(journal_task_, absl::ZeroDuration());
+  }
+  ScheduleAging();
+  return absl::OkStatus();
+}
+
+void BackgroundTasks::ScheduleFor(const TopicConfig& config) {
+  // A memory log seals batches only for retention.
+  if (log_.retention->ScheduleFor(config) && log_.options->memory) ScheduleAging();
+}
+
+// Schedules the tasks that later seal new records and make a checkpoint. Call it before writing.
+void BackgroundTasks::ScheduleAging() {
+  ScheduleAfterRoll();
+  if (!written_since_aging_.load(std::memory_order_relaxed)) written_since_aging_.store(true);
+  // Both atomics use sequentially consistent ordering, here and in SealAged. So either SealAged
+  // sees written_since_aging_ set, or this thread sees aging_scheduled_ cleared. One of the two
+  // then schedules the tasks.
+  if (aging_scheduled_.load() || aging_scheduled_.exchange(true)) return;
+  ScheduleAgingTasks();
+}
+
+void BackgroundTasks::ScheduleAgingTasks() {
+  log_.scheduler->Schedule(seal_task_, log_.options->tuning.batch_age);
+  ScheduleCheckpoint();
+}
+
+void BackgroundTasks::ScheduleAfterRoll() {
+  std::atomic<bool>& rolled = log_.partition_events->rolled;
+  if (!rolled.load(std::memory_order_relaxed) || !rolled.exchange(false)) return;
+  // In a memory log, the checkpoint task deletes old records of the internal topics.
+  if (log_.options->memory) log_.scheduler->Schedule(checkpoint_task_, kAfterRoll);
+  const std::vector<std::shared_ptr<Partition>> partitions = log_.topics->Partitions();
+  if (std::any_of(partitions.begin(), partitions.end(),
+                  [](const auto& partition) { return partition->config().has_keys; })) {
+    ScheduleKeyIndexing();
+  }
+  log_.retention->ScheduleWithin(kAfterRoll);
+}
+
+void BackgroundTasks::MakeCheckpoint() {
+  // Retry after a full disk.
+  if (!log_.checkpointer->Make().ok() && !log_.health->poisoned()) ScheduleCheckpoint();
+}
+
+void BackgroundTasks::MaintainJournal() {
+  if (log_.health->poisoned()) return;
+  static_cast<void>(log_.checkpointer->FreeJournal(/*only_if_full=*/false));
+  journal()->PrepareSpare();
+}
+
+void BackgroundTasks::SealAged() {
+  aging_scheduled_.store(false);
+  const bool written = written_since_aging_.exchange(false);
+  const absl::StatusOr<bool> left = SealOlderThan(log_.options->tuning.batch_age);
+  // Schedule another run for batches that are not yet old enough to seal, because there may be no
+  // further append that would schedule it.
+  const bool again = written || !left.ok() || *left;
+  if (again && !log_.health->poisoned() && !aging_scheduled_.exchange(true)) ScheduleAgingTasks();
+}
+
+absl::StatusOr<bool> BackgroundTasks::SealOlderThan(absl::Duration age) {
+  absl::Status status = log_.health->Check();
+  bool left = false;
+  for (const auto& partition : log_.topics->Partitions()) {
+    if (log_.health->poisoned()) break;
+    const absl::StatusOr<bool> left_there = partition->SealOlderThan(age);
+    status.Update(left_there.status());  // a failure must not block the other partitions
+    left = left || (left_there.ok() && *left_there);
+  }
+  EVENTLOG_RETURN_IF_ERROR(status);
+  return left;
+}
+
+// Builds the key index of one segment and then reschedules itself, so that other tasks can run in
+// between.
+void BackgroundTasks::IndexKeys() {
+  for (const auto& partition : log_.topics->Partitions()) {
+    if (partition->IndexKeys()) return ScheduleKeyIndexing();
+  }
+}
+
+}  // namespace eventlog::inline v1::internal

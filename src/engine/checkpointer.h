@@ -1,0 +1,110 @@
+// Makes the log's checkpoints, one at a time. A checkpoint frees journal space, and makes new log
+// start offsets and leader epochs durable.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "base/mutex.h"
+#include "engine/checkpointed_topic.h"
+#include "engine/log_storage.h"
+#include "engine/open_topics.h"
+#include "engine/role.h"
+#include "io/durable_file.h"
+
+namespace eventlog::inline v1::internal {
+
+// The parts of the log that the Checkpointer uses. They must outlive it.
+struct CheckpointerEnvironment {
+  const LogOptions* options = nullptr;
+  const LogTime* time = nullptr;
+  Health* health = nullptr;
+  const LogRole* role = nullptr;
+  const LogStorage* storage = nullptr;
+  const OpenTopics* topics = nullptr;
+  CheckpointedTopics checkpointed = {};
+  // Called when a checkpoint has made more segments eligible for compaction.
+  std::function<void()> schedule_compaction = {};
+};
+
+// Thread-safe. Methods block on disk I/O. They fail with ResourceExhausted (kDiskFull), which
+// leaves the old checkpoint in place, or with FailedPrecondition (kPoisoned).
+class Checkpointer {
+ public:
+  // No other thread makes a checkpoint while a Guard exists.
+  class ABSL_SCOPED_LOCKABLE Guard {
+   public:
+    explicit Guard(Checkpointer* checkpointer) ABSL_EXCLUSIVE_LOCK_FUNCTION(checkpointer->mutex_)
+        : lock_(&checkpointer->mutex_) {}
+    ~Guard() ABSL_UNLOCK_FUNCTION() {}  // NOLINT(modernize-use-equals-default)
+
+   private:
+    const MutexLock lock_;
+  };
+
+  explicit Checkpointer(CheckpointerEnvironment environment) : log_(std::move(environment)) {}
+
+  // Makes a checkpoint. In a memory log, only deletes old records of the internal topics. Fails
+  // with PermissionDenied (kReadOnly) if this process does not write the files.
+  absl::Status Make() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Like Make, for a caller that holds a Guard. Not for memory logs.
+  absl::Status MakeGuarded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return MakeLocked(/*max_carried_bytes=*/0, {});
+  }
+  // Makes a checkpoint to free journal space, if the journal requests one. With `only_if_full`,
+  // does so only if the journal is full. Partitions with few new records are not sealed; their
+  // records are written to the journal again (see partition/carry_over.h).
+  absl::Status FreeJournal(bool only_if_full) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes the new log start offsets durable and visible, then deletes the segments below them
+  // (R12).
+  absl::Status DeleteBelow(absl::Span<const LogStart> log_starts) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes `leader_epoch` durable, unless the log already has that or a later epoch.
+  absl::Status RaiseLeaderEpoch(int32_t leader_epoch) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  int32_t leader_epoch() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return leader_epoch_; }
+  // The generation of the last checkpoint that was written or read. Each recovery increments it.
+  uint64_t generation() const { return generation_.load(); }
+  // For a reader or a guest, which learns the generation from the writer's checkpoints.
+  void SetGeneration(uint64_t generation) { generation_.store(generation); }
+
+  // The following methods are for the thread that opens or reopens the log.
+  //
+  // Forgets what is known about the checkpoint file. Call it before the first use of file(), and
+  // whenever another process may have replaced the file.
+  void OpenFile();
+  ReplacedFile* file() const { return file_.get(); }
+  // Continues from a checkpoint that a recovery has written.
+  void Adopt(const Checkpoint& checkpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+ private:
+  Journal* journal() const { return log_.storage->journal(); }
+  absl::Status MakeWith(absl::Span<const LogStart> log_starts) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status MakeLocked(int64_t max_carried_bytes, absl::Span<const LogStart> log_starts)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::StatusOr<Journal::Mark> MarkAndSeal(
+      const std::vector<std::shared_ptr<Partition>>& partitions, int64_t max_carried_bytes);
+  absl::Status Replace(const Checkpoint& checkpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the log start offsets to which the checkpointed topics may advance. `checkpoint` is
+  // null in a memory log.
+  std::vector<LogStart> InternalLogStarts(const Checkpoint* checkpoint) const;
+  absl::Status TrimInternalTopicsInMemory();
+  absl::Status CheckpointLogStarts(absl::Span<const LogStart> log_starts);
+  // Like DeleteBelow, for use when the disk is full. Advances the log start offsets only as far as
+  // is possible without sealing batches, because sealing needs disk space.
+  absl::Status AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts);
+
+  const CheckpointerEnvironment log_;
+  Mutex mutex_;
+  std::unique_ptr<ReplacedFile> file_;  // used under mutex_, or by the thread that opens the log
+  std::atomic<uint64_t> generation_{0};
+  int32_t leader_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,89 @@
+#include "engine/local_mutations.h"
+
+#include <cstddef>
+
+#include "base/error.h"
+#include "engine/expectations.h"
+#include "engine/partitioned_records.h"
+#include "engine/topic_state.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::internal {
+
+absl::Status LocalMutations::CheckWritable() const {
+  EVENTLOG_RETURN_IF_ERROR(log_.role->CheckWritable());
+  return log_.health->Check();
+}
+
+absl::Status LocalMutations::AppendAll(const TopicState& topic,
+                                       absl::Span<const int32_t> partitions,
+                                       absl::Span<const ProducerRecord> records,
+                                       const LogMoment& now,
+                                       std::vector<RecordMetadata>* metadata) const {
+  const Appender& appender = *log_.writes.appender;
+  if (AreAllEqual(partitions)) {
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t offset,
+                              appender.Append(topic, partitions[0], records, now));
+    AddMetadata(records, partitions[0], offset, now, metadata);
+    return absl::OkStatus();
+  }
+  PartitionedRecords partitioned(records.size());
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    partitioned.Add(topic, partitions[i], records[i], i);
+  }
+  std::vector<WritePart> parts = partitioned.Parts();
+  Expectations expectations(log_.writes.storage->journal());
+  partitioned.AddTo(&expectations, parts);
+  EVENTLOG_RETURN_IF_ERROR(
+      appender.AppendToSeveral(topic, absl::MakeSpan(parts), expectations, now));
+  if (metadata != nullptr) *metadata = partitioned.Metadata(parts, now);
+  return absl::OkStatus();
+}
+
+absl::Status LocalMutations::Write(const WriteBatchState& batch,
+                                   std::vector<RecordMetadata>* metadata) const {
+  if (batch.size() == 0) return absl::OkStatus();
+  BatchWrite write(log_.writes, batch);
+  EVENTLOG_RETURN_IF_ERROR(write.Prepare());
+  EVENTLOG_RETURN_IF_ERROR(write.Run());
+  return write.Finish(metadata);
+}
+
+absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t partition,
+                                           int64_t offset) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Partition* found, topic.FindPartition(partition));
+  const int64_t high_watermark = found->high_watermark();
+  if (offset < 0 || offset > high_watermark) {
+    return WithActualOffset(
+        MakeError(offset < 0 ? ErrorReason::kBelowLogStart : ErrorReason::kBeyondHighWatermark,
+                  fmt::format("{}-{}: cannot delete the records before offset {}: the "
+                              "high watermark is {}",
+                              *topic.name(), partition, offset, high_watermark)),
+        offset < 0 ? found->log_start_offset() : high_watermark);
+  }
+  EVENTLOG_RETURN_IF_ERROR(log_.retention->DeleteRecords(topic.partition(partition), offset));
+  EVENTLOG_RETURN_IF_ERROR(log_.eraser->EraseDeletedSegments(*found));
+  return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
+}
+
+absl::Status LocalMutations::Compact(const TopicState& topic) const {
+  if (!log_.role->writes_files()) return ReadOnlyError();
+  if (topic.config().cleanup_policy == CleanupPolicy::kDelete) {
+    return MakeError(
+        ErrorReason::kInvalidOption,
+        "topic " + *topic.name() + " is not compacted: set TopicOptions::cleanup_policy");
+  }
+  for (const auto& partition : topic.partitions()) {
+    EVENTLOG_RETURN_IF_ERROR(log_.compactor->Compact(partition).status());
+  }
+  EVENTLOG_RETURN_IF_ERROR(log_.eraser->Erase());
+  return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
+}
+
+absl::Status LocalMutations::RunMaintenance(absl::Duration budget) const {
+  if (log_.role->get() == Role::kReader) return log_.role->tailer()->RunMaintenance();
+  log_.scheduler->RunDue(budget);
+  return log_.health->Check();
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,96 @@
+// Executes the mutating operations in this process, which is not a guest.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "engine/compactor.h"
+#include "engine/eraser.h"
+#include "engine/mutations.h"
+#include "engine/retention_manager.h"
+#include "engine/role.h"
+#include "engine/scheduler.h"
+#include "engine/topic_manager.h"
+#include "engine/write.h"
+
+namespace eventlog::inline v1::internal {
+
+// The parts of the log that the LocalMutations use. They must outlive them.
+struct MutationsEnvironment {
+  WriteEnvironment writes = {};
+  const Health* health = nullptr;
+  Scheduler* scheduler = nullptr;
+  const LogRole* role = nullptr;
+  TopicManager* topic_manager = nullptr;
+  RetentionManager* retention = nullptr;
+  Eraser* eraser = nullptr;
+  Compactor* compactor = nullptr;
+};
+
+// See Mutations for the contract of each method.
+class LocalMutations {
+ public:
+  explicit LocalMutations(const MutationsEnvironment& environment) : log_(environment) {}
+
+  // For the owner of a shared log, which runs the writes of several guests together.
+  const WriteEnvironment& write_environment() const { return log_.writes; }
+
+  absl::Status CheckWritable() const;
+  absl::Status PrepareSend() const { return log_.writes.appender->EnsureJournalSpace(); }
+  absl::StatusOr<int64_t> Append(const TopicState& topic, int32_t partition,
+                                 const ProducerRecord& record, const LogMoment& now) const {
+    return log_.writes.appender->Append(topic, partition, {&record, 1}, now);
+  }
+  absl::Status AppendAll(const TopicState& topic, absl::Span<const int32_t> partitions,
+                         absl::Span<const ProducerRecord> records, const LogMoment& now,
+                         std::vector<RecordMetadata>* metadata) const;
+  absl::Status Write(const WriteBatchState& batch, std::vector<RecordMetadata>* metadata) const;
+
+  absl::StatusOr<std::shared_ptr<TopicState>> OpenTopic(std::string_view name,
+                                                        const TopicOptions& options,
+                                                        bool must_be_new) const {
+    return log_.topic_manager->OpenTopic(name, options, must_be_new);
+  }
+  absl::Status AlterTopic(std::string_view name, const TopicOptions& options) const {
+    return log_.topic_manager->AlterTopic(name, options);
+  }
+  absl::Status DeleteTopic(std::string_view name) const {
+    return log_.topic_manager->DeleteTopic(name);
+  }
+  absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) const;
+  absl::Status Compact(const TopicState& topic) const;
+  absl::Status RunMaintenance(absl::Duration budget) const;
+
+  absl::Status Commit(const ConsumerGroupMetadata& member,
+                      std::vector<TopicPartitionOffset> offsets, WaitPolicy /*wait_policy*/) const {
+    return log_.writes.groups->Commit({member.group, std::move(offsets)});
+  }
+  absl::Status AlterOffsets(std::string_view group,
+                            absl::Span<const TopicPartitionOffset> offsets) const {
+    return log_.writes.groups->Alter(group, offsets);
+  }
+  absl::Status DeleteGroup(std::string_view group) const {
+    return log_.writes.groups->DeleteGroup(group);
+  }
+  absl::StatusOr<GroupDescription> DescribeGroup(std::string_view group) const {
+    return log_.writes.groups->Describe(group);
+  }
+
+  absl::Status Accept(const HeldRecord& job) const { return log_.writes.queues->Accept(job); }
+  absl::Status Release(const HeldRecord& job, const ShareRetries& retries,
+                       absl::Duration delay) const {
+    return log_.writes.queues->Release(job, retries, delay);
+  }
+  absl::Status Reject(const HeldRecord& job, const RecordView& record,
+                      std::string_view dead_letter_topic, std::string_view reason) const {
+    return log_.writes.queues->Reject(job, record, dead_letter_topic, reason);
+  }
+
+ private:
+  const MutationsEnvironment log_;
+};
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,83 @@
+#include "engine/log_storage.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/error.h"
+#include "format/change.h"
+#include "io/descriptor.h"
+#include "io/monitored_files.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr std::size_t kDirtyFilesFactor = 5;
+constexpr int64_t kKeyIndexCacheBytes = 32 << 20;
+constexpr int64_t kKeyRecordsPart = 4;  // the key lookup cache gets an extra cache_bytes / 4
+
+}  // namespace
+
+LogStorage::LogStorage(StorageEnvironment environment)
+    : log_(std::move(environment)), errors_(log_.options->clock, log_.notifier->events()) {}
+
+void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
+  const LogOptions& options = *log_.options;
+  own_file_system_ = std::move(own_file_system);
+  file_system_ = own_file_system_ != nullptr ? own_file_system_.get() : options.file_system;
+  monitored_files_ = MonitorFiles(file_system_, &errors_);
+  FileSystem* const monitored = monitored_files_.get();
+  const auto max_open_files = static_cast<std::size_t>(options.tuning.max_open_files);
+  // Use at most half of the process's file descriptor limit for cached files. The rest is left for
+  // the application, the journal and files that are being replaced.
+  const std::size_t available = DescriptorLimit() / 2;
+  files_ = std::make_unique<FileCache>(monitored, std::min(max_open_files, available),
+                                       std::min(kDirtyFilesFactor * max_open_files, available));
+  batches_ = std::make_unique<BatchCache>(options.tuning.cache_bytes);
+  key_indexes_ = std::make_unique<KeyIndexCache>(kKeyIndexCacheBytes);
+  key_records_ = std::make_unique<KeyRecordCache>(options.tuning.cache_bytes / kKeyRecordsPart);
+  journal_ = std::make_unique<Journal>(monitored, options.directory, options.tuning.journal_bytes,
+                                       log_.health);
+  if (log_.replicas != nullptr) {
+    journal_->ReplicateBy([this](std::string_view frames, absl::FunctionRef<void()> write) {
+      return log_.replicas->Commit(EncodeRecordsChange(frames), [&] {
+        write();  // an error poisons the log
+        return absl::OkStatus();
+      });
+    });
+  }
+  arena_ = std::make_unique<Arena>(monitored, options.directory);
+  catalog_ =
+      std::make_unique<TopicCatalog>(options.memory ? nullptr : monitored, options.directory);
+}
+
+void LogStorage::CloseFiles() {
+  files_->ForgetAll();
+  journal_->Close();
+  arena_->Close();
+}
+
+PartitionEnvironment LogStorage::ForPartition() {
+  return {.files = files_.get(),
+          .batches = batches_.get(),
+          .journal = journal_.get(),
+          .arena = arena_.get(),
+          .health = log_.health,
+          .events = log_.notifier->events(),
+          .time = log_.time,
+          .pending_events = log_.notifier->partition_events(),
+          .key_indexes = key_indexes_.get(),
+          .key_records = key_records_.get(),
+          .writer = external_writer_,
+          .errors = &errors_,
+          .schedule_key_indexing = log_.schedule_key_indexing};
+}
+
+absl::Status LogStorage::WithReserve(absl::FunctionRef<absl::Status()> work) const {
+  absl::Status done = work();
+  if (IsDiskFull(done) && journal_->ReleaseReserve()) done = work();
+  return done;
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,126 @@
+#include "engine/replica_applier.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "base/error.h"
+#include "engine/replay.h"
+#include "engine/topic_state.h"
+#include "fmt/format.h"
+#include "partition/atomic_write.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// The records of one partition in a journal group from the leader.
+struct LeaderRecords {
+  std::shared_ptr<TopicState> topic;
+  std::vector<ProducerRecord> records;
+  int32_t leader_epoch = 0;
+};
+
+// Decodes the frame's records into *to, skipping those below `end_offset`, which the partition
+// already has.
+absl::Status AddNew(const JournalFrame& frame, int64_t end_offset, LeaderRecords* to) {
+  if (frame.first_offset > end_offset) {
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     fmt::format("topic {}: the leader's records continue at offset {}, but this "
+                                 "replica ends at offset {}",
+                                 *to->topic->name(), frame.first_offset, end_offset));
+  }
+  std::string_view left = frame.records;
+  for (int64_t offset = frame.first_offset; offset < frame.end_offset(); ++offset) {
+    EncodedRecord encoded;
+    EVENTLOG_RETURN_IF_ERROR(DecodeRecord(&left, &encoded));
+    if (offset < end_offset) continue;
+    ProducerRecord& record = to->records.emplace_back(ToProducerRecord(encoded));
+    record.timestamp =
+        absl::FromUnixMillis(TimestampAt(frame.base_timestamp_ms, encoded.timestamp_delta_ms));
+  }
+  to->leader_epoch = frame.leader_epoch;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+// After a role change, local appends and the new leader's records never interleave in a partition.
+// The leader's records are written through the journal, which first rejects the pending group of
+// local appends.
+void ReplicaApplier::SetFollows(bool follows) const {
+  if (!follows) log_.offsets->NoteUseOfAll();  // groups may have been active on the old leader
+  log_.role->Set(follows ? Role::kFollower : Role::kWriter);
+  const TopicManager::Guard no_topic_change(log_.topic_manager);
+  for (const auto& partition : log_.topics->Partitions()) partition->SetFollows(follows);
+}
+
+// Stores the new leader epoch in the checkpoint before any record with that epoch is written (R15).
+absl::Status ReplicaApplier::BeginEpoch(int32_t leader_epoch) const {
+  EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->RaiseLeaderEpoch(leader_epoch));
+  for (const auto& partition : log_.topics->Partitions()) partition->SetLeaderEpoch(leader_epoch);
+  return absl::OkStatus();
+}
+
+int32_t ReplicaApplier::leader_epoch() const {
+  const Checkpointer::Guard no_checkpoint(log_.checkpointer);
+  return log_.checkpointer->leader_epoch();
+}
+
+absl::Status ReplicaApplier::Apply(std::string_view change) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Change decoded, DecodeChange(change));
+  return std::visit([this](const auto& each) { return Apply(each); }, decoded);
+}
+
+// Applies all frames of a journal group as one atomic write, because a follower cannot tell which
+// of the records belonged to the same atomic write on the leader.
+absl::Status ReplicaApplier::Apply(const std::vector<JournalFrame>& frames) const {
+  std::map<PartitionKey, LeaderRecords> records;
+  for (const JournalFrame& frame : frames) {
+    LeaderRecords& to = records[{frame.topic_id, frame.partition}];
+    if (to.topic == nullptr) to.topic = log_.topics->ById(frame.topic_id);
+    if (to.topic == nullptr) continue;  // a later change has deleted the topic
+    EVENTLOG_ASSIGN_OR_RETURN(const auto partition, to.topic->FindPartition(frame.partition));
+    const int64_t end_offset =
+        partition->high_watermark() + static_cast<int64_t>(to.records.size());
+    EVENTLOG_RETURN_IF_ERROR(AddNew(frame, end_offset, &to));
+  }
+  std::vector<WritePart> parts;
+  for (const auto& [key, each] : records) {
+    if (each.records.empty()) continue;
+    parts.push_back({each.topic->partition(key.second), each.records});
+    parts.back().leader_epoch = each.leader_epoch;
+  }
+  if (parts.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(log_.tasks->BeforeAppend());
+  const auto write =
+      std::make_shared<AtomicWrite>(std::move(parts), log_.time->Now(), /*sync=*/false);
+  EVENTLOG_RETURN_IF_ERROR(write->Run(log_.storage->journal()));
+  return CatchUp(log_.checkpointed);
+}
+
+absl::Status ReplicaApplier::Apply(const std::vector<ChangedLogStart>& changed) const {
+  std::vector<LogStart> log_starts;
+  for (const ChangedLogStart& start : changed) {
+    const std::shared_ptr<TopicState> topic = log_.topics->ById(start.topic_id);
+    if (topic == nullptr) continue;
+    EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(start.partition).status());
+    const std::shared_ptr<Partition>& partition = topic->partition(start.partition);
+    if (start.offset > partition->high_watermark()) {
+      return MakeError(ErrorReason::kDurableDataMissing,
+                       fmt::format("topic {}: the leader deleted records up to offset {}, but this "
+                                   "replica ends at offset {}",
+                                   *topic->name(), start.offset, partition->high_watermark()));
+    }
+    if (start.offset > partition->log_start_offset()) {
+      log_starts.push_back({partition, start.offset});
+    }
+  }
+  if (log_starts.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->DeleteBelow(log_starts));
+  // If the leader called DeleteRecords, this replica must erase the deleted records too.
+  log_.eraser->Schedule();
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::internal
