@@ -130,7 +130,7 @@ absl::Status BackUp(const BackupInput& input) {
   EVENTLOG_RETURN_IF_ERROR(WithRemedy(
       source.status(),
       "no backup was made or replaced. Replace the corrupt segment with its copy from a backup, or "
-      "discard its records with `eventlog recover`; then run the backup again"));
+      "discard its records with `eventlog recover --mode skip`; then run the backup again"));
   if (!target->previous().empty() && (!input.options.force || input.findings != nullptr)) {
     auto repaired = CompareBackups(
         {input.file_system, target->previous(), target->staging(), &*source, &copier});
@@ -160,9 +160,11 @@ absl::Status Restore(const BackupInput& input) {
       RestoreTarget::Open(input.file_system, input.directory, input.log_directory));
   LogCopier copier(run.source(), target->staging(), /*previous=*/"",
                    {.may_link = false, .on_copied = input.on_copied});
-  EVENTLOG_RETURN_IF_ERROR(WithRemedy(run.CopyWith(&copier).status(),
-                                      "nothing was restored. Use another backup, or copy this one "
-                                      "and run `eventlog recover` on the copy"));
+  EVENTLOG_RETURN_IF_ERROR(
+      WithRemedy(run.CopyWith(&copier).status(),
+                 "nothing was restored. If the log still exists, repair the backup with `eventlog "
+                 "backup --verify`. Otherwise use another backup, or copy this one and run "
+                 "`eventlog recover --mode skip` on the copy"));
   return target->Publish();
 }
 

@@ -73,5 +73,18 @@ void ConsumerRecordsAccess::Finish(ConsumerRecords* to, bool caught_up) {
   to->caught_up_ = caught_up;
 }
 
+void ConsumerRecordsAccess::FinishHistory(ConsumerRecords* to) {
+  const absl::Span<const RecordView> records = to->records_;
+  to->partitions_.clear();
+  for (auto begin = records.begin(); begin != records.end();) {
+    const auto end = std::find_if(begin, records.end(), [begin](const RecordView& record) {
+      return record.partition() != begin->partition();
+    });
+    to->partitions_.emplace_back(begin, static_cast<std::size_t>(end - begin));
+    begin = end;
+  }
+  to->caught_up_ = true;
+}
+
 }  // namespace internal
 }  // namespace eventlog::inline v1

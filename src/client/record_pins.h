@@ -70,6 +70,8 @@ struct ConsumerRecordsAccess {
   }
   // Groups the records by partition. ConsumerRecords::partitions() is valid only afterwards.
   static void Finish(ConsumerRecords* to, bool caught_up);
+  // Like Finish, for a key's history, which can leave a partition and return to it.
+  static void FinishHistory(ConsumerRecords* to);
 };
 
 }  // namespace eventlog::inline v1::internal

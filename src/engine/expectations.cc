@@ -1,5 +1,6 @@
 #include "engine/expectations.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,6 +28,14 @@ std::string VersionText(int64_t version) {
   return version == kNoValue ? "no value" : fmt::format("version {}", version);
 }
 
+// Returns the index of the key's last record, which becomes its version, or -1.
+int64_t LastIndexOf(BytesView key, absl::Span<const ProducerRecord> records) {
+  const auto last = std::find_if(records.rbegin(), records.rend(), [key](const auto& record) {
+    return !record.key.is_null() && record.key.view() == key.view();
+  });
+  return records.rend() - last - 1;
+}
+
 }  // namespace
 
 void Expectations::AddRecord(const TopicState& topic, int32_t partition,
@@ -45,15 +54,6 @@ void Expectations::AddRecord(const TopicState& topic, int32_t partition,
   if (record.expected_offset != kAnyOffset) {
     ends_.push_back({topic.partition(partition),
                      record.expected_offset - static_cast<int64_t>(position), element});
-  }
-}
-
-void Expectations::AddVersion(const TopicState& topic, BytesView key, int64_t version,
-                              std::size_t element, absl::Span<const WritePart> parts) {
-  const int32_t home = PartitionForKey(key.view(), static_cast<int32_t>(topic.partitions().size()));
-  Version& added = versions_.emplace_back(Version{&topic, home, false, key, version, element});
-  for (const WritePart& part : parts) {
-    if (part.partition == topic.partition(home)) added.records = part.records;
   }
 }
 
@@ -82,15 +82,33 @@ absl::Status Expectations::AppendAsExpected(
 absl::StatusOr<bool> Expectations::CheckVersions(std::vector<AppendCondition>* conditions) const {
   for (const Version& version : versions_) {
     const KeySearch search(*version.topic, version.key.view(), version.partition, version.is_named);
-    EVENTLOG_RETURN_IF_ERROR(Check(version, search, conditions));
-    // A call with an expected_offset has chosen its offsets itself.
-    if (version.partition != search.home() || !ends_.empty()) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(
-        const bool has_skipped,
-        SkipCollidingOffsets(*version.topic, search, version.records, conditions));
+    const absl::Status checked = Check(version, search, conditions);
+    // The remedy for kAmbiguousKey is an unconditional append, which must get a unique version too.
+    if (!checked.ok() && ReasonOf(checked) != ErrorReason::kAmbiguousKey) return checked;
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_skipped, SkipCollisions(version, search, conditions));
+    EVENTLOG_RETURN_IF_ERROR(checked);
     if (has_skipped) return false;
   }
   return true;
+}
+
+absl::StatusOr<bool> Expectations::SkipCollisions(const Version& version, const KeySearch& search,
+                                                  std::vector<AppendCondition>* conditions) const {
+  // A call with an expected_offset has chosen its offsets itself.
+  if (!search.has_other_partitions() || !ends_.empty()) return false;
+  const TopicState& topic = *version.topic;
+  if (version.parts == nullptr) {
+    return SkipCollidingOffsets(topic, search, version.partition,
+                                LastIndexOf(version.key, version.records), conditions);
+  }
+  for (const WritePart& part : *version.parts) {
+    const PartitionName& name = part.partition->name();
+    const int64_t position =
+        name.topic_id == topic.id() ? LastIndexOf(version.key, part.records) : -1;
+    if (position < 0) continue;
+    return SkipCollidingOffsets(topic, search, name.identity.partition, position, conditions);
+  }
+  return false;
 }
 
 absl::Status Expectations::Check(const Version& version, const KeySearch& search,

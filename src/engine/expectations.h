@@ -27,7 +27,7 @@ namespace eventlog::inline v1::internal {
 class KeySearch;
 class TopicState;
 
-// Not thread-safe. The topics, the records and the bytes of the keys must outlive it.
+// Not thread-safe. The topics, the records, the parts and the bytes of the keys must outlive it.
 class Expectations {
  public:
   explicit Expectations(Journal* journal) : journal_(journal) {}
@@ -42,7 +42,10 @@ class Expectations {
   }
   // Adds a precondition that belongs to no record. `parts` are the records that the call appends.
   void AddVersion(const TopicState& topic, BytesView key, int64_t version, std::size_t element,
-                  absl::Span<const WritePart> parts);
+                  const std::vector<WritePart>* parts) {
+    versions_.push_back(
+        {.topic = &topic, .key = key, .expected = version, .element = element, .parts = parts});
+  }
 
   // Checks the preconditions, then calls `append` with AppendConditions that detect any conflicting
   // write since the check. Retries both steps if `append` returns Aborted. If a precondition is
@@ -62,12 +65,13 @@ class Expectations {
  private:
   struct Version {
     const TopicState* topic = nullptr;
-    int32_t partition = 0;  // to which a record of the key is appended
-    bool is_named = false;  // whether the record names that partition
+    int32_t partition = kAnyPartition;  // of the record that has this precondition
+    bool is_named = false;              // whether the record names that partition
     BytesView key;
     int64_t expected = 0;
     std::size_t element = 0;
     absl::Span<const ProducerRecord> records = {};  // all that the call appends to `partition`
+    const std::vector<WritePart>* parts = nullptr;  // set instead, if there is no such record
   };
   struct End {
     std::shared_ptr<Partition> partition;
@@ -82,6 +86,9 @@ class Expectations {
                  std::size_t element);
   // Returns false if offsets were skipped, so that all versions must be checked again.
   absl::StatusOr<bool> CheckVersions(std::vector<AppendCondition>* conditions) const;
+  // Calls SkipCollidingOffsets if the call appends the key.
+  absl::StatusOr<bool> SkipCollisions(const Version& version, const KeySearch& search,
+                                      std::vector<AppendCondition>* conditions) const;
   static absl::Status Check(const Version& version, const KeySearch& search,
                             std::vector<AppendCondition>* conditions);
   absl::StatusOr<AppendCondition> Check(const End& end) const;

@@ -85,6 +85,7 @@ void KeyPlacement::Load(const CatalogTopic& stored) {
   if (grows || !history.empty()) is_displaced_.store(true);
   MutexLock lock(&mutex_);
   history_ = std::move(history);
+  has_history_.store(!history_.empty());
 }
 
 int32_t KeyPlacement::CountAt(int32_t leader_epoch, int32_t partition, int64_t offset) const {

@@ -38,6 +38,8 @@ class KeyPlacement {
     if (is_displaced_.load()) return true;
     return sampled_count_.load() != count && Sample(count, max_former_count);
   }
+  // Whether the catalog records that partitions were added.
+  bool has_history() const { return has_history_.load(); }
   // Loads the history of partition additions from the topic's catalog entry. When the topic grows,
   // call it before the new partitions are added in memory.
   void Load(const CatalogTopic& stored);
@@ -57,6 +59,7 @@ class KeyPlacement {
   bool Sample(int32_t count, int32_t max_former_count);
 
   const GrowingList<std::shared_ptr<Partition>>* const partitions_;
+  std::atomic<bool> has_history_{false};
   std::atomic<bool> is_displaced_{false};
   // The topic's partition count when sampling last found no displaced keys, or 0 if the records
   // must be sampled.

@@ -1,8 +1,10 @@
 #include "engine/key_search.h"
 
 #include <algorithm>
+#include <compare>
 #include <iterator>
 #include <limits>
+#include <string>
 #include <utility>
 
 #include "base/error.h"
@@ -48,6 +50,21 @@ bool IsPastRetention(const TopicState& topic, int32_t partition, const KeyedReco
          containing->CreatedMs().value_or(now.log_ms) <= now.log_ms - retention_ms;
 }
 
+// Whether records with this timestamp or a later one may have been deleted from the partition.
+// Their timestamps are unknown, so this assumes that they were not later than the oldest remaining
+// batch.
+absl::StatusOr<bool> MayHaveDeletedSince(Partition* partition, int64_t timestamp_ms) {
+  const int64_t log_start = partition->log_start_offset();
+  if (log_start == 0) return false;
+  if (log_start >= partition->high_watermark()) return true;
+  FetchCursor cursor;
+  std::vector<StoredBatch> oldest;
+  const absl::Status read = partition->Read(log_start, /*max_bytes=*/1, &cursor, &oldest);
+  if (ReasonOf(read) == ErrorReason::kBelowLogStart) return true;
+  EVENTLOG_RETURN_IF_ERROR(read);
+  return oldest.empty() || oldest.front().header.max_timestamp_ms >= timestamp_ms;
+}
+
 bool HaveSameValue(const KeyedRecord& a, const KeyedRecord& b) {
   return !a.is_tombstone() && !b.is_tombstone() &&
          std::string_view(a.record.value, a.record.value_size) ==
@@ -59,17 +76,21 @@ bool HaveSameValue(const KeyedRecord& a, const KeyedRecord& b) {
 KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t target, bool is_named)
     : topic_(topic), key_(key), count_(static_cast<int32_t>(topic.partitions().size())) {
   const int32_t hash = count_ == 1 ? 0 : PartitioningHash(key);
-  sources_.push_back({hash % count_, count_, count_});
+  sources_.push_back({hash % count_, count_});
   if (count_ == 1) return;
   // With key.index, the only possible earlier partition count is 1: the index can be enabled only
   // on a new or single-partition topic, and no partitions can be added afterwards.
   const int32_t max_former_count = topic.key_decides_partition() ? 1 : count_ - 1;
   const bool is_elsewhere = target != kAnyPartition && target != home();
-  if (is_elsewhere || topic.key_placement()->MayHaveDisplacedKeys(count_, max_former_count)) {
+  KeyPlacement* const placement = topic.key_placement();
+  const bool is_independent =
+      is_named && !topic.key_decides_partition() && !placement->has_history();
+  if (!is_independent &&
+      (is_elsewhere || placement->MayHaveDisplacedKeys(count_, max_former_count))) {
     AddFormerPartitions(hash, max_former_count);
   }
   if (is_elsewhere && FindSource(target) == nullptr) {
-    sources_ = {{target, count_, count_}};
+    sources_ = {{target, count_}};
   } else if (!is_named && topic.accepts_misplaced_keys()) {
     AddPartitionsWithMisplacedRecords();
   }
@@ -84,22 +105,24 @@ void KeySearch::AddPartitionsWithMisplacedRecords() {
     if (is_source[static_cast<std::size_t>(partition)]) continue;
     const auto newest = LookupIn(partition).FindNewest();
     if (!newest.ok() || newest->has_value() || !topic_.partition(partition)->CheckReadable().ok()) {
-      sources_.push_back({partition, 0, 0});
+      sources_.push_back({partition, 0});
     }
   }
 }
 
 void KeySearch::AddFormerPartitions(int32_t hash, int32_t max_former_count) {
-  std::vector<int32_t> index_of(static_cast<std::size_t>(count_), -1);
-  index_of[static_cast<std::size_t>(home())] = 0;
+  std::vector<bool> is_source(static_cast<std::size_t>(count_));
+  is_source[static_cast<std::size_t>(home())] = true;
   for (int32_t count = max_former_count; count > 0; --count) {
-    int32_t& index = index_of[static_cast<std::size_t>(hash % count)];
-    if (index < 0) {
-      index = static_cast<int32_t>(sources_.size());
-      sources_.push_back({hash % count, count, count});
-    }
-    sources_[static_cast<std::size_t>(index)].min_count = count;
+    const auto index = static_cast<std::size_t>(hash % count);
+    if (!is_source[index]) sources_.push_back({hash % count, count});
+    is_source[index] = true;
   }
+}
+
+bool KeySearch::IsMisplaced(int32_t partition) const {
+  return partition != home() &&
+         (FindSource(partition)->max_count == 0 || !topic_.key_placement()->has_history());
 }
 
 const KeySearch::Source* KeySearch::FindSource(int32_t partition) const {
@@ -146,7 +169,7 @@ absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
   EVENTLOG_ASSIGN_OR_RETURN(FoundList found, FindNewestOfEach(unchanged));
   if (found.empty()) return std::nullopt;
   if (sources_.size() == 1) return std::move(found.front());
-  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(found));
+  EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(found, /*is_history=*/false));
   Found& newest = found[index];
   EVENTLOG_ASSIGN_OR_RETURN(const bool is_expired, IsExpired(newest.partition, newest.record));
   if (is_expired) return std::nullopt;
@@ -154,21 +177,23 @@ absl::StatusOr<std::optional<KeySearch::Found>> KeySearch::FindNewest(
 }
 
 absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& record) const {
-  const int32_t successor = topic_.key_placement()->FindTrimmedSuccessor(
+  int32_t successor = topic_.key_placement()->FindTrimmedSuccessor(
       PartitioningHash(key_), record.batch.header.leader_epoch, partition, record.offset());
-  if (successor < 0) {
-    return FindSource(partition)->is_misplaced() &&
-           topic_.partition(home())->log_start_offset() > 0 &&
-           IsPastRetention(topic_, partition, record);
+  if (successor < 0 && IsMisplaced(partition)) {
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const bool is_trimmed,
+        MayHaveDeletedSince(topic_.partition(home()).get(), record.timestamp_ms()));
+    if (is_trimmed) successor = home();
   }
+  if (successor < 0) return false;
   if (record.is_tombstone() || IsAtSizeLimit(*topic_.partition(successor), topic_.config()) ||
       IsPastRetention(topic_, partition, record)) {
     return true;
   }
   return MakeError(
       ErrorReason::kAmbiguousKey,
-      fmt::format("cannot look up a key in topic {}: it has a record at offset {} of its former "
-                  "partition {}, but newer records of partition {} were deleted; delete the older "
+      fmt::format("cannot look up a key in topic {}: it has a record at offset {} of partition {}, "
+                  "but newer records of partition {} were deleted; delete the older "
                   "records too, or append the key's current value without expected_version",
                   *topic_.name(), record.offset(), partition, successor));
 }
@@ -182,18 +207,19 @@ bool KeySearch::IsNewer(const Found& a, const Found& b) const {
         epoch, topic_.key_placement()->CountAt(epoch, found.partition, found.record.offset()));
   };
   if (period(a) != period(b)) return period(a) > period(b);
+  const auto by_time = a.record.timestamp_ms() <=> b.record.timestamp_ms();
   if (const int32_t count = period(a).second; count > 0) {
     const int32_t home_then = PartitioningHash(key_) % count;
     if (b.partition == home_then) return false;
-    if (a.partition == home_then) return a.record.timestamp_ms() >= b.record.timestamp_ms();
+    if (a.partition == home_then)
+      return IsMisplaced(b.partition) ? std::is_gt(by_time) : std::is_gteq(by_time);
   }
-  const Source& of_a = *FindSource(a.partition);
-  const Source& of_b = *FindSource(b.partition);
-  if (a.record.timestamp_ms() == b.record.timestamp_ms()) return of_a.min_count > of_b.max_count;
-  return a.record.timestamp_ms() > b.record.timestamp_ms() && of_a.max_count > of_b.max_count;
+  return std::is_gt(by_time) &&
+         FindSource(a.partition)->max_count > FindSource(b.partition)->max_count;
 }
 
-absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> records) const {
+absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> records,
+                                                  bool is_history) const {
   std::size_t index = 0;
   for (std::size_t i = 1; i < records.size(); ++i) {
     if (IsNewer(records[i], records[index])) index = i;
@@ -202,27 +228,26 @@ absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> record
   for (const Found& other : records) {
     const bool are_tombstones = newest.record.is_tombstone() && other.record.is_tombstone();
     if (&other == &newest || are_tombstones || IsNewer(newest, other)) continue;
-    if (FindSource(other.partition)->is_misplaced()) {
-      if (HaveSameValue(newest.record, other.record)) continue;
-      return Ambiguous(newest.partition, other.partition,
-                       fmt::format("their order is unknown, because the key belongs in partition "
-                                   "{}; set partitioner=murmur2_random in librdkafka clients, and "
-                                   "append the key's current value without expected_version",
-                                   home()));
-    }
+    if (IsMisplaced(other.partition) && HaveSameValue(newest.record, other.record)) continue;
+    const std::string remedy =
+        is_history ? "read the partitions with a consumer, or compact the topic"
+                   : fmt::format(
+                         "append the key's current value without expected_version, with a "
+                         "timestamp after {} ms",
+                         std::max(newest.record.timestamp_ms(), other.record.timestamp_ms()));
     return Ambiguous(newest.partition, other.partition,
-                     "their order is unknown; append the key's current value without "
-                     "expected_version to make it the newest, or read the partitions with a "
-                     "consumer");
+                     fmt::format("their order is unknown; {}. The key belongs in partition {}; "
+                                 "librdkafka clients need partitioner=murmur2_random to select it",
+                                 remedy, home()));
   }
   return index;
 }
 
-absl::StatusOr<std::set<int64_t>> KeySearch::OffsetsOutsideHome(int64_t from) const {
+absl::StatusOr<std::set<int64_t>> KeySearch::OffsetsOutside(int32_t partition, int64_t from) const {
   std::set<int64_t> offsets;
   const auto add = [&offsets](const KeyedRecord& record) { offsets.insert(record.offset()); };
   for (const Source& source : sources_) {
-    if (source.partition == home()) continue;
+    if (source.partition == partition) continue;
     EVENTLOG_RETURN_IF_ERROR(LookupIn(source.partition).VisitAll(from, add));
   }
   return offsets;
@@ -238,11 +263,10 @@ absl::Status KeySearch::CheckVersionIsUnique(const Found& newest) const {
           is_shared = is_shared || record.offset() == version;
         }));
     if (!is_shared) continue;
-    return Ambiguous(
-        newest.partition, source.partition,
-        fmt::format("both have a record at offset {}, so expected_version is "
-                    "ambiguous; append once with expected_offset, or without a condition",
-                    version));
+    return Ambiguous(newest.partition, source.partition,
+                     fmt::format("both have a record at offset {}, so expected_version is "
+                                 "ambiguous; append the key's current value once without it",
+                                 version));
   }
   return absl::OkStatus();
 }
@@ -262,7 +286,7 @@ absl::StatusOr<std::vector<KeySearch::Found>> KeySearch::MergeHistories(
     if (histories.empty()) return merged;
     FoundList last;
     for (const auto& history : histories) last.push_back(history.back());
-    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(last));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::size_t index, PickNewest(last, /*is_history=*/true));
     merged.push_back(std::move(last[index]));
     histories[index].pop_back();
   }

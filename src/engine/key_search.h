@@ -14,11 +14,11 @@
 //    partition count. The record in the partition that the new count selects is newer, unless its
 //    timestamp is earlier.
 // 4. The record in the partition that a higher partition count selects is newer if its timestamp
-//    is later. An equal timestamp suffices if the key cannot have left that partition and returned.
-//    A misplaced record ranks lowest. Its order does not matter if it has the same value.
+//    is later. A misplaced record ranks lowest, and its order does not matter if it has the same
+//    value.
 //
 // Retention and DeleteRecords trim each partition separately, so they can delete a key's newest
-// records and leave an older record in a partition that the key used before. Such a stale record is
+// records and leave an older record in another partition. Such a stale record is
 // never returned. If the topic's retention limits explain the deletion, the stale record is treated
 // as deleted too. Otherwise the search fails with kAmbiguousKey.
 #pragma once
@@ -54,19 +54,18 @@ class KeySearch {
 
   // `target` is the partition to which a record of the key is being appended. If the key's hash
   // does not select `target` at any partition count, the application uses its own partitioning, and
-  // only `target` is searched. If the application has named `target`, misplaced records are
-  // ignored, because it may use the same key independently in each partition. May block on disk
-  // reads.
+  // only `target` is searched. If the application has named `target`, it may use the same key
+  // independently in each partition, so other partitions are searched only if the catalog shows
+  // that partitions were added. May block on disk reads.
   KeySearch(const TopicState& topic, std::string_view key, int32_t target = kAnyPartition,
             bool is_named = false);
 
-  std::string_view key() const { return key_; }
   // The partition that receives new records of the key.
   int32_t home() const { return sources_.front().partition; }
   // Whether any partition other than home() is searched.
   bool has_other_partitions() const { return sources_.size() > 1; }
-  // The offsets from `from` on at which the key has records in those other partitions.
-  absl::StatusOr<std::set<int64_t>> OffsetsOutsideHome(int64_t from) const;
+  // The offsets from `from` on at which the key has records in partitions other than `partition`.
+  absl::StatusOr<std::set<int64_t>> OffsetsOutside(int32_t partition, int64_t from) const;
   // Waits until all pending appends of the key are visible or rejected. Fails like
   // Partition::FindKeyInMemory.
   absl::Status AwaitAppended() const;
@@ -87,13 +86,10 @@ class KeySearch {
   bool MayHaveValueOutside(int32_t partition) const;
 
  private:
-  // A partition to search, with the lowest and highest partition count at which the key hashes to
-  // it. Both are 0 if the partition has misplaced records of the key.
+  // A partition to search, with the highest partition count at which the key hashes to it, or 0 if
+  // there is none.
   struct Source {
-    bool is_misplaced() const { return max_count == 0; }
-
     int32_t partition = 0;
-    int32_t min_count = 0;
     int32_t max_count = 0;
   };
   using FoundList = absl::InlinedVector<Found, 1>;
@@ -101,6 +97,9 @@ class KeySearch {
   void AddFormerPartitions(int32_t hash, int32_t max_former_count);
   void AddPartitionsWithMisplacedRecords();
   const Source* FindSource(int32_t partition) const;
+  // Whether adding partitions does not explain a record of the key in this partition. Without a
+  // growth history, that is assumed for every partition except home().
+  bool IsMisplaced(int32_t partition) const;
   KeyLookup LookupIn(int32_t partition) const;
   absl::StatusOr<FoundList> FindNewestOfEach(std::vector<AppendCondition>* unchanged) const;
   // Whether this record must be ignored as stale, because newer records of the key may have been
@@ -113,8 +112,9 @@ class KeySearch {
   // although `from` may be an offset of another partition, whose records were deleted.
   absl::Status CheckFromIsIn(int32_t partition, int64_t from) const;
   bool IsNewer(const Found& a, const Found& b) const;
-  // The index of the newest of `records`, which are from different partitions.
-  absl::StatusOr<std::size_t> PickNewest(absl::Span<const Found> records) const;
+  // The index of the newest of `records`, which are from different partitions. `is_history` selects
+  // the remedy in the error message.
+  absl::StatusOr<std::size_t> PickNewest(absl::Span<const Found> records, bool is_history) const;
   // Returns all records of the key, newest first. `newest` holds the key's newest record in each
   // partition.
   absl::StatusOr<std::vector<Found>> MergeHistories(const FoundList& newest) const;
@@ -123,7 +123,7 @@ class KeySearch {
   const TopicState& topic_;
   const std::string_view key_;
   const int32_t count_;                     // partition count when the search began
-  absl::InlinedVector<Source, 1> sources_;  // by descending max_count
+  absl::InlinedVector<Source, 4> sources_;  // by descending max_count
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -36,7 +36,9 @@ absl::Status LogLoader::OpenOrCreate() {
   for (const char* separator : {"/", ""}) {
     const std::string staging =
         log_.options->directory + separator + std::string(kRestoreStagingName);
-    if (!log_.storage->file_system()->List(staging).ok()) continue;
+    // Another user, such as root, may have started the restore.
+    const absl::Status listed = log_.storage->file_system()->List(staging).status();
+    if (!listed.ok() && !absl::IsPermissionDenied(listed)) continue;
     return MakeError(ErrorReason::kDurableDataMissing,
                      fmt::format("cannot create a log in {}: a restore into it is running or was "
                                  "interrupted; complete the restore, or remove {}",

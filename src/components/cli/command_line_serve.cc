@@ -34,6 +34,27 @@ absl::StatusOr<int> ServeWithFlags(const ServeCommand& command, Output* output) 
   return internal::MakeError(ErrorReason::kInvalidOption, absl::StrJoin(words, " "));
 }
 
+void AddSecurityOptions(CLI::App* sub, ServeCommand* command) {
+  sub->add_option("--users", command->users_file,
+                  "Require authentication, with the users in this file: one NAME:PASSWORD per line")
+      ->check(NotEmpty())
+      ->type_name("FILE");
+  sub->add_option("--super-user", command->super_users,
+                  "User with all permissions; other users are limited by ACLs")
+      ->allow_extra_args(false)
+      ->type_name("NAME");
+  sub->add_option("--tls-certificate", command->tls.certificate_file,
+                  "Server certificate; clients need a certificate too, unless they use a password")
+      ->type_name("FILE");
+  sub->add_option("--tls-key", command->tls.private_key_file, "Private key of --tls-certificate")
+      ->type_name("FILE");
+  sub->add_option("--tls-ca", command->tls.ca_file, "CA certificate for verifying clients")
+      ->type_name("FILE");
+  sub->add_flag(
+      "--insecure-plaintext", command->insecure_plaintext,
+      "Allow a non-local address without TLS; anyone who can connect can read and write the log");
+}
+
 }  // namespace
 
 void AddConsole(CLI::App* app, Action* action) {
@@ -106,24 +127,7 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
                   "the address that the client first connected to)")
       ->allow_extra_args(false)
       ->type_name("HOST:PORT");
-  sub->add_option("--users", command.users_file,
-                  "Require authentication, with the users in this file: one NAME:PASSWORD per line")
-      ->check(NotEmpty())
-      ->type_name("FILE");
-  sub->add_option("--super-user", command.super_users,
-                  "User with all permissions; other users are limited by ACLs")
-      ->allow_extra_args(false)
-      ->type_name("NAME");
-  sub->add_option("--tls-certificate", command.tls.certificate_file,
-                  "Server certificate; clients need a certificate too, unless they use a password")
-      ->type_name("FILE");
-  sub->add_option("--tls-key", command.tls.private_key_file, "Private key of --tls-certificate")
-      ->type_name("FILE");
-  sub->add_option("--tls-ca", command.tls.ca_file, "CA certificate for verifying clients")
-      ->type_name("FILE");
-  sub->add_flag(
-      "--insecure-plaintext", command.insecure_plaintext,
-      "Allow a non-local address without TLS; anyone who can connect can read and write the log");
+  AddSecurityOptions(sub, &command);
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -10,6 +10,7 @@
 #include "core/backup/backed_up_log.h"
 #include "inspect/verifier.h"
 #include "support/catch.h"
+#include "support/child_process.h"
 #include "support/lab/simulated_disk.h"
 #include "support/log_files.h"
 #include "support/temp_dir.h"
@@ -79,6 +80,21 @@ TEST_CASE("Open creates no empty log in the target of an interrupted restore",
   CHECK(!std::filesystem::exists(staging));
   Log log = OpenLog({.directory = place / "shop"});
   CHECK(ReadTopic(&log, "t").size() == 1);
+}
+
+TEST_CASE("Open creates no empty log while another user's restore is unfinished", "[backup]") {
+  namespace fs = std::filesystem;
+  const TempDir place;
+  fs::permissions(place.path(), fs::perms::all);
+  const std::string staging = place / "shop.eventlog-restore.tmp";
+  fs::create_directory(staging);
+  fs::permissions(staging, fs::perms::none);
+  const int rejected = RunInChild([&] {  // root ignores permissions, so switch users
+    if (geteuid() == 0 && seteuid(65534) != 0) return 2;
+    return absl::IsDataLoss(Log::Open({.directory = place / "shop"}).status()) ? 1 : 0;
+  });
+  fs::remove(staging);
+  CHECK(rejected == 1);
 }
 
 TEST_CASE("root cannot restore into the directory of another user", "[backup]") {

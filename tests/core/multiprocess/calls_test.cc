@@ -112,7 +112,10 @@ TEST_CASE("conditional writes in a shared log see a key in the wrong partition",
   const Topic topic =
       Must(two.log.OpenTopic("t", {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact}));
   two.FailOverIfSuccessor();
-  Must(topic.Append({.key = "k", .value = "misplaced", .partition = 1 - PartitionForKey("k", 2)}));
+  Must(topic.Append({.key = "k",
+                     .value = "misplaced",
+                     .timestamp = absl::FromUnixSeconds(1),
+                     .partition = 1 - PartitionForKey("k", 2)}));
   std::vector<ProducerRecord> records = {{.key = "other", .value = "v"},
                                          {.key = "k", .value = "v", .expected_version = kNoValue}};
   const auto write = [&] {

@@ -387,6 +387,7 @@ TEST_CASE("key lookups find a key that was written to the wrong partition", "[sc
   const ProducerRecord claim = {.key = key, .value = "mine", .expected_version = kNoValue};
   CHECK(ActualOffset(world.topic.Append(claim).status()) == version);
   const ProducerRecord update = {.key = key, .value = "updated", .expected_version = version};
+  world.clock.Advance(absl::Milliseconds(1));
   world.Append(update);
   CHECK(ReasonOf(world.topic.Append(update).status()) == ErrorReason::kConflict);
   CHECK(world.History(key) == Values{"misplaced@1", "updated@0"});
@@ -400,22 +401,92 @@ TEST_CASE("key lookups find a key that was written to the wrong partition", "[sc
 TEST_CASE("a newer record in the wrong partition prevents stale reads and lost updates",
           "[scenario]") {
   GrowingLog world(AnyWorld());
-  const std::string key = KeyIn({0});
+  const std::string key = KeyIn({GENERATE(0, 1)});
   const int64_t version = world.Append({.key = key, .value = "stale"});
-  world.clock.Advance(absl::Seconds(1));
-  world.Append({.key = key, .value = "newer", .partition = 1});
+  world.clock.Advance(absl::Seconds(GENERATE(0, 1)));
+  world.Append({.key = key, .value = "newer", .partition = 1 - PartitionForKey(key, 2)});
   const absl::Status latest = world.topic.Latest(key).status();
   CHECK(ReasonOf(latest) == ErrorReason::kAmbiguousKey);
   CHECK(latest.message().find("murmur2_random") != std::string::npos);
   CHECK(ReasonOf(world.topic.Append({.key = key, .value = "lost", .expected_version = version})
                      .status()) == ErrorReason::kAmbiguousKey);
-  world.Append({.key = key, .value = "repaired"});
+  world.clock.Advance(absl::Milliseconds(1));
+  const int64_t repaired = world.Append({.key = key, .value = "repaired"});
   CHECK(world.Latest(key).value == "repaired");
+  world.Append({.key = key, .value = "next", .expected_version = repaired});
+}
+
+TEST_CASE("deleting records never exposes an older value in the wrong partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const int32_t home = GENERATE(0, 1);
+  const std::string key = KeyIn({home});
+  world.Append({.key = key, .value = "old", .partition = 1 - home});
+  world.clock.Advance(absl::Seconds(1));
+  const int64_t newer = world.Append({.key = key, .value = "new"});
+  world.Append({.key = "other", .value = "v", .partition = home});
+  REQUIRE(world.topic.DeleteRecords(home, newer + 1).ok());
+  CHECK(ReasonOf(world.topic.Latest(key).status()) == ErrorReason::kAmbiguousKey);
+  // This record is newer than everything that was deleted.
+  world.clock.Advance(absl::Seconds(1));
+  world.Append({.key = key, .value = "newest", .partition = 1 - home});
+  CHECK(world.Latest(key).value == "newest");
+}
+
+TEST_CASE("a history that returns to a partition is grouped by its records' partitions",
+          "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2, 0});
+  world.Append({.key = key, .value = "a"});
+  world.Grow(3);
+  world.Append({.key = key, .value = "b"});
+  world.Grow(4);
+  for (const char* value : {"c", "d"}) world.Append({.key = key, .value = value});
+  ConsumerRecords records;
+  REQUIRE(world.topic.History(key, 0, &records).ok());
+  std::vector<std::size_t> sizes;
+  for (const auto& run : records.partitions()) sizes.push_back(run.size());
+  CHECK(sizes == std::vector<std::size_t>{1, 1, 2});
+}
+
+TEST_CASE("a conditional append skips any number of colliding offsets", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  const std::string key = KeyIn({0, 2});
+  for (int i = 0; i < 1500; ++i) world.Append({.key = key, .value = "old"});
+  world.Grow(3);
+  int64_t version = 1499;
+  if (GENERATE(false, true)) {
+    const ProducerRecord update = {.key = key, .value = "v", .expected_version = 0};
+    REQUIRE(world.Append({.key = key, .value = "collides"}) == 0);
+    REQUIRE(ReasonOf(world.topic.Append(update).status()) == ErrorReason::kAmbiguousKey);
+    version = world.Append({.key = key, .value = "remedy"});
+  }
+  CHECK(world.Append({.key = key, .value = "new", .expected_version = version}) >= 1500);
+}
+
+TEST_CASE(
+    "a conditional append that was routed before partitions were added skips colliding offsets",
+    "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const std::string key = KeyIn({0, 2, 3});
+  world.Append({.key = key, .value = "a"});
+  world.Grow(3);
+  // The partitioner runs before the version check, like the built-in one.
+  const auto outdated = [&](std::string_view, const ProducerRecord& record, int32_t partitions) {
+    world.Grow(4);
+    return PartitionForKey(record.key.view(), partitions);
+  };
+  Producer producer = *world.log.NewProducer({.partitioner = outdated});
+  REQUIRE(producer.Send(world.topic, {.key = key, .value = "b", .expected_version = 0}).ok());
+  REQUIRE(producer.Flush().ok());
+  const Record latest = world.Latest(key);
+  CHECK(latest.partition == 2);
+  world.Append({.key = key, .value = "c", .expected_version = latest.offset});
 }
 
 TEST_CASE("an application can use one key independently in each partition", "[scenario]") {
   GrowingLog world(AnyWorld());
-  const std::string key = KeyIn({0});
+  const int32_t home = GENERATE(0, 1);
+  const std::string key = KeyIn({home});
   for (const int64_t version : {kNoValue, int64_t{0}}) {
     for (const int32_t partition : {0, 1}) {
       world.clock.Advance(absl::Seconds(1));
@@ -426,8 +497,9 @@ TEST_CASE("an application can use one key independently in each partition", "[sc
     }
   }
   // Copies of one value in all partitions are not ambiguous.
-  world.Append({.key = key, .value = "0", .partition = 1});
-  CHECK(world.Latest(key).partition == 0);
+  for (const int32_t partition : {0, 1})
+    world.Append({.key = key, .value = "copy", .partition = partition});
+  CHECK(world.Latest(key).partition == home);
 }
 
 TEST_CASE("concurrent conditional increments all succeed after partitions are added",
