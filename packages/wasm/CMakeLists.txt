@@ -36,7 +36,8 @@ set(linux
   io/absolute_path io/descriptor io/directory_lock io/event_fd io/file_identity io/file_watch
   io/local_socket io/network_file_system io/owned_descriptor io/posix_file io/posix_file_system
   io/presence io/secret_file io/shared_memory
-  engine/backup engine/log_tailer engine/read_only engine/failover
+  client/log_backup engine/engine_read_only engine/engine_shared engine/log_tailer
+  engine/partition_tailer
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
   security/digest)
 list(JOIN linux | linux)

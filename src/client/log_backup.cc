@@ -37,8 +37,8 @@ absl::Status BackUpOpenLog(Engine* engine, std::string_view directory,
   };
   const bool has_own_files = writes_files && engine->role().sharing() == nullptr;
   std::optional<Gate::Outside> outside;
-  if (engine->is_guest())
-    outside.emplace(engine->gate());  // so the backup does not block a failover
+  // Leave the gate, so that the backup does not block a failover.
+  if (engine->is_guest()) outside.emplace(engine->gate());
   return BackUp({.file_system = has_own_files ? engine->storage().file_system()
                                               : engine->options().file_system,
                  .log_directory = engine->options().directory,

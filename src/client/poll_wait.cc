@@ -13,8 +13,8 @@ void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet
   const WaitRegistration registration(&event, std::move(sets));
   absl::Duration end = deadline;
   if (runs_tasks) {
-    engine->scheduler()->RunDue(
-        absl::ZeroDuration());  // may publish records of a producer or of another process
+    // The task may publish records of a producer or of another process.
+    engine->scheduler()->RunDue(absl::ZeroDuration());
     end = std::min(deadline, clock->Monotonic() + engine->scheduler()->UntilDue());
   }
   if (has_updates()) return;

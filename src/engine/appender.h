@@ -1,9 +1,10 @@
-// The slow append path, for appends that Partition::TryAppend could not complete. Such an append
+// Runs atomic writes, and the appends that Partition::TryAppend could not complete. An append
 // first makes a checkpoint if the journal is full. It then calls Partition::Append, and waits in
 // AwaitAppends until the records are acknowledged.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,7 +31,8 @@ struct AppenderEnvironment {
   BackgroundTasks* tasks = nullptr;
 };
 
-// Thread-safe. The caller must hold a Call (see call.h), and must have validated the records.
+// Thread-safe. The caller must have validated the records, and must keep the log open, normally
+// by holding a Call (see call.h).
 // Methods block and fail like Topic::Append.
 class Appender {
  public:

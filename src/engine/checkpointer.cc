@@ -78,8 +78,8 @@ absl::Status Checkpointer::MakeLocked(int64_t max_carried_bytes,
   StartFrom(mark, &checkpoint);
   std::map<const Partition*, int64_t> log_start_of;
   for (const LogStart& start : log_starts) log_start_of[start.partition.get()] = start.offset;
-  const std::vector<LogStart> folded = InternalLogStarts(&checkpoint);
-  for (const LogStart& start : folded) log_start_of[start.partition.get()] = start.offset;
+  const std::vector<LogStart> internal_starts = InternalLogStarts(&checkpoint);
+  for (const LogStart& start : internal_starts) log_start_of[start.partition.get()] = start.offset;
   for (const auto& partition : partitions) {
     EVENTLOG_ASSIGN_OR_RETURN(auto entry,
                               partition->SyncForCheckpoint(log_start_of[partition.get()]));
@@ -98,7 +98,7 @@ absl::Status Checkpointer::MakeLocked(int64_t max_carried_bytes,
   // up. The ongoing writes will reuse them.
   if (max_carried_bytes == 0) journal()->Shrink();
   for (const LogStart& start : log_starts) start.partition->SetLogStart(start.offset);
-  for (const LogStart& start : folded) {
+  for (const LogStart& start : internal_starts) {
     start.partition->SetLogStart(start.offset);
     // If a segment cannot be removed now, the next checkpoint or recovery removes it.
     static_cast<void>(start.partition->RemoveBelowLogStart());
@@ -120,6 +120,7 @@ absl::Status Checkpointer::TrimInternalTopicsInMemory() {
   absl::Status status;
   for (const LogStart& start : InternalLogStarts(nullptr)) {
     if (start.offset > start.partition->log_start_offset()) status.Update(DeleteBelow({&start, 1}));
+    status.Update(start.partition->RemoveBelowLogStart());
   }
   return status;
 }
@@ -130,9 +131,8 @@ absl::Status Checkpointer::Replace(const Checkpoint& checkpoint) {
   return log_.health->Poison(Health::Failure::kSegment, written);
 }
 
-// Makes the new log start offsets durable with one checkpoint, and then deletes the segments below
-// them (R12). That checkpoint no longer references these segments. Failing to remove a file is not
-// an error, because its records are already inaccessible.
+// The new checkpoint no longer references the deleted segments. Failing to remove a file is not an
+// error, because its records are already inaccessible.
 absl::Status Checkpointer::DeleteBelow(absl::Span<const LogStart> log_starts) {
   if (log_.options->memory) {
     for (const LogStart& start : log_starts) {

@@ -19,7 +19,7 @@ absl::Status Engine::OpenToRead() {
   }
   MutexLock lifecycle(&lifecycle_mutex_);
   OpenStorage(std::make_unique<ReadOnlyFiles>(options_.file_system));
-  EVENTLOG_ASSIGN_OR_RETURN(auto opened, LogTailer::Open(ForTailer()));
+  EVENTLOG_ASSIGN_OR_RETURN(auto opened, LogTailer::Open(MakeTailerEnvironment()));
   LogTailer* const tailer = opened.get();
   role_.SetTailer(std::move(opened));
   EVENTLOG_RETURN_IF_ERROR(tailer->Refresh());
@@ -29,7 +29,7 @@ absl::Status Engine::OpenToRead() {
   return absl::OkStatus();
 }
 
-TailerEnvironment Engine::ForTailer() {
+TailerEnvironment Engine::MakeTailerEnvironment() {
   return {.options = &options_,
           .gate = &gate_,
           .scheduler = &scheduler_,

@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
-#include "base/error.h"
 #include "engine/engine.h"
 #include "engine/log_tailer.h"
+#include "eventlog/status_macros.h"
 #include "io/switched_files.h"
 
 namespace eventlog::inline v1::internal {
@@ -39,7 +39,8 @@ absl::Status Engine::OpenAsGuest(inspect::SyncedByWriter synced, int64_t log_ms)
   // would appear older by that much.
   time_.Set(log_ms);
   role_.Set(Role::kGuest);
-  EVENTLOG_ASSIGN_OR_RETURN(auto tailer, LogTailer::Open(ForTailer(), std::move(synced)));
+  EVENTLOG_ASSIGN_OR_RETURN(auto tailer,
+                            LogTailer::Open(MakeTailerEnvironment(), std::move(synced)));
   role_.SetTailer(std::move(tailer));
   EVENTLOG_RETURN_IF_ERROR(role_.tailer()->RefreshTopics());
   open_ = true;
@@ -94,6 +95,7 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, SyncProof* proof) {
   storage_.CloseFiles();
   journal()->ProveIn(nullptr);
   shared_files_->SwitchTo(nullptr);
+  storage_.files()->ForgetAll();  // a file may have been opened before the switch
   health_.Clear();
   role_.tailer()->SetPaused(false);
   return recovered;

@@ -84,7 +84,7 @@ absl::Status LogLoader::CreateLog() {
   } else {
     EVENTLOG_RETURN_IF_ERROR(CreateFiles(&created.checkpoint));
   }
-  return Begin(&created, absl::ZeroDuration());
+  return InstallRecovered(&created, absl::ZeroDuration());
 }
 
 absl::Status LogLoader::CreateFiles(Checkpoint* first) const {
@@ -151,10 +151,10 @@ absl::Status LogLoader::Recover(RecoveryMode mode) {
   }
   EVENTLOG_ASSIGN_OR_RETURN(RecoveredLog recovered, std::move(recovery));
   EVENTLOG_RETURN_IF_ERROR(StartRecovered(&recovered.checkpoint));
-  return Begin(&recovered, log_.options->clock->Monotonic() - start);
+  return InstallRecovered(&recovered, log_.options->clock->Monotonic() - start);
 }
 
-absl::Status LogLoader::Begin(RecoveredLog* recovered, absl::Duration took) {
+absl::Status LogLoader::InstallRecovered(RecoveredLog* recovered, absl::Duration took) {
   {
     const Checkpointer::Guard no_checkpoint(log_.checkpointer);
     log_.checkpointer->Adopt(recovered->checkpoint);
@@ -204,10 +204,10 @@ absl::Status LogLoader::ReopenFromMemory() {
   // stored in kept_group_, so that it is the same if this function is retried after a full disk.
   if (!kept_group_.has_value()) {
     const uint64_t last = journal()->written_upto();
-    const bool is_shown =
+    const bool is_published =
         std::any_of(partitions.begin(), partitions.end(),
                     [last](const auto& each) { return each->HasPublished(last); });
-    kept_group_ = is_shown ? last : 0;
+    kept_group_ = is_published ? last : 0;
   }
   for (const auto& partition : partitions) {
     EVENTLOG_ASSIGN_OR_RETURN(auto entry,

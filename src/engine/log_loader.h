@@ -60,7 +60,7 @@ class LogLoader {
   // checkpoint again so that it references the first journal group.
   absl::Status StartRecovered(Checkpoint* checkpoint) const;
   // Initializes the state in memory from a recovered or newly created log.
-  absl::Status Begin(RecoveredLog* recovered, absl::Duration took);
+  absl::Status InstallRecovered(RecoveredLog* recovered, absl::Duration took);
   void SetReport(const RecoveryReport& report);
   void ReportRecovery(const RecoveryReport& report, uint64_t generation, absl::Duration took) const;
 

@@ -58,7 +58,7 @@ void LogStorage::CloseFiles() {
   arena_->Close();
 }
 
-PartitionEnvironment LogStorage::ForPartition() {
+PartitionEnvironment LogStorage::MakePartitionEnvironment() {
   return {.files = files_.get(),
           .batches = batches_.get(),
           .journal = journal_.get(),

@@ -62,7 +62,7 @@ class LogStorage {
   Journal* journal() const { return journal_.get(); }
   Arena* arena() const { return arena_.get(); }
   TopicCatalog* catalog() const { return catalog_.get(); }
-  PartitionEnvironment ForPartition();
+  PartitionEnvironment MakePartitionEnvironment();
 
   // Runs `work`. If it fails because the disk is full, deletes the journal's reserve file to free
   // space and runs `work` again. The next checkpoint recreates the reserve file.

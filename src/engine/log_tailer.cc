@@ -76,8 +76,8 @@ absl::Status LogTailer::Refresh() {
         EVENTLOG_RETURN_IF_ERROR(each->Load(&*checkpoint, &is_ahead));
     }
   }
-  const absl::Status folded = CatchUp(log_.checkpointed);
-  return ReasonOf(folded) == ErrorReason::kBelowLogStart ? absl::OkStatus() : folded;
+  const absl::Status caught_up = CatchUp(log_.checkpointed);
+  return ReasonOf(caught_up) == ErrorReason::kBelowLogStart ? absl::OkStatus() : caught_up;
 }
 
 absl::Status LogTailer::RefreshTopics() {

@@ -2,7 +2,6 @@
 // guest. It modifies no file.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 
 #include "absl/status/status.h"

@@ -215,7 +215,7 @@ std::string PrometheusText(Engine* engine) {
   // In a guest, CheckWritable returns the owner's health.
   const bool is_poisoned =
       is_reopening || engine->health().poisoned() ||
-      ReasonOf(engine->Mutate([&](auto& log) { return log.CheckWritable(); })) ==
+      ReasonOf(engine->Mutate([&](auto& mutations) { return mutations.CheckWritable(); })) ==
           ErrorReason::kPoisoned;
   poisoned.Add({}, is_poisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();

@@ -22,8 +22,8 @@ void Notifier::Dispatch() {
     guests_.Notify();
   }
   events_.Deliver();
-  std::atomic<bool>& refused = partition_events_.refused;
-  if (refused.load(std::memory_order_relaxed) && refused.exchange(false)) on_rejected_();
+  std::atomic<bool>& rejected = partition_events_.refused;
+  if (rejected.load(std::memory_order_relaxed) && rejected.exchange(false)) on_rejected_();
 }
 
 void Notifier::Report(EventQueue::Event event) {

@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
-#include "base/error.h"
 #include "engine/topic_state.h"
+#include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::internal {
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/error.h"
 #include "engine/retention_rules.h"
 #include "engine/topic_state.h"
+#include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/change.h"
 

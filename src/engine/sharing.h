@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -73,7 +72,7 @@ class WorkerRegistration {
   virtual absl::StatusOr<std::vector<GuestJob>> Take() = 0;
   // Whether Take may return a job or an error.
   virtual bool has_updates() const = 0;
-  // Notified, like the engine's sleepers(), when has_updates becomes true.
+  // Notified, like Notifier::sleepers(), when has_updates becomes true.
   virtual WaitSet* waiters() = 0;
 };
 

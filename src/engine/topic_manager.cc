@@ -46,8 +46,9 @@ void TopicManager::AddPartition(TopicState* topic, const CatalogTopic& stored,
                                 const TopicConfig& config, RecoveredPartition recovered,
                                 int32_t leader_epoch) const {
   const auto number = static_cast<int32_t>(topic->partitions().size());
-  auto partition = std::make_shared<Partition>(
-      log_.storage->ForPartition(), NameOfPartition(log_.options->directory, stored, number));
+  auto partition =
+      std::make_shared<Partition>(log_.storage->MakePartitionEnvironment(),
+                                  NameOfPartition(log_.options->directory, stored, number));
   partition->SetConfig(ConfigOfPartition(config, log_.storage->kind()));
   partition->Adopt(std::move(recovered), leader_epoch);
   partition->SetFollows(log_.role->get() == Role::kFollower);
@@ -93,7 +94,7 @@ absl::Status TopicManager::CommitInitialOffsets(std::vector<OffsetCommitKey> key
     EVENTLOG_RETURN_IF_ERROR(
         AddTopic(kConsumerOffsetsTopic, GroupOffsets::ConfigOfTopic()).status());
   }
-  return log_.groups->CommitZero(std::move(keys));
+  return log_.groups->CommitInitialOffsets(std::move(keys));
 }
 
 absl::Status TopicManager::PrepareTopic(std::string_view name, const TopicConfig& config) {
@@ -122,8 +123,8 @@ std::vector<absl::StatusOr<std::shared_ptr<TopicState>>> TopicManager::CreateTop
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto& [name, config] = wanted[i];
     absl::Status status = names.insert(name).second ? CheckUserTopicName(name) : TopicExists(name);
-    if (status.ok() &&
-        log_.storage->kind() == LogKind::kReplicated) {  // a replicated change holds only one topic
+    // A replicated change holds only one topic.
+    if (status.ok() && log_.storage->kind() == LogKind::kReplicated) {
       results[i] = AddTopic(name, config);
       continue;
     }
@@ -144,9 +145,9 @@ std::vector<absl::StatusOr<std::shared_ptr<TopicState>>> TopicManager::CreateTop
   for (std::size_t draft = 0; draft < drafts.size(); ++draft) {
     const std::size_t i = prepared[draft];
     std::shared_ptr<TopicState> topic;
-    const absl::Status shown =
+    const absl::Status published =
         put.ok() ? PublishTopic(drafts[draft], wanted[i].second, &topic) : put;
-    results[i] = shown.ok() ? absl::StatusOr<std::shared_ptr<TopicState>>(topic) : shown;
+    results[i] = published.ok() ? absl::StatusOr<std::shared_ptr<TopicState>>(topic) : published;
   }
   return results;
 }
@@ -177,14 +178,14 @@ absl::Status TopicManager::PublishTopic(const CatalogTopic& stored, const TopicC
     (*topic)->SetConfig(config);
   }
   const bool has_more = (*topic)->size().partitions < config.partitions;
-  const absl::Status shown = Publish(*topic, stored, config);
+  const absl::Status published = Publish(*topic, stored, config);
   if (!is_new) (*topic)->SetConfig(config);
   // Schedule retention last. A retention check that ran before the topic was visible might not
   // schedule another check.
   log_.tasks->ScheduleFor(config);
   if (has_more) log_.notifier->sleepers()->Notify();
   log_.notifier->guests()->Notify();
-  return shown;
+  return published;
 }
 
 absl::StatusOr<std::shared_ptr<TopicState>> TopicManager::OpenTopic(std::string_view name,

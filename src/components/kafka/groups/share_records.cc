@@ -177,7 +177,7 @@ absl::Status ShareRecords::Accept(const Settled* first, const Settled* end) {
       batch.Accept({partition->of.topic, partition->of.queue, offset, partition->holder});
     }
   }
-  return engine_->Mutate([&](auto& log) { return log.Write(batch, nullptr); });
+  return engine_->Mutate([&](auto& mutations) { return mutations.Write(batch, nullptr); });
 }
 
 std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitions) {

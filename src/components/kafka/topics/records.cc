@@ -349,8 +349,9 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
         answer.error_code = ErrorCode::kOffsetOutOfRange;
         continue;
       }
-      answer.error_code = CodeOf(engine_->Mutate(
-          [&](auto& log) { return log.DeleteRecords(*found.topic, partition.index, before); }));
+      answer.error_code = CodeOf(engine_->Mutate([&](auto& mutations) {
+        return mutations.DeleteRecords(*found.topic, partition.index, before);
+      }));
       answer.low_watermark = of->log_start_offset();
     }
   }
