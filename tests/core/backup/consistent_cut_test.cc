@@ -42,7 +42,7 @@ void AppendBy(Route route, const Log& log, const Topic& topic) {
   const BatchHeader header = {.record_count = 1,
                               .uncompressed_bytes = static_cast<uint32_t>(body->size())};
   Engine& engine = *HandleAccess::State(log);
-  REQUIRE(engine
+  REQUIRE(engine.appender()
               .AppendEncoded(*HandleAccess::State(topic), 0, {header, *body, *body, body},
                              engine.log_time().Now())
               .ok());
@@ -158,7 +158,7 @@ TEST_CASE("if a backup contains a job's acceptance, it contains the records appe
         REQUIRE(queue.Poll(absl::ZeroDuration(), &polled).ok());
         AppendBy(route, log, output);
         REQUIRE(queue.Accept(polled[0]).ok());
-        if (checkpoints) REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+        if (checkpoints) REQUIRE(HandleAccess::State(log)->checkpointer()->Make().ok());
       },
       [](Log* restored, int64_t acknowledged) {
         REQUIRE(CommittedBy(*restored, "workers") >= acknowledged);
@@ -194,7 +194,7 @@ TEST_CASE("a backup includes the output of a job that is accepted during a check
   };
   const auto checkpoint_first = [&](absl::FunctionRef<void()> read) {
     log_files.Intercept(run_job_once);
-    REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+    REQUIRE(HandleAccess::State(log)->checkpointer()->Make().ok());
     log_files.Heal();
     read();
   };
@@ -300,7 +300,7 @@ TEST_CASE("a backup loses no key when the topic is compacted concurrently", "[ba
     const std::string value(60 << 10, 'v');
     for (const char* key : {"a", "b", "c", "d"})
       REQUIRE(topic.Append({.key = key, .value = value}).ok());
-    REQUIRE(HandleAccess::State(log)->MakeCheckpoint().ok());
+    REQUIRE(HandleAccess::State(log)->checkpointer()->Make().ok());
     FaultFileSystem files(&memory);
     files.Intercept([&](const FaultFileSystem::Call& next) {
       if (next.number != call) return absl::OkStatus();

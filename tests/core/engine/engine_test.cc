@@ -56,7 +56,7 @@ TEST_CASE("Open recreates a log whose creation was interrupted by a power loss",
     const absl::Status second = again->Open();
     INFO("power loss at sync " << cut << ": " << opened << ", then " << second);
     REQUIRE(second.ok());
-    CHECK(again->OpenTopic("t", {}).ok());
+    CHECK(again->topic_manager()->OpenTopic("t", {}).ok());
     CHECK(again->Close(absl::InfiniteDuration()).ok());
   }
 }
@@ -99,7 +99,7 @@ TEST_CASE("a log with a missing checkpoint or catalog is not mistaken for a new 
   {
     auto state = MakeState(&files);
     REQUIRE(state->Open().ok());
-    REQUIRE(state->OpenTopic("t", {}).ok());
+    REQUIRE(state->topic_manager()->OpenTopic("t", {}).ok());
     REQUIRE(state->Close(absl::InfiniteDuration()).ok());
   }
   const std::string path = GENERATE(CheckpointPath("log"), CatalogPath("log"));
@@ -132,7 +132,7 @@ TEST_CASE("each Open increases the leader epoch", "[engine][rule:R17]") {
   for (int round = 0; round < 3; ++round) {
     auto state = MakeState(&files);
     REQUIRE(state->Open().ok());
-    const auto topic = state->OpenTopic("t", {});
+    const auto topic = state->topic_manager()->OpenTopic("t", {});
     REQUIRE(topic.ok());
     const int32_t epoch = (*topic)->partitions().front()->leader_epoch();
     CHECK(epoch > last);
@@ -146,7 +146,7 @@ TEST_CASE("segments without a catalog and checkpoint are not mistaken for a new 
   {
     auto state = MakeState(&files);
     REQUIRE(state->Open().ok());
-    const auto topic = state->OpenTopic("t", {});
+    const auto topic = state->topic_manager()->OpenTopic("t", {});
     REQUIRE(topic.ok());
     REQUIRE(CreateDirectories(&files, PartitionDirectory("log", 1, 0)).ok());
     REQUIRE(state->Close(absl::InfiniteDuration()).ok());

@@ -144,7 +144,8 @@ class Sink final : public internal::SendSink {
 };
 
 TEST_CASE("Sender::DeliverAll waits for callbacks that run on other threads", "[engine]") {
-  internal::Sender sender(nullptr);
+  internal::Scheduler scheduler(Clock::System(), /*background=*/false);
+  internal::Sender sender({.scheduler = &scheduler});
   std::atomic<bool> started{false};
   std::atomic<bool> ended{false};
   sender.AddReady(std::make_shared<Sink>([&] {
@@ -161,7 +162,8 @@ TEST_CASE("Sender::DeliverAll waits for callbacks that run on other threads", "[
 
 TEST_CASE("Sender::Deliver also delivers results that become ready while it is running",
           "[engine]") {
-  internal::Sender sender(nullptr);
+  internal::Scheduler scheduler(Clock::System(), /*background=*/false);
+  internal::Sender sender({.scheduler = &scheduler});
   int delivered = 0;
   const auto second = std::make_shared<Sink>([&] { ++delivered; });
   sender.AddReady(std::make_shared<Sink>([&] { sender.AddReady(second); }));

@@ -50,7 +50,7 @@ TEST_CASE("CreateTopics uses one catalog write and returns a result per topic", 
   std::vector<TopicManager::NewTopic> wanted;
   for (const char* name : {"a", "old", "no name", "b", "a"})
     wanted.emplace_back(name, TopicConfig());
-  const auto made = HandleAccess::State(log)->CreateTopics(wanted);
+  const auto made = HandleAccess::State(log)->topic_manager()->CreateTopics(wanted);
   files.Heal();
   CHECK(syncs == 1);
   CHECK(*made.at(0).value()->name() == "a");
