@@ -10,6 +10,9 @@ inline constexpr int kMaxFileLines = 800;
 inline constexpr int kMaxFunctionLines = 70;
 inline constexpr int kMaxColumns = 100;
 inline constexpr int kMaxOptions = 14;
+inline constexpr int kMaxMethods = 80;
+inline constexpr int kMaxPartitionMethods = 133;  // the only exception; it must not grow
+inline constexpr int kMaxEngineFiles = 3;
 
 // layers.cc
 Problems CheckLayers(const Tree& tree);
@@ -22,12 +25,15 @@ Problems CheckFileLines(const Tree& tree);
 Problems CheckColumns(const Tree& tree);
 Problems CheckFunctionLines(const Tree& tree);
 Problems CheckOptionCounts(const Tree& tree);
+Problems CheckMethodCounts(const Tree& tree);
+Problems CheckEngineFiles(const Tree& tree);
 
 // words.cc
 Problems CheckSystemCalls(const Tree& tree);
 Problems CheckDescriptors(const Tree& tree);
 Problems CheckTimeAndRandomness(const Tree& tree);
 Problems CheckLocks(const Tree& tree);
+Problems CheckHandlesUseMutate(const Tree& tree);
 Problems CheckUnfinishedWords(const Tree& tree);
 Problems CheckPragmaOnce(const Tree& tree);
 

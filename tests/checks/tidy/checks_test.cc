@@ -117,6 +117,89 @@ TEST_CASE("lint reports an option struct with 15 fields", "[tidy]") {
   CHECK(found(14).empty());
 }
 
+// Returns the problem with a class that has `plain` ordinary methods, followed by `members`.
+std::string FoundInClass(const std::string& path, const std::string& name, int plain,
+                         const std::string& members = "") {
+  return Found(CheckMethodCounts, path,
+               "namespace a {\nclass " + name + " {\n public:\n" +
+                   Repeated(plain, "  void F();\n") + members + "\n};\n}\n");
+}
+
+TEST_CASE("lint reports a class with 81 methods", "[tidy]") {
+  CHECK(FoundInClass("src/base/a.h", "A", 81) ==
+        "src/base/a.h:2: A has 81 methods, at most 80 are allowed");
+  CHECK(FoundInClass("src/base/a.h", "A", 80).empty());
+  CHECK_FALSE(FoundInClass("src/base/a.cc", "A", 81).empty());
+  CHECK_FALSE(FoundInClass("include/eventlog/a.h", "A", 81).empty());
+  CHECK(FoundInClass("tests/support/a.h", "A", 81).empty());
+  CHECK(Found(CheckMethodCounts, "src/base/a.h",
+              "namespace a {\n" + Repeated(81, "void F();\n") + "}\n")
+            .empty());
+}
+
+TEST_CASE("lint counts every kind of member function as a method", "[tidy]") {
+  for (const char* member :
+       {"void F(int overload = 1 << 2);", "explicit A(int b) : b_{b} {}", "~A() = default;",
+        "int b() const { return b_; }", "static A Make();", "virtual void G() = 0;",
+        "A& operator=(A&&);", "bool operator<(const A&) const;", "void operator()();",
+        "template <typename T = int> std::vector<T> G(T t) { return {t}; }",
+        "private: void G() ABSL_LOCKS_EXCLUDED(mutex_);"}) {
+    INFO(member);
+    CHECK_FALSE(FoundInClass("src/base/a.h", "A", 80, member).empty());
+  }
+}
+
+TEST_CASE("lint does not count other members of a class as methods", "[tidy]") {
+  for (const char* member :
+       {"A(const A&) = delete;", "A& operator=(const A&) = delete;", "struct B { void G(); };",
+        "friend void G(A a);", "using G = void(int);", "static_assert(sizeof(int) == 4);",
+        "int b_ ABSL_GUARDED_BY(mutex_) = 0;", "int b_ ABSL_GUARDED_BY(c()->mutex);",
+        "int b_ = G();", "B b_{G(), [this] { F(); }};", "std::function<void(int)> b_;",
+        "void (*b_)(int);", "alignas(64) int b_;", "// void G();"}) {
+    INFO(member);
+    CHECK(FoundInClass("src/base/a.h", "A", 80, member).empty());
+  }
+}
+
+TEST_CASE("lint allows only Partition more methods, up to its own limit", "[tidy]") {
+  const std::string path = "src/partition/partition.h";
+  CHECK(FoundInClass(path, "Partition", kMaxPartitionMethods).empty());
+  CHECK_FALSE(FoundInClass(path, "Partition", kMaxPartitionMethods + 1).empty());
+  CHECK_FALSE(FoundInClass(path, "A", 81).empty());
+  CHECK_FALSE(FoundInClass("src/base/a.h", "Partition", 81).empty());
+}
+
+TEST_CASE("lint reports a fourth file that defines methods of Engine", "[tidy]") {
+  const auto found = [](const char* path, const char* text) {
+    return Found(CheckEngineFiles, path, text,
+                 {{"src/engine/a.cc", "Engine::Engine() {}\nvoid Engine::A() {}\n"},
+                  {"src/engine/b.cc", "std::vector<int> Engine::B() { return {}; }\n"},
+                  {"src/engine/c.cc", "Engine::~Engine() = default;\n"}});
+  };
+  CHECK(found("src/client/d.cc", "void internal::Engine::D() {}") ==
+        "src/engine/engine.h:1: Engine has 4 source files, at most 3 are allowed: src/engine/a.cc "
+        "src/engine/b.cc src/engine/c.cc src/client/d.cc");
+  CHECK(found("src/engine/d.cc", "void OtherEngine::D(Engine* e) { Engine::A(); }").empty());
+  CHECK(found("src/engine/d.cc", "Engine::Kind D(Engine::Kind kind) { return kind; }").empty());
+  CHECK(found("src/components/wasm/d.cc", "void Engine::A() {}").empty());
+}
+
+TEST_CASE("lint reports a handle that uses a write-side accessor of Engine", "[tidy]") {
+  const auto found = [](const char* path, const std::string& text) {
+    return Found(CheckHandlesUseMutate, path, text);
+  };
+  for (const std::string accessor :
+       {"local_mutations()", "appender()", "topic_manager()", "checkpointer()", "retention()",
+        "compactor()", "applier()", "copier()"}) {
+    CHECK(found("src/client/a.cc", "\nengine->" + accessor + ";") ==
+          "src/client/a.cc:2: " + accessor + " bypasses Engine::Mutate");
+  }
+  CHECK_FALSE(found("src/client/a.h", "engine.appender();").empty());
+  CHECK(found("src/client/a.cc", "// appender()\nint retention = engine->topics();").empty());
+  CHECK(found("src/client/log_backup.cc", "engine->checkpointer();").empty());
+  CHECK(found("src/multiprocess/a.cc", "engine->appender();").empty());
+}
+
 TEST_CASE("lint reports a file system call outside src/io", "[tidy]") {
   const auto found = [](const char* path, const char* text) {
     return Found(CheckSystemCalls, path, text);

@@ -185,4 +185,24 @@ bool IsField(const Item& item) {
          !plain.starts_with("friend ") && !plain.starts_with("static ");
 }
 
+bool IsMethod(const Item& item) {
+  if (item.kind != Item::Kind::kFunction && item.kind != Item::Kind::kDeclaration) return false;
+  const std::string head = WithoutTemplates(item.head);
+  const std::string first = FirstWord(head);
+  if (first == "friend" || first == "using" || first == "static_assert") return false;
+  if (item.head.ends_with("= delete")) return false;
+  if (!FindWord(head, "operator").empty()) return true;
+  // The parameter list precedes any initializer. Annotations have parentheses too.
+  const std::size_t initializer = head.find_first_of("={");
+  for (std::size_t at = head.find('('); at < initializer; at = head.find('(', at + 1)) {
+    const std::string name = WordBefore(head, at);
+    if (name.starts_with("ABSL_") || name == "alignas" || name == "decltype") {
+      at = std::min(head.find(')', at), head.size());
+      continue;
+    }
+    return head[at + 1] != '*';  // not a function pointer
+  }
+  return false;
+}
+
 }  // namespace eventlog::tidy

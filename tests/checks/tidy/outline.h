@@ -1,6 +1,5 @@
 // Finds the declarations of a file by matching braces. This is not a C++ parser, but is sufficient
 // for Google-style code formatted by clang-format.
-// by clang-format, and no parser of C++.
 #pragma once
 
 #include <cstddef>
@@ -40,5 +39,8 @@ std::string NameOfScope(const Item& item);
 std::string NameOfFunction(const Item& item);
 // Whether it is a field of a type.
 bool IsField(const Item& item);
+// Whether an item of a type is a member function, including a constructor, a destructor or an
+// operator. Friends and deleted functions are not.
+bool IsMethod(const Item& item);
 
 }  // namespace eventlog::tidy

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "checks/tidy/checks.h"
 #include "checks/tidy/outline.h"
 
@@ -19,6 +21,27 @@ std::string TooMany(std::string_view what, int count, std::string_view of, int m
 
 std::vector<Item> OutlineOf(const SourceFile& file) {
   return Outline(WithoutDirectives(SplitSource(file.text).code));
+}
+
+bool IsLibraryCode(const SourceFile& file) {
+  return (file.path.starts_with("include/") || file.path.starts_with("src/")) && IsCode(file.path);
+}
+
+// Returns, for each item, how many of the items directly inside it satisfy `counts`.
+std::vector<int> CountMembers(const std::vector<Item>& items, bool (*counts)(const Item&)) {
+  std::vector<int> members(items.size(), 0);
+  for (const Item& item : items) {
+    if (item.parent >= 0 && counts(item)) ++members[static_cast<std::size_t>(item.parent)];
+  }
+  return members;
+}
+
+bool DefinesEngineMethod(const Item& item) {
+  if (!IsMethod(item)) return false;
+  const std::string head = WithoutTemplates(item.head);
+  const std::string before = head.substr(0, head.find('('));
+  const std::string name = before.substr(before.find_last_of(" \n") + 1);
+  return name.starts_with("Engine::") || name.find("::Engine::") != kNone;
 }
 
 }  // namespace
@@ -66,13 +89,9 @@ Problems CheckFunctionLines(const Tree& tree) {
 Problems CheckOptionCounts(const Tree& tree) {
   Problems problems;
   for (const SourceFile& file : tree) {
-    const bool ours = file.path.starts_with("include/") || file.path.starts_with("src/");
-    if (!ours || !IsCode(file.path)) continue;
+    if (!IsLibraryCode(file)) continue;
     const std::vector<Item> items = OutlineOf(file);
-    std::vector<int> fields(items.size(), 0);
-    for (const Item& item : items) {
-      if (IsField(item)) ++fields[static_cast<std::size_t>(item.parent)];
-    }
+    const std::vector<int> fields = CountMembers(items, IsField);
     for (std::size_t i = 0; i < items.size(); ++i) {
       const std::string name = NameOfScope(items[i]);
       const bool options = items[i].kind == Item::Kind::kType && name.ends_with("Options");
@@ -82,6 +101,41 @@ Problems CheckOptionCounts(const Tree& tree) {
     }
   }
   return problems;
+}
+
+Problems CheckMethodCounts(const Tree& tree) {
+  Problems problems;
+  for (const SourceFile& file : tree) {
+    if (!IsLibraryCode(file)) continue;
+    const std::vector<Item> items = OutlineOf(file);
+    const std::vector<int> methods = CountMembers(items, IsMethod);
+    for (std::size_t i = 0; i < items.size(); ++i) {
+      if (items[i].kind != Item::Kind::kType) continue;
+      const std::string name = NameOfScope(items[i]);
+      const bool is_exception = name == "Partition" && file.path == "src/partition/partition.h";
+      const int max = is_exception ? kMaxPartitionMethods : kMaxMethods;
+      if (methods[i] <= max) continue;
+      problems.push_back(
+          Problem(file.path, items[i].first_line, TooMany(name, methods[i], "methods", max)));
+    }
+  }
+  return problems;
+}
+
+// src/components/wasm is exempt, because it replaces these files instead of adding to them.
+Problems CheckEngineFiles(const Tree& tree) {
+  std::string paths;
+  int files = 0;
+  for (const SourceFile& file : tree) {
+    if (!IsLibraryCode(file) || file.path.starts_with("src/components/wasm/")) continue;
+    const std::vector<Item> items = OutlineOf(file);
+    if (std::none_of(items.begin(), items.end(), DefinesEngineMethod)) continue;
+    paths += " " + file.path;
+    ++files;
+  }
+  if (files <= kMaxEngineFiles) return {};
+  return {Problem("src/engine/engine.h", 1,
+                  TooMany("Engine", files, "source files", kMaxEngineFiles) + ":" + paths)};
 }
 
 }  // namespace eventlog::tidy

@@ -157,6 +157,28 @@ Problems CheckLocks(const Tree& tree) {
   return problems;
 }
 
+// These accessors of Engine do not forward a guest's changes to the owner. Log::Backup is exempt,
+// because it only makes a checkpoint and holds locks while it copies the files.
+Problems CheckHandlesUseMutate(const Tree& tree) {
+  constexpr std::string_view kAccessors[] = {"local_mutations", "appender",  "topic_manager",
+                                             "checkpointer",    "retention", "compactor",
+                                             "applier",         "copier"};
+  Problems problems;
+  for (const SourceFile& file : tree) {
+    const bool is_handle = IsSource(file) && file.path.starts_with("src/client/");
+    if (!is_handle || file.path == "src/client/log_backup.cc") continue;
+    const std::string code = SplitSource(file.text).code;
+    for (const std::string_view accessor : kAccessors) {
+      for (const std::size_t at : FindWord(code, accessor)) {
+        if (code.compare(at + accessor.size(), 2, "()") != 0) continue;
+        problems.push_back(Problem(file.path, LineOf(code, at),
+                                   std::string(accessor) + "() bypasses Engine::Mutate"));
+      }
+    }
+  }
+  return problems;
+}
+
 Problems CheckUnfinishedWords(const Tree& tree) {
   constexpr std::string_view kWords[] = {"TODO", "FIXME", "XXX"};
   Problems problems;
