@@ -1,5 +1,5 @@
-# Compile-time checks of the public headers. Each header must compile alone. The first line of each
-# program in misuse/ states whether it must compile or fail:
+# Compile-time checks of the public headers and of Engine::Mutate. Each public header must compile
+# alone. The first line of each program in misuse/ states whether it must compile or fail:
 #   // compiles              // error: <regex>               // error (clang): <regex>
 # (A clang-only error is not tested with other compilers, which accept the program.)
 find_program(EVENTLOG_GCC g++)
@@ -33,6 +33,10 @@ if(TARGET eventlog_streams)
     ../../components/streams/misuse/type_without_serde.cc)
 endif()
 
+# Only these programs may include the headers in src/.
+set(internal_programs misuse/local_only_mutation.cc misuse/ok_mutation.cc)
+set(internal -I${PROJECT_SOURCE_DIR}/src -Wno-missing-field-initializers)
+
 function(eventlog_compile_test name)
   add_test(NAME "client: ${name}" COMMAND ${ARGN})
   set_tests_properties("client: ${name}" PROPERTIES LABELS client TIMEOUT 300)
@@ -51,10 +55,13 @@ foreach(compiler EVENTLOG_GCC EVENTLOG_CLANG)
     ${${compiler}} ${strict} -fno-exceptions -fno-rtti -include eventlog/eventlog.h
             -x c++ /dev/null)
 
-  foreach(program IN LISTS programs)
+  foreach(program IN LISTS programs internal_programs)
     get_filename_component(program_name ${program} NAME_WE)
     file(STRINGS ${program} expected LIMIT_COUNT 1)
     set(command ${${compiler}} ${strict} ${CMAKE_CURRENT_SOURCE_DIR}/${program})
+    if(program IN_LIST internal_programs)
+      list(APPEND command ${internal})
+    endif()
     if(expected STREQUAL "// compiles")
       eventlog_compile_test("${program_name} compiles with ${short}" ${command})
     elseif(expected MATCHES "^// error: (.*)$" OR

@@ -1,0 +1,6 @@
+// compiles
+#include "engine/engine.h"
+
+void Run(eventlog::internal::Engine& engine) {
+  engine.Mutate([](auto& log) { static_cast<void>(log.DeleteGroup("group")); });
+}
