@@ -53,7 +53,8 @@ endif()
 eventlog_package_test("the public headers include no private dependency" headers)
 eventlog_package_test("the installed documentation has no dead links" pages)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  eventlog_package_test("a statically linked example stays within its size limit" size)
+  eventlog_package_test("a statically linked example stays within its size limit" size
+    -DNM=${CMAKE_NM} -DSTRIP=${CMAKE_STRIP})
 endif()
 
 # Tests the Linux artifacts of `./dev release`. Needs Debian, which has all static libraries.

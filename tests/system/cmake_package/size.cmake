@@ -1,4 +1,5 @@
 # Checks the size of examples/quickstart.cc, stripped and static except for the C and C++ libraries.
+# The example opens no shared or read-only log, so it must not contain the code for those.
 set(limit 1992294)  # 1.9 MiB; compilers newer than Debian 12's produce 10% more
 execute_process(COMMAND ${COMPILER} -dumpversion OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 if(version VERSION_GREATER_EQUAL 13)
@@ -11,8 +12,26 @@ execute_process(COMMAND ${PKG_CONFIG} --cflags --libs eventlog
 separate_arguments(flags UNIX_COMMAND ${flags})
 execute_process(
   COMMAND ${COMPILER} -std=c++20 -O2 ${SOURCE}/examples/quickstart.cc -o ${program}
-    -Wl,-Bstatic ${flags} -Wl,-Bdynamic -Wl,--gc-sections -s
+    -Wl,-Bstatic ${flags} -Wl,-Bdynamic -Wl,--gc-sections
   COMMAND_ERROR_IS_FATAL ANY)
+
+execute_process(COMMAND ${NM} --demangle ${program}
+  OUTPUT_VARIABLE symbols COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${NM} --demangle ${PREFIX}/${LIBDIR}/libeventlog.a
+  OUTPUT_VARIABLE library_symbols ERROR_QUIET COMMAND_ERROR_IS_FATAL ANY)
+if(NOT symbols MATCHES "internal::Engine::")
+  message(FATAL_ERROR "the executable has no symbols of the library")
+endif()
+foreach(scope multiprocess LogTailer PartitionTailer)
+  if(NOT library_symbols MATCHES "internal::${scope}::")
+    message(FATAL_ERROR "the library has no symbols in ${scope}; update this test")
+  endif()
+  if(symbols MATCHES "internal::${scope}::[^\n]*")
+    message(FATAL_ERROR "the executable links ${CMAKE_MATCH_0}, but needs nothing in ${scope}")
+  endif()
+endforeach()
+
+execute_process(COMMAND ${STRIP} ${program} COMMAND_ERROR_IS_FATAL ANY)
 file(SIZE ${program} bytes)
 message("static_example_stripped_bytes ${bytes} (at most ${limit})")
 execute_process(COMMAND ldd ${program} OUTPUT_VARIABLE libraries COMMAND_ERROR_IS_FATAL ANY)
