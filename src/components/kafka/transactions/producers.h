@@ -36,7 +36,7 @@ class Producers {
                 const internal::BatchHeader& batch, bool begins_at_zero,
                 absl::FunctionRef<Result()> append);
   // Appends the marker that ends a producer's transaction in the partition. Later batches with a
-  // lower epoch are rejected. Errors as for Engine::AppendEncoded.
+  // lower epoch are rejected. Errors as for Appender::AppendEncoded.
   absl::Status AppendMarker(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
                             const internal::WriterIdentity& writer, bool commits);
   // Returns whether `writer` is fenced, because the partition has seen a higher epoch for its
