@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/topic_state.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
