@@ -11,6 +11,7 @@
 #include "engine/version_collisions.h"
 #include "fmt/format.h"
 #include "partition/append_wait.h"
+#include "partition/key_lookup.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -81,7 +82,8 @@ absl::Status Expectations::AppendAsExpected(
 
 absl::StatusOr<bool> Expectations::CheckVersions(std::vector<AppendCondition>* conditions) const {
   for (const Version& version : versions_) {
-    const KeySearch search(*version.topic, version.key.view(), version.partition, version.is_named);
+    const KeySearch search(*version.topic, version.key.view(), version.partition,
+                           IsIndependent(version));
     const absl::Status checked = Check(version, search, conditions);
     // The remedy for kAmbiguousKey is an unconditional append, which must get a unique version too.
     if (!checked.ok() && ReasonOf(checked) != ErrorReason::kAmbiguousKey) return checked;
@@ -90,6 +92,17 @@ absl::StatusOr<bool> Expectations::CheckVersions(std::vector<AppendCondition>* c
     if (has_skipped) return false;
   }
   return true;
+}
+
+// A version that the named partition cannot explain may be one that Topic::Latest has found in
+// another partition. Checking only the named one would make the caller retry forever.
+bool Expectations::IsIndependent(const Version& version) {
+  if (!version.is_named || version.expected < 0 || !version.topic->accepts_misplaced_keys()) {
+    return version.is_named;
+  }
+  const auto newest =
+      KeyLookup(version.topic->partition(version.partition).get(), version.key.view()).FindNewest();
+  return !newest.ok() || newest->has_value();
 }
 
 absl::StatusOr<bool> Expectations::SkipCollisions(const Version& version, const KeySearch& search,

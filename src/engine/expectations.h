@@ -86,6 +86,8 @@ class Expectations {
                  std::size_t element);
   // Returns false if offsets were skipped, so that all versions must be checked again.
   absl::StatusOr<bool> CheckVersions(std::vector<AppendCondition>* conditions) const;
+  // Whether the version refers only to the partition that its record names.
+  static bool IsIndependent(const Version& version);
   // Calls SkipCollidingOffsets if the call appends the key.
   absl::StatusOr<bool> SkipCollisions(const Version& version, const KeySearch& search,
                                       std::vector<AppendCondition>* conditions) const;

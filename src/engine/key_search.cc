@@ -99,8 +99,9 @@ KeySearch::KeySearch(const TopicState& topic, std::string_view key, int32_t targ
 // Also adds a partition that cannot be read, so that the search reports the error.
 void KeySearch::AddPartitionsWithMisplacedRecords() {
   std::vector<bool> is_source(static_cast<std::size_t>(count_));
-  for (const Source& source : sources_)
+  for (const Source& source : sources_) {
     is_source[static_cast<std::size_t>(source.partition)] = true;
+  }
   for (int32_t partition = 0; partition < count_; ++partition) {
     if (is_source[static_cast<std::size_t>(partition)]) continue;
     const auto newest = LookupIn(partition).FindNewest();
@@ -186,15 +187,16 @@ absl::StatusOr<bool> KeySearch::IsExpired(int32_t partition, const KeyedRecord& 
     if (is_trimmed) successor = home();
   }
   if (successor < 0) return false;
-  if (record.is_tombstone() || IsAtSizeLimit(*topic_.partition(successor), topic_.config()) ||
-      IsPastRetention(topic_, partition, record)) {
+  if (record.is_tombstone() || IsPastRetention(topic_, partition, record)) return true;
+  // A misplaced record may be the key's only one, so the size of another partition proves nothing.
+  if (!IsMisplaced(partition) && IsAtSizeLimit(*topic_.partition(successor), topic_.config())) {
     return true;
   }
   return MakeError(
       ErrorReason::kAmbiguousKey,
       fmt::format("cannot look up a key in topic {}: it has a record at offset {} of partition {}, "
-                  "but newer records of partition {} were deleted; delete the older "
-                  "records too, or append the key's current value without expected_version",
+                  "but newer records of it may have been deleted from partition {}; append the "
+                  "key's current value, or a tombstone, without expected_version",
                   *topic_.name(), record.offset(), partition, successor));
 }
 
@@ -211,8 +213,9 @@ bool KeySearch::IsNewer(const Found& a, const Found& b) const {
   if (const int32_t count = period(a).second; count > 0) {
     const int32_t home_then = PartitioningHash(key_) % count;
     if (b.partition == home_then) return false;
-    if (a.partition == home_then)
+    if (a.partition == home_then) {
       return IsMisplaced(b.partition) ? std::is_gt(by_time) : std::is_gteq(by_time);
+    }
   }
   return std::is_gt(by_time) &&
          FindSource(a.partition)->max_count > FindSource(b.partition)->max_count;
@@ -228,7 +231,8 @@ absl::StatusOr<std::size_t> KeySearch::PickNewest(absl::Span<const Found> record
   for (const Found& other : records) {
     const bool are_tombstones = newest.record.is_tombstone() && other.record.is_tombstone();
     if (&other == &newest || are_tombstones || IsNewer(newest, other)) continue;
-    if (IsMisplaced(other.partition) && HaveSameValue(newest.record, other.record)) continue;
+    const bool is_copy = IsMisplaced(other.partition) && HaveSameValue(newest.record, other.record);
+    if (is_copy && !is_history) continue;
     const std::string remedy =
         is_history ? "read the partitions with a consumer, or compact the topic"
                    : fmt::format(

@@ -18,9 +18,10 @@
 //    value.
 //
 // Retention and DeleteRecords trim each partition separately, so they can delete a key's newest
-// records and leave an older record in another partition. Such a stale record is
+// records from its home partition and leave an older record in another one. Such a stale record is
 // never returned. If the topic's retention limits explain the deletion, the stale record is treated
-// as deleted too. Otherwise the search fails with kAmbiguousKey.
+// as deleted too. Otherwise the search fails with kAmbiguousKey. The deletion of a misplaced record
+// leaves no trace, so the record before it then counts as the newest.
 #pragma once
 
 #include <cstddef>

@@ -483,6 +483,46 @@ TEST_CASE(
   world.Append({.key = key, .value = "c", .expected_version = latest.offset});
 }
 
+TEST_CASE("a version from Latest is valid for an append that names the key's partition",
+          "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const int32_t home = GENERATE(0, 1);
+  const std::string key = KeyIn({home});
+  world.Append({.key = key, .value = "misplaced", .partition = 1 - home});
+  world.clock.Advance(absl::Seconds(1));
+  const ProducerRecord update = {
+      .key = key, .value = "v", .partition = home, .expected_version = world.Latest(key).offset};
+  world.Append(update);
+  CHECK(ReasonOf(world.topic.Append(update).status()) == ErrorReason::kConflict);
+}
+
+TEST_CASE("a custom partitioner can use one key independently in each partition", "[scenario]") {
+  GrowingLog world(AnyWorld());
+  const auto by_value = [](std::string_view, const ProducerRecord& record, int32_t) {
+    return record.value.view() == "0" ? 0 : 1;
+  };
+  Producer producer = *world.log.NewProducer({.partitioner = by_value});
+  const std::string key = KeyIn({GENERATE(0, 1)});
+  for (const char* tenant : {"0", "1"}) {
+    REQUIRE(producer.Send(world.topic, {.key = key, .value = tenant, .expected_version = kNoValue})
+                .ok());
+    CHECK(producer.Flush().ok());
+  }
+}
+
+TEST_CASE("retention.bytes never hides a key's only record in the wrong partition", "[scenario]") {
+  GrowingLog world(World::kMemoryFileSystem);
+  const TopicOptions small = {.retention_bytes = 1 << 20,
+                              .cleanup_policy = CleanupPolicy::kCompactAndDelete};
+  REQUIRE(world.log.AlterTopic("t", small).ok());
+  const std::string key = KeyIn({0});
+  REQUIRE(
+      world.topic.DeleteRecords(0, world.Append({.key = "other", .value = "v", .partition = 0}) + 1)
+          .ok());
+  world.Append({.key = key, .value = "only", .partition = 1});
+  CHECK_FALSE(world.topic.Append({.key = key, .value = "v", .expected_version = kNoValue}).ok());
+}
+
 TEST_CASE("an application can use one key independently in each partition", "[scenario]") {
   GrowingLog world(AnyWorld());
   const int32_t home = GENERATE(0, 1);
