@@ -7,8 +7,10 @@
 # clang-tidy uses the compile command of the closest name.
 tidy_folder() {
   local file like=$1
-  # Prefer an executable's source, whose compile command also has its definitions.
-  for file; do [[ $file != */main.cc && $file != *_test.cc ]] || like=$file; done
+  # Prefer a source whose compile command has the definitions that the folder needs.
+  for file; do
+    case $file in */main.cc | *_test.cc | tests/support/paths.cc) like=$file ;; esac
+  done
   mkdir -p "build-clang/tidy/${1%/*}"
   tests/support/unity_source.sh "${@/#/$PWD/}" >"build-clang/tidy/$like"
   echo "--checks=-bugprone-suspicious-include --extra-arg=-Wno-shadow" \
