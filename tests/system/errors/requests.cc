@@ -145,7 +145,7 @@ void ExpectOfKeys(ObservedErrors* errors) {
         *log.OpenTopic("split", {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact});
     REQUIRE(PartitionForKey("d", 2) == 1);
     REQUIRE(split.Append({.key = "d", .value = "v", .timestamp = absl::UnixEpoch()}).ok());
-    REQUIRE(split.Append({.key = "d", .value = "v", .partition = 0}).ok());
+    REQUIRE(split.Append({.key = "d", .value = "w", .partition = 0}).ok());
     const ProducerRecord ambiguous = {.key = "d", .value = "v", .expected_version = 0};
     errors->Expect("Topic::Append", Reason::kAmbiguousKey, split.Append(ambiguous).status());
     errors->Expect("Topic::AppendAll", Reason::kAmbiguousKey, split.AppendAll({&ambiguous, 1}));
