@@ -467,7 +467,7 @@ TEST_CASE(
     "a conditional append that was routed before partitions were added skips colliding offsets",
     "[scenario]") {
   GrowingLog world(AnyWorld());
-  const std::string key = KeyIn({0, 2, 3});
+  const std::string key = KeyIn({0, 2, 0});
   world.Append({.key = key, .value = "a"});
   world.Grow(3);
   // The partitioner runs before the version check, like the built-in one.
