@@ -147,10 +147,10 @@ absl::Status DecompressExactly(std::string_view bytes, std::size_t uncompressed_
 }  // namespace
 
 bool HasLinkedBlocks(std::string_view lz4) {
-  constexpr std::string_view kMagic = "\x04\x22\x4d\x18";
+  constexpr std::string_view kFrameMagic = "\x04\x22\x4d\x18";
   constexpr char kIndependentBlocks = 1 << 5;  // flag in the byte after the magic number
-  return lz4.size() > kMagic.size() && lz4.starts_with(kMagic) &&
-         (lz4[kMagic.size()] & kIndependentBlocks) == 0;
+  return lz4.size() > kFrameMagic.size() && lz4.starts_with(kFrameMagic) &&
+         (lz4[kFrameMagic.size()] & kIndependentBlocks) == 0;
 }
 
 ErrorCode Uncompress(internal::Codec codec, std::string_view bytes, std::size_t most,
