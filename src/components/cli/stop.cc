@@ -35,11 +35,11 @@ bool StopRequested() { return stop_requested; }
 bool StopRequestedHere() { return stop_requested_here; }
 
 absl::Status WaitForStop(Output* output, absl::FunctionRef<absl::Status()> health_check) {
-  constexpr absl::Duration kRefreshInterval = absl::Milliseconds(50);
+  constexpr absl::Duration kCheckInterval = absl::Milliseconds(50);
   while (!StopRequested()) {
     EVENTLOG_RETURN_IF_ERROR(output->Flush());
     EVENTLOG_RETURN_IF_ERROR(health_check());
-    absl::SleepFor(kRefreshInterval);
+    absl::SleepFor(kCheckInterval);
   }
   return absl::OkStatus();
 }
