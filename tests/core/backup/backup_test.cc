@@ -182,6 +182,7 @@ TEST_CASE("Backup rejects a directory with unrelated contents and leaves it unch
     CHECK(absl::IsAlreadyExists(refused));
     CHECK(AllFiles(&files, ".") == before);
   }
+  CHECK(log.Backup("opened").message().find("opened for writing") != std::string::npos);
   CHECK(absl::IsAlreadyExists(log.Backup("busy")));
   CHECK(AllFiles(&files, "busy.eventlog-new.tmp").size() == 1);
 }
