@@ -15,9 +15,9 @@ constexpr int64_t kRaceOffsets = 1000;
 
 // The marker aborts the transaction of a producer ID that no client has, so it affects no record.
 absl::Status AppendUnusedMarker(Partition* partition, const LogMoment& now) {
-  const WriterIdentity nobody = {std::numeric_limits<int64_t>::max(), 0};
+  const WriterIdentity no_client = {std::numeric_limits<int64_t>::max(), 0};
   const EncodedBatch marker =
-      MarkerBatch(nobody, /*commits=*/false, /*coordinator_epoch=*/0, now.wall_ms);
+      MarkerBatch(no_client, /*commits=*/false, /*coordinator_epoch=*/0, now.wall_ms);
   return partition->AppendEncoded(marker, now).status();
 }
 
