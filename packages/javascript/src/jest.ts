@@ -12,7 +12,8 @@ beforeAll(() => {
       "of `setupFilesAfterEnv: ['@eventlog/broker/jest']`",
   );
 });
-beforeEach(() => broker?.reset()); // Jest runs no beforeEach for concurrent tests
+// Jest runs no beforeEach for concurrent tests. A reset may wait for consumers for longer than Jest's default timeout.
+beforeEach(() => broker?.reset(), 60_000);
 afterAll(() => broker?.close());
 
 /** Jest versions before 30 do not call this. */

@@ -48,6 +48,33 @@ bool IsCoordinatorKey(CoordinatorType type, const std::string& key, int16_t vers
   return type == CoordinatorType::kGroup || type == CoordinatorType::kTransaction;
 }
 
+template <typename Request, typename Response>
+void AcknowledgeLeaveHeartbeat(Exchange exchange) {
+  Request request;
+  if (!exchange.Read(&request)) return;
+  exchange.Answer(Response{.member_id = request.member_id, .member_epoch = request.member_epoch});
+}
+
+// Reports success to a member that leaves after a reset has removed it. Java clients would log
+// UNKNOWN_MEMBER_ID as an error.
+void AcknowledgeLeave(Exchange exchange) {
+  if (exchange.api().key == api::kConsumerGroupHeartbeat.key) {
+    return AcknowledgeLeaveHeartbeat<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+        std::move(exchange));
+  }
+  if (exchange.api().key == api::kShareGroupHeartbeat.key) {
+    return AcknowledgeLeaveHeartbeat<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(
+        std::move(exchange));
+  }
+  LeaveGroupRequest request;
+  if (!exchange.Read(&request)) return;
+  LeaveGroupResponse response;
+  for (const LeaveGroupRequest::Member& member : request.members) {
+    response.members.push_back({member.member_id, member.group_instance_id});
+  }
+  exchange.Answer(std::move(response));
+}
+
 }  // namespace
 
 RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
@@ -62,13 +89,13 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       metadata_(engine_.get(), &topics_, brokers, num_partitions),
       placement_(engine_.get(), &topics_),
       configs_(engine_.get(), &topics_, brokers, num_partitions),
-      admin_(engine_.get(), &topics_, num_partitions),
+      placeholder_topics_(engine_.get()),
+      admin_(engine_.get(), &topics_, &placeholder_topics_, num_partitions),
       transactions_(engine_.get(), &producers_),
       records_(engine_.get(), &topics_, &producers_, &transactions_),
       fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
       groups_(engine_.get(), &topics_, &configs_, &acls_, &transactions_, loop),
       live_members_(&topics_),
-      placeholder_topics_(engine_.get()),
       former_topics_(engine_.get()),
       share_records_(engine_.get()),
       share_offsets_(engine_.get(), &topics_, &share_records_),
@@ -93,6 +120,11 @@ absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
 
 void RequestHandler::Clear() {
   empty_fetches_.clear();
+  drain_.End();
+  AbandonRequests();
+}
+
+void RequestHandler::AbandonRequests() {
   delayed_.clear();
   expiry_.reset();
   fetches_.Clear();
@@ -215,9 +247,9 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
     {api::kApiVersions.key, &RequestHandler::DescribeVersions},
     {api::kDescribeCluster.key, &RequestHandler::DescribeCluster},
     {api::kMetadata.key, &RequestHandler::DescribeTopics},
-    {api::kCreateTopics.key, &RequestHandler::CreateTopics},
-    {api::kDeleteTopics.key,
-     &RequestHandler::Blocking<&RequestHandler::admin_, &TopicAdmin::DeleteTopics>},
+    {api::kCreateTopics.key,
+     &RequestHandler::Blocking<&RequestHandler::admin_, &TopicAdmin::CreateTopics>},
+    {api::kDeleteTopics.key, &RequestHandler::DeleteTopics},
     {api::kCreatePartitions.key,
      &RequestHandler::Blocking<&RequestHandler::admin_, &TopicAdmin::CreatePartitions>},
     {api::kDescribeConfigs.key, &RequestHandler::DescribeConfigs},
@@ -305,16 +337,21 @@ void RequestHandler::Handle(Exchange exchange) {
   if (!is_served || (is_unauthenticated && !Sasl::IsAllowedBeforeLogin(exchange.api()))) {
     return exchange.Close();
   }
-  if (faults_ != nullptr) {
-    live_members_.Note(exchange);
-    const std::optional<KafkaFault> fault =
-        faults_->Intercept(exchange, brokers_->ReachedBy(exchange.peer()), &topics_);
-    if (fault.has_value()) return ApplyFault(std::move(exchange), *fault);
-    const ErrorCode elsewhere = brokers_->Redirect(exchange, &topics_);
-    if (elsewhere != ErrorCode::kNone) return Refuse(std::move(exchange), elsewhere);
-    const ErrorCode stale = live_members_.CheckNotStale(exchange);
-    if (stale != ErrorCode::kNone) return RefuseStale(std::move(exchange), stale);
-  }
+  faults_ == nullptr ? Serve(std::move(exchange)) : ServeInTest(std::move(exchange));
+}
+
+void RequestHandler::ServeInTest(Exchange exchange) {
+  if (drain_.Hold(&exchange)) return;
+  const bool is_stale_leave = live_members_.IsStaleLeave(exchange);
+  live_members_.Note(exchange);
+  const std::optional<KafkaFault> fault =
+      faults_->Intercept(exchange, brokers_->ReachedBy(exchange.peer()), &topics_);
+  if (fault.has_value()) return ApplyFault(std::move(exchange), *fault);
+  const ErrorCode elsewhere = brokers_->Redirect(exchange, &topics_);
+  if (elsewhere != ErrorCode::kNone) return Refuse(std::move(exchange), elsewhere);
+  const ErrorCode stale = live_members_.CheckNotStale(exchange);
+  if (stale != ErrorCode::kNone) return RefuseStale(std::move(exchange), stale);
+  if (is_stale_leave) return AcknowledgeLeave(std::move(exchange));
   Serve(std::move(exchange));
 }
 
@@ -418,13 +455,15 @@ void RequestHandler::Expire() {
   transactions_.Expire();
 }
 
-void RequestHandler::Reset() {
+void RequestHandler::EvictMembers() {
   fetches_.AnswerAllEmpty();  // an application may treat a closed connection as fatal
-  Timers kept;
-  kept.swap(empty_fetches_);
-  Clear();
-  kept.swap(empty_fetches_);
+  AbandonRequests();
   live_members_.Reset();
+  faults_->Heal();
+}
+
+void RequestHandler::Reset() {
+  EvictMembers();
   former_topics_.Remember();
   for (const std::string& name : engine_->topics().Names())
     engine_->topic_manager()->DeleteTopic(name).IgnoreError();
@@ -436,9 +475,12 @@ void RequestHandler::Reset() {
   configs_.Reset();
   acls_.Reset();
   users_.Reset();
-  if (faults_ == nullptr) return;
-  faults_->Heal();
   faults_->ForgetRequests();
+}
+
+void RequestHandler::Resume() {
+  former_topics_.ExcludeExisting();
+  for (Exchange& join : drain_.End()) ServeInTest(std::move(join));
 }
 
 ApiVersionsResponse RequestHandler::ListVersions() {
@@ -492,14 +534,12 @@ void RequestHandler::DescribeTopics(Exchange exchange) {
   });
 }
 
-void RequestHandler::CreateTopics(Exchange exchange) {
-  CreateTopicsRequest request;
+void RequestHandler::DeleteTopics(Exchange exchange) {
+  DeleteTopicsRequest request;
   if (!exchange.Read(&request)) return;
   Offload(std::move(exchange), [this, request = std::move(request)] {
-    for (const auto& topic : request.topics) {
-      if (!request.validate_only) placeholder_topics_.Remove(topic.name);
-    }
-    return RespondWith(admin_.CreateTopics(request));
+    if (faults_ != nullptr) former_topics_.ExcludeExisting();
+    return RespondWith(admin_.DeleteTopics(request));
   });
 }
 

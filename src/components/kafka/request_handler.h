@@ -8,6 +8,7 @@
 #include "absl/functional/any_invocable.h"
 #include "engine/engine.h"
 #include "eventlog/kafka_server.h"
+#include "kafka/groups/drain.h"
 #include "kafka/groups/groups.h"
 #include "kafka/groups/live_members.h"
 #include "kafka/groups/share_offsets.h"
@@ -54,6 +55,8 @@ class RequestHandler {
   Groups* groups() { return &groups_; }
   const LiveMembers& live_members() const { return live_members_; }
   PlaceholderTopics* placeholder_topics() { return &placeholder_topics_; }
+  FormerTopics* former_topics() { return &former_topics_; }
+  Drain* drain() { return &drain_; }
   // Verifies a password asynchronously, and calls `then` with the result.
   void CheckPassword(const std::string& user, const std::string& password,
                      absl::AnyInvocable<void(bool is_right)> then);
@@ -61,12 +64,16 @@ class RequestHandler {
   void Disconnect(uint64_t connection) {
     share_sessions_.Disconnect(connection);
     live_members_.Disconnect(connection);
+    drain_.Disconnect(connection);
   }
   // Expires group members, acquisition locks and transactions after a test has advanced the clock.
   void Expire();
-  // Deletes all topics and groups of a memory log, and clears faults and recorded requests. The
-  // caller holds a Call.
+  // The steps of a test broker's reset. The caller holds a Call. EvictMembers empties all groups
+  // and clears the faults. Reset also deletes all topics, offsets and recorded requests. Resume
+  // ends the drain, after the baseline has been restored.
+  void EvictMembers();
   void Reset();
+  void Resume();
   // Abandons all pending requests without a response.
   void Clear();
 
@@ -106,7 +113,7 @@ class RequestHandler {
   void DescribeCluster(Exchange exchange);
   void DescribeConfigs(Exchange exchange);
   void DescribeTopics(Exchange exchange);
-  void CreateTopics(Exchange exchange);
+  void DeleteTopics(Exchange exchange);
   void FindCoordinator(Exchange exchange);
   void InitProducerId(Exchange exchange);
   void AddPartitionsToTransaction(Exchange exchange);
@@ -121,6 +128,8 @@ class RequestHandler {
   void ScheduleExpiry(absl::Duration delay);
   // Reloads the users and ACLs if another replica has changed them.
   void Refresh();
+  // Like Serve, but first applies a test broker's faults and the effects of its resets.
+  void ServeInTest(Exchange exchange);
   // Authorizes the request, and handles the parts that are allowed.
   void Serve(Exchange exchange);
   // Passes the request to its handler.
@@ -130,6 +139,8 @@ class RequestHandler {
   void Delay(Exchange* exchange, absl::Duration delay, Timers* timers);
   // Rejects a request of a group member that has not rejoined since a reset.
   void RefuseStale(Exchange exchange, ErrorCode code);
+  // Abandons the pending requests, except for those in `empty_fetches_` and `drain_`.
+  void AbandonRequests();
   // Responds with this error without executing the request.
   void Refuse(Exchange exchange, ErrorCode code);
 
@@ -146,15 +157,16 @@ class RequestHandler {
   Metadata metadata_;
   Placement placement_;
   Configs configs_;
+  PlaceholderTopics placeholder_topics_;  // for tests only
   TopicAdmin admin_;
   Producers producers_;
   TransactionCoordinator transactions_;
   Records records_;
   Fetches fetches_;
   Groups groups_;
-  LiveMembers live_members_;              // for tests only
-  PlaceholderTopics placeholder_topics_;  // for tests only
-  FormerTopics former_topics_;            // for tests only
+  LiveMembers live_members_;    // for tests only
+  Drain drain_;                 // for tests only
+  FormerTopics former_topics_;  // for tests only
   ShareRecords share_records_;
   ShareOffsets share_offsets_;
   ShareSessions share_sessions_;

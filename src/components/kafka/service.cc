@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/error.h"
 #include "catalog/topic_config.h"
 #include "engine/call.h"
@@ -47,11 +48,14 @@ Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t nu
       faults_(advance ? std::make_unique<Faults>() : nullptr),
       advance_(std::move(advance)),
       handler_(engine_, &loop_, std::move(records_ready), num_partitions, &brokers_, faults_.get()),
-      resetter_(engine_, {handler_.groups(), &handler_.live_members(),
-                          handler_.placeholder_topics(), &schemas_, [this] {
-                            handler_.Reset();
-                            brokers_.Reset();
-                          }}) {}
+      resetter_(engine_,
+                {handler_.groups(), &handler_.live_members(), handler_.drain(),
+                 handler_.placeholder_topics(), &schemas_, [this] { handler_.EvictMembers(); },
+                 [this] {
+                   handler_.Reset();
+                   brokers_.Reset();
+                 },
+                 [this] { handler_.Resume(); }}) {}
 
 Service::~Service() {
   loop_.Close();
@@ -198,10 +202,20 @@ void Service::Advance(absl::Duration by) {
 }
 
 absl::Status Service::Reset() {
-  absl::Status status;
-  // A C++ test may create its topics with Log::CreateTopic, which does not replace a placeholder.
-  loop_.Do([&] { status = resetter_.Reset(/*keeps_subscribed=*/false); });
-  return status;
+  while (true) {
+    absl::StatusOr<bool> is_done;
+    // A C++ test may create its topics with Log::CreateTopic, which does not replace a placeholder.
+    loop_.Do([&] { is_done = resetter_.TryReset(/*keeps_subscribed=*/false); });
+    if (!is_done.ok() || *is_done) return is_done.status();
+    absl::SleepFor(absl::Milliseconds(5));
+  }
+}
+
+void Service::NoteCreatedTopic() {
+  loop_.Do([this] {
+    const internal::Call call(engine_.get());
+    if (call.status().ok()) handler_.former_topics()->ExcludeExisting();
+  });
 }
 
 void Service::AdvanceNow(absl::Duration by) {

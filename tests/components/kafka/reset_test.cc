@@ -1,5 +1,6 @@
 // Tests what a running application sees of a test broker's reset, and the waits and baselines that
 // tests use with it.
+#include <future>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,11 +45,10 @@ class Application {
     REQUIRE(coordinator_.Call<SyncGroupResponse>(sync, 1).error_code == ErrorCode::kNone);
   }
   Client& leader() { return leader_; }
-  void Leave() {
-    LeaveGroupRequest leave;
-    leave.group_id = "g";
-    leave.member_id = joined_.member_id;
-    coordinator_.Call<LeaveGroupResponse>(leave, 1);
+  ErrorCode Leave(int16_t version = 1) {
+    const LeaveGroupRequest leave = {"g", joined_.member_id, {{joined_.member_id}}};
+    const auto response = coordinator_.Call<LeaveGroupResponse>(leave, version);
+    return version < 3 ? response.error_code : response.members.at(0).error_code;
   }
   ErrorCode Heartbeat() {
     return coordinator_.Call<HeartbeatResponse>(AsMember<HeartbeatRequest>(), 1).error_code;
@@ -156,6 +156,59 @@ TEST_CASE("a member of a KIP-848 group starts at the beginning after a reset", "
   CheckMet(*broker, "assignment");
 }
 
+TEST_CASE("a member that a reset has removed leaves without an error", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  Client client(broker->address());
+  ConsumerGroupHeartbeatRequest heartbeat;
+  heartbeat.group_id = "other";
+  heartbeat.member_id = "m";
+  heartbeat.rebalance_timeout_ms = 10'000;
+  heartbeat.subscribed_topic_names = {"t"};
+  const auto send = [&] {
+    return client.Call<ConsumerGroupHeartbeatResponse>(heartbeat, 1).error_code;
+  };
+  CHECK(send() == ErrorCode::kNone);
+  broker->Reset();
+  heartbeat.member_epoch = -1;
+  const int16_t version = GENERATE(as<int16_t>(), 1, 5);
+  for (const ErrorCode expected : {ErrorCode::kNone, ErrorCode::kUnknownMemberId}) {
+    CHECK(application.Leave(version) == expected);
+    CHECK(send() == expected);
+  }
+}
+
+TEST_CASE("a reset deletes the results of records that a running consumer had fetched", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}, {"results", {}}});
+  Application application(*broker);
+  broker->Reset();
+  application.Join();
+  broker->Append("t", {.value = "first test"});
+  CHECK_FALSE(application.Read().empty());
+  std::future<void> reset = std::async(std::launch::async, [&] { broker->Reset(); });
+  while (application.Heartbeat() == ErrorCode::kNone) absl::SleepFor(absl::Milliseconds(1));
+  broker->Append("results", {.value = "of the first test"});
+  CHECK(application.Fetch(0, 1) == ErrorCode::kNotLeaderOrFollower);
+  application.Join();
+  reset.get();
+  CHECK(broker->Records("results").empty());
+  CHECK(application.Heartbeat() == ErrorCode::kNone);  // it does not have to rejoin again
+  CHECK(application.CommittedOffset() == 0);
+}
+
+TEST_CASE("a reset completes although a consumer with uncommitted records is not polled",
+          "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  broker->Reset();
+  application.Join();
+  broker->Append("t", {.value = "v"});
+  Ask(*broker, "POST /reset");
+  CHECK(broker->Records("t").empty());
+  application.Join();
+  CHECK(application.CommittedOffset() == 0);
+}
+
 TEST_CASE("a member cannot commit its old position after a reset", "[kafka]") {
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
   Application application(*broker);
@@ -221,6 +274,45 @@ TEST_CASE("a producer can use the topic names and ids that it cached before a re
   add.topics = {{"t", {2}}};
   client.Call<AddPartitionsToTxnResponse>(add, 3);
   CHECK(broker.log().ListTopics()->size() == 1);
+}
+
+TEST_CASE("a producer does not recreate a topic that the test has deleted", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"declared", {}}});
+  broker->CreateTopic("created");
+  broker->CreateTopic("requested");
+  broker->Reset();
+  Client client(broker->address());
+  const std::string topic = GENERATE("declared", "created", "requested");
+  if (topic == "created") broker->CreateTopic(topic);
+  if (topic == "requested") {
+    CreateTopicsRequest create;
+    create.topics.push_back({.name = topic, .num_partitions = 1});
+    client.Call<CreateTopicsResponse>(create, 5);
+    DeleteTopicsRequest request;
+    request.topic_names = {topic};
+    CHECK(client.Call<DeleteTopicsResponse>(request, 4).results.at(0).error_code ==
+          ErrorCode::kNone);
+  } else {
+    REQUIRE(broker->log().DeleteTopic(topic).ok());
+  }
+  const std::string batch = BatchOf({"v"});
+  const auto response = client.Call<ProduceResponse>(ProduceTo(topic, batch), 9);
+  CHECK(response.topics.at(0).partitions.at(0).error_code == ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_CASE("a CreateTopics request that creates nothing leaves a topic that a reset has kept",
+          "[kafka]") {
+  TestBroker broker;
+  broker.CreateTopic("t");
+  const Application application(broker);
+  Ask(broker, "POST /reset");
+  CreateTopicsRequest request;
+  request.validate_only = GENERATE(false, true);
+  request.topics.push_back({.name = "t", .num_partitions = request.validate_only ? 2 : 0});
+  const auto response = Client(broker.address()).Call<CreateTopicsResponse>(request, 5);
+  CHECK(response.topics.at(0).error_code ==
+        (request.validate_only ? ErrorCode::kNone : ErrorCode::kInvalidPartitions));
+  CHECK(*broker.log().ListTopics() == std::vector<std::string>{"t"});
 }
 
 TEST_CASE("a reset keeps the definitions of the topics that a running group reads", "[kafka]") {
@@ -295,6 +387,25 @@ TEST_CASE("the wait for commits ends when the group has committed every record",
   broker->Reset();  // the group has no members until the application rejoins
   broker->Append("t", {.value = "v", .partition = 1});
   CHECK_THAT(WhyNot(*broker, "commits"), Catch::Contains("of t: end offset 1, no commit"));
+}
+
+TEST_CASE("the waits cover a missing topic that librdkafka omits when it joins", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}, {"other", {}}});
+  const std::string software = GENERATE("librdkafka", "confluent-kafka-go", "apache-kafka-java");
+  const std::string found = GENERATE("t", "other");
+  Client client(broker->address());
+  client.Call<ApiVersionsResponse>(ApiVersionsRequest{software, "2.0"}, 3);
+  MetadataRequest lookup;
+  lookup.topics = {{{}, found}, {{}, "missing"}};
+  lookup.allow_auto_topic_creation = false;
+  client.Call<MetadataResponse>(lookup, 12);
+  Application application(*broker);
+  CHECK(application.Commit(0) == ErrorCode::kNone);
+  if (software == "apache-kafka-java" || found != "t") return CheckMet(*broker, "assignment");
+  CHECK_THAT(WhyNot(*broker, "assignment"), Catch::Contains("topic missing does not exist"));
+  broker->Append("missing", {.value = "v"});
+  CHECK_THAT(WhyNot(*broker, "assignment"), Catch::Contains("0 of missing is not assigned"));
+  CHECK_THAT(WhyNot(*broker, "commits"), Catch::Contains("of missing: end offset 1, no commit"));
 }
 
 TEST_CASE("a wait for a group rejects invalid fields", "[kafka]") {

@@ -606,11 +606,11 @@ TEST_CASE("a transactional producer continues after a reset, without its earlier
     return producer.client()->Call<ListTransactionsResponse>(list, 1).transactions.size();
   };
   CHECK(producer.SendOffset("g", "t", 1) == ErrorCode::kNone);
+  CHECK(producer.Send("t", "before") == ErrorCode::kNone);
   if (GENERATE(true, false)) {  // otherwise the transaction stays open
-    CHECK(producer.Send("t", "before") == ErrorCode::kNone);
     CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);
   }
-  broker->Reset();
+  for (int resets = GENERATE(1, 2); resets > 0; --resets) broker->Reset();
   CHECK(count_ids() == 0);
   CHECK(producer.Send("t", "after") == ErrorCode::kNone);
   CHECK(producer.End(/*commits=*/true) == ErrorCode::kNone);

@@ -118,10 +118,6 @@ void MoveTime(const net::HttpRequest& request, net::HttpReply reply, const TestC
   });
 }
 
-net::HttpResponse ResetBroker(const TestControl& control) {
-  return ResponseFor(control.resetter->Reset(/*keeps_subscribed=*/true));
-}
-
 net::HttpResponse CountBaselines(const TestControl& control) {
   return Done({{"count", control.resetter->baseline_count()}});
 }
@@ -167,7 +163,7 @@ std::optional<WaitCondition> TakeCommits(Json* fields, const TestControl& contro
       .Committed(group);
 }
 
-// Returns the routes that wait for a condition.
+// Returns the routes that wait for a condition. A reset waits for running consumers.
 std::vector<net::HttpRoute> WaitRoutes(const TestControl& control) {
   const auto waits = std::make_shared<Waits>(control.loop);
   const auto wait = [&](TakeCondition take, const std::string& required) {
@@ -187,7 +183,13 @@ std::vector<net::HttpRoute> WaitRoutes(const TestControl& control) {
       waits->Add(*std::move(condition), timeout_ms, std::move(reply));
     };
   };
+  const auto reset = [=](const net::HttpRequest& /*request*/, net::HttpReply reply) {
+    waits->Add({[control] { return control.resetter->TryReset(/*keeps_subscribed=*/true); },
+                [](int64_t /*timeout_ms*/) { return "consumers are still draining"; }},
+               Waits::kMaxTimeoutMs, std::move(reply));
+  };
   return {
+      {"POST", "/reset", reset},
       {"POST", "/wait", wait(TakeRecordCount, "a 'topic', a 'count' of 1 or more, and")},
       {"POST", "/wait/assignment", wait(TakeAssignment, "a 'group', 1 or more 'members', and")},
       {"POST", "/wait/commits", wait(TakeCommits, "a 'group' and")},
@@ -225,7 +227,6 @@ std::vector<net::HttpRoute> ControlRoutes(const TestControl& control) {
       {"POST", "/time", move_time},
       {"POST", "/leaders", blocking(MoveLeader)},
       {"POST", "/coordinators", blocking(MoveCoordinator)},
-      {"POST", "/reset", on_loop(ResetBroker)},
       {"GET", "/baselines", on_loop(CountBaselines)},
       {"POST", "/baselines", on_loop(SaveBaseline)},
       {"DELETE", "/baselines", on_loop(DropBaseline)},

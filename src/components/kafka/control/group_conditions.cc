@@ -51,7 +51,7 @@ WaitCondition GroupConditions::Committed(const std::string& group) const {
 }
 
 std::string GroupConditions::WhyNotAssigned(const std::string& group, int32_t members) const {
-  const GroupStatus status = StatusOfGroup(engine_.get(), groups_, group);
+  const GroupStatus status = StatusOfGroup(engine_.get(), groups_, *live_members_, group);
   if (status.members.empty()) return DescribeEmptyGroup(group, *live_members_);
   if (std::ssize(status.members) < members) {
     return fmt::format("it has {} of {} members", status.members.size(), members);
@@ -101,7 +101,7 @@ int32_t GroupConditions::CountAssigned(const ClientIdentity& client,
                                        const TopicPartition& partition) const {
   int32_t count = 0;
   for (const std::string& group : live_members_->RunningGroups()) {
-    const GroupStatus status = StatusOfGroup(engine_.get(), groups_, group);
+    const GroupStatus status = StatusOfGroup(engine_.get(), groups_, *live_members_, group);
     for (const GroupStatus::Member& member : status.members) {
       const bool reads = std::find(member.partitions.begin(), member.partitions.end(), partition) !=
                          member.partitions.end();

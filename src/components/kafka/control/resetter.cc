@@ -2,6 +2,7 @@
 
 #include "engine/call.h"
 #include "eventlog/status_macros.h"
+#include "kafka/control/group_conditions.h"
 #include "kafka/control/group_status.h"
 
 namespace eventlog::inline v1::kafka {
@@ -18,26 +19,46 @@ absl::Status Resetter::DropBaseline() {
   return absl::OkStatus();
 }
 
-absl::Status Resetter::Reset(bool keeps_subscribed) {
+absl::Status Resetter::BeginReset() {
+  const GroupConditions conditions(engine_, parts_.groups, parts_.live_members, this);
+  std::map<std::string, std::set<std::string>> topics_by_group;
+  std::vector<Drain::Consumer> busy;
+  for (const std::string& group : parts_.live_members->RunningGroups()) {
+    topics_by_group[group] = TopicsOf(group);
+    // A group that began after the last reset usually belongs to a test that did not close it.
+    if (!parts_.live_members->IsResumed(group)) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_finished, conditions.Committed(group).is_met());
+    if (!has_finished) parts_.live_members->AddConsumers(group, &busy);
+  }
+  topics_before_ = std::move(topics_by_group);
+  if (busy.empty()) return absl::OkStatus();
+  parts_.drain->Begin(std::move(busy));
+  parts_.evict();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Resetter::TryReset(bool keeps_subscribed) {
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  std::map<std::string, std::set<std::string>> topics_by_group;
+  if (!parts_.drain->is_active()) EVENTLOG_RETURN_IF_ERROR(BeginReset());
+  if (parts_.drain->is_active() && !parts_.drain->IsComplete()) return false;
   std::map<std::string, internal::TopicConfig> subscribed;
-  for (const std::string& group : parts_.live_members->RunningGroups()) {
-    for (const std::string& name : topics_by_group[group] = TopicsOf(group)) {
+  for (const auto& [group, names] : topics_before_) {
+    for (const std::string& name : names) {
       const auto topic = engine_->topics().Find(name);
       if (topic.ok() && keeps_subscribed) subscribed[name] = (*topic)->config();
     }
   }
-  topics_before_ = std::move(topics_by_group);
   parts_.clear();
-  absl::Status restored = baselines_.back().Restore(engine_, parts_.schemas);
+  const absl::Status restored = baselines_.back().Restore(engine_, parts_.schemas);
   parts_.placeholders->Create(subscribed);
-  return restored;
+  parts_.resume();
+  EVENTLOG_RETURN_IF_ERROR(restored);
+  return true;
 }
 
 std::set<std::string> Resetter::TopicsOf(const std::string& group) const {
-  GroupStatus status = StatusOfGroup(engine_.get(), parts_.groups, group);
+  GroupStatus status = StatusOfGroup(engine_.get(), parts_.groups, *parts_.live_members, group);
   const auto before = topics_before_.find(group);
   if (status.topics.empty() && before != topics_before_.end()) return before->second;
   return std::move(status.topics);

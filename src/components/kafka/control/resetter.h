@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/engine.h"
 #include "kafka/control/baseline.h"
+#include "kafka/groups/drain.h"
 #include "kafka/groups/groups.h"
 #include "kafka/groups/live_members.h"
 #include "kafka/registry/schema_registry.h"
@@ -27,9 +29,12 @@ class Resetter {
   struct Parts {
     Groups* groups = nullptr;
     const LiveMembers* live_members = nullptr;
+    Drain* drain = nullptr;
     PlaceholderTopics* placeholders = nullptr;
     SchemaRegistry* schemas = nullptr;
-    std::function<void()> clear = {};  // deletes all topics and groups, and restores the leaders
+    std::function<void()> evict = {};   // removes all members from their groups
+    std::function<void()> clear = {};   // deletes all topics and groups, and restores the leaders
+    std::function<void()> resume = {};  // ends the drain
   };
 
   Resetter(std::shared_ptr<internal::Engine> engine, Parts parts)
@@ -43,13 +48,17 @@ class Resetter {
   std::size_t baseline_count() const { return baselines_.size() - 1; }
 
   // Restores the newest baseline. With `keeps_subscribed`, also recreates the topics of running
-  // groups as placeholders.
-  absl::Status Reset(bool keeps_subscribed);
+  // groups as placeholders. Returns false while consumers are draining; call it again until it
+  // returns true.
+  absl::StatusOr<bool> TryReset(bool keeps_subscribed);
   // Returns the topics that a group reads: those of its members or, if it has none, those that it
   // was reading before the last reset.
   std::set<std::string> TopicsOf(const std::string& group) const;
 
  private:
+  // Records the topics of the running groups, and begins a drain if one of them needs it.
+  absl::Status BeginReset();
+
   const std::shared_ptr<internal::Engine> engine_;
   const Parts parts_;
   std::vector<Baseline> baselines_;                             // oldest first

@@ -59,6 +59,7 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   state.heartbeat_at = now;
   state.epoch = epoch;
   state.is_joining = joins;
+  state.is_classic = !requires { request.member_epoch; };
   state.knows_of_reset = state.is_stale;
 }
 
@@ -86,6 +87,7 @@ void LiveMembers::NoteLeave(const std::string& group, uint64_t connection) {
 
 void LiveMembers::Note(const Exchange& exchange) {
   const int16_t key = exchange.api().key;
+  omitted_topics_.Note(exchange);
   if (key == api::kFetch.key) positions_.Note(exchange, SystemTime());
   if (key == api::kListOffsets.key) begun_.insert(exchange.peer().connection);
   if (LeaveGroupRequest leave; key == api::kLeaveGroup.key && exchange.Decode(&leave)) {
@@ -108,6 +110,7 @@ void LiveMembers::Disconnect(uint64_t connection) {
     if (state.connection == connection) state.connection.reset();
   }
   positions_.Disconnect(connection);
+  omitted_topics_.Disconnect(connection);
   begun_.erase(connection);
 }
 
@@ -134,6 +137,14 @@ int32_t LiveMembers::CountReaders(const Member& member, const TopicPartition& pa
   return positions_.CountReaders(found->second.client, partition, found->second.epoch_at);
 }
 
+void LiveMembers::AddConsumers(const std::string& group,
+                               std::vector<Drain::Consumer>* consumers) const {
+  for (const auto& [member, state] : members_) {
+    if (member.first != group || state.is_stale || !state.connection.has_value()) continue;
+    consumers->push_back({group, member.second, *state.connection, state.is_classic});
+  }
+}
+
 void LiveMembers::Reset() {
   std::erase_if(members_, [](const auto& each) {
     return !each.second.connection.has_value() && !each.second.IsRunning();
@@ -149,6 +160,30 @@ void LiveMembers::Reset() {
 ErrorCode LiveMembers::CheckNotStale(const Exchange& exchange) {
   if (IsStaleRead(exchange)) return ErrorCode::kNotLeaderOrFollower;  // the client retries shortly
   return IsStaleCommit(exchange) ? ErrorCode::kUnknownMemberId : ErrorCode::kNone;
+}
+
+bool LiveMembers::IsStale(const Member& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.is_stale;
+}
+
+template <typename Request>
+bool LiveMembers::IsStaleLeaveHeartbeat(const Exchange& exchange) const {
+  Request request;
+  return exchange.api().key == Request::kApi.key && exchange.Decode(&request) &&
+         request.member_epoch < 0 && IsStale({request.group_id, request.member_id});
+}
+
+bool LiveMembers::IsStaleLeave(const Exchange& exchange) const {
+  if (LeaveGroupRequest leave;
+      exchange.api().key == api::kLeaveGroup.key && exchange.Decode(&leave)) {
+    // Old versions name one member, and new ones a list. Only an administrator lists several.
+    return leave.members.size() <= 1 &&
+           IsStale({leave.group_id,
+                    leave.members.empty() ? leave.member_id : leave.members.front().member_id});
+  }
+  return IsStaleLeaveHeartbeat<ConsumerGroupHeartbeatRequest>(exchange) ||
+         IsStaleLeaveHeartbeat<ShareGroupHeartbeatRequest>(exchange);
 }
 
 bool LiveMembers::IsStaleRead(const Exchange& exchange) {

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "kafka/groups/drain.h"
 #include "kafka/groups/fetch_positions.h"
+#include "kafka/groups/omitted_topics.h"
 #include "kafka/protocol/error_code.h"
 #include "kafka/protocol/group_messages.h"
 #include "kafka/request/exchange.h"
@@ -28,7 +30,8 @@ class LiveMembers {
  public:
   using Member = std::pair<std::string, std::string>;  // group name and member id
 
-  explicit LiveMembers(TopicFinder* topics) : topics_(topics), positions_(topics) {}
+  explicit LiveMembers(TopicFinder* topics)
+      : topics_(topics), positions_(topics), omitted_topics_(topics) {}
 
   // Call Note for each request, and Disconnect when a connection closes.
   void Note(const Exchange& exchange);
@@ -41,11 +44,16 @@ class LiveMembers {
   // Returns the number of connections of the member's client that have fetched the partition since
   // the member's last rebalance.
   int32_t CountReaders(const Member& member, const TopicPartition& partition) const;
+  const OmittedTopics& omitted_topics() const { return omitted_topics_; }
+  // Appends the members of the group that are not stale.
+  void AddConsumers(const std::string& group, std::vector<Drain::Consumer>* consumers) const;
 
   // Makes all members stale.
   void Reset();
   // Returns the error with which to reject a fetch or commit of a stale member, or else kNone.
   ErrorCode CheckNotStale(const Exchange& exchange);
+  // Returns whether a stale member is leaving its group. Call it before Note.
+  bool IsStaleLeave(const Exchange& exchange) const;
   bool IsResumed(const std::string& group) const { return resumed_.contains(group); }
   // If `client` is a member of a resumed group, replaces each missing offset in the response to its
   // OffsetFetch with the start of the partition.
@@ -62,6 +70,7 @@ class LiveMembers {
     int32_t epoch = 0;                       // the generation or member epoch
     absl::Duration epoch_at = {};            // when `epoch` changed
     bool is_joining = false;                 // the last heartbeat was a request to join
+    bool is_classic = true;                  // the group protocol
     bool is_stale = false;
     bool knows_of_reset = false;               // has sent a heartbeat since it became stale
     std::set<TopicPartition> past_start = {};  // if stale: where it does not fetch from offset 0
@@ -74,11 +83,15 @@ class LiveMembers {
   // Removes the state of a client that joins the group as a new member.
   void NoteJoin(const Member& member, const Exchange& exchange);
   void NoteLeave(const std::string& group, uint64_t connection);
+  bool IsStale(const Member& member) const;
+  template <typename Request>
+  bool IsStaleLeaveHeartbeat(const Exchange& exchange) const;
   bool IsStaleRead(const Exchange& exchange);
   bool IsStaleCommit(const Exchange& exchange) const;
 
   TopicFinder* const topics_;
   FetchPositions positions_;
+  OmittedTopics omitted_topics_;
   std::map<Member, State> members_;
   std::set<uint64_t> begun_;  // connections that started reading after the reset
   std::set<std::string> resumed_;

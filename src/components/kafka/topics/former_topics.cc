@@ -6,7 +6,7 @@
 namespace eventlog::inline v1::kafka {
 
 void FormerTopics::Remember() {
-  used_.clear();
+  excluded_.clear();
   for (const std::string& name : engine_->topics().Names()) {
     const auto topic = engine_->topics().Find(name);
     if (!topic.ok()) continue;
@@ -15,9 +15,13 @@ void FormerTopics::Remember() {
   }
 }
 
+void FormerTopics::ExcludeExisting() {
+  for (const std::string& name : engine_->topics().Names()) excluded_.insert(name);
+}
+
 void FormerTopics::Recreate(const std::string& name) {
   const auto former = configs_.find(name);
-  if (former == configs_.end() || !used_.insert(name).second) return;
+  if (former == configs_.end() || !excluded_.insert(name).second) return;
   // This has no effect if the topic exists. After any other failure, the request reports that the
   // topic is unknown.
   engine_->topic_manager()->CreateTopics({{name, former->second}});

@@ -22,6 +22,9 @@ class FormerTopics {
 
   // Remembers the existing topics. Call it before a reset deletes them.
   void Remember();
+  // Excludes the existing topics from Recreate until the next reset, so that a test can delete
+  // them.
+  void ExcludeExisting();
   // Recreates a former topic with its last definition, at most once after each reset.
   void Recreate(const std::string& name);
   // Adds the name to each topic that the request identifies by a former id, and calls Recreate.
@@ -31,7 +34,7 @@ class FormerTopics {
   internal::Engine* const engine_;
   std::map<std::string, internal::TopicConfig> configs_;
   std::map<std::array<char, 16>, std::string> names_;  // by topic id
-  std::set<std::string> used_;                         // passed to Recreate since the last reset
+  std::set<std::string> excluded_;                     // have existed since the last reset
 };
 
 }  // namespace eventlog::inline v1::kafka

@@ -251,7 +251,9 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
                   "a transactional batch requires a transactional id");
   }
   std::string failed;
-  const bool begins_at_zero = is_transactional && sender.version >= kProduceAdds;
+  const bool begins_at_zero =
+      is_transactional && sender.version >= kProduceAdds &&
+      !transactions_->SpansReset(*sender.transactional_id, batch.header.writer);
   const Producers::Result result = producers_->Append(
       found.topic, partition.index, batch.header, begins_at_zero, [&]() -> Producers::Result {
         if (is_transactional) {

@@ -81,6 +81,7 @@ CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request
   response.topics = ChangeEach<CreateTopicsResponse::Topic>(
       request.topics, [&](const auto& topic) { return CheckTopic(topic, &wanted); });
   if (request.validate_only) return response;
+  for (const auto& [name, config] : wanted) placeholders_->Remove(std::string(name));
   const auto made = engine_->topic_manager()->CreateTopics(wanted);
   auto next = made.begin();
   for (CreateTopicsResponse::Topic& answer : response.topics) {
@@ -131,7 +132,7 @@ CreateTopicsResponse::Topic TopicAdmin::CheckTopic(
   if (!config.ok()) return fail(ErrorCode::kInvalidConfig, MessageOf(config.status()));
   const absl::Status name = internal::CheckUserTopicName(wanted.name);
   if (!name.ok()) return fail(CodeOf(name), MessageOf(name));
-  if (topics_->ByName(wanted.name).topic != nullptr) {
+  if (topics_->ByName(wanted.name).topic != nullptr && !placeholders_->Contains(wanted.name)) {
     return fail(ErrorCode::kTopicAlreadyExists, "topic " + wanted.name + " already exists");
   }
   good->emplace_back(wanted.name, *config);

@@ -4,6 +4,7 @@
 #include "engine/engine.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/placeholder_topics.h"
 
 namespace eventlog::inline v1::kafka {
 
@@ -11,8 +12,12 @@ namespace eventlog::inline v1::kafka {
 class TopicAdmin {
  public:
   // `num_partitions` is the default partition count for new topics.
-  TopicAdmin(internal::Engine* engine, TopicFinder* topics, int32_t num_partitions)
-      : engine_(engine), topics_(topics), num_partitions_(num_partitions) {}
+  TopicAdmin(internal::Engine* engine, TopicFinder* topics, PlaceholderTopics* placeholders,
+             int32_t num_partitions)
+      : engine_(engine),
+        topics_(topics),
+        placeholders_(placeholders),
+        num_partitions_(num_partitions) {}
 
   CreateTopicsResponse CreateTopics(const CreateTopicsRequest& request);
   DeleteTopicsResponse DeleteTopics(const DeleteTopicsRequest& request);
@@ -29,6 +34,7 @@ class TopicAdmin {
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;
+  PlaceholderTopics* const placeholders_;
   const int32_t num_partitions_;
 };
 

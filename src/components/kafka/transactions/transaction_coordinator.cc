@@ -124,9 +124,17 @@ void TransactionCoordinator::Reset() {
     for (const auto& [name, entry] : ids_) {
       if (!std::exchange(entry->is_hidden, true)) names.push_back(name);
       entry->id.ForgetContents();
+      if (entry->id.is_open()) entry->open_at_reset = entry->id.producer();
     }
   }
   for (const std::string& name : names) state_topic_.Remove(name).IgnoreError();
+}
+
+bool TransactionCoordinator::SpansReset(const std::string& transactional_id,
+                                        const WriterIdentity& producer) const {
+  MutexLock lock(&mutex_);
+  const auto found = ids_.find(transactional_id);
+  return found != ids_.end() && found->second->open_at_reset == producer;
 }
 
 // --- ending a transaction

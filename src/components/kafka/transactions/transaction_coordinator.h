@@ -9,6 +9,7 @@
 #include <atomic>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,10 @@ class TransactionCoordinator {
   // Hides all transactional ids and empties their open transactions, when a test resets the broker.
   // An id reappears when its producer uses it again, so a running application is not fenced.
   void Reset();
+  // Returns whether the producer's transaction was already open at a reset. Its sequence numbers
+  // then continue from batches that the reset has deleted.
+  bool SpansReset(const std::string& transactional_id,
+                  const internal::WriterIdentity& producer) const;
 
   // `version` is the request's API version.
   InitProducerIdResponse Init(const InitProducerIdRequest& request, int16_t version);
@@ -75,6 +80,8 @@ class TransactionCoordinator {
     internal::Mutex change_mutex;  // serializes changes; held during disk I/O
     TransactionalId id;            // guarded by TransactionCoordinator::mutex_
     bool is_hidden = false;        // unused since Reset; guarded like `id`
+    // The producer whose transaction was open at the last Reset. Guarded like `id`.
+    std::optional<internal::WriterIdentity> open_at_reset;
   };
   using EntryPtr = std::shared_ptr<Entry>;
 

@@ -35,7 +35,7 @@ public class Broker {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private final List<String> options;
-  private Control control; // null until first use
+  private volatile Control control; // null until first use
 
   /** Creates a single broker without topics. Topics are auto-created with one partition. */
   public Broker() {
@@ -263,7 +263,13 @@ public class Broker {
     }
   }
 
-  private synchronized Control control() {
+  /** Takes no lock once the broker runs: a reset holds the lock while it waits for consumers. */
+  private Control control() {
+    Control running = control;
+    return running != null ? running : takeControl();
+  }
+
+  private synchronized Control takeControl() {
     if (control == null) control = Control.take(options);
     return control;
   }

@@ -1,0 +1,40 @@
+// Finds the subscribed topics that librdkafka omits from its JoinGroup request because they do not
+// exist. It first requests the metadata of its whole subscription, but on another connection, so
+// only the client identity and the remaining topics relate that request to a group member.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "kafka/request/exchange.h"
+#include "kafka/request/topic_finder.h"
+
+namespace eventlog::inline v1::kafka {
+
+// Use only on the event loop thread.
+class OmittedTopics {
+ public:
+  explicit OmittedTopics(const TopicFinder* topics) : topics_(topics) {}
+
+  // Call Note for each request, and Disconnect when a connection closes.
+  void Note(const Exchange& exchange);
+  void Disconnect(uint64_t connection) { lookups_.erase(connection); }
+
+  // Returns the topics that were missing when the client requested them together with `joined`.
+  std::set<std::string> Of(const ClientIdentity& client, const std::set<std::string>& joined) const;
+
+ private:
+  // The last Metadata request of a connection that named a missing topic.
+  struct Lookup {
+    ClientIdentity client = {};
+    std::set<std::string> found = {};
+    std::set<std::string> missing = {};
+  };
+
+  const TopicFinder* const topics_;
+  std::map<uint64_t, Lookup> lookups_;  // by connection; has an entry for each of librdkafka's
+};
+
+}  // namespace eventlog::inline v1::kafka
