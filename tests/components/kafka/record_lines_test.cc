@@ -127,8 +127,8 @@ TEST_CASE("POST /records.jsonl reports the number of an invalid line", "[kafka]"
       {R"({"topic": "a", "valeu": "b"})", "valeu"},
       {R"({"topic": "a", "key": "b"})", "value"},
       {R"({"topic": "b", "configs": {"retention": 1}})", "retention"},
-      {R"({"topic": "b", "partitions": 1, "partitions": 2})", "duplicate"},
-      {R"({"topic": "b", "configs": {"segment.ms": 1, "segment.ms": 2}})", "duplicate"},
+      {R"({"topic": "a", "value": "b", "value": "c"})", "duplicate"},
+      {R"({"subject": "s", "schema": "\"int\"", "id": 1, "id": 2})", "duplicate"},
       {R"({"topic": "b", "value_schema_ids": [1]})", "no earlier line"},
       {R"({"topic": "a", "value": "b", "force": 1})", "force"},
       {R"({"subject": "s", "schema": "{}"})", "type"},
@@ -154,8 +154,32 @@ TEST_CASE("a rejected fixture changes no topic, record or subject", "[kafka]") {
   Ask(broker, "POST /records.jsonl", valid + R"({"subject": "t", "schema": "?"})", 400);
   Ask(broker, "POST /records.jsonl", valid + R"({"topic": "b", "partitions": 2})", 409);
   Ask(broker, "POST /records.jsonl",
-      valid + R"({"topic": "b", "key": "k", "value": ")" + std::string(100, 'v') + "\"}", 413);
+      valid + R"({"topic": "b", "value": ")" + std::string(100, 'v') + "\"}", 400);
   CHECK(Saved(broker).empty());
+}
+
+TEST_CASE("max.message.bytes does not limit the records of a fixture", "[kafka]") {
+  const TestBroker broker;
+  const std::string value(2 << 20, 'v');
+  Ask(broker, "POST /records.jsonl",
+      R"({"topic": "lowered", "configs": {"max.message.bytes": 100}}
+         {"topic": "lowered", "value": ")" +
+          value.substr(0, 5000) + R"("}
+         {"topic": "default", "value": ")" +
+          value + "\"}");
+  CHECK(broker.Records("lowered").at(0).value == value.substr(0, 5000));
+  CHECK((broker.Records("default").at(0).value == value));
+  CHECK(Saved(broker).find("force") == std::string::npos);
+}
+
+TEST_CASE("the last value of a repeated field defines a fixture's topic", "[kafka]") {
+  TestBroker broker;
+  Ask(broker, "POST /records.jsonl",
+      R"({"topic": "a", "partitions": 2, "partitions": 3, )"
+      R"("configs": {"cleanup.policy": "delete", "cleanup.policy": "compact"}})");
+  const TopicDescription topic = *broker.log().DescribeTopic("a");
+  CHECK(topic.partitions.size() == 3);
+  CHECK(topic.options.cleanup_policy == CleanupPolicy::kCompact);
 }
 
 TEST_CASE("a fixture may define an existing topic unless it contradicts it", "[kafka]") {
@@ -319,6 +343,48 @@ TEST_CASE("a fixture carries a schema from before a reset without listing its su
   Ask(other, "POST /records.jsonl", Saved(broker));
   CHECK(SchemaNameOf(other, other.Records("orders").at(0).value) == "Order");
   CHECK(Ask(other, "GET /subjects") == nlohmann::json::array({"refunds-value"}));
+}
+
+TEST_CASE("a fixture keeps the versions of a schema that was deleted and registered again",
+          "[kafka]") {
+  const TestBroker broker;
+  RegisterRecord(broker, "s", "R", {"int"});
+  RegisterRecord(broker, "s", "R", {"long"});
+  Ask(broker, "DELETE /subjects/s/versions/1");
+  Ask(broker, "PUT /config", R"({"compatibility": "NONE"})");
+  RegisterRecord(broker, "s", "R", {"int"});
+  const std::string file = Saved(broker);
+  const TestBroker other;
+  for (int load = 0; load < 2; ++load) {
+    Ask(other, "POST /records.jsonl", file);
+    CHECK(Ask(other, "GET /subjects/s/versions") == nlohmann::json({2, 3}));
+    CHECK(Saved(other) == file);
+  }
+}
+
+TEST_CASE("a fixture does not add a version for a schema that its subject has", "[kafka]") {
+  const TestBroker broker;
+  Ask(broker, "POST /subjects/s/versions", R"({"schema": "\"int\""})");
+  Ask(broker, "POST /records.jsonl", R"({"subject": "s", "version": 5, "schema": "\"int\""})");
+  CHECK(Ask(broker, "GET /subjects/s/versions") == nlohmann::json::array({1}));
+}
+
+TEST_CASE("a chain of 200 schema references is saved, and a longer one is rejected", "[kafka]") {
+  const auto line = [](int level) {
+    nlohmann::json fields = {
+        {"subject", std::to_string(level)}, {"schemaType", "JSON"}, {"schema", "{}"}};
+    if (level > 0) {
+      fields["references"].push_back({{"name", "a"}, {"subject", std::to_string(level - 1)}});
+    }
+    return fields.dump() + "\n";
+  };
+  std::string file;
+  for (int level = 0; level <= 200; ++level) file += line(level);
+  const TestBroker broker;
+  Ask(broker, "POST /records.jsonl", file);
+  Ask(broker, "POST /records.jsonl", Saved(broker));
+  CHECK_THAT(Ask(broker, "POST /records.jsonl", line(201), 400).value("error", ""),
+             Catch::Contains("more than 200 levels"));
 }
 
 TEST_CASE("concatenated fixtures may use one schema ID for different schemas", "[kafka]") {

@@ -65,9 +65,40 @@ TEST_CASE("equivalent spellings of an Avro schema have the same identity", "[kaf
 }
 
 TEST_CASE("an Avro schema can have comments, which are removed from its text", "[kafka]") {
-  const auto schema = Avro("/* it's */ {'type': // a\n 'int', 'doc': 'a\\'//b/*c*/\\\\' /**/}");
+  const auto schema = Avro("/* it's */ {'type': // a\n 'int', 'x': 'a\\'//b/*c*/\\\\' /**/}");
   REQUIRE(schema.ok());
-  CHECK(schema->text == R"({"type":"int","doc":"a\"//b/*c*/\\"})");
+  CHECK(schema->text == R"({"type":"int","x":"a\"//b/*c*/\\"})");
+}
+
+// The expected texts are those of Schema.toString in Java's Avro 1.12.1.
+TEST_CASE("the text of an Avro schema has the form that Java writes", "[kafka]") {
+  const std::pair<std::string, std::string> texts[] = {
+      {"{'type': 'string'}", "'string'"},
+      {"{'type': 'int', 'doc': 'ignored', 'name': 'n'}", "'int'"},
+      {"['null', {'type': 'map', 'size': 1, 'values': {'type': 'long'}}]",
+       "['null',{'type':'map','values':'long'}]"},
+      {"{'symbols': ['A'], 'x': 1, 'aliases': ['a.D', 'b.D'], 'name': 'a.E', 'type': 'enum'}",
+       "{'type':'enum','name':'E','namespace':'a','symbols':['A'],'x':1,'aliases':['D','b.D']}"},
+      {RecordWith("{'default': null, 'type': ['null', 'a.R'], 'name': 'x', 'order': 'ascending', "
+                  "'doc': null, 'aliases': []}"),
+       "{'type':'record','name':'R','namespace':'a','fields':[{'name':'x','type':['null','R'],"
+       "'default':null}]}"},
+      {"{'type': 'long', 'z': 1, 'a': 2}", "{'type':'long','z':1,'a':2}"}};
+  for (const auto& [written, expected] : texts) {
+    INFO(written);
+    CHECK(Avro(written)->text == absl::StrReplaceAll(expected, {{"'", "\""}}));
+    CHECK(Avro(written)->identity == Avro(expected)->identity);
+  }
+}
+
+TEST_CASE("the text of an Avro schema keeps names that a short form would confuse", "[kafka]") {
+  for (const std::string name : {"a.int", ".R"}) {
+    const auto schema =
+        Avro(RecordWith("{'name': 'x', 'type': {'type': 'fixed', 'size': 1, 'name': '" + name +
+                        "'}}, {'name': 'y', 'type': '" + name + "'}"));
+    REQUIRE(schema.ok());
+    CHECK(ParseAvro(schema->text)->identity == schema->identity);
+  }
 }
 
 TEST_CASE("an Avro type can be defined after its first use, or repeatedly", "[kafka]") {
@@ -80,8 +111,9 @@ TEST_CASE("an Avro type can be defined after its first use, or repeatedly", "[ka
   REQUIRE(forward.ok());
   CHECK(forward->identity == pair(fixed, "'F'")->identity);
   CHECK(forward->identity == pair(fixed, fixed)->identity);
-  CHECK(forward->text == R"({"fields":[{"name":"x","type":{"name":"a.F","size":1,"type":"fixed"}},)"
-                         R"({"name":"y","type":"a.F"}],"name":"a.R","type":"record"})");
+  CHECK(forward->text ==
+        R"({"type":"record","name":"R","namespace":"a","fields":[{"name":"x","type":)"
+        R"({"type":"fixed","name":"F","size":1}},{"name":"y","type":"F"}]})");
   // A type without a namespace does not inherit one when it is moved.
   const auto outside = pair("'.F'", "{'type': 'fixed', 'name': 'F', 'namespace': '', 'size': 1}");
   CHECK(ParseAvro(outside->text)->identity == outside->identity);
@@ -199,7 +231,9 @@ TEST_CASE("Avro resolution terminates for recursive and very deep schemas", "[ka
                           "]}, {'name': 'last', 'type': 'R10000'}",
                       "'name': 'R'");
   };
-  CHECK_THAT(ResolutionError(deep("a"), deep("b")), Catch::Contains("nested too deeply"));
+  const absl::Status status = CheckReads(*Avro(deep("a")), *Avro(deep("b")));
+  CHECK(absl::IsUnimplemented(status));
+  CHECK_THAT(std::string(status.message()), Catch::Contains("nested too deeply"));
 }
 
 }  // namespace

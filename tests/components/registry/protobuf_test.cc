@@ -106,10 +106,13 @@ TEST_CASE("incompatible Protobuf changes are rejected with Confluent's name", "[
       {"oneof o { A a = 1; B b = 2; }", "oneof o { A a = 1; } B b = 2;", "ONEOF_FIELD_REMOVED"},
       {"A a = 1; B b = 2;", "oneof o { A a = 1; B b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF"},
       {"oneof o { A a = 1; } B b = 2;", "oneof o { A a = 1; B b = 2; }",
+       "FIELD_MOVED_TO_EXISTING_ONEOF"},
+      {"oneof o { A a = 1; } B b = 2;", "oneof p { A a = 1; B b = 2; }",
        "FIELD_MOVED_TO_EXISTING_ONEOF"}};
   for (const auto& [before, after, difference] : changes)
     CheckProtoRejects(MessageWith(before), MessageWith(after), difference);
-  CheckProtoRejects("package a; message M {}", "package b; message N {}", "MESSAGE_REMOVED");
+  CheckProtoRejects("package a; message M {}", "package a; message N {}", "MESSAGE_REMOVED");
+  CheckProtoRejects("package a; message M {}", "package b; message M {}", "PACKAGE_CHANGED");
 }
 
 TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
@@ -119,6 +122,7 @@ TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
       {"int32 a = 1;", "repeated int32 a = 1;"},
       {"optional string a = 1; optional A b = 2;", "repeated string a = 1; repeated A b = 2;"},
       {"A a = 1;", "message A {} .A a = 1;"},
+      {"google.type.Date a = 1;", "google.type.Date a = 1; string b = 2;"},
       {"M next = 1; message N {}", "message O {} message N {} M next = 1;"},
       {"enum F { Y = 0; } F a = 1; enum G { Z = 0; }", "enum F { W = 1; } E a = 1;"},
       {"message AEntry { option map_entry = true; bool key = 1; A value = 2; } "
@@ -136,10 +140,9 @@ TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
 
 TEST_CASE("a Protobuf change that cannot be decided is unchecked", "[kafka]") {
   const std::pair<std::string, std::string> changes[] = {
-      {"package a; message M { M m = 1; }", "package b; message M { b.M m = 1; }"},
+      {MessageWith("one.Type a = 1;"), MessageWith("other.Type a = 1;")},
       {MessageWith("int32 a = 1;"), MessageWith("other.Type a = 1;")},
-      {MessageWith("int32 a = 1;"), MessageWith("oneof o { string a = 1; }")},
-      {MessageWith("oneof o { A a = 1; } B b = 2;"), MessageWith("oneof p { A a = 1; B b = 2; }")}};
+      {MessageWith("int32 a = 1;"), MessageWith("oneof o { string a = 1; }")}};
   for (const auto& [before, after] : changes) {
     INFO(before << " " << after);
     CHECK(absl::IsUnimplemented(ProtoChange(before, after)));
@@ -184,6 +187,18 @@ TEST_CASE("a Protobuf schema that cannot be parsed is unchecked unless it is bla
     CHECK(absl::IsUnimplemented(ParseProtobuf(text).status()));
   }
   CHECK(absl::IsUnimplemented(ParseProtobuf("message M {}", {{"a.proto", "{"}}).status()));
+}
+
+TEST_CASE("whitespace and comments do not change the identity of a Protobuf schema", "[kafka]") {
+  CHECK(ProtobufIdentity("message M{int32 a=1;}") ==
+        ProtobufIdentity("// M\nmessage M {\n  int32 a = 1; /* a */\n}\n"));
+  const std::pair<const char*, const char*> different[] = {
+      {"message M { a bc = 1; }", "message M { ab c = 1; }"},
+      {"option a = '// b';", "option a = '//  b';"},
+      {"message M {} /* a", "message M {} /* b"},
+      {"Cg//AAAA", "Cg//AAAB"}};
+  for (const auto& [one, other] : different)
+    CHECK(ProtobufIdentity(one) != ProtobufIdentity(other));
 }
 
 TEST_CASE("a FileDescriptorProto is equivalent to its .proto text", "[kafka]") {

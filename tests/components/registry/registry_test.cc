@@ -52,6 +52,19 @@ TEST_CASE("a schema has one id in all subjects and a version in each", "[kafka]"
   CHECK(CodeOf(broker, "GET /schemas/ids/4") == 40403);
 }
 
+TEST_CASE("equivalent spellings of a schema are one version", "[kafka]") {
+  const TestBroker broker;
+  const auto [type, first, second, returned] =
+      GENERATE(table<std::string, std::string, std::string, std::string>(
+          {{"AVRO", R"({"type": "string"})", R"("string")", R"("string")"},
+           {"PROTOBUF", "message A {}", "// A\nmessage A {\n}", "message A {}"}}));
+  for (const std::string& text : {first, second}) {
+    const json body = {{"schema", text}, {"schemaType", type}};
+    CHECK(Ask(broker, "POST /subjects/a/versions", body.dump())["version"] == 1);
+    CHECK(Ask(broker, "POST /subjects/a", body.dump())["schema"] == returned);
+  }
+}
+
 TEST_CASE("the registry rejects invalid schemas and unsupported fields", "[kafka]") {
   const TestBroker broker;
   for (const char* const body :

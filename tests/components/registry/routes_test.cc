@@ -19,7 +19,7 @@ TEST_CASE("offset and limit select a page of every list in the registry", "[kafk
   for (const char* const fields : {"xY", "xYZ", "xYZW"}) {
     json body = json::parse(OrderWith(fields));
     Ask(broker, "POST /subjects/a/versions", body.dump());
-    body["schema"] = json({{"type", "array"}, {"items", "Order"}, {"doc", fields}}).dump();
+    body["schema"] = json({{"type", "array"}, {"items", "Order"}, {"tag", fields}}).dump();
     body["references"] = json::parse(R"([{"name": "Order", "subject": "a", "version": 1}])");
     Ask(broker, "POST /subjects/d/versions", body.dump());
   }

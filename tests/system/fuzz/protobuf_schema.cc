@@ -19,6 +19,7 @@ absl::StatusOr<kafka::ProtobufSchema> ParseTextOrDescriptor(std::string_view inp
 }  // namespace
 
 FUZZ_TARGET(protobuf_schema) {
+  EVENTLOG_ASSERT(kafka::ProtobufIdentity(input).size() <= 2 * input.size());
   const std::size_t middle = input.find("@@");
   const auto reader = ParseTextOrDescriptor(input.substr(0, middle));
   const auto writer =

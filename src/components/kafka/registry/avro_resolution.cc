@@ -58,8 +58,7 @@ class Resolution {
   absl::Status Check(std::size_t reader, std::size_t writer) {
     // A schema can nest deeply through references to named types, even if its JSON is flat.
     constexpr int kMaxDepth = 500;
-    if (depth_ == kMaxDepth)
-      return absl::FailedPreconditionError("the types are nested too deeply");
+    if (depth_ == kMaxDepth) return absl::UnimplementedError("the types are nested too deeply");
     // To terminate on recursive types, treat a reader and writer type as compatible while they are
     // already being checked.
     const auto [known, is_new] = results_.try_emplace({reader, writer});

@@ -51,11 +51,6 @@ std::string FullName(const std::string& name, const std::string& space) {
   return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;
 }
 
-std::string NamespaceOf(const std::string& full_name) {
-  const std::size_t dot = full_name.rfind('.');
-  return dot == std::string::npos ? "" : full_name.substr(0, dot);
-}
-
 absl::StatusOr<std::string> TextAt(const json& object, const std::string& attribute) {
   const auto found = object.find(attribute);
   if (found != object.end() && found->is_string()) return found->get<std::string>();
@@ -81,6 +76,21 @@ absl::Status CanonicalizeOrder(json* field) {
   return InvalidAvro("\"order\" must be ascending, descending or ignore");
 }
 
+// Removes the standard attributes that do not apply to the type's kind, as Java's Avro does.
+void RemoveIgnoredAttributes(json* type, const std::string& kind, bool is_named) {
+  if (!is_named) {
+    for (const char* const attribute : {"name", "namespace", "aliases", "doc"})
+      type->erase(attribute);
+  }
+  if (kind != "record" && kind != "error") type->erase("fields");
+  if (kind != "enum") type->erase("symbols");
+  if (kind != "fixed") type->erase("size");
+  if (kind != "array") type->erase("items");
+  if (kind != "map") type->erase("values");
+  if (!TextAt(*type, "doc").ok()) type->erase("doc");
+  if (kind == "enum" && !TextAt(*type, "default").ok()) type->erase("default");
+}
+
 // The parse functions also rewrite their JSON input to the canonical form, in which the definition
 // of a named type is replaced by its full name. `space` is the enclosing namespace.
 class AvroParser {
@@ -96,11 +106,11 @@ class AvroParser {
     if (type->is_array()) return ParseUnion(type, space);
     if (!type->is_object()) return InvalidAvro("a type must be a name, an object or an array");
     EVENTLOG_ASSIGN_OR_RETURN(const std::string kind, TextAt(*type, "type"));
+    const bool is_named = kind == "record" || kind == "error" || kind == "enum" || kind == "fixed";
+    RemoveIgnoredAttributes(type, kind, is_named);
     if (kind == "array") return ParseContainer(type, kind, "items", space);
     if (kind == "map") return ParseContainer(type, kind, "values", space);
-    if (kind == "record" || kind == "error" || kind == "enum" || kind == "fixed") {
-      return ParseNamed(type, kind == "error" ? "record" : kind, space);
-    }
+    if (is_named) return ParseNamed(type, kind == "error" ? "record" : kind, space);
     if (type->size() > 1 && IsPrimitive(kind)) return names_.at(kind);
     *type = kind;
     return Find(type, space);
@@ -111,17 +121,18 @@ class AvroParser {
     std::set<std::string> known;
     for (const auto& [name, definition] : definitions_) known.insert(name);
     const std::string plain = WithoutComments(commented);
-    EVENTLOG_ASSIGN_OR_RETURN(json root, ParseShallowJson("the schema", plain));
+    EVENTLOG_ASSIGN_OR_RETURN(const json original, ParseShallowJson("the schema", plain));
+    json root = original;
     AvroSchema schema;
     EVENTLOG_ASSIGN_OR_RETURN(schema.root, Parse(&root, ""));
     for (const AvroType& type : types_) {
       if (type.kind.empty()) return InvalidAvro("unknown type \"" + type.name + "\"");
     }
-    schema.text = text::CompactJson(plain);
-    if (has_forward_references_) {
-      EVENTLOG_ASSIGN_OR_RETURN(schema.text, InlineDefinitions(root, definitions_, known));
-    }
-    schema.resolved_text = InlineDefinitions(root, definitions_, {});
+    EVENTLOG_ASSIGN_OR_RETURN(schema.text, WriteAvro(root, definitions_, known));
+    EVENTLOG_ASSIGN_OR_RETURN(const json rewritten, ParseShallowJson("the schema", schema.text));
+    // Only the original text has the order of custom attributes and the exact digits of numbers.
+    if (rewritten == original) schema.text = text::CompactJson(plain);
+    schema.resolved_text = WriteAvro(root, definitions_, {});
     schema.identity = root.dump();
     for (const std::string& name : NamesUsedBy(schema.root)) {
       schema.identity += definitions_.at(name).dump();
@@ -148,7 +159,6 @@ class AvroParser {
     const std::string written = name->get<std::string>();
     std::string full_name = IsPrimitive(written) ? written : FullName(written, space);
     if (!names_.contains(full_name) && names_.contains(written)) full_name = written;
-    if (!names_.contains(full_name)) has_forward_references_ = true;
     *name = full_name;
     return Declare(full_name);
   }
@@ -211,7 +221,7 @@ class AvroParser {
     EVENTLOG_ASSIGN_OR_RETURN(const std::string written, TextAt(*type, "name"));
     space = TextAt(*type, "namespace").value_or(space);
     AvroType named = {.kind = kind, .name = FullName(written, space)};
-    space = NamespaceOf(named.name);
+    space = AvroNamespaceOf(named.name);
     EVENTLOG_RETURN_IF_ERROR(CheckName(named.name.substr(space.empty() ? 0 : space.size() + 1)));
     EVENTLOG_ASSIGN_OR_RETURN(named.aliases, TextsAt(*type, "aliases"));
     type->erase("namespace");
@@ -219,8 +229,8 @@ class AvroParser {
     (*type)["name"] = named.name;
     for (std::string& alias : named.aliases) {
       alias = FullName(alias, space);
-      (*type)["aliases"].push_back(space.empty() || !NamespaceOf(alias).empty() ? alias
-                                                                                : "." + alias);
+      (*type)["aliases"].push_back(space.empty() || !AvroNamespaceOf(alias).empty() ? alias
+                                                                                    : "." + alias);
     }
     if (IsPrimitive(named.name))
       return InvalidAvro(named.name + " is the name of a primitive type");
@@ -251,11 +261,12 @@ class AvroParser {
       EVENTLOG_RETURN_IF_ERROR(CheckName(field.name));
       if (!seen.insert(field.name).second) return InvalidAvro("duplicate field name " + field.name);
       EVENTLOG_ASSIGN_OR_RETURN(field.aliases, TextsAt(written, "aliases"));
-      const auto parsed = Parse(&written["type"], NamespaceOf(record->name));
+      const auto parsed = Parse(&written["type"], AvroNamespaceOf(record->name));
       if (!parsed.ok()) return internal::Annotate(parsed.status(), "field " + field.name);
       field.type = *parsed;
       field.has_default = written.contains("default");
       if (field.aliases.empty()) written.erase("aliases");
+      if (!TextAt(written, "doc").ok()) written.erase("doc");
       const absl::Status order = CanonicalizeOrder(&written);
       if (!order.ok()) return internal::Annotate(order, "field " + field.name);
     }
@@ -289,7 +300,6 @@ class AvroParser {
   std::vector<AvroType> types_;
   std::map<std::string, std::size_t> names_;
   AvroDefinitions definitions_;
-  bool has_forward_references_ = false;
 };
 
 }  // namespace

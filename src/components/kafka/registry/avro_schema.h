@@ -38,7 +38,7 @@ struct AvroSchema {
   // Canonical form, independent of attribute order, of how namespaces are written, and of where
   // named types are defined.
   std::string identity = {};
-  // Compact text without comments and forward references, which not all clients can parse.
+  // The text that the registry returns. As a JSON value, it is what WriteAvro writes.
   std::string text = {};
   // Like `text`, but it also defines the types of other schemas that it uses.
   absl::StatusOr<std::string> resolved_text = std::string();

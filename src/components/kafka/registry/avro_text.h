@@ -18,10 +18,14 @@ using AvroDefinitions = std::map<std::string, nlohmann::json>;
 // unterminated or follows the schema is left in place, because Java's Avro rejects it.
 std::string WithoutComments(std::string_view text);
 
-// Returns the text of the type `root`, in which each named type that is not in `defined` is defined
-// where it is first used. Fails with InvalidArgument if the result would be nested too deeply.
-absl::StatusOr<std::string> InlineDefinitions(nlohmann::json root,
-                                              const AvroDefinitions& definitions,
-                                              std::set<std::string> defined);
+// Returns the part of a full name before its last dot, or an empty string.
+std::string AvroNamespaceOf(const std::string& full_name);
+
+// Returns the text of the type `root` as Java's Avro writes it: each named type that is not in
+// `defined` is defined where it is first used, and names are relative to the enclosing namespace.
+// Fails with InvalidArgument if the result would be nested too deeply.
+absl::StatusOr<std::string> WriteAvro(const nlohmann::json& root,
+                                      const AvroDefinitions& definitions,
+                                      std::set<std::string> defined);
 
 }  // namespace eventlog::inline v1::kafka

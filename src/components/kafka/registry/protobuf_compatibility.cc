@@ -27,8 +27,11 @@ class ProtobufComparison {
   absl::Status Run() {
     // Messages of the same name in many packages can make the number of pairs quadratic.
     constexpr std::size_t kMaxWork = 1'000'000;
-    if (readers_.front().package != writers_.front().package)
-      result_ = absl::UnimplementedError("the package changed");
+    if (readers_.front().package != writers_.front().package) {
+      return ProtobufDifference("PACKAGE_CHANGED",
+                                fmt::format("the package changed from '{}' to '{}'",
+                                            writers_.front().package, readers_.front().package));
+    }
     Enqueue(0, 0);
     for (std::size_t work = 0; !queue_.empty() && !is_incompatible(); queue_.pop_front()) {
       const Message& reader = readers_[queue_.front().first];
@@ -126,6 +129,11 @@ class ProtobufComparison {
   }
 
   absl::Status CompareField(const Field& reader, const Field& writer, bool compare_messages) {
+    // An unchanged field may use a type that only Confluent's registry predefines.
+    if (reader.type.kind == Kind::kUnresolved && writer.type.kind == Kind::kUnresolved &&
+        reader.label == writer.label && ProtobufTypeText(reader) == ProtobufTypeText(writer)) {
+      return absl::OkStatus();
+    }
     for (const Field* field : {&reader, &writer}) {
       if (field->type.kind == Kind::kUnresolved ||
           (field->key && field->key->kind == Kind::kUnresolved)) {
@@ -152,7 +160,6 @@ class ProtobufComparison {
 
   void CompareOneofs(const Message& reader, const Message& writer) {
     const std::set<std::string_view> oneofs = OneofsOf(reader);
-    const std::set<std::string_view> old_oneofs = OneofsOf(writer);
     std::map<std::string_view, int> moved_in;  // the number of formerly plain fields, by oneof
     std::set<std::string_view> with_old_members;
     for (const auto& [number, old] : writer.fields) {
@@ -175,12 +182,10 @@ class ProtobufComparison {
         Report(reader, oneof,
                ProtobufDifference("MULTIPLE_FIELDS_MOVED_TO_ONEOF",
                                   "several existing fields moved into the oneof"));
-      } else if (old_oneofs.contains(oneof)) {
+      } else if (with_old_members.contains(oneof)) {
         Report(reader, oneof,
                ProtobufDifference("FIELD_MOVED_TO_EXISTING_ONEOF",
                                   "an existing field moved into the existing oneof"));
-      } else if (with_old_members.contains(oneof)) {
-        Report(reader, oneof, absl::UnimplementedError("a field moved into a renamed oneof"));
       }
     }
   }

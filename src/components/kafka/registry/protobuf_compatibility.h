@@ -10,10 +10,10 @@ namespace eventlog::inline v1::kafka {
 // with FailedPrecondition if they classify it as incompatible; the message has the location, the
 // change and Confluent's name for the first such difference. Fails with Unimplemented if no
 // difference is incompatible, but a part of the schemas could not be checked. These are unchecked:
-// - a change of the package, which Confluent's versions classify differently;
-// - fields whose type is neither declared, referenced, nor a common google.protobuf message;
-// - a field that changes its type while it moves into or out of a oneof;
-// - a field that moves into a oneof that is also renamed;
+// - a change of a field whose type is neither declared, referenced, nor a common google.protobuf
+//   message;
+// - a field that changes its type while it moves into or out of a oneof, which Confluent's versions
+//   classify differently;
 // - schemas that exceed the limit on work.
 // Changes to enums, options, services, extensions and reserved numbers count as compatible.
 absl::Status CheckReads(const ProtobufSchema& reader, const ProtobufSchema& writer);

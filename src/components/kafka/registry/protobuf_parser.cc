@@ -167,4 +167,14 @@ absl::StatusOr<ProtobufSchema> ParseProtobuf(
   return schema;
 }
 
+std::string ProtobufIdentity(std::string_view text) {
+  // Base64 can contain "//".
+  if (std::string bytes; absl::Base64Unescape(std::string(text), &bytes)) return std::string(text);
+  std::string tokens;
+  for (auto token = TakeProtoToken(&text); !token.empty(); token = TakeProtoToken(&text)) {
+    tokens.append(token).push_back(' ');
+  }
+  return tokens.append(text);
+}
+
 }  // namespace eventlog::inline v1::kafka

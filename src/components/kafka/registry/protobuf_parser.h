@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -15,5 +16,8 @@ namespace eventlog::inline v1::kafka {
 // a group or a duplicate, or exceeds a limit: such a schema cannot be checked, but may be valid.
 absl::StatusOr<ProtobufSchema> ParseProtobuf(
     std::string_view text, const std::map<std::string_view, std::string_view>& references = {});
+
+// Returns a string that is the same for .proto texts that differ only in whitespace and comments.
+std::string ProtobufIdentity(std::string_view text);
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,6 +14,22 @@ bool IsProtoWordCharacter(char character) {
   return absl::ascii_isalnum(static_cast<unsigned char>(character)) || character == '_';
 }
 
+// Stops at a block comment that does not end.
+std::string_view SkipProtoBlanksAndComments(std::string_view text) {
+  while (!text.empty()) {
+    if (absl::ascii_isspace(static_cast<unsigned char>(text.front()))) {
+      text.remove_prefix(1);
+    } else if (text.starts_with("//")) {
+      text.remove_prefix(std::min(text.find('\n'), text.size()));
+    } else if (text.starts_with("/*") && text.find("*/", 2) != std::string_view::npos) {
+      text.remove_prefix(text.find("*/", 2) + 2);
+    } else {
+      break;
+    }
+  }
+  return text;
+}
+
 // A recursive descent parser. Each function returns false at the first token that it cannot parse.
 class ProtoTextParser {
  public:
@@ -36,38 +52,7 @@ class ProtoTextParser {
  private:
   using Label = ProtobufField::Label;
 
-  // Stops at a block comment that does not end.
-  void SkipBlanksAndComments() {
-    while (!rest_.empty()) {
-      if (absl::ascii_isspace(static_cast<unsigned char>(rest_.front()))) {
-        rest_.remove_prefix(1);
-      } else if (rest_.starts_with("//")) {
-        rest_.remove_prefix(std::min(rest_.find('\n'), rest_.size()));
-      } else if (rest_.starts_with("/*") && rest_.find("*/", 2) != std::string_view::npos) {
-        rest_.remove_prefix(rest_.find("*/", 2) + 2);
-      } else {
-        return;
-      }
-    }
-  }
-
-  // Reads a word, a string literal or one other character. The token is empty at the end of the
-  // text, and at a comment or string that does not end.
-  void Advance() {
-    SkipBlanksAndComments();
-    token_ = {};
-    if (rest_.empty() || rest_.starts_with("/*")) return;
-    const char first = rest_.front();
-    std::size_t size = 1;
-    if (first == '"' || first == '\'') {
-      while (size < rest_.size() && rest_[size] != first) size += rest_[size] == '\\' ? 2U : 1U;
-      if (++size > rest_.size()) return;
-    } else if (IsProtoWordCharacter(first)) {
-      while (size < rest_.size() && IsProtoWordCharacter(rest_[size])) ++size;
-    }
-    token_ = rest_.substr(0, size);
-    rest_.remove_prefix(size);
-  }
+  void Advance() { token_ = TakeProtoToken(&rest_); }
 
   bool Take(std::string_view expected) {
     if (token_ != expected) return false;
@@ -187,6 +172,22 @@ class ProtoTextParser {
 };
 
 }  // namespace
+
+std::string_view TakeProtoToken(std::string_view* text) {
+  *text = SkipProtoBlanksAndComments(*text);
+  const std::string_view rest = *text;
+  if (rest.empty() || rest.starts_with("/*")) return {};
+  const char first = rest.front();
+  std::size_t size = 1;
+  if (first == '"' || first == '\'') {
+    while (size < rest.size() && rest[size] != first) size += rest[size] == '\\' ? 2U : 1U;
+    if (++size > rest.size()) return {};
+  } else if (IsProtoWordCharacter(first)) {
+    while (size < rest.size() && IsProtoWordCharacter(rest[size])) ++size;
+  }
+  text->remove_prefix(size);
+  return rest.substr(0, size);
+}
 
 absl::Status AppendProtoText(std::string_view text, ProtobufSchema* schema) {
   return ProtoTextParser(text, schema).Parse();

@@ -26,7 +26,7 @@ absl::Status RejectUnsupportedFields(const json& fields) {
   return absl::OkStatus();
 }
 
-absl::Status WrongFieldType(const std::string& name) {
+absl::Status WrongBodyFieldType(const std::string& name) {
   return RegistryError(RegistryCode::kBadRequest, "the field " + name + " has the wrong type");
 }
 
@@ -36,7 +36,7 @@ absl::Status TakeOptional(json* fields, const char* name, std::optional<T>* to) 
   if (!fields->contains(name) || Take(fields, name, &to->emplace(), &wrong)) {
     return absl::OkStatus();
   }
-  return WrongFieldType(wrong);
+  return WrongBodyFieldType(wrong);
 }
 
 }  // namespace
@@ -92,7 +92,7 @@ absl::StatusOr<SchemaText> RegistryRequest::ReadSchema(std::optional<int32_t>* n
            Take(&each, "subject", &reference.subject, &wrong) &&
            Take(&each, "version", &reference.version, &wrong);
   }
-  if (!good) return WrongFieldType(wrong);
+  if (!good) return WrongBodyFieldType(wrong);
   if (schema.type.empty()) schema.type = "AVRO";
   if (number != nullptr) {
     EVENTLOG_RETURN_IF_ERROR(TakeOptional(&fields, "version", number));

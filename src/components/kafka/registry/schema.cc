@@ -1,5 +1,6 @@
 #include "kafka/registry/schema.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <set>
@@ -7,7 +8,9 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/text.h"
 #include "eventlog/status_macros.h"
+#include "fmt/format.h"
 #include "kafka/registry/avro_resolution.h"
 #include "kafka/registry/json_schema_compatibility.h"
 #include "kafka/registry/protobuf_compatibility.h"
@@ -21,10 +24,11 @@
 namespace eventlog::inline v1::kafka {
 namespace {
 
+// Bounds the recursion of saving and of destroying a chain of schemas.
+constexpr int kMaxReferenceDepth = 200;
+
 std::string GuidOf(const std::string& content) {
-  std::string guid = absl::BytesToHexString(Digest(Sha::k256, content).substr(0, 16));
-  for (const std::size_t dash : {8U, 13U, 18U, 23U}) guid.insert(dash, "-");
-  return guid;
+  return FormatGuid(Digest(Sha::k256, content).substr(0, kGuidBytes));
 }
 
 // Returns the texts of all directly and indirectly referenced schemas, each after the schemas that
@@ -95,7 +99,7 @@ absl::StatusOr<std::string> Canonicalize(Schema* schema) {
   if (schema->type == "PROTOBUF") {
     const std::string_view trimmed = text::WithoutBlanks(schema->text);
     if (trimmed.empty()) return absl::InvalidArgumentError("the schema is empty");
-    return std::string(trimmed);
+    return ProtobufIdentity(trimmed);
   }
   return absl::InvalidArgumentError("schemaType must be AVRO, JSON or PROTOBUF, not " +
                                     schema->type);
@@ -103,10 +107,23 @@ absl::StatusOr<std::string> Canonicalize(Schema* schema) {
 
 }  // namespace
 
+std::string FormatGuid(std::string_view bytes) {
+  std::string guid = absl::BytesToHexString(internal::ToAbsl(bytes));
+  for (const std::size_t dash : {8U, 13U, 18U, 23U}) guid.insert(dash, 1, '-');
+  return guid;
+}
+
 absl::StatusOr<std::shared_ptr<const Schema>> ParseSchema(SchemaText text,
                                                           Schema::List referenced) {
   const auto schema = std::make_shared<Schema>(Schema{std::move(text)});
   schema->referenced = std::move(referenced);
+  for (const auto& other : schema->referenced) {
+    schema->reference_depth = std::max(schema->reference_depth, other->reference_depth + 1);
+  }
+  if (schema->reference_depth > kMaxReferenceDepth) {
+    return absl::InvalidArgumentError(
+        fmt::format("the references are nested more than {} levels deep", kMaxReferenceDepth));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const std::string canonical, Canonicalize(schema.get()));
   std::string resolved = schema->type;
   std::string locations;

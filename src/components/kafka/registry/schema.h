@@ -1,6 +1,7 @@
 // An Avro, JSON or Protobuf schema in the Schema Registry.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -15,6 +16,7 @@ namespace eventlog::inline v1::kafka {
 struct AvroSchema;
 
 inline constexpr int32_t kLatestVersion = -1;
+inline constexpr std::size_t kGuidBytes = 16;
 
 // A schema as a client sends it.
 struct SchemaText {
@@ -39,10 +41,14 @@ struct Schema : SchemaText {
   std::string resolved_guid = {};
   List referenced = {};                         // the schema of each element of `references`
   std::shared_ptr<const AvroSchema> avro = {};  // null for other types
+  int reference_depth = 0;  // the length of the longest chain of references from this schema
 };
 
+// Returns the text form of a GUID, which has kGuidBytes bytes.
+std::string FormatGuid(std::string_view bytes);
+
 // Parses and validates `text`. `referenced` holds the schema of each of its references. Fails with
-// InvalidArgument if the schema is invalid.
+// InvalidArgument if the schema is invalid, or if its references are nested too deeply.
 absl::StatusOr<std::shared_ptr<const Schema>> ParseSchema(SchemaText text, Schema::List referenced);
 
 // Returns the schema's text in the form that the request parameter `format` selects. Ignores a

@@ -223,17 +223,22 @@ absl::StatusOr<SchemaVersion> SchemaRegistry::Register(const std::string& subjec
 }
 
 absl::StatusOr<SchemaVersion> SchemaRegistry::Import(const std::string& subject, int32_t number,
-                                                     SchemaText text, int32_t preferred_id) {
+                                                     SchemaText text, int32_t preferred_id,
+                                                     const Snapshot& before) {
   EVENTLOG_RETURN_IF_ERROR(CheckSubjectName(subject));
   EVENTLOG_ASSIGN_OR_RETURN(auto schema, Read(std::move(text)));
   const SchemaVersion* const occupant = FindCurrent(subject, number);
   if (occupant != nullptr && occupant->schema->guid == schema->guid) {
     return Add(subject, number, std::move(schema), preferred_id);  // undoes a soft deletion
   }
-  for (const SchemaVersion* const version : VersionsOf(subject, false).value_or(Versions())) {
-    if (version->schema->guid == schema->guid) return *version;
+  const bool is_free = occupant == nullptr && number > 0;
+  const auto& reusable = is_free ? before.subjects_ : current_.subjects_;
+  if (const auto versions = reusable.find(subject); versions != reusable.end()) {
+    for (const auto& [other, version] : versions->second) {
+      if (!version.is_deleted && version.schema->guid == schema->guid) return version;
+    }
   }
-  if (occupant != nullptr || number <= 0) {
+  if (!is_free) {
     EVENTLOG_ASSIGN_OR_RETURN(number, NextNumber(subject));
   }
   return Add(subject, number, std::move(schema), preferred_id);

@@ -76,10 +76,11 @@ class SchemaRegistry {
                                          std::optional<int32_t> number = {});
   // Like Register, but without a compatibility check. The result has version `number` and ID
   // `preferred_id`, unless the schema already has another one, or the value is not positive or
-  // belongs to another schema. Import referenced schemas first, and use their resulting version
-  // numbers in the references.
+  // belongs to another schema. `before` is the state before a series of imports: a schema can get
+  // several versions within one series, as it can have in the registry that it comes from. Import
+  // referenced schemas first, and use their resulting version numbers in the references.
   absl::StatusOr<SchemaVersion> Import(const std::string& subject, int32_t number, SchemaText text,
-                                       int32_t preferred_id);
+                                       int32_t preferred_id, const Snapshot& before);
   // Checks the schema against version `number` or, if that is nullopt, against the versions that
   // Register would check. Returns the incompatibilities, or an empty list.
   absl::StatusOr<std::vector<std::string>> CheckCompatible(const std::string& subject,
