@@ -69,8 +69,8 @@ class KStream {
   // Replaces each key by the result of `f`.
   template <typename F>
   auto SelectKey(F f) const;
-  // Calls `f`, which returns nothing, for each record. It may be called again for a record after a
-  // crash.
+  // Calls `f`, which returns nothing, for each record. It is called again only if the record's
+  // results were not committed: after a crash, an error or a change of the leader replica.
   template <typename F>
   KStream Peek(F f) const;
   // Merges the records of both streams.

@@ -22,7 +22,6 @@ struct Holder {
     absl::Status status;
     held.ScanTimes(0, kLatestTime, [&](std::string_view key, const StoredValue& stored) {
       if (stored.timestamp > due && held.held() <= most) return false;
-      if (!task.HasRoomFor(store, time)) return false;
       held.Put(key, std::nullopt, stored.timestamp);
       status = task.OfHeldResults(store, EmitEntry(task, stored.bytes, next));
       return status.ok();

@@ -34,7 +34,15 @@ MemoryStore::MemoryStore(const StoreSpec& spec) : spec_(spec), has_times_(HasTim
   IndexFor({});
 }
 
-MemoryStore::~MemoryStore() = default;
+// Frees the entries in address order. In hash order, each one causes several cache misses.
+MemoryStore::~MemoryStore() {
+  std::vector<std::unique_ptr<Entry>> all;
+  all.reserve(entries_.size());
+  for (auto next = entries_.begin(); next != entries_.end();) {
+    all.push_back(std::move(entries_.extract(next++).value()));
+  }
+  std::sort(all.begin(), all.end());
+}
 
 const StoredValue* MemoryStore::ValueOf(const Entry& entry) const {
   if (entry.change >= 0) {
@@ -93,7 +101,13 @@ const MemoryStore::Index& MemoryStore::IndexFor(const KeyRange& range) const {
   std::unique_ptr<Index>& index = indexes_[static_cast<std::size_t>(order)];
   if (index != nullptr) return *index;
   index = std::make_unique<Index>(Less{{}, {spec_.kind, order, range.window_bytes}});
-  for (const auto& entry : entries_) index->insert(entry.get());
+  // Sort first, because inserting in hash order causes a cache miss for most comparisons.
+  const Less less = index->key_comp();
+  std::vector<std::pair<SortKey, Entry*>> sorted;
+  sorted.reserve(entries_.size());
+  for (const auto& entry : entries_) sorted.emplace_back(less.SortKeyOf(entry.get()), entry.get());
+  std::sort(sorted.begin(), sorted.end());
+  for (const auto& each : sorted) index->insert(index->end(), each.second);
   return *index;
 }
 

@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "base/checksum.h"
 #include "base/error.h"
 #include "base/validation_errors.h"
 #include "fmt/format.h"
@@ -38,6 +40,10 @@ std::vector<std::string> MatchesOf(const TopicSpec& pattern, const std::vector<s
            name != options.dead_letter_topic;
   });
   return matches;
+}
+
+bool IsInvalidInTopicName(char c) {
+  return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '.' && c != '_' && c != '-';
 }
 
 bool HasPatterns(const Topology& topology) {
@@ -254,12 +260,21 @@ std::string ChangelogOf(const StoreSpec& store, const std::string& application_i
 }
 
 std::string StagingTopicOf(const std::string& application_id) {
-  return application_id + "-__staging-changelog";
+  constexpr std::string_view kSuffix = "-__staging-changelog";
+  constexpr std::size_t kMaxTopicName = 249;
+  constexpr std::size_t kMaxShortenedId = 200;
+  std::string id = application_id;
+  std::replace_if(id.begin(), id.end(), IsInvalidInTopicName, '_');
+  if (id.starts_with("__")) id.front() = '-';  // such topic names are reserved
+  if (id != application_id || id.size() + kSuffix.size() > kMaxTopicName) {
+    id = fmt::format("{}-{:016x}", id.substr(0, kMaxShortenedId), internal::Hash64(application_id));
+  }
+  return id.append(kSuffix);
 }
 
 bool IsOwnTopic(std::string_view name, const std::string& application_id) {
-  return name.starts_with(application_id + "-") &&
-         (name.ends_with("-changelog") || name.ends_with("-repartition"));
+  if (!name.ends_with("-changelog") && !name.ends_with("-repartition")) return false;
+  return name.starts_with(application_id + "-") || name == StagingTopicOf(application_id);
 }
 
 absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name) {
@@ -271,11 +286,6 @@ absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name) {
                       .needs_key = description.options.cleanup_policy != CleanupPolicy::kDelete,
                       .is_safe = description.options.durability != Durability::kProcess,
                       .partitions = topic.partitions()};
-}
-
-bool IsMissingTopic(const absl::Status& status) {
-  const ErrorReason reason = ReasonOf(status);
-  return reason == ErrorReason::kUnknownTopic || reason == ErrorReason::kInvalidTopicName;
 }
 
 absl::StatusOr<Plan> MakePlan(Log* log, const Topology& topology, const StreamsOptions& options) {

@@ -46,18 +46,16 @@ struct Plan {
 std::string NameOf(const TopicSpec& topic, const std::string& application_id);
 std::string ChangelogOf(const StoreSpec& store, const std::string& application_id);
 // Returns the name of the application's StagingTopic. It has the form of a changelog's name, so it
-// cannot be the name of a user's topic, and no topic pattern of the application matches it.
+// cannot be the name of a user's topic, and no topic pattern of the application matches it. The
+// name is valid for every application ID, including one that is valid only as a group name.
 std::string StagingTopicOf(const std::string& application_id);
-// Returns whether `name` has the form of a changelog or repartition topic of this application.
+// Returns whether `name` is this application's staging topic, or has the form of its changelog or
+// repartition topics.
 bool IsOwnTopic(std::string_view name, const std::string& application_id);
 
 // Opens an existing topic without creating it. Returns NotFound (kUnknownTopic) or the errors of
 // Log::OpenTopic.
 absl::StatusOr<PlannedTopic> FindTopic(Log* log, const std::string& name);
-
-// Returns whether the error means that no topic has the name. That includes an invalid name, which
-// StagingTopicOf returns for an application ID that is valid only as a group name.
-bool IsMissingTopic(const absl::Status& status);
 
 // Resolves the topology's topics and creates its internal topics. Returns the errors of
 // Streams::Start.

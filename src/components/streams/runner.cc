@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "fmt/format.h"
+#include "streams/staging_topic.h"
 
 namespace eventlog::inline v1::streams_internal {
 namespace {
@@ -237,6 +238,8 @@ StreamsDescription Runner::Describe() {
   const auto offsets = log_.CommittedOffsets(options_.application_id);
   if (!offsets.ok()) return now;
   for (const auto& offset : *offsets) committed[{offset.topic, offset.partition}] = offset.offset;
+  // Check after reading the offsets, because one write commits them and makes the results pending.
+  const bool is_publishing = HasPendingResults(&log_, options_.application_id);
   std::map<std::string, TopicDescription> known;
   for (StreamsDescription::Task& task : now.tasks) {
     for (const std::string& topic : topics[static_cast<std::size_t>(task.part)]) {
@@ -250,6 +253,8 @@ StreamsDescription Runner::Describe() {
       task.lag +=
           std::max<int64_t>(ends.last_stable_offset - std::max(position, ends.log_start_offset), 0);
     }
+    // The staging topic does not name the task, and all tasks wait until its results are published.
+    if (is_publishing) task.lag = std::max<int64_t>(task.lag, 1);
   }
   return now;
 }

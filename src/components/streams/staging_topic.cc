@@ -272,19 +272,32 @@ absl::Status PublishAndDelete(Log* log, const PlannedTopic& staging) {
   return absl::OkStatus();
 }
 
-// Fails if another instance of the application has left blocks unpublished, for example while this
-// replica was not the leader. Records appended after them would hide them.
-absl::Status CheckNonePending(Log* log, const std::string& name, const Watermarks& ends) {
-  if (ends.log_start_offset == ends.high_watermark) return absl::OkStatus();
+// Returns whether the staging topic, which has the watermarks `ends`, contains pending blocks.
+absl::StatusOr<bool> HasPendingBlocks(Log* log, const std::string& name, const Watermarks& ends) {
+  if (ends.log_start_offset == ends.high_watermark) return false;
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log->NewConsumer({.assignment = {{name, 0}}}));
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<PendingBlocks> pending,
                             ReadProgress(&consumer, ends.high_watermark - 1));
-  if (!pending.has_value() || pending->next == pending->end) return absl::OkStatus();
+  return pending.has_value() && pending->next < pending->end;
+}
+
+// Fails if another instance of the application has left blocks unpublished, for example while this
+// replica was not the leader. Records appended after them would hide them.
+absl::Status CheckNonePending(Log* log, const std::string& name, const Watermarks& ends) {
+  EVENTLOG_ASSIGN_OR_RETURN(const bool has_pending, HasPendingBlocks(log, name, ends));
+  if (!has_pending) return absl::OkStatus();
   return internal::MakeError(ErrorReason::kConflict,
                              name + " has unpublished results of another instance");
 }
 
 }  // namespace
+
+bool HasPendingResults(Log* log, const std::string& application_id) {
+  const std::string name = StagingTopicOf(application_id);
+  const absl::StatusOr<TopicDescription> staging = log->DescribeTopic(name);
+  return staging.ok() &&
+         HasPendingBlocks(log, name, staging->partitions.front().watermarks).value_or(false);
+}
 
 absl::Status StagingTopic::Commit(absl::FunctionRef<void(RecordSink sink)> produce,
                                   const ConsumerGroupMetadata& group,
@@ -314,7 +327,7 @@ absl::Status StagingTopic::Publish() {
   if (!may_have_records_) return absl::OkStatus();
   const std::string name = StagingTopicOf(program_.options.application_id);
   const absl::StatusOr<PlannedTopic> staging = FindTopic(program_.log, name);
-  if (!IsMissingTopic(staging.status())) {
+  if (ReasonOf(staging.status()) != ErrorReason::kUnknownTopic) {
     EVENTLOG_RETURN_IF_ERROR(staging.status());
     const absl::Status status = PublishAndDelete(program_.log, *staging);
     if (!status.ok()) return internal::Annotate(status, "cannot publish the results in " + name);

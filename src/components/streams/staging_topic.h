@@ -1,6 +1,8 @@
 // Commits more records than fit in one log write, exactly once.
 #pragma once
 
+#include <string>
+
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
@@ -36,5 +38,9 @@ class StagingTopic {
   const Program& program_;
   bool may_have_records_ = true;
 };
+
+// Returns whether the application has committed results that are not yet published, or false if its
+// staging topic cannot be read. May be called while another thread publishes them.
+bool HasPendingResults(Log* log, const std::string& application_id);
 
 }  // namespace eventlog::inline v1::streams_internal

@@ -12,9 +12,12 @@ namespace {
 constexpr std::size_t kSideAt = sizeof(int64_t);
 
 // The unmatched records with one key and timestamp share one entry, a list, as in Kafka Streams.
-// Each new record rewrites the list, so it grows only to this size. Every further record is stored
-// in an overflow entry of its own. These are numbered from 0 without gaps, and sort after the list.
+// Each new record rewrites the list, so it grows only to this size, or to the size limit of a store
+// entry if that is lower. Every further record is stored in an overflow entry of its own. These are
+// numbered from 0 without gaps, and sort after the list.
 constexpr std::size_t kMaxListBytes = std::size_t{64} * 1024;
+// The bytes that a list needs for each record apart from its value: the size and the side.
+constexpr std::size_t kListItemBytes = sizeof(int32_t) + 1;
 // The side byte of an overflow entry. That of a list is 0 for right and 1 for left.
 constexpr char kRightOverflow = 2;
 constexpr char kLeftOverflow = 3;
@@ -141,9 +144,9 @@ absl::StatusOr<bool> JoinStores::LetWait(StreamTask& task, const Record& record)
   const std::string key = UnjoinedKey(record);
   std::vector<std::string_view> values;
   if (const StoredValue* const stored = store.Get(key)) {
-    const std::size_t bytes = stored->bytes.size() + record.value.size();
+    const std::size_t bytes = stored->bytes.size() + kListItemBytes + record.value.size();
     const int64_t number = NextOverflowNumber(store, record);
-    if (number > 0 || bytes > kMaxListBytes) {
+    if (number > 0 || bytes > kMaxListBytes || key.size() + bytes > task.MaxEntryBytes()) {
       store.Put(OverflowKey(record, number), EncodeUnjoined(record.is_left, {record.value}),
                 record.timestamp);
       return true;
@@ -174,11 +177,8 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
   };
   StateStore& store = task.store(unjoined_);
   absl::Status status;
-  bool has_room = true;
   const auto visit = [&](std::string_view key, const StoredValue& stored) {
     if (stored.timestamp >= limit(IsLeftKey(key), time)) return true;
-    has_room = task.HasRoomFor(unjoined_, time);
-    if (!has_room) return false;
     store.Put(key, std::nullopt, stored.timestamp);
     status = task.OfHeldResults(unjoined_, EmitEach(key, stored, tell));
     return status.ok();
@@ -193,7 +193,7 @@ absl::Status JoinStores::TellUnjoined(StreamTask& task, int64_t time,
     store.ScanTimes(std::max(both, limit(!left_waits_longer, before)),
                     limit(!left_waits_longer, time) - 1, visit);
   }
-  if (has_room) task.Observe(clock_, time);
+  task.Observe(clock_, time);
   return status;
 }
 

@@ -159,15 +159,6 @@ bool Task::Process(Source* source) {
   Begin(&record);
   const absl::Status status = CallOperators(*source, record, time);
   if (status.ok() && !PunctuateByRecords(time)) return false;
-  if (record_.full_store >= 0) {
-    if (EmitBufferedResults()) return false;
-    // The excess results are created by this record itself, so they cannot be emitted before it.
-    // Process the record again without the size limit.
-    ignores_write_limit_ = true;
-    const bool is_done = Process(source);
-    ignores_write_limit_ = false;
-    return is_done;
-  }
   if (status.ok()) {
     Keep();
     source->time = std::max(source->time, time);
@@ -182,27 +173,6 @@ bool Task::Process(Source* source) {
   ++description_.records;
   is_changed_ = true;
   return true;
-}
-
-bool Task::HasRoomFor(int store, int64_t time) {
-  if (ignores_write_limit_ ||
-      bytes() - record_.bytes_before < program_.log_options.max_write_bytes / 4) {
-    return true;
-  }
-  record_.full_store = store;
-  record_.full_time = time;
-  return false;
-}
-
-bool Task::EmitBufferedResults() {
-  const int64_t time = record_.full_time;
-  const auto own = std::find_if(timers_.begin(), timers_.end(), [&](const OwnTimer& timer) {
-    const auto& stores = program_.topology.nodes[static_cast<std::size_t>(timer.node)].stores;
-    return std::find(stores.begin(), stores.end(), record_.full_store) != stores.end();
-  });
-  Undo();
-  const int64_t before = bytes();
-  return !PunctuateAlone(*own, time) || bytes() > before;
 }
 
 absl::Status Task::CallOperators(const Source& source, const RecordView& record, int64_t time) {
@@ -234,6 +204,10 @@ absl::Status Task::CheckTime(int64_t time) {
       "all open windows prematurely");
 }
 
+std::size_t Task::MaxEntryBytes() const {
+  return static_cast<std::size_t>(MaxResultBytes(program_.log_options) - kRecordBytes);
+}
+
 absl::Status Task::CheckChanges() const {
   EVENTLOG_RETURN_IF_ERROR(record_.refused);
   const int64_t most = MaxResultBytes(program_.log_options);
@@ -262,7 +236,6 @@ bool Task::SendToDeadLetters(const RecordView& record, const absl::Status& why) 
 
 void Task::Begin(const RecordView* source) {
   record_.source = source;
-  if (!timers_.empty()) record_.bytes_before = bytes();
   outputs_.SetHeaders(source == nullptr ? HeadersView() : source->headers());
 }
 

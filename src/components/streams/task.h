@@ -96,7 +96,7 @@ class Task final : public StreamTask {
   void Drop() override { ++record_.dropped; }
   void DropLate() override { ++record_.late; }
   absl::Status OfHeldResults(int store, absl::Status status) override;
-  bool HasRoomFor(int store, int64_t time) override;
+  std::size_t MaxEntryBytes() const override;
   const RecordView* source() const override { return record_.source; }
 
  private:
@@ -126,21 +126,11 @@ class Task final : public StreamTask {
     std::vector<std::pair<int, int64_t>> old_times = {};
     absl::Status refused = {};  // The error if one of the output records cannot be written, or OK.
     bool has_held_error = false;
-    // The value of bytes() before this record was processed. Set only if the task has timers.
-    int64_t bytes_before = 0;
-    // The store that has more buffered results to emit than fit in one log write, or -1.
-    int full_store = -1;
-    int64_t full_time = 0;
   };
 
   // Processes the next record of `source`. Returns false if the record failed, which sets
-  // `failure_`. Also returns false if EmitBufferedResults ran instead; the next Run then processes
-  // the record again.
+  // `failure_`.
   bool Process(Source* source);
-  // Called when the current record releases more buffered results than fit in one log write. Undoes
-  // the record, and emits some of those results without it. Returns false if there were no results
-  // to emit.
-  bool EmitBufferedResults();
   absl::Status CallOperators(const Source& source, const RecordView& record, int64_t time);
   // Undoes the effects of a failed record, and sends it to the dead-letter topic. Returns false if
   // the failure must stop the application.
@@ -193,8 +183,6 @@ class Task final : public StreamTask {
   // retry instead of storing it in failure_.
   absl::Status log_error_;
   bool is_changed_ = false;
-  // If true, HasRoomFor does not limit how many buffered results one record may emit.
-  bool ignores_write_limit_ = false;
   TaskOutputs outputs_;
   RecordState record_;
   StreamsDescription::Task description_;

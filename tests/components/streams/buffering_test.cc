@@ -62,7 +62,7 @@ TEST_CASE("Suppress emits a windowed result with its original bounds when the in
   CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"1h=3"});
 }
 
-TEST_CASE("buffered results that become due together are split across several writes") {
+TEST_CASE("buffered results that exceed one write call each function once per record") {
   Log log = OpenLog({.memory = true, .max_write_bytes = 256 << 10, .max_record_bytes = 16 << 10});
   const Topic in = *log.OpenTopic("in");
   for (const char* topic : {"other", "out"}) REQUIRE(log.OpenTopic(topic).ok());
@@ -73,16 +73,22 @@ TEST_CASE("buffered results that become due together are split across several wr
     REQUIRE(in.Append({.key = TextOf(i), .value = Text(100, 'v'), .timestamp = time}).ok());
   }
   StreamsBuilder builder;
-  const auto stream = builder.Stream<Text, Text>("in");
+  int inputs = 0;
+  int results = 0;
+  const auto stream = builder.Stream<Text, Text>("in").Peek([&inputs](const Text&) { ++inputs; });
   const auto other = builder.Stream<Text, Text>("other");
+  const auto emit = [&results](const KStream<Text, Text>& due) {
+    due.Peek([&results](const Text&) { ++results; }).To("out");
+  };
   const int kind = GENERATE(0, 1, 2, 3);
-  if (kind == 0) stream.ToTable("table").Suppress("held", {kWait}).ToStream().To("out");
-  if (kind == 1) stream.LeftJoin(other, {kWait, kWait}, "held", LeftBoth).To("out");
-  if (kind == 2) stream.OuterJoin(other, {100 * kWait, kWait}, "held", OuterBoth).To("out");
-  if (kind == 3)
-    stream.LeftJoin(other.ToTable("table", {kWait}), kWait, "held", LeftBoth).To("out");
+  if (kind == 0) emit(stream.ToTable("table").Suppress("held", {kWait}).ToStream());
+  if (kind == 1) emit(stream.LeftJoin(other, {kWait, kWait}, "held", LeftBoth));
+  if (kind == 2) emit(stream.OuterJoin(other, {100 * kWait, kWait}, "held", OuterBoth));
+  if (kind == 3) emit(stream.LeftJoin(other.ToTable("table", {kWait}), kWait, "held", LeftBoth));
   REQUIRE(Streams::Start(log, builder, {.application_id = "app"})->CatchUp() == absl::OkStatus());
   CHECK(log.OpenTopic("out")->GetWatermarks(0)->high_watermark == kKeys);
+  CHECK(inputs == kKeys + 1);
+  CHECK(results == kKeys);
 }
 
 TEST_CASE("Suppress with a zero time limit emits all results of an input record immediately") {

@@ -76,7 +76,8 @@ TEST_CASE("a stream-stream join counts the records that may have missed a match 
 // An outer join that restarts, and so restores its stores, for each call of Run.
 class RestartedJoin {
  public:
-  RestartedJoin() {
+  explicit RestartedJoin(int64_t max_record_bytes = 128 << 10)
+      : log_(OpenLog({.memory = true, .max_record_bytes = max_record_bytes, .clock = &clock_})) {
     clock_.SetWall(At(1000));
     builder_.Stream<Text, Text>("left")
         .OuterJoin(builder_.Stream<Text, Text>("right"), kWindows, "join", OuterBoth)
@@ -99,7 +100,7 @@ class RestartedJoin {
 
  private:
   ManualClock clock_;
-  Log log_ = OpenLog({.memory = true, .max_record_bytes = 128 << 10, .clock = &clock_});
+  Log log_;
   StreamsBuilder builder_;
   Lines results_;
 };
@@ -111,7 +112,7 @@ TEST_CASE("unmatched records with one key and time may together exceed max_recor
   const bool is_left = GENERATE(true, false);
   const char* const own = is_left ? "left" : "right";
   const char* const other = is_left ? "right" : "left";
-  RestartedJoin join;
+  RestartedJoin join(GENERATE(4 << 10, 128 << 10));
   Lines matched, unmatched;
   for (int i = 0; i < 300; ++i) {
     const Text value = NumberedValue(i);
@@ -124,6 +125,15 @@ TEST_CASE("unmatched records with one key and time may together exceed max_recor
   CHECK((join.Run() == matched));
   join.Append(other, "c", "x", 200);
   CHECK((join.Run() == unmatched));
+}
+
+TEST_CASE("a list of unmatched records stays within every value of max_record_bytes") {
+  // Each record adds six bytes to the list, so one of these limits is reached exactly.
+  RestartedJoin join(1024 + GENERATE(0, 1, 2, 3, 4, 5));
+  const Text key(300, 'k');
+  for (int i = 0; i < 200; ++i) join.Append("left", key, "v", 100);
+  join.Append("right", "other", "x", 200);
+  CHECK((join.Run() == Lines(200, key + "=v+none")));
 }
 
 TEST_CASE("a join continues from a changelog with a list of unmatched records above 64 KiB") {

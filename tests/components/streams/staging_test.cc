@@ -1,18 +1,28 @@
 // Tests of records and punctuations that have more results than fit in one log write.
 #include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "components/streams/driver.h"
 #include "eventlog/eventlog.h"
+#include "eventlog/replica.h"
 #include "eventlog/streams.h"
 #include "eventlog/testing/fault_file_system.h"
+#include "eventlog/testing/fault_network.h"
 #include "eventlog/testing/manual_clock.h"
+#include "eventlog/testing/memory_file_system.h"
+#include "streams/program.h"
+#include "streams/staging_topic.h"
 #include "support/catch.h"
 #include "support/lab/simulated_disk.h"
+#include "support/temp_dir.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -94,15 +104,19 @@ StreamsBuilder FanOutTopology(FanOut kind) {
   return builder;
 }
 
-// A log with the lowest max_write_bytes. Its max_record_bytes splits each block into fragments.
+// Sets the lowest max_write_bytes, and a max_record_bytes that splits each block into fragments.
+LogOptions WithSmallWrites(LogOptions options) {
+  options.max_write_bytes = 64 << 10;
+  options.max_record_bytes = 4 << 10;
+  options.tuning.journal_bytes = 1 << 20;
+  return options;
+}
+
+// Runs an application on a log that was opened WithSmallWrites.
 struct StagingLog {
-  explicit StagingLog(FileSystem* disk) {
-    LogOptions options = {.directory = "log", .clock = &clock, .file_system = disk};
-    options.max_write_bytes = 64 << 10;
-    options.max_record_bytes = 4 << 10;
-    options.tuning.journal_bytes = 1 << 20;
-    log = OpenLog(options);
-  }
+  explicit StagingLog(FileSystem* disk)
+      : log(OpenLog(WithSmallWrites({.directory = "log", .clock = &clock, .file_system = disk}))) {}
+  explicit StagingLog(const Log& opened) : log(opened.NewHandle()) {}
 
   // Processes the records of "many", and then appends the triggers without processing them.
   void Prepare(FanOut kind, const StreamsBuilder& topology) {
@@ -125,8 +139,18 @@ struct StagingLog {
     REQUIRE(log.Write(batch).ok());
   }
   absl::Status Run(const StreamsBuilder& topology) {
-    auto streams = Streams::Start(log, topology, {.application_id = "app"});
+    auto streams = Streams::Start(log, topology, options);
     return streams.ok() ? streams->CatchUp() : streams.status();
+  }
+  // Commits `value` for "out" like another instance that then stops before it publishes the record.
+  void LeavePending(const Text& value) {
+    const streams_internal::Topology topology;
+    const streams_internal::Program program = {topology, options, &log, log.options()};
+    const auto produce = [&](streams_internal::RecordSink sink) {
+      sink(*log.OpenTopic("out"), {.value = value});
+    };
+    REQUIRE(streams_internal::StagingTopic(program).Commit(produce, {.group = "other"}, {}) ==
+            absl::OkStatus());
   }
   int64_t CountOf(const Text& topic) {
     const auto description = log.DescribeTopic(topic);
@@ -142,16 +166,26 @@ struct StagingLog {
 
   ManualClock clock;
   Log log;
+  StreamsOptions options = {.application_id = "app", .num_stream_threads = 0};
+};
+
+// The durability of the topic "out" and of the application's internal topics.
+struct Durabilities {
+  Durability out = Durability::kDisk;
+  Durability internal = Durability::kDisk;
 };
 
 // Runs the topology, and returns the disk after a kill and after a power loss before each write and
-// each fsync.
+// each fsync, and after a power loss at the end.
 std::vector<std::unique_ptr<SimulatedDisk>> CrashedDisks(FanOut kind,
-                                                         const StreamsBuilder& topology) {
+                                                         const StreamsBuilder& topology,
+                                                         const Durabilities& durabilities = {}) {
   std::vector<std::unique_ptr<SimulatedDisk>> crashed;
   SimulatedDisk disk;
   FaultFileSystem calls(&disk);
   StagingLog run(&calls);
+  REQUIRE(run.log.OpenTopic("out", {.durability = durabilities.out}).ok());
+  run.options.durability = durabilities.internal;
   run.Prepare(kind, topology);
   calls.Intercept([&](const FaultFileSystem::Call& call) {
     if (call.name != "WriteAt" && call.name != "SyncData") return absl::OkStatus();
@@ -161,6 +195,7 @@ std::vector<std::unique_ptr<SimulatedDisk>> CrashedDisks(FanOut kind,
   });
   REQUIRE(run.Run(topology) == absl::OkStatus());
   calls.Heal();
+  crashed.push_back(disk.AfterPowerLoss(SimulatedDisk::Survival::kNothing, 1));
   REQUIRE(run.HasEachResultOnce());
   REQUIRE(run.CountOf(kStaging) == 0);
   return crashed;
@@ -190,6 +225,173 @@ TEST_CASE("results that span several writes are written exactly once after a cra
     REQUIRE(run.CountOf(kStaging) == 0);
   }
   CHECK(with_staged_records > 10);
+}
+
+TEST_CASE("staged results are written exactly once after a crash with process durability") {
+  const Durabilities durabilities =
+      GENERATE(Durabilities{Durability::kProcess, Durability::kProcess},
+               Durabilities{Durability::kDisk, Durability::kProcess},
+               Durabilities{Durability::kProcess, Durability::kDisk});
+  const FanOut kind = GENERATE(FanOut::kFlatMap, FanOut::kPunctuator);
+  const StreamsBuilder topology = FanOutTopology(kind);
+  int with_staged_records = 0;
+  for (auto& disk : CrashedDisks(kind, topology, durabilities)) {
+    const std::unique_ptr<SimulatedDisk> own = std::move(disk);
+    StagingLog run(own.get());
+    if (run.CountOf(kStaging) > 0) ++with_staged_records;
+    REQUIRE(run.Run(topology) == absl::OkStatus());
+    REQUIRE(run.HasEachResultOnce());
+    REQUIRE(run.CountOf(kStaging) == 0);
+  }
+  CHECK(with_staged_records > 3);
+}
+
+// Opens the replica `name` of a log without a coordinator. An empty `leader` makes it the leader.
+Replica OpenStagingReplica(FaultNetwork* network, Clock* clock, FileSystem* disk, const Text& name,
+                           const Text& leader) {
+  ReplicaOptions options = network->Node(name);
+  options.coordinator = nullptr;
+  options.leader = leader;
+  auto replica = Replica::Open(
+      WithSmallWrites({.directory = "log", .clock = clock, .file_system = disk}), options);
+  REQUIRE(replica.status() == absl::OkStatus());
+  return *std::move(replica);
+}
+
+// Runs FanOut::kPunctuator on a leader, and returns the follower's disk before each of its fsyncs.
+std::vector<std::unique_ptr<SimulatedDisk>> FollowerDisks(const StreamsBuilder& topology) {
+  std::vector<std::unique_ptr<SimulatedDisk>> disks;
+  ManualClock clock;
+  FaultNetwork network(&clock);
+  MemoryFileSystem leader_disk;
+  SimulatedDisk disk;
+  FaultFileSystem calls(&disk);
+  Replica leader = OpenStagingReplica(&network, &clock, &leader_disk, "a", "");
+  const Replica follower = OpenStagingReplica(&network, &clock, &calls, "b", "a");
+  const auto replicate = [&] {
+    for (int i = 0; i < 100; ++i) {
+      clock.Advance(absl::Milliseconds(50));
+      REQUIRE(leader.log().RunMaintenance().ok());
+    }
+  };
+  replicate();
+  StagingLog run(leader.log());
+  run.Prepare(FanOut::kPunctuator, topology);
+  replicate();
+  calls.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name == "SyncData") disks.push_back(disk.AfterKill());
+    return absl::OkStatus();
+  });
+  REQUIRE(run.Run(topology) == absl::OkStatus());
+  replicate();
+  calls.Heal();
+  REQUIRE(run.HasEachResultOnce());
+  return disks;
+}
+
+TEST_CASE("a promoted follower writes the staged results of its leader exactly once") {
+  const StreamsBuilder topology = FanOutTopology(FanOut::kPunctuator);
+  int partly_published = 0;
+  for (const auto& disk : FollowerDisks(topology)) {
+    ManualClock clock;
+    FaultNetwork network(&clock);
+    Replica follower = OpenStagingReplica(&network, &clock, disk.get(), "b", "a");
+    StagingLog run(follower.log());
+    auto streams = Streams::Start(run.log, topology, run.options);
+    REQUIRE(streams.status() == absl::OkStatus());
+    if (run.CountOf("out") < kFanOut) CHECK(streams->Describe().tasks.at(0).lag > 0);
+    REQUIRE(follower.Promote() == absl::OkStatus());
+    if (run.CountOf("out") % kFanOut != 0) ++partly_published;
+    REQUIRE(streams->CatchUp() == absl::OkStatus());
+    REQUIRE(run.HasEachResultOnce());
+    REQUIRE(run.CountOf(kStaging) == 0);
+  }
+  CHECK(partly_published > 0);
+}
+
+TEST_CASE("a guest of a shared log writes staged results exactly once, also across a failover") {
+  // The owner closes the log as soon as this topic has a record. "none" never has one.
+  const Text watched = GENERATE(kStaging, "out", "none");
+  const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  const TempDir directory;
+  const LogOptions options = WithSmallWrites({.directory = directory / "log", .shared = true});
+  Log owner_log = OpenLog(options);
+  const Log guest_log = OpenLog(options);
+  StagingLog owner(owner_log);
+  StagingLog guest(guest_log);
+  REQUIRE(guest.log.OpenTopic("out", {.durability = durability}).ok());
+  guest.options.durability = durability;
+  const StreamsBuilder topology = FanOutTopology(FanOut::kPunctuator);
+  guest.Prepare(FanOut::kPunctuator, topology);
+  std::atomic<bool> is_done = false;
+  absl::Status status;
+  std::thread application([&] {
+    status = guest.Run(topology);
+    is_done = true;
+  });
+  while (!is_done && owner.CountOf(watched) == 0) std::this_thread::yield();
+  const absl::Status closed = owner_log.Close();
+  application.join();
+  CHECK(closed == absl::OkStatus());
+  CHECK(status == absl::OkStatus());
+  CHECK(guest.HasEachResultOnce());
+  CHECK(guest.CountOf(kStaging) == 0);
+}
+
+TEST_CASE("an application does not stage results after those that another instance left pending") {
+  SimulatedDisk disk;
+  StagingLog run(&disk);
+  const StreamsBuilder topology = FanOutTopology(FanOut::kFlatMap);
+  run.Prepare(FanOut::kFlatMap, topology);
+  auto streams = Streams::Start(run.log, topology, run.options);
+  REQUIRE(streams.ok());
+  run.LeavePending("earlier");
+  CHECK(ReasonOf(streams->CatchUp()) == ErrorReason::kConflict);
+  REQUIRE(streams->CatchUp() == absl::OkStatus());
+  Lines expected = FanOutValues();
+  expected.insert(expected.begin(), "earlier");
+  CHECK((ReadTopic(&run.log, "out") == expected));
+}
+
+TEST_CASE("the lag is not zero until all staged results are published") {
+  const StreamsBuilder topology = FanOutTopology(FanOut::kFlatMap);
+  SimulatedDisk disk;
+  StagingLog run(&disk);
+  run.Prepare(FanOut::kFlatMap, topology);
+  auto streams = Streams::Start(run.log, topology, run.options);
+  REQUIRE(streams->CatchUp() == absl::OkStatus());
+  const auto lag = [&] { return streams->Describe().tasks.at(0).lag; };
+  CHECK(lag() == 0);
+  run.LeavePending("pending");
+  CHECK(lag() == 1);
+  REQUIRE(streams->Close() == absl::OkStatus());
+  streams = Streams::Start(run.log, topology, run.options);
+  CHECK(lag() == 0);
+}
+
+TEST_CASE("an application stages results even if its ID cannot be part of a topic name") {
+  const Text id =
+      GENERATE(Text(229, 'a'), Text(230, 'a'), Text(249, 'a'), Text("my app/1"), Text("__app"));
+  SimulatedDisk disk;
+  StagingLog run(&disk);
+  run.options.application_id = id;
+  const StreamsBuilder topology = FanOutTopology(FanOut::kFlatMap);
+  run.Prepare(FanOut::kFlatMap, topology);
+  REQUIRE(run.Run(topology) == absl::OkStatus());
+  CHECK(run.HasEachResultOnce());
+
+  StreamsBuilder all;
+  int matched = 0;
+  all.Stream<Text, Text>("*-changelog").Peek([&matched](const Text&) { ++matched; });
+  auto streams = Streams::Start(run.log, all, run.options);
+  REQUIRE(streams.status() == absl::OkStatus());
+  run.LeavePending("not an input");
+  REQUIRE(streams->CatchUp() == absl::OkStatus());
+  CHECK(matched == 0);
+  REQUIRE(streams->Close() == absl::OkStatus());
+
+  REQUIRE(Streams::Reset(run.log, topology, id) == absl::OkStatus());
+  CHECK(*run.log.ListTopics() == Lines{"many", "out", "trigger"});
 }
 
 TEST_CASE("results that span several writes are written exactly once after a disk error") {

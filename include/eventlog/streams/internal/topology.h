@@ -75,10 +75,8 @@ class StreamTask {
   // Returns `status`, the outcome of emitting deferred results from `store`. An error stops the
   // application: the current record did not cause it, and it would recur with the next record.
   virtual absl::Status OfHeldResults(int store, absl::Status status) = 0;
-  // Returns whether the current write has room for another result that is due at `time`. If not,
-  // the operator must stop. The task then calls its timer with that time, in as many writes as
-  // needed, and processes the current record again.
-  virtual bool HasRoomFor(int store, int64_t time) = 0;
+  // Returns the size limit of a store entry: its key and its value together.
+  virtual std::size_t MaxEntryBytes() const = 0;
   // The record that is being processed. Null in a punctuation.
   virtual const RecordView* source() const = 0;
 };
