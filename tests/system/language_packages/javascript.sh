@@ -14,6 +14,7 @@ cp "$source"/examples/clients/*.js suite
 cp "$source/examples/clients/orders.js" page
 cp "$source"/tests/system/language_packages/*.test.cjs package
 cp "$source"/tests/system/language_packages/*vitest*.mjs hooks
+for folder in package hooks; do cp "$source/tests/system/language_packages/concurrent-tests.cjs" $folder; done
 cp hooks/baseline.vitest.mjs hooks/baseline-again.vitest.mjs
 # A documentation block starts with its file name, or else is appended to the tests. They load the first fixture.
 awk '
