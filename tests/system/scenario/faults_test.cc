@@ -1,6 +1,10 @@
 // Tests that I/O errors and full disks lose no acknowledged records.
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
+#include <fstream>
+#include <future>
 #include <string>
 #include <thread>
 #include <vector>
@@ -276,33 +280,72 @@ TEST_CASE("a catalog write with an unknown outcome poisons the log until Reopen"
   CHECK(faulty.log.CreateTopic("t").ok());
 }
 
-// Both writes may be in the same journal group, whose fsync then fails.
-TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write", "[scenario]") {
-  for (int round = 0; round < 20; ++round) {
-    FaultyLog faulty;
-    const Topic process = *faulty.log.OpenTopic("p", {.durability = Durability::kProcess});
-    const Topic disk = *faulty.log.OpenTopic("d");
-    std::thread synced([&] {
-      WriteBatch both;
-      both.Append(process, {.value = "both"}).Append(disk, {.value = "both"});
-      while (faulty.log.Write(both).ok()) continue;
-    });
-    const Topic other = *faulty.log.OpenTopic("q", {.durability = Durability::kProcess});
-    WriteBatch mine;
-    mine.Append(process, {.value = "mine"}).Append(other, {.value = "mine"});
-    int acknowledged = 0;
-    while (faulty.log.Write(mine).ok()) {
-      if (++acknowledged == 50 + round) faulty.Fail("SyncData", "journal", kBroken);
-    }
-    synced.join();
-    faulty.Heal();
-    REQUIRE(faulty.log.Reopen().ok());
-    const std::vector<std::string> left = ReadTopic(&faulty.log, "p");
-    CHECK(std::count(left.begin(), left.end(), "mine") >= acknowledged);
-    // The failed write is stored completely or not at all.
-    const std::vector<std::string> others = ReadTopic(&faulty.log, "q");
-    CHECK(std::count(left.begin(), left.end(), "mine") == std::ssize(others));
+bool IsSleeping(pid_t thread) {
+  std::string stat;
+  std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), stat);
+  return stat.find(") S ") != std::string::npos;
+}
+
+// Starts a write on another thread, and returns once that thread is blocked or has finished.
+std::future<absl::Status> StartWrite(Log* log, const WriteBatch& batch) {
+  std::atomic<pid_t> thread = 0;
+  auto result = std::async(std::launch::async, [log, &batch, &thread] {
+    thread.store(gettid());
+    return log->Write(batch);
+  });
+  while (result.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) {
+    if (thread.load() != 0 && IsSleeping(thread.load())) break;
   }
+  return result;
+}
+
+// Two writes share a journal group, and only one needs its fsync. That write hides its `process`
+// topics until the fsync. If these include all topics of the other write, Reopen drops both writes.
+// Otherwise some records were already visible, and Reopen keeps both.
+TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write", "[scenario]") {
+  const bool is_synced_first = GENERATE(false, true);
+  const bool hides_all = GENERATE(false, true);
+  FaultyLog faulty;
+  const Topic process = *faulty.log.OpenTopic("p", {.durability = Durability::kProcess});
+  const Topic other = *faulty.log.OpenTopic("q", {.durability = Durability::kProcess});
+  const Topic disk = *faulty.log.OpenTopic("d");
+  WriteBatch earlier, synced, unsynced;
+  earlier.Append(process, {.value = "earlier"}).Append(other, {.value = "earlier"});
+  earlier.Append(disk, {.value = "earlier"});
+  synced.Append(process, {.value = "synced"}).Append(disk, {.value = "synced"});
+  if (hides_all) synced.Append(other, {.value = "synced"});
+  unsynced.Append(process, {.value = "unsynced"}).Append(other, {.value = "unsynced"});
+  REQUIRE(faulty.log.Write(earlier).ok());  // creates the files
+
+  // Both writes queue up during the fsync of the earlier write, and the next fsync fails.
+  std::future<absl::Status> first, second;
+  std::atomic<int> later_groups = 0;
+  std::atomic<int> syncs = 0;
+  faulty.files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.path.find("journal") == std::string::npos) return absl::OkStatus();
+    if (call.name == "WriteAt" && syncs.load() > 0) ++later_groups;
+    if (call.name != "SyncData") return absl::OkStatus();
+    if (++syncs > 1) return kBroken;
+    first = StartWrite(&faulty.log, is_synced_first ? synced : unsynced);
+    second = StartWrite(&faulty.log, is_synced_first ? unsynced : synced);
+    return absl::OkStatus();
+  });
+  REQUIRE(faulty.log.Write(earlier).ok());
+  const bool is_acknowledged = (is_synced_first ? second : first).get().ok();
+  CHECK_FALSE((is_synced_first ? first : second).get().ok());
+  REQUIRE(later_groups.load() == 1);
+
+  faulty.Heal();
+  REQUIRE(faulty.log.Reopen().ok());
+  const auto stored = [&](const char* topic, const char* value) {
+    const std::vector<std::string> values = ReadTopic(&faulty.log, topic);
+    return std::count(values.begin(), values.end(), value);
+  };
+  if (is_acknowledged) CHECK(stored("p", "unsynced") == 1);
+  const int kept = hides_all ? 0 : 1;
+  for (const char* const topic : {"p", "q"}) CHECK(stored(topic, "unsynced") == kept);
+  for (const char* const topic : {"p", "d"}) CHECK(stored(topic, "synced") == kept);
+  for (const char* const topic : {"p", "q", "d"}) CHECK(stored(topic, "earlier") == 2);
 }
 
 // The rejected records are still in the journal file, and its next fsync makes them durable.
