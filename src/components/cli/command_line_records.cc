@@ -104,7 +104,7 @@ void AddConsume(CLI::App* app, Action* action) {
            {"read_committed", IsolationLevel::kReadCommitted}});
   sub->add_option("--group", command.group,
                   "Start at this group's committed offsets and commit the records read, even if "
-                  "--key or --header filters them out. Locks the log, unless it is a shared log")
+                  "--key or --header filters them out. Opens the log in shared mode")
       ->check(NotEmpty())
       ->type_name("G");
   CLI::Option* format =

@@ -55,7 +55,7 @@ int Main(int argc, char** argv) {
   CLI::App app(
       "Inspect, write and read an eventlog directory.\n"
       "Read-only commands work while another process has the log open. Commands that modify\n"
-      "the log need exclusive access, unless it is a shared log.");
+      "the log open it in shared mode, except serve and recover, which need exclusive access.");
   app.name("eventlog");
   app.set_version_flag("--version", "eventlog " EVENTLOG_VERSION);
   app.footer(

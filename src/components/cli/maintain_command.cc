@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "absl/time/clock.h"
+#include "base/mutex.h"
 #include "cli/commands.h"
 #include "cli/linked_segments.h"
 #include "cli/open_log.h"
@@ -17,23 +19,27 @@ namespace {
 // Number of bytes by which each partition has shrunk.
 using Freed = std::map<TopicPartition, int64_t>;
 
+// `freed` may be read once the log is closed.
 Observer NoteFreed(Freed* freed) {
-  return [freed](const LogEvent& event) {
+  return [freed, mutex = std::make_shared<internal::Mutex>()](const LogEvent& event) {
     if (event.kind != LogEvent::Kind::kRetained && event.kind != LogEvent::Kind::kCompacted) return;
+    const internal::MutexLock lock(mutex.get());
     (*freed)[{std::string(event.topic), event.partition}] += event.bytes;
   };
 }
 
 // Runs maintenance until no task is due. One RunMaintenance call is not enough, because compaction
-// works in steps and pauses between them to limit its I/O.
+// works in steps and pauses between them to limit its I/O. UntilMaintenance does not count a step
+// that the background thread is running, so a second round must confirm that nothing is due.
 absl::Status RunDue(Log* log) {
   constexpr absl::Duration kLongestPause = absl::Seconds(1);
-  for (;;) {
+  for (int idle_rounds = 0; idle_rounds < 2;) {
     EVENTLOG_RETURN_IF_ERROR(log->RunMaintenance());
     const absl::Duration pause = log->UntilMaintenance();
-    if (pause > kLongestPause) return absl::OkStatus();
-    absl::SleepFor(pause);
+    idle_rounds = pause > kLongestPause ? idle_rounds + 1 : 0;
+    if (idle_rounds == 0) absl::SleepFor(pause);
   }
+  return absl::OkStatus();
 }
 
 absl::Status CompactAll(Log* log) {
@@ -50,12 +56,13 @@ absl::Status CompactAll(Log* log) {
 }  // namespace
 
 absl::StatusOr<int> RunMaintain(const MaintainCommand& command, Output* output) {
+  // List the segments first, because the background thread starts to delete them when the log
+  // opens.
+  const LinkedSegments linked(command.directory);
   Freed freed;
   EVENTLOG_ASSIGN_OR_RETURN(Log log, OpenLog({.directory = command.directory,
                                               .open_mode = OpenMode::kExisting,
-                                              .background_thread = false,
                                               .observer = NoteFreed(&freed)}));
-  const LinkedSegments linked(command.directory);
   EVENTLOG_RETURN_IF_ERROR(RunDue(&log));
   if (command.compact) EVENTLOG_RETURN_IF_ERROR(CompactAll(&log));
   EVENTLOG_RETURN_IF_ERROR(log.Close());

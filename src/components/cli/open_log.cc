@@ -6,38 +6,49 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "io/directory_lock.h"
 #include "io/file_identity.h"
 #include "multiprocess/open_shared.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
 
-// Returns whether this command should try to open the log in shared mode. A socket in the directory
-// suggests a shared log, although it may be a stale socket of a killed process.
-bool MayBeShared(const LogOptions& options) {
-  return options.open_mode != OpenMode::kReadOnly &&
-         options.recovery_mode == RecoveryMode::kRefuse &&
-         internal::IdentityOf(internal::SocketPath(options.directory)).has_value();
+// Returns PermissionDenied if root would create a log in a directory of another user.
+absl::Status CheckMayCreate(const LogOptions& options) {
+  const bool creates_in_directory =
+      options.open_mode == OpenMode::kCreateIfMissing &&
+      internal::IdentityOf(options.directory).has_value() &&
+      !internal::IdentityOf(internal::CatalogPath(options.directory)).has_value();
+  return creates_in_directory ? internal::CheckRootOwnsDirectory(options.directory)
+                              : absl::OkStatus();
 }
 
-absl::StatusOr<Log> OpenOrJoin(LogOptions options) {
-  if (!MayBeShared(options)) {
-    absl::StatusOr<Log> alone = Log::Open(options);
-    if (ReasonOf(alone.status()) != ErrorReason::kLocked || !MayBeShared(options)) return alone;
-  }
-  options.background_thread = true;
+absl::StatusOr<Log> OpenSharedIfPossible(const LogOptions& options) {
+  if (options.open_mode == OpenMode::kReadOnly) return Log::Open(options);
   // Delay taking the lock by 100 ms. If the owner of the shared log exits, a long-running
   // application then becomes the next owner rather than this short-lived command.
-  return internal::multiprocess::OpenShared(std::move(options),
-                                            {.for_others = absl::Milliseconds(100)});
+  absl::StatusOr<Log> shared =
+      internal::multiprocess::OpenShared(options, {.for_others = absl::Milliseconds(100)});
+  if (shared.ok() || ReasonOf(shared.status()) == ErrorReason::kLocked ||
+      absl::IsDataLoss(shared.status())) {
+    return shared;
+  }
+  // Sharing also needs a socket file, shared memory and more threads. The file system may not
+  // support sockets or may be full, and a resource limit or a sandbox may deny any of the three.
+  absl::StatusOr<Log> exclusive = Log::Open(options);
+  // If an owner exists, the reason why this process could not join it is the more useful error.
+  return ReasonOf(exclusive.status()) == ErrorReason::kLocked ? std::move(shared)
+                                                              : std::move(exclusive);
 }
 
 }  // namespace
 
 absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access) {
   options.lock_timeout = absl::Milliseconds(500);
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Log log, log_access == LogAccess::kJoinShared ? OpenOrJoin(options) : Log::Open(options));
+  EVENTLOG_RETURN_IF_ERROR(CheckMayCreate(options));
+  EVENTLOG_ASSIGN_OR_RETURN(Log log, log_access == LogAccess::kShared
+                                         ? OpenSharedIfPossible(options)
+                                         : Log::Open(options));
   std::string losses = LossesIn(log.recovery_report(), options.recovery_mode);
   if (!losses.empty()) {
     losses.pop_back();

@@ -10,14 +10,15 @@ namespace eventlog::inline v1::cli {
 
 // Whether a command may run while other processes have the log open.
 enum class LogAccess {
-  kJoinShared,  // if the log is a shared log, open it in shared mode too
+  kShared,  // falls back to kExclusive if the file system or a resource limit prevents sharing
   kExclusive,
 };
 
-// Opens a log. Waits up to 500 ms for the directory lock, because another CLI command may hold it
+// Opens a log. Waits up to 500 ms for the directory lock, because another process may hold it
 // briefly. If recovery finds that acknowledged records were lost, prints the losses to standard
-// error, because opening the log again will not report them.
-absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access = LogAccess::kJoinShared);
+// error, because opening the log again will not report them. Fails with PermissionDenied if root
+// would create the log in an existing directory of another user.
+absl::StatusOr<Log> OpenLog(LogOptions options, LogAccess log_access = LogAccess::kShared);
 
 // Opens an existing log. Does not create one.
 absl::StatusOr<Log> OpenExistingLog(const std::string& directory);
