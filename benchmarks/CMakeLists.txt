@@ -25,14 +25,15 @@ set_target_properties(static_example PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
 add_executable(bench
-  main.cc harness/child.cc harness/measure.cc harness/report.cc harness/settings.cc
-  baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc peers/leveldb_store.cc
-  peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc peers/sqlite_queue.cc
-  peers/sqlite_store.cc workloads/bulk.cc workloads/disk.cc workloads/follow.cc
-  workloads/footprint.cc workloads/groups.cc workloads/jobs.cc workloads/kafka.cc workloads/keys.cc
-  workloads/open.cc workloads/outbox.cc workloads/poll.cc workloads/process.cc
-  workloads/benchmarks.cc workloads/replicas.cc workloads/scale.cc workloads/shared.cc
-  workloads/streams.cc workloads/topics.cc workloads/wake_up.cc workloads/workload.cc)
+  main.cc harness/child.cc harness/latencies.cc harness/measure.cc harness/report.cc
+  harness/settings.cc baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc
+  peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
+  peers/sqlite_queue.cc peers/sqlite_store.cc workloads/bulk.cc workloads/disk.cc
+  workloads/follow.cc workloads/footprint.cc workloads/groups.cc workloads/guests.cc
+  workloads/jobs.cc workloads/kafka.cc workloads/keys.cc workloads/open.cc workloads/outbox.cc
+  workloads/poll.cc workloads/process.cc workloads/benchmarks.cc workloads/replicas.cc
+  workloads/scale.cc workloads/shared.cc workloads/streams.cc workloads/topics.cc
+  workloads/wake_up.cc workloads/workload.cc)
 add_dependencies(bench eventlog_tool static_example)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}

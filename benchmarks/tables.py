@@ -2,7 +2,8 @@
 """Puts the figures that `./dev bench --json FILE` wrote into docs/performance.md and README.md: tables.py FILE
 
 The pages decide which benchmarks they show, and how they label the baseline. Benchmarks that FILE lacks are unchanged.
-A table row is `| name | figure | baseline |` or `| workload | figure | baseline | ratio | name |`.
+A table row is `| name | figure | baseline |` or `| workload | figure | baseline | ratio | name |`. The second
+form may have two more cells before the name, for the median and p99 latency of eventlog and of the baseline.
 """
 
 import json
@@ -42,10 +43,15 @@ def with_unit(value: float, unit: str) -> str:
     return rounded(value / size) + name
 
 
+def latency(row: Row, side: str) -> str:
+    keys = [side + "p50_us", side + "p99_us"]
+    return ", ".join(with_unit(row[key], "microseconds") for key in keys if key in row)
+
+
 def filled(line: str, rows: dict[str, Row]) -> str:
     cells = [cell.strip() for cell in line.split("|")[1:-1]]
-    has_ratio = len(cells) == 5
-    row = rows.get(cells[-1 if has_ratio else 0].strip("`")) if len(cells) in (3, 5) else None
+    has_ratio = len(cells) in (5, 7)
+    row = rows.get(cells[-1 if has_ratio else 0].strip("`")) if len(cells) in (3, 5, 7) else None
     if row is None:
         return line
     cells[1] = with_unit(row["value"], row["unit"])
@@ -53,6 +59,8 @@ def filled(line: str, rows: dict[str, Row]) -> str:
         cells[2] = re.sub(r": [^:]*$", "", cells[2]) + ": " + with_unit(row["versus_value"], row["unit"])
         if has_ratio:
             cells[3] = rounded(row["value"] / row["versus_value"])
+    if len(cells) == 7:
+        cells[4:6] = latency(row, ""), latency(row, "versus_")
     return "|" + "|".join(f" {cell} " if cell else " " for cell in cells) + "|"
 
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,10 +11,27 @@
 
 namespace eventlog::bench {
 
+// The median and the 99th percentile of the latency of single operations.
+struct Latency {
+  double p50_us = 0;
+  double p99_us = 0;
+};
+
 struct Measurement {
   double ours = 0;
   double theirs = 0;  // the result of the peer or baseline
+  std::optional<Latency> our_latency = {};
+  std::optional<Latency> their_latency = {};
 };
+
+// The result of one side of a comparison.
+struct Side {
+  double value = 0;
+  Latency latency;
+};
+inline Measurement Compared(const Side& ours, const Side& theirs) {
+  return {ours.value, theirs.value, ours.latency, theirs.latency};
+}
 
 // The target that a benchmark must meet: for its ratio, or for its value if it has no ratio.
 struct Target {
@@ -31,7 +49,7 @@ constexpr Target AtMost(double bar, double stretch) {
 
 enum class Ratio {
   kOursByTheirs,
-  kTheirsByOurs,  // a speedup, for results where lower is better
+  kTheirsByOurs,  // a speedup if lower results are better, and otherwise a slowdown
 };
 
 struct Benchmark {

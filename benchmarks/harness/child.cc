@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -72,6 +73,37 @@ void InChildThatDies(const std::function<void()>& work) {
         "a child process was not killed by SIGKILL as expected");
 }
 
+double SystemCallsPerCall(const std::function<std::function<void()>()>& prepare, int calls) {
+  const pid_t child = Fork([&] {
+    const std::function<void()> call = prepare();
+    const pid_t self = getpid();
+    Check(ptrace(PTRACE_TRACEME, 0, nullptr, nullptr) == 0, "cannot trace a child process");
+    tgkill(self, self, SIGSTOP);
+    for (int i = 0; i < calls; ++i) call();
+    tgkill(self, self, SIGSTOP);
+  });
+  const auto next_stop = [child] {
+    int status = 0;
+    Check(waitpid(child, &status, 0) == child && WIFSTOPPED(status), "a child process failed");
+    return WSTOPSIG(status);
+  };
+  next_stop();
+  int stops = 0;  // one on entry to each system call, and one on exit
+  while (ptrace(PTRACE_SYSCALL, child, nullptr, nullptr) == 0 && next_stop() == SIGTRAP) ++stops;
+  kill(child, SIGKILL);
+  waitpid(child, nullptr, 0);
+  Check(stops >= 2, "cannot trace the system calls of a child process");
+  return static_cast<double>(stops / 2 - 1) / calls;  // excluding the second tgkill
+}
+
+double CpuSecondsOf(int pid) {
+  clockid_t clock = 0;
+  timespec time = {};
+  Check(clock_getcpuclockid(pid, &clock) == 0 && clock_gettime(clock, &time) == 0,
+        "cannot read the CPU clock of a process");
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+}
+
 ServingChild::ServingChild(const std::function<void(const Wait& wait)>& serve) {
   int ends[2];
   Check(pipe(ends) == 0, "cannot create a pipe");
@@ -91,14 +123,6 @@ ServingChild::ServingChild(const std::function<void(const Wait& wait)>& serve) {
 ServingChild::~ServingChild() {
   kill(pid_, SIGKILL);
   waitpid(pid_, nullptr, 0);
-}
-
-double ServingChild::CpuSeconds() const {
-  clockid_t clock = 0;
-  timespec time = {};
-  Check(clock_getcpuclockid(pid_, &clock) == 0 && clock_gettime(clock, &time) == 0,
-        "cannot read the child's CPU clock");
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
 WorkingChild::WorkingChild(const std::function<void()>& work) : pid_(Fork(work)) {}

@@ -15,6 +15,13 @@ double InChild(const std::function<double()>& work);
 // Like InChild, but the child kills itself with SIGKILL after its work.
 void InChildThatDies(const std::function<void()>& work);
 
+// Forks, and calls the function that `prepare` returns `calls` times in the child. Returns the mean
+// number of system calls that the calling thread makes per call.
+double SystemCallsPerCall(const std::function<std::function<void()>()>& prepare, int calls);
+
+// Returns the CPU time that all threads of the process have used so far.
+double CpuSecondsOf(int pid);
+
 // A child process that runs a server until this object is destroyed.
 class ServingChild {
  public:
@@ -28,7 +35,7 @@ class ServingChild {
 
   uint16_t port() const { return port_; }
   // Returns the CPU time that the child has used so far.
-  double CpuSeconds() const;
+  double CpuSeconds() const { return CpuSecondsOf(pid_); }
 
  private:
   int pid_ = 0;

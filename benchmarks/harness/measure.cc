@@ -7,6 +7,7 @@
 #include <cmath>
 #include <filesystem>
 #include <iostream>
+#include <thread>
 
 namespace eventlog::bench {
 
@@ -31,6 +32,14 @@ std::vector<std::vector<double>> SecondsInTurn(int64_t count, const std::vector<
     for (std::size_t w = 0; w < works.size(); ++w) seconds[w].push_back(SecondsOf(works[w]));
   }
   return seconds;
+}
+
+void Await(const std::function<bool()>& holds) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  while (!holds()) {
+    Check(std::chrono::steady_clock::now() < end, "a child process has failed or is unresponsive");
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
 }
 
 void Check(const absl::Status& status) {

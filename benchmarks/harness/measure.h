@@ -23,6 +23,9 @@ double Median(std::vector<double> values);
 // rounds, so that noise affects all of them equally.
 std::vector<std::vector<double>> SecondsInTurn(int64_t count, const std::vector<Work>& works);
 
+// Sleeps until another process has made `holds` true. Exits if that takes more than a minute.
+void Await(const std::function<bool()>& holds);
+
 // Exits with a message unless OK, because a measurement of failed work is meaningless.
 void Check(const absl::Status& status);
 void Check(bool ok, const char* what);

@@ -32,6 +32,22 @@ std::string BarText(const Target& bar) {
   return (bar.side == Target::Side::kAtLeast ? "at least " : "at most ") + Rounded(bar.bar);
 }
 
+// Returns the median of each percentile over the repetitions.
+std::optional<Latency> MedianLatency(const std::vector<Latency>& repetitions) {
+  if (repetitions.empty()) return std::nullopt;
+  std::vector<double> p50;
+  std::vector<double> p99;
+  for (const Latency& latency : repetitions) {
+    p50.push_back(latency.p50_us);
+    p99.push_back(latency.p99_us);
+  }
+  return Latency{Median(p50), Median(p99)};
+}
+
+std::string LatencyText(const Latency& latency) {
+  return "median " + Rounded(latency.p50_us) + ", p99 " + Rounded(latency.p99_us);
+}
+
 }  // namespace
 
 Report::Report(Settings settings) : settings_(std::move(settings)) {
@@ -47,17 +63,23 @@ void Report::Measure(const Benchmark& benchmark) {
   std::vector<double> ours;
   std::vector<double> theirs;
   std::vector<double> ratios;
+  std::vector<Latency> our_latencies;
+  std::vector<Latency> their_latencies;
   for (int i = 0; i <= settings_.repetitions; ++i) {
     const Measurement figures = benchmark.measure();
     if (i == 0) continue;
     ours.push_back(figures.ours);
     theirs.push_back(figures.theirs);
     ratios.push_back(RatioOf(benchmark, figures.ours, figures.theirs));
+    if (figures.our_latency.has_value()) our_latencies.push_back(*figures.our_latency);
+    if (figures.their_latency.has_value()) their_latencies.push_back(*figures.their_latency);
   }
   Row row = {.value = Median(ours), .versus_value = Median(theirs)};
   row.ratio = RatioOf(benchmark, row.value, row.versus_value);
   row.low = *std::min_element(ratios.begin(), ratios.end());
   row.high = *std::max_element(ratios.begin(), ratios.end());
+  row.latency = MedianLatency(our_latencies);
+  row.versus_latency = MedianLatency(their_latencies);
   results_.push_back({benchmark, row, IsMet(benchmark.bar, row.ratio)});
   Print(results_.back());
 }
@@ -77,6 +99,12 @@ void Report::Print(const Result& result) {
   if (HasChanged(result)) {
     const Row& before = before_.at(benchmark.name);
     std::printf(", MOVED from %s to %s", Rounded(before.low).c_str(), Rounded(before.high).c_str());
+  }
+  if (row.latency.has_value()) {
+    std::printf("\n  latency in microseconds: %s", LatencyText(*row.latency).c_str());
+  }
+  if (row.versus_latency.has_value()) {
+    std::printf("; %s: %s", benchmark.versus.c_str(), LatencyText(*row.versus_latency).c_str());
   }
   std::printf("\n");
   if (!benchmark.remark.empty()) std::printf("  %s\n", benchmark.remark.c_str());
@@ -107,6 +135,14 @@ void Report::WriteJson() const {
     if (met.has_value()) {
       out["bar"] = benchmark.bar.bar;
       out["met"] = *met;
+    }
+    if (row.latency.has_value()) {
+      out["p50_us"] = row.latency->p50_us;
+      out["p99_us"] = row.latency->p99_us;
+    }
+    if (row.versus_latency.has_value()) {
+      out["versus_p50_us"] = row.versus_latency->p50_us;
+      out["versus_p99_us"] = row.versus_latency->p99_us;
     }
     rows.push_back(std::move(out));
   }

@@ -19,6 +19,8 @@ struct Row {
   double ratio = 0;
   double low = 0;
   double high = 0;
+  std::optional<Latency> latency = {};
+  std::optional<Latency> versus_latency = {};
 };
 
 class Report {
@@ -28,7 +30,8 @@ class Report {
 
   void Measure(const Benchmark& benchmark);
   // [{"name", "value", "unit", "versus", "versus_value", "ratio", "low", "high", "bar", "met"}, …];
-  // Missing values are null.
+  // Missing values are null. Rows with latencies also have "p50_us" and "p99_us", and if they have
+  // a baseline, "versus_p50_us" and "versus_p99_us".
   void WriteJson() const;
   // Prints the summary: missed targets and changed results.
   void PrintSummary() const;

@@ -52,6 +52,8 @@ Settings ParseArguments(int argc, char** argv) {
   CLI::App app("Benchmarks eventlog against peer systems and hardware baselines.");
   app.add_flag("--quick", settings.quick,
                "Use smaller workloads, so that all benchmarks finish within six minutes");
+  app.add_flag("--oversubscribe", settings.oversubscribe,
+               "Run two busy processes per CPU during the benchmarks");
   app.add_option("--json", settings.json, "Write the results to this file");
   app.add_option("--compare", settings.compare,
                  "Flag results whose range differs from that in this earlier report")

@@ -9,6 +9,7 @@ namespace eventlog::bench {
 
 struct Settings {
   bool quick = false;
+  bool oversubscribe = false;      // run two busy processes per CPU concurrently
   int repetitions = 7;             // after one warm-up, which is not counted
   std::string directory;           // the parent of temporary directories
   std::string json;                // the output file for the results; empty: none

@@ -1,5 +1,7 @@
 #include <sqlite3.h>
 
+#include <mutex>
+
 #include "harness/measure.h"
 #include "peers/store.h"
 
@@ -59,7 +61,10 @@ std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits)
 
 Writer OpenSqliteWriter(const std::string& directory, Commits commits) {
   const auto store = std::make_shared<SqliteStore>(directory, commits);
-  return [store](std::string_view value) { store->Insert(value); };
+  return [store, mutex = std::make_shared<std::mutex>()](std::string_view value) {
+    const std::lock_guard lock(*mutex);
+    store->Insert(value);
+  };
 }
 
 }  // namespace eventlog::bench

@@ -38,7 +38,8 @@ std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits)
 // Appends a value in its own transaction, concurrently with other processes.
 using Writer = std::function<void(std::string_view value)>;
 Writer OpenLmdbWriter(const std::string& directory, Commits commits);
-// Waits for other processes with SQLite's busy timeout.
+// Waits for other processes with SQLite's busy timeout. Threads share the connection under a mutex,
+// which is faster than connections that wait for each other's locks.
 Writer OpenSqliteWriter(const std::string& directory, Commits commits);
 
 }  // namespace eventlog::bench

@@ -4,6 +4,7 @@
 """
 
 from abc import ABC, abstractmethod
+from collections.abc import Callable
 from pathlib import Path
 
 KEY = "customer"
@@ -27,6 +28,10 @@ class Store(ABC):
 
     def read(self) -> int:
         """Touches all records, and returns how many there are."""
+        raise NotImplementedError
+
+    def prepare_lookup(self) -> Callable[[], object]:
+        """Stores a record, and returns a function that looks up the newest record of its key."""
         raise NotImplementedError
 
     @abstractmethod
@@ -61,6 +66,11 @@ class Eventlog(Store):
     def read(self) -> int:
         return sum(1 for record in self.log.read("t") if record.key and record.value and record.offset >= 0)
 
+    def prepare_lookup(self) -> Callable[[], object]:
+        indexed = self.log.topic("indexed", key_index=True)
+        indexed.append(VALUE, key=KEY)
+        return lambda: indexed.latest(KEY)
+
     def put_job(self) -> object:
         return self.task.put(VALUE.decode())
 
@@ -78,7 +88,9 @@ class Sqlite(Store):
         self.db = sqlite3.connect(directory / "db", isolation_level=None)
         self.db.execute("PRAGMA journal_mode = WAL")
         self.db.execute(f"PRAGMA synchronous = {'FULL' if durable else 'OFF'}")
-        self.db.execute("CREATE TABLE t (id INTEGER PRIMARY KEY, key TEXT, value BLOB, taken INTEGER DEFAULT 0)")
+        self.db.execute(
+            "CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY, key TEXT, value BLOB, taken INTEGER DEFAULT 0)"
+        )
 
     def append(self) -> object:
         return self.db.execute("INSERT INTO t (key, value) VALUES (?, ?)", (KEY, VALUE))
@@ -91,6 +103,12 @@ class Sqlite(Store):
     def read(self) -> int:
         rows = self.db.execute("SELECT id, key, value FROM t ORDER BY id")
         return sum(1 for number, key, value in rows if key and value and number >= 0)
+
+    def prepare_lookup(self) -> Callable[[], object]:
+        self.db.execute("CREATE INDEX by_key ON t (key)")
+        self.append()
+        newest = "SELECT id, value FROM t WHERE key = ? ORDER BY id DESC LIMIT 1"
+        return lambda: self.db.execute(newest, (KEY,)).fetchall()
 
     def put_job(self) -> object:
         return self.append()

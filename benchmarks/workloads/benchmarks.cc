@@ -9,9 +9,9 @@ Benchmarks AllBenchmarks(const Settings& settings) {
   Benchmarks all;
   for (const auto some :
        {ProcessBenchmarks, BulkBenchmarks, DiskBenchmarks, FollowBenchmarks, SharedBenchmarks,
-        PollBenchmarks, WakeUpBenchmarks, OpenBenchmarks, KeyBenchmarks, GroupBenchmarks,
-        JobBenchmarks, ReplicaBenchmarks, KafkaBenchmarks, ScaleBenchmarks, TopicBenchmarks,
-        OutboxBenchmarks, StreamBenchmarks, FootprintBenchmarks}) {
+        GuestBenchmarks, PollBenchmarks, WakeUpBenchmarks, OpenBenchmarks, KeyBenchmarks,
+        GroupBenchmarks, JobBenchmarks, ReplicaBenchmarks, KafkaBenchmarks, ScaleBenchmarks,
+        TopicBenchmarks, OutboxBenchmarks, StreamBenchmarks, FootprintBenchmarks}) {
     Benchmarks asked = some(settings);
     std::move(asked.begin(), asked.end(), std::back_inserter(all));
   }

@@ -10,6 +10,7 @@ Benchmarks BulkBenchmarks(const Settings& settings);
 Benchmarks DiskBenchmarks(const Settings& settings);
 Benchmarks FollowBenchmarks(const Settings& settings);
 Benchmarks SharedBenchmarks(const Settings& settings);
+Benchmarks GuestBenchmarks(const Settings& settings);
 Benchmarks PollBenchmarks(const Settings& settings);
 Benchmarks WakeUpBenchmarks(const Settings& settings);
 Benchmarks OpenBenchmarks(const Settings& settings);
