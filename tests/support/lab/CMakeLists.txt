@@ -2,15 +2,15 @@
 # the rest.
 add_library(eventlog_lab STATIC
   appenders.cc application.cc compaction_history.cc damage.cc damage_generator.cc damage_verifier.cc
-  damaged_log.cc ext4_disk.cc ext4_power_loss.cc failovers.cc forgetful_files.cc kills.cc
-  labelled_record.cc log_image.cc oracle.cc paged_bytes.cc power_loss.cc process_pool.cc
+  damaged_log.cc ext4_disk.cc ext4_power_loss.cc failover_worker.cc failovers.cc forgetful_files.cc
+  kills.cc labelled_record.cc log_image.cc oracle.cc paged_bytes.cc power_loss.cc process_pool.cc
   random_history.cc random_work.cc scenarios.cc shared_facts.cc simulated_disk.cc simulated_file.cc
   simulated_names.cc survivors.cc)
 target_include_directories(eventlog_lab PUBLIC
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_lab PUBLIC
   eventlog_testing eventlog eventlog_compile absl::any_invocable absl::span absl::status
-  absl::statusor absl::time fmt::fmt-header-only)
+  absl::statusor absl::time fmt::fmt-header-only ${CMAKE_DL_LIBS})
 eventlog_precompile(eventlog_lab)
 eventlog_unity(eventlog_lab)
 if(EVENTLOG_TEST_CORE_ONLY)
@@ -25,6 +25,26 @@ target_link_libraries(lab_tests PRIVATE eventlog_lab)
 find_package(CLI11 REQUIRED)
 add_executable(torture torture.cc)
 target_link_libraries(torture PRIVATE eventlog_system_calls CLI11::CLI11)
+# The rolling upgrade campaign needs an installation of an older version. The environment variable
+# sets the cache entry, so that `./dev torture` can pass it on.
+set(EVENTLOG_OLD_PREFIX "" CACHE PATH "Installation of an older eventlog, for rolling upgrade tests")
+if(DEFINED ENV{EVENTLOG_OLD_PREFIX})
+  set_property(CACHE EVENTLOG_OLD_PREFIX PROPERTY VALUE "$ENV{EVENTLOG_OLD_PREFIX}")
+endif()
+set(old_library ${EVENTLOG_OLD_PREFIX}/lib/libeventlog.a)
+set(old_worker "")
+if(EVENTLOG_OLD_PREFIX AND EXISTS ${old_library})
+  add_library(old_failover_worker MODULE failover_worker.cc)
+  set_target_properties(old_failover_worker PROPERTIES CXX_VISIBILITY_PRESET hidden)
+  target_include_directories(old_failover_worker
+    PRIVATE ${EVENTLOG_OLD_PREFIX}/include ${PROJECT_SOURCE_DIR}/tests)
+  get_target_property(dependencies eventlog LINK_LIBRARIES)
+  target_link_libraries(old_failover_worker PRIVATE ${old_library} ${dependencies})
+  target_link_options(old_failover_worker PRIVATE LINKER:--no-undefined LINKER:-Bsymbolic)
+  add_dependencies(torture old_failover_worker)
+  set(old_worker $<TARGET_FILE:old_failover_worker>)
+endif()
+target_compile_definitions(torture PRIVATE EVENTLOG_OLD_WORKER="${old_worker}")
 # The campaign with Kafka clients needs the server and librdkafka.
 if(TARGET eventlog_kafka AND TARGET eventlog_kafka_client)
   add_library(eventlog_mixed_load STATIC mixed_backups.cc mixed_load.cc)

@@ -1,10 +1,9 @@
 #include "support/lab/failovers.h"
 
-#include <array>
-#include <atomic>
+#include <dlfcn.h>
+
 #include <filesystem>
 #include <map>
-#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -12,144 +11,19 @@
 #include "eventlog/eventlog.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
+#include "support/lab/failover_worker.h"
 #include "support/lab/process_pool.h"
 
 namespace eventlog::test {
 namespace {
-
-// Each process numbers the records of each series from 1. Their key is "<process> <series>".
-enum Series : std::size_t { kOneFast, kOneSafe, kManyFast, kAtomic, kSent, kVersioned, kSeries };
-constexpr int64_t kMany = 20;  // records in one step of kManyFast and kSent
-using Acknowledged =
-    std::array<std::array<std::atomic<int64_t>, kSeries>, ProcessPool::kMaxProcesses>;
-
-const ShareConsumerOptions kWorkers = {.group = "workers",
-                                       .topics = {"safe"},
-                                       .max_poll_records = 3,
-                                       .retry_backoff = absl::Milliseconds(1),
-                                       .delivery_count_limit = 1'000};
-
-std::string KeyOfSeries(std::size_t process, std::size_t series) {
-  return fmt::format("{} {}", process, series);
-}
-std::string NameOfRecord(const RecordView& record) {
-  return fmt::format("{}/{}", record.partition(), record.offset());
-}
-
-// One process of the pool. A consumer group copies "safe" to "copies", and a work queue to "done".
-class PoolWorker {
- public:
-  PoolWorker(Log* log, std::size_t process, uint64_t seed, Acknowledged* acknowledged)
-      : log_(log), process_(process), rng_(seed), acknowledged_((*acknowledged)[process]) {}
-
-  absl::Status Open() {
-    const TopicOptions fast = {.partitions = 2, .durability = Durability::kProcess};
-    EVENTLOG_ASSIGN_OR_RETURN(fast_, log_->OpenTopic("fast", fast));
-    EVENTLOG_ASSIGN_OR_RETURN(safe_, log_->OpenTopic("safe", {.partitions = 4}));
-    EVENTLOG_ASSIGN_OR_RETURN(counter_, log_->OpenTopic("counter", {.key_index = true}));
-    EVENTLOG_ASSIGN_OR_RETURN(copies_, log_->OpenTopic("copies"));
-    EVENTLOG_ASSIGN_OR_RETURN(done_, log_->OpenTopic("done"));
-    EVENTLOG_ASSIGN_OR_RETURN(producer_, log_->NewProducer());
-    EVENTLOG_ASSIGN_OR_RETURN(worker_, log_->NewShareConsumer(kWorkers));
-    return Join();
-  }
-
-  absl::Status Step() {
-    const auto series = static_cast<Series>(rng_.Below(kSeries + 2));
-    if (series >= kSeries) return series == kSeries ? Copy() : DoJobs();
-    const int64_t before = acknowledged_[series].load();
-    const int64_t count = series == kManyFast || series == kSent ? kMany : 1;
-    const std::string key = KeyOfSeries(process_, series);
-    std::vector<std::string> values;
-    for (int64_t i = 1; i <= count; ++i) values.push_back(std::to_string(before + i));
-    std::vector<ProducerRecord> records;
-    for (const std::string& value : values) records.push_back({.key = key, .value = value});
-    const absl::Status stored = Store(series, records);
-    if (ReasonOf(stored) == ErrorReason::kConflict)
-      return absl::OkStatus();  // a later step retries
-    EVENTLOG_RETURN_IF_ERROR(stored);
-    acknowledged_[series].store(before + count);
-    return absl::OkStatus();
-  }
-
- private:
-  absl::Status Store(Series series, const std::vector<ProducerRecord>& records) {
-    if (series == kManyFast) return fast_.AppendAll(records);
-    if (series == kVersioned) return AppendToCounter(records[0]);
-    if (series == kSent) {
-      for (const auto& record : records) EVENTLOG_RETURN_IF_ERROR(producer_.Send(fast_, record));
-      return producer_.Flush();
-    }
-    if (series == kAtomic) {
-      const TopicPartitionOffset offset = {"elsewhere", 0, acknowledged_[series].load() + 1};
-      WriteBatch batch;
-      batch.Append(fast_, records[0]).Append(safe_, records[0]);
-      return log_->Write(batch.CommitOffsets({.group = std::to_string(process_)}, {&offset, 1}));
-    }
-    const Topic& topic = series == kOneFast ? fast_ : safe_;
-    EVENTLOG_ASSIGN_OR_RETURN(const RecordMetadata stored, topic.Append(records[0]));
-    EVENTLOG_ASSIGN_OR_RETURN(const Watermarks marks, topic.GetWatermarks(stored.partition));
-    return marks.high_watermark > stored.offset
-               ? absl::OkStatus()
-               : absl::InternalError(
-                     fmt::format("a process does not see its own record of {}", topic.name()));
-  }
-
-  // Increments the counter if its version is unchanged. A spurious conflict duplicates the record.
-  absl::Status AppendToCounter(const ProducerRecord& record) {
-    EVENTLOG_ASSIGN_OR_RETURN(const Record last, counter_.Latest("count"));
-    const std::string next = std::to_string(std::stoll(last.value.value_or("0")) + 1);
-    WriteBatch batch;
-    batch.Append(counter_, {.key = "count", .value = next, .expected_version = last.offset});
-    return log_->Write(batch.Append(fast_, record));
-  }
-
-  absl::Status Join() {
-    copier_ = Consumer();
-    EVENTLOG_ASSIGN_OR_RETURN(
-        copier_, log_->NewConsumer(
-                     {.group = "copiers", .topics = {"safe"}, .assignor = Assignor::kUniform}));
-    return absl::OkStatus();
-  }
-
-  absl::Status Copy() {
-    EVENTLOG_RETURN_IF_ERROR(copier_.Poll(absl::ZeroDuration(), &records_));
-    WriteBatch batch;
-    for (const RecordView& record : records_)
-      batch.Append(copies_, {.value = NameOfRecord(record)});
-    batch.CommitOffsets(copier_.GroupMetadata(), records_.NextOffsets());
-    const absl::Status written = log_->Write(batch);
-    return ReasonOf(written) == ErrorReason::kGroupActive ? Join() : written;
-  }
-
-  absl::Status DoJobs() {
-    ConsumerRecords jobs;
-    EVENTLOG_RETURN_IF_ERROR(worker_.Poll(absl::ZeroDuration(), &jobs));
-    WriteBatch batch;
-    for (const RecordView& job : jobs)
-      batch.Accept(job).Append(done_, {.value = NameOfRecord(job)});
-    const absl::Status written = log_->Write(batch);
-    return ReasonOf(written) == ErrorReason::kNotHeld ? absl::OkStatus() : written;
-  }
-
-  Log* const log_;
-  const std::size_t process_;
-  Rng rng_;
-  std::array<std::atomic<int64_t>, kSeries>& acknowledged_;
-  Topic fast_, safe_, counter_, copies_, done_;
-  Producer producer_;
-  Consumer copier_;
-  ShareConsumer worker_;
-  ConsumerRecords records_;
-};
 
 // Verifies the final log. Any error that it returns is a violation.
 class FailoverVerifier {
  public:
   FailoverVerifier(Log log, FailoverStats* stats) : log_(std::move(log)), stats_(stats) {}
 
-  absl::Status Verify(const Acknowledged& acknowledged, std::size_t processes) {
-    for (const char* const topic : {"fast", "safe", "counter"}) {
+  absl::Status Verify(const FailoverFacts& facts, std::size_t processes) {
+    for (const char* const topic : {"fast", "safe", "counter", "indexed"}) {
       EVENTLOG_RETURN_IF_ERROR(Read({.topics = {topic}}, [this](const RecordView& record) {
         if (record.topic() == "safe") sources_.insert(NameOfRecord(record));
         const int64_t due = ++last_[std::string(record.topic())][std::string(record.key())];
@@ -160,7 +34,7 @@ class FailoverVerifier {
     }
     int64_t counted = 0;
     for (std::size_t process = 0; process < processes; ++process) {
-      EVENTLOG_RETURN_IF_ERROR(VerifyProcess(process, acknowledged[process]));
+      EVENTLOG_RETURN_IF_ERROR(VerifyProcess(process, facts));
       counted += last_["fast"][KeyOfSeries(process, kVersioned)];
     }
     EVENTLOG_RETURN_IF_ERROR(
@@ -186,10 +60,14 @@ class FailoverVerifier {
     return absl::OkStatus();
   }
 
-  absl::Status VerifyProcess(std::size_t process, const Acknowledged::value_type& acknowledged) {
-    for (std::size_t series = 0; series < kSeries; ++series) {
+  absl::Status VerifyProcess(std::size_t process, const FailoverFacts& facts) {
+    const auto& acknowledged = facts.acknowledged[process];
+    for (int64_t number = 1; number <= acknowledged[kNewTopics].load(); ++number) {
+      EVENTLOG_RETURN_IF_ERROR(VerifyCreatedTopic(&log_, process, number));
+    }
+    for (std::size_t series = 0; series < kNewTopics; ++series) {
       const std::string key = KeyOfSeries(process, series);
-      const int64_t stored = last_[series == kOneSafe ? "safe" : "fast"][key];
+      const int64_t stored = last_[TopicOfSeries(series)][key];
       EVENTLOG_RETURN_IF_ERROR(
           Require(stored >= acknowledged[series].load(),
                   fmt::format("\"{}\" has {} records, but {} were acknowledged", key, stored,
@@ -224,7 +102,7 @@ class FailoverVerifier {
 
   absl::Status VerifyJobs() {
     EVENTLOG_ASSIGN_OR_RETURN(std::set<std::string> left, SourcesNotIn("done"));
-    ShareConsumerOptions options = kWorkers;
+    ShareConsumerOptions options = FailoverQueueOptions();
     options.max_poll_records = 500;
     EVENTLOG_ASSIGN_OR_RETURN(ShareConsumer worker, log_.NewShareConsumer(std::move(options)));
     ConsumerRecords jobs;
@@ -246,29 +124,55 @@ class FailoverVerifier {
   std::set<std::string> sources_;                               // the records of "safe"
 };
 
+// A quarter, half or three quarters of the processes are old, depending on the seed.
+bool RunsOldVersion(const FailoverOptions& options, std::size_t process) {
+  if (options.old_worker.empty()) return false;
+  return Rng(options.seed * kMaxPoolProcesses + process).Below(4) <= options.seed / 2 % 3;
+}
+
+// The module contains its own copy of the library, whose symbols are hidden. The process then calls
+// only that copy.
+absl::Status RunOldWorker(const std::string& module, const FailoverTask& task) {
+  void* const loaded = dlopen(module.c_str(), RTLD_NOW | RTLD_LOCAL);
+  void* const entry = loaded == nullptr ? nullptr : dlsym(loaded, "RunFailoverWorker");
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): the process has one thread
+  if (entry == nullptr) return absl::NotFoundError(dlerror());
+  absl::Status result;
+  reinterpret_cast<decltype(&RunFailoverWorker)>(entry)(&task, &result);
+  if (result.ok()) return result;
+  return {result.code(), "in the old version: " + std::string(result.message())};
+}
+
+void CountVersionChanges(const FailoverOptions& options, const FailoverFacts& facts,
+                         FailoverStats* stats) {
+  for (std::size_t i = 1; i < facts.owner_count.load(); ++i) {
+    const std::size_t previous = facts.owners[i - 1];
+    const bool was_old = RunsOldVersion(options, previous);
+    if (was_old == RunsOldVersion(options, facts.owners[i])) continue;
+    VersionChanges& changes = was_old ? stats->upgrades : stats->downgrades;
+    ++(facts.has_closed[previous].load() ? changes.after_close : changes.after_kill);
+  }
+}
+
 }  // namespace
 
 std::string RunFailovers(const FailoverOptions& options, FailoverStats* stats) {
-  // With a small journal, some kills happen during checkpoints.
-  const LogOptions small = {.directory = options.directory,
-                            .max_write_bytes = 128 << 10,
-                            .max_record_bytes = 64 << 10,
-                            .tuning = {.journal_bytes = options.seed % 2 == 0 ? 1 << 20 : 8 << 20}};
-  SharedMemory<Acknowledged> acknowledged;
-  ProcessPool pool(
-      small, options.seed, [&](Log* log, std::size_t process) -> absl::StatusOr<ProcessPool::Step> {
-        const auto member = std::make_shared<PoolWorker>(
-            log, process, options.seed * ProcessPool::kMaxProcesses + process, &*acknowledged);
-        EVENTLOG_RETURN_IF_ERROR(member->Open());
-        return ProcessPool::Step([member] { return member->Step(); });
-      });
+  SharedMemory<FailoverFacts> facts;
+  ProcessPool pool(options.directory, options.seed, [&](PoolSlot* slot, std::size_t process) {
+    const FailoverTask task = {options.directory, options.seed, process, slot, &*facts};
+    if (RunsOldVersion(options, process)) return RunOldWorker(options.old_worker, task);
+    absl::Status result;
+    RunFailoverWorker(&task, &result);
+    return result;
+  });
   std::string wrong = pool.Run(options.failovers);
   stats->failovers += pool.failovers();
   stats->kills += pool.kills();
+  CountVersionChanges(options, *facts, stats);
   if (!wrong.empty()) return wrong;
-  absl::StatusOr<Log> log = Log::Open(small);
+  absl::StatusOr<Log> log = Log::Open(FailoverLogOptions(options.directory, options.seed));
   const absl::Status verified =
-      log.ok() ? FailoverVerifier(*std::move(log), stats).Verify(*acknowledged, pool.processes())
+      log.ok() ? FailoverVerifier(*std::move(log), stats).Verify(*facts, pool.processes())
                : log.status();
   if (!verified.ok()) return verified.ToString();
   std::filesystem::remove_all(options.directory);

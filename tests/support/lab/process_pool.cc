@@ -10,13 +10,17 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "eventlog/status_macros.h"
 #include "fmt/format.h"
 
 namespace eventlog::test {
 
-ProcessPool::ProcessPool(LogOptions options, uint64_t seed, Begin begin)
-    : options_(std::move(options)), begin_(std::move(begin)), rng_(seed) {}
+ProcessPool::ProcessPool(const LogOptions& options, uint64_t seed, const Begin& begin)
+    : ProcessPool(options.directory, seed, [options, begin](PoolSlot* slot, std::size_t process) {
+        return RunPoolProcess(options, slot, [&](Log* log) { return begin(log, process); });
+      }) {}
+
+ProcessPool::ProcessPool(std::string directory, uint64_t seed, Main main)
+    : directory_(std::move(directory)), main_(std::move(main)), rng_(seed) {}
 
 ProcessPool::~ProcessPool() {
   for (std::size_t slot = 0; slot < kSize; ++slot) Kill(slot);
@@ -37,33 +41,21 @@ std::string ProcessPool::Run(int failovers) {
 }
 
 void ProcessPool::Start(std::size_t slot) {
-  Slot* const own = &(*slots_)[slot];
+  PoolSlot* const own = &(*slots_)[slot];
   own->leaves.store(false);
   const std::size_t process = processes_++;
   children_[slot] = fork();
   EVENTLOG_ASSERT(children_[slot] >= 0);
   if (children_[slot] != 0) return;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  const absl::Status worked = Work(own, process);
+  const absl::Status worked = main_(own, process);
   if (!worked.ok()) worked.ToString().copy(own->error.data(), own->error.size() - 1);
   _exit(worked.ok() ? 0 : 1);
 }
 
-absl::Status ProcessPool::Work(Slot* slot, std::size_t process) {
-  LogOptions options = options_;
-  options.shared = true;
-  options.lock_timeout = absl::Minutes(1);  // a loaded machine may delay the first owner
-  EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open(std::move(options)));
-  {
-    EVENTLOG_ASSIGN_OR_RETURN(const Step step, begin_(&log, process));
-    for (; !slot->leaves.load(); ++slot->steps) EVENTLOG_RETURN_IF_ERROR(step());
-  }
-  return log.Close();
-}
-
 std::size_t ProcessPool::FindOwner() const {
   pid_t owner = 0;
-  std::ifstream(options_.directory + "/lock") >> owner;
+  std::ifstream(directory_ + "/lock") >> owner;
   const auto* const found = std::find(children_.begin(), children_.end(), owner);
   return owner == 0 ? kSize : static_cast<std::size_t>(found - children_.begin());
 }

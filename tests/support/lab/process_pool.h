@@ -5,13 +5,13 @@
 #include <sys/types.h>
 
 #include <array>
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "eventlog/log.h"
+#include "support/lab/pool_process.h"
 #include "support/lab/rng.h"
 #include "support/lab/shared_memory.h"
 
@@ -21,14 +21,17 @@ namespace eventlog::test {
 class ProcessPool {
  public:
   static constexpr std::size_t kSize = 4;
-  static constexpr std::size_t kMaxProcesses = 512;
+  static constexpr std::size_t kMaxProcesses = kMaxPoolProcesses;
 
   // Each child calls `Begin` with its log and its number, starting at 0, and then calls the
   // returned Step in a loop. An error from either is a violation.
-  using Step = std::function<absl::Status()>;
+  using Step = PoolStep;
   using Begin = std::function<absl::StatusOr<Step>(Log* log, std::size_t process)>;
+  // The whole work of a child, which must call RunPoolProcess.
+  using Main = std::function<absl::Status(PoolSlot* slot, std::size_t process)>;
 
-  ProcessPool(LogOptions options, uint64_t seed, Begin begin);
+  ProcessPool(const LogOptions& options, uint64_t seed, const Begin& begin);
+  ProcessPool(std::string directory, uint64_t seed, Main main);
   ~ProcessPool();
 
   // Terminates processes until the given number of failovers has occurred, then lets the rest close
@@ -40,14 +43,7 @@ class ProcessPool {
   int failovers() const { return failovers_; }
 
  private:
-  struct Slot {
-    std::atomic<int64_t> steps;
-    std::atomic<bool> leaves;
-    std::array<char, 1024> error;
-  };
-
   void Start(std::size_t slot);
-  absl::Status Work(Slot* slot, std::size_t process);
   // Returns the slot of the process that last held the lock, or kSize.
   std::size_t FindOwner() const;
   // Terminates one or two processes and returns their slots.
@@ -57,10 +53,10 @@ class ProcessPool {
   void AwaitSteps();
   void NoteEnd(std::size_t slot, int status);
 
-  const LogOptions options_;
-  const Begin begin_;
+  const std::string directory_;
+  const Main main_;
   Rng rng_;
-  SharedMemory<std::array<Slot, kSize>> slots_;
+  SharedMemory<std::array<PoolSlot, kSize>> slots_;
   std::array<pid_t, kSize> children_ = {};  // 0 if the slot is empty
   std::size_t processes_ = 0;
   int kills_ = 0;

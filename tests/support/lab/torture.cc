@@ -46,6 +46,8 @@ struct Stats {
   int64_t ext4_cuts = 0;
   int64_t backups = 0;
   int64_t failovers = 0;
+  VersionChanges upgrades;
+  VersionChanges downgrades;
 };
 
 struct Place {
@@ -134,15 +136,31 @@ std::string BackUpUnderMixedLoad(uint64_t seed, const Place& place, Stats* stats
 }
 #endif
 
-std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
-  FailoverStats found;
-  std::string wrong = RunFailovers(
-      {.directory = fmt::format("{}/shared-{}", seed % 3 == 0 ? place.disk : place.memory, seed),
-       .seed = seed},
-      &found);
+std::string FailOver(uint64_t seed, const Place& place, const std::string& old_worker,
+                     Stats* stats) {
+  FailoverStats found = {.upgrades = stats->upgrades, .downgrades = stats->downgrades};
+  std::string wrong =
+      RunFailovers({.directory = fmt::format("{}/{}-{}", seed % 3 == 0 ? place.disk : place.memory,
+                                             old_worker.empty() ? "shared" : "upgrade", seed),
+                    .seed = seed,
+                    .old_worker = old_worker},
+                   &found);
   stats->sigkills += found.kills;
   stats->failovers += found.failovers;
+  stats->upgrades = found.upgrades;
+  stats->downgrades = found.downgrades;
   return wrong;
+}
+
+std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
+  return FailOver(seed, place, /*old_worker=*/"", stats);
+}
+
+std::string MixVersions(uint64_t seed, const Place& place, Stats* stats) {
+  if (std::filesystem::exists(EVENTLOG_OLD_WORKER)) {
+    return FailOver(seed, place, EVENTLOG_OLD_WORKER, stats);
+  }
+  return std::string(kSkipped) + "EVENTLOG_OLD_PREFIX names no installation of an older version";
 }
 
 std::string CrashExt4(uint64_t seed, const Place& place, Stats* stats) {
@@ -184,6 +202,7 @@ std::vector<Campaign> Campaigns() {
       {"cuts", "backups", &Stats::backups, BackUpUnderMixedLoad},
 #endif
       {"shared", "take-overs", &Stats::failovers, KillOwners},
+      {"upgrade", "take-overs", &Stats::failovers, MixVersions},
       {"damage", "corruptions", &Stats::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Stats::ext4_cuts, CrashExt4},
   };
@@ -288,6 +307,12 @@ void Torture::PrintTable() const {
   for (const Campaign& campaign : campaigns_) {
     fmt::print("{:<10} {:>7} {:>8.1f}  {} {}\n", campaign.name, campaign.shares,
                absl::ToDoubleSeconds(campaign.took), campaign.count, campaign.unit);
+  }
+  for (const auto& [direction, changes] : {std::pair("old to the new", stats_->upgrades),
+                                           std::pair("new to the old", stats_->downgrades)}) {
+    if (changes.after_kill + changes.after_close == 0) continue;
+    fmt::print("failovers from the {} version: {} after SIGKILL, {} after Close\n", direction,
+               changes.after_kill, changes.after_close);
   }
 }
 
