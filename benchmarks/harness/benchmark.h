@@ -61,6 +61,7 @@ struct Benchmark {
   // Runs one complete repetition, from a fresh state.
   std::function<Measurement()> measure;
   std::string remark = {};  // what each side does and does not do
+  bool is_slow = false;     // a repetition takes seconds, so it has only kQuickRepetitions
 };
 
 using Benchmarks = std::vector<Benchmark>;

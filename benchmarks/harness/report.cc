@@ -65,7 +65,8 @@ void Report::Measure(const Benchmark& benchmark) {
   std::vector<double> ratios;
   std::vector<Latency> our_latencies;
   std::vector<Latency> their_latencies;
-  for (int i = 0; i <= settings_.repetitions; ++i) {
+  const int repetitions = benchmark.is_slow ? kQuickRepetitions : settings_.repetitions;
+  for (int i = 0; i <= repetitions; ++i) {
     const Measurement figures = benchmark.measure();
     if (i == 0) continue;
     ours.push_back(figures.ours);

@@ -15,8 +15,6 @@
 namespace eventlog::bench {
 namespace {
 
-constexpr int kQuickRepetitions = 3;
-
 std::string FileSystemName(const std::string& directory) {
   struct statfs found = {};
   if (statfs(directory.c_str(), &found) != 0) return "unknown";

@@ -7,6 +7,8 @@
 
 namespace eventlog::bench {
 
+inline constexpr int kQuickRepetitions = 3;
+
 struct Settings {
   bool quick = false;
   bool oversubscribe = false;      // run two busy processes per CPU concurrently

@@ -331,7 +331,8 @@ Benchmarks GuestBenchmarks(const Settings& settings) {
        .versus = "with 8 workers",
        .bar = AtMost(1.5, 1),
        .measure = [=] { return Compared(CpuPerJob(parent, 80), CpuPerJob(parent, 8)); },
-       .remark = "CPU time of all processes per job; the latency is from Append to the worker"},
+       .remark = "CPU time of all processes per job; the latency is from Append to the worker",
+       .is_slow = true},
       {.name = "guests_idle_cpu_of_owner",
        .unit = "microseconds, per second",
        .bar = AtMost(0, 0),
@@ -347,7 +348,8 @@ Benchmarks GuestBenchmarks(const Settings& settings) {
        .versus = "with 100 topics",
        .bar = AtMost(2, 1),
        .measure = [=] { return new_topics->Measure(); },
-       .remark = "15 topics per repetition, so the p99 is the slowest of them"},
+       .remark = "15 topics per repetition, so the p99 is the slowest of them",
+       .is_slow = true},
   };
 }
 

@@ -218,7 +218,8 @@ Benchmarks SharedBenchmarks(const Settings& settings) {
            .unit = "milliseconds",
            .versus = "the worst",
            .measure = [=] { return WaitsFor(settings, guests, is_killed); },
-           .remark = "the longest append of each guest, which appends every millisecond"});
+           .remark = "the longest append of each guest, which appends every millisecond",
+           .is_slow = guests == 64});
     }
   }
   return benchmarks;
