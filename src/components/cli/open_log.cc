@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/output.h"
+#include "eventlog/errors.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
