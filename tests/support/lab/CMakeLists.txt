@@ -27,7 +27,7 @@ add_executable(torture torture.cc)
 target_link_libraries(torture PRIVATE eventlog_system_calls CLI11::CLI11)
 # The rolling upgrade campaign needs an installation of an older version. The environment variable
 # sets the cache entry, so that `./dev torture` can pass it on.
-set(EVENTLOG_OLD_PREFIX "" CACHE PATH "Installation of an older eventlog, for rolling upgrade tests")
+set(EVENTLOG_OLD_PREFIX "" CACHE PATH "An installed older eventlog, for rolling upgrade tests")
 if(DEFINED ENV{EVENTLOG_OLD_PREFIX})
   set_property(CACHE EVENTLOG_OLD_PREFIX PROPERTY VALUE "$ENV{EVENTLOG_OLD_PREFIX}")
 endif()
