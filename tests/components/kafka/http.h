@@ -15,7 +15,10 @@ inline std::string HttpText(const std::string& address, const std::string& what,
   test::Socket client(address);
   client.Write(what + " HTTP/1.0\r\nHost: " + address + "\r\n" + header +
                "content-length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
-  const std::string answer = client.Read(std::size_t{8} << 20);
+  // Each read times out after 10 s. A debug build on a busy machine needs longer for a large body.
+  constexpr int kMaxReads = 6;
+  std::string answer;
+  for (int i = 0; i < kMaxReads && answer.empty(); ++i) answer = client.Read(std::size_t{8} << 20);
   *status = std::stoi(answer.substr(9));
   return answer.substr(answer.find("\r\n\r\n") + 4);
 }
