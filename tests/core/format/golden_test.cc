@@ -2,39 +2,21 @@
 // those of the current version. EVENTLOG_UPDATE_GOLDEN=1 rewrites them, for an unreleased version.
 //
 // All tests here cover [promise:released-formats].
-#include <lz4.h>
+#include "support/golden.h"
 
-#include <cstdlib>
-#include <fstream>
-#include <iterator>
+#include <lz4.h>
 
 #include "core/format/fixtures.h"
 #include "format/watermark_note.h"
 #include "support/catch.h"
-#include "support/paths.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
+using test::Golden;
+using test::OldGolden;
+
 uint64_t Seed() { return FixtureIdentity().Seed(); }
-
-std::string GoldenPath(const std::string& name, int version) {
-  return test::SourcePath("tests/support/golden/v" + std::to_string(version) + "/" + name + ".bin");
-}
-
-std::string OldGolden(const std::string& name, int version) {
-  std::ifstream file(GoldenPath(name, version), std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
-// Returns the golden file's bytes. With EVENTLOG_UPDATE_GOLDEN, first writes `encoded` to it.
-std::string Golden(const std::string& name, const std::string& encoded, int version = 1) {
-  const char* update = std::getenv("EVENTLOG_UPDATE_GOLDEN");
-  if (update != nullptr && std::string_view(update) == "1") {
-    std::ofstream(GoldenPath(name, version), std::ios::binary) << encoded;
-  }
-  return OldGolden(name, version);
-}
 
 // Returns the records of a golden batch, and compares its header with `expected` where possible.
 std::string RecordsOf(const std::string& batch, const BatchHeader& expected) {
