@@ -35,7 +35,7 @@ set(linux
   base/checksum_avx2 base/fork_guard base/futex base/system_random base/thread
   io/absolute_path io/descriptor io/directory_lock io/event_fd io/file_identity io/file_watch
   io/local_socket io/network_file_system io/owned_descriptor io/posix_file io/posix_file_system
-  io/presence io/secret_file io/shared_memory
+  io/directory_handle io/poller io/presence io/secret_file io/shared_memory
   client/log_backup engine/engine_read_only engine/engine_shared engine/log_tailer
   engine/partition_tailer
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls

@@ -3,7 +3,7 @@ target_sources(eventlog PRIVATE
   fork_guard.cc futex.cc gate.cc health.cc interruptible.cc mutex.cc system_clock.cc
   system_random.cc thread.cc utf8.cc uuid.cc wake_word.cc worker.cc)
 target_sources(eventlog_cold PRIVATE
-  did_you_mean.cc storage_errors.cc)
+  change_table.cc did_you_mean.cc storage_errors.cc)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_sources(eventlog PRIVATE checksum_avx2.cc)
   set_source_files_properties(checksum_avx2.cc TARGET_DIRECTORY eventlog PROPERTIES

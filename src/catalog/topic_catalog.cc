@@ -16,14 +16,8 @@ namespace {
 constexpr int32_t kNoIdLeft = std::numeric_limits<int32_t>::max();
 
 void MakeChange(CatalogChange change, CatalogFile* catalog) {
-  if (change.removed_id.has_value()) {
-    const CatalogTopic* const removed = FindCatalogTopic(*catalog, *change.removed_id);
-    catalog->topics.erase(catalog->topics.begin() + (removed - catalog->topics.data()));
-  }
-  for (CatalogTopic& topic : change.topics) {
-    const bool is_put = PutCatalogTopic(std::move(topic), catalog);
-    EVENTLOG_ASSERT(is_put);
-  }
+  const bool is_applied = ApplyCatalogChange(std::move(change), catalog);
+  EVENTLOG_ASSERT(is_applied);
 }
 
 absl::Status UnknownTopic(int32_t id) {
@@ -55,14 +49,37 @@ absl::Status TopicCatalog::Settle() {
   return file_.Settle();
 }
 
-absl::Status TopicCatalog::Take(CatalogFile stored) {
-  for (const CatalogTopic& topic : stored.topics) {
+absl::Status TopicCatalog::CheckConfigs(const std::vector<CatalogTopic>& topics) const {
+  for (const CatalogTopic& topic : topics) {
     auto config = FromConfigPairs(topic.partitions, topic.configs);
     if (!config.ok()) return Annotate(config.status(), path_ + ": topic " + topic.name);
   }
+  return absl::OkStatus();
+}
+
+absl::Status TopicCatalog::Take(CatalogFile stored) {
+  EVENTLOG_RETURN_IF_ERROR(CheckConfigs(stored.topics));
   MutexLock lock(&mutex_);
   catalog_ = std::move(stored);
   return absl::OkStatus();
+}
+
+absl::Status TopicCatalog::Take(CatalogChange stored) {
+  EVENTLOG_RETURN_IF_ERROR(CheckConfigs(stored.topics));
+  MutexLock lock(&mutex_);
+  MakeChange(std::move(stored), &catalog_);
+  return absl::OkStatus();
+}
+
+void TopicCatalog::AnnounceIn(ChangeTable* changes) {
+  MutexLock change(&change_mutex_);
+  changes_ = changes;
+}
+
+std::string TopicCatalog::NameOf(int32_t id) const {
+  MutexLock lock(&mutex_);
+  const CatalogTopic* const topic = FindCatalogTopic(catalog_, id);
+  return topic == nullptr ? std::string() : topic->name;
 }
 
 Uuid TopicCatalog::log_id() const {
@@ -88,6 +105,7 @@ CatalogFile TopicCatalog::Copy() const {
 }
 
 absl::Status TopicCatalog::Change(CatalogChange change) {
+  const ChangeTable::MetadataChange announced(changes_);
   EVENTLOG_ASSIGN_OR_RETURN(const bool is_added, is_stored_ ? file_.Add(change) : true);
   if (!is_added) {
     CatalogFile changed = Copy();
@@ -100,6 +118,7 @@ absl::Status TopicCatalog::Change(CatalogChange change) {
 }
 
 absl::Status TopicCatalog::Replace(CatalogFile changed) {
+  const ChangeTable::MetadataChange announced(changes_);
   if (is_stored_) EVENTLOG_RETURN_IF_ERROR(file_.Replace(changed));
   MutexLock lock(&mutex_);
   catalog_ = std::move(changed);

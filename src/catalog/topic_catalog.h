@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/change_table.h"
 #include "base/mutex.h"
 #include "base/uuid.h"
 #include "catalog/catalog_writer.h"
@@ -38,11 +39,17 @@ class TopicCatalog {
   // Like Load, for a catalog file that the caller has already read. Fails with Unimplemented
   // (kNewerFormat) if a topic has an unknown config.
   absl::Status Take(CatalogFile stored);
+  // Like Take, for a change that the writer has appended to the file that was last taken.
+  absl::Status Take(CatalogChange stored);
+  // Announces all later changes in this table, or in none if it is null.
+  void AnnounceIn(ChangeTable* changes);
 
   Uuid log_id() const;
   HandOver hand_over() const;
   int32_t next_topic_id() const;
   std::vector<CatalogTopic> topics() const;
+  // Returns an empty string if no topic has this id.
+  std::string NameOf(int32_t id) const;
 
   // Builds the catalog entry for a new topic and adds it to `drafts`, without changing the catalog.
   // The caller later passes all drafts to a single Put, and no other Put may run in between. The
@@ -64,11 +71,13 @@ class TopicCatalog {
   absl::Status Change(CatalogChange change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
   absl::Status Replace(CatalogFile changed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
   CatalogFile Copy() const;
+  absl::Status CheckConfigs(const std::vector<CatalogTopic>& topics) const;
 
   const bool is_stored_;
   const std::string path_;
   Mutex change_mutex_;  // serializes changes; acquired before mutex_
   CatalogWriter file_ ABSL_GUARDED_BY(change_mutex_);
+  ChangeTable* changes_ ABSL_GUARDED_BY(change_mutex_) = nullptr;
   mutable Mutex mutex_;
   CatalogFile catalog_ ABSL_GUARDED_BY(mutex_);
 };

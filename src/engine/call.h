@@ -40,7 +40,13 @@ class Call {
 class ReadingCall {
  public:
   explicit ReadingCall(Engine* engine)
-      : call_(engine), status_(call_.status().ok() ? engine->Refresh() : call_.status()) {}
+      : ReadingCall(engine, [](Tailer* tailer) { return tailer->Refresh(); }) {}
+  // For a call that needs only some data, which `refresh` loads from the Tailer.
+  template <typename Refresh>
+  ReadingCall(Engine* engine, Refresh refresh)
+      : call_(engine),
+        status_(call_.status().ok() && engine->is_guest() ? refresh(engine->role().tailer())
+                                                          : call_.status()) {}
   const absl::Status& status() const { return status_; }
 
  private:

@@ -126,6 +126,7 @@ absl::Status Checkpointer::TrimInternalTopicsInMemory() {
 }
 
 absl::Status Checkpointer::Replace(const Checkpoint& checkpoint) {
+  const ChangeTable::MetadataChange announced(log_.storage->changes());
   absl::Status written = WriteCheckpoint(file_.get(), checkpoint);
   if (written.ok() || IsRefusal(written)) return written;
   return log_.health->Poison(Health::Failure::kSegment, written);

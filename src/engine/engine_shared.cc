@@ -21,11 +21,11 @@ absl::Status Engine::Share(std::unique_ptr<Sharing> sharing, int64_t last_id) {
   return scheduler_.Start();
 }
 
-absl::Status Engine::OpenAsOwner(LockedDirectory locked, SyncProof* proof) {
+absl::Status Engine::OpenAsOwner(LockedDirectory locked, const Announcements& announcements) {
   MutexLock lifecycle(&lifecycle_mutex_);
   storage_.SetLock(std::move(locked.lock));
   shared_files_->SwitchTo(std::move(locked.files));
-  journal()->ProveIn(proof);
+  storage_.AnnounceIn(announcements);
   EVENTLOG_RETURN_IF_ERROR(loader_.OpenOrCreate());
   open_ = true;
   ScheduleFirstTasks();
@@ -55,14 +55,14 @@ absl::Status Engine::RefreshTopics() {
   return absl::OkStatus();
 }
 
-absl::Status Engine::FailOver(LockedDirectory* locked, SyncProof* proof,
+absl::Status Engine::FailOver(LockedDirectory* locked, const Announcements& announcements,
                               absl::FunctionRef<void()> claim) {
   // How long to wait for API calls in progress. A call takes longer only if the application's
   // filter or partitioner callback is blocked on the log.
   constexpr absl::Duration kForCallsToLeave = absl::Seconds(2);
   MutexLock lifecycle(&lifecycle_mutex_);
   absl::Status status = gate_.Pause(kForCallsToLeave)
-                            ? RecoverAsOwner(locked, proof)
+                            ? RecoverAsOwner(locked, announcements)
                             : absl::UnavailableError(
                                   "cannot become the owner of the shared log: an API call in this "
                                   "process has not returned");
@@ -77,14 +77,14 @@ absl::Status Engine::FailOver(LockedDirectory* locked, SyncProof* proof,
   return status;
 }
 
-absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, SyncProof* proof) {
+absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, const Announcements& announcements) {
   // The previous owner may have deleted and recreated a topic. This also verifies that the
   // directory still contains the same log.
   EVENTLOG_RETURN_IF_ERROR(role_.tailer()->RefreshTopics());
   const TopicManager::Guard no_topic_change(&topic_manager_);
   role_.tailer()->SetPaused(true);
   shared_files_->SwitchTo(std::move(locked->files));
-  journal()->ProveIn(proof);
+  storage_.AnnounceIn(announcements);
   // Open the checkpoint file anew, because another process may have replaced it since this process
   // last tried to become the owner.
   checkpointer_.OpenFile();
@@ -93,7 +93,7 @@ absl::Status Engine::RecoverAsOwner(LockedDirectory* locked, SyncProof* proof) {
   // The recovery failed, so another process may become the owner. Close everything that could still
   // write to the log's files.
   storage_.CloseFiles();
-  journal()->ProveIn(nullptr);
+  storage_.AnnounceIn();
   shared_files_->SwitchTo(nullptr);
   storage_.files()->ForgetAll();  // a file may have been opened before the switch
   health_.Clear();

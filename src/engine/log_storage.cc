@@ -52,6 +52,12 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
       std::make_unique<TopicCatalog>(options.memory ? nullptr : monitored, options.directory);
 }
 
+void LogStorage::AnnounceIn(Announcements announcements) {
+  journal_->ProveIn(announcements.proof);
+  catalog_->AnnounceIn(announcements.changes.get());
+  changes_ = std::move(announcements.changes);
+}
+
 void LogStorage::CloseFiles() {
   files_->ForgetAll();
   journal_->Close();
@@ -71,6 +77,7 @@ PartitionEnvironment LogStorage::MakePartitionEnvironment() {
           .key_records = key_records_.get(),
           .writer = external_writer_,
           .errors = &errors_,
+          .changes = &changes_,
           .schedule_key_indexing = log_.schedule_key_indexing};
 }
 

@@ -34,8 +34,14 @@ struct StorageEnvironment {
   std::function<void()> schedule_key_indexing = {};
 };
 
-// Thread-safe, except for Open, SetLock, SetExternalWriter and CloseFiles, which only the thread
-// that opens or closes the log may call.
+// The shared memory through which the owner of a shared log informs its guests.
+struct Announcements {
+  SyncProof* proof = nullptr;
+  std::shared_ptr<ChangeTable> changes = {};  // may be null even in the owner
+};
+
+// Thread-safe, except for Open, SetLock, SetExternalWriter, AnnounceIn and CloseFiles, which only
+// the thread that opens or closes the log may call.
 class LogStorage {
  public:
   explicit LogStorage(StorageEnvironment environment);
@@ -47,6 +53,9 @@ class LogStorage {
   void SetLock(std::unique_ptr<File> lock) { lock_ = std::move(lock); }
   // Sets PartitionEnvironment::writer for all partitions that are created afterwards.
   void SetExternalWriter(ExternalWriterView* writer) { external_writer_ = writer; }
+  // Makes the owner of a shared log announce its changes to the guests. Call it before the
+  // recovery, and with a default argument if the recovery fails.
+  void AnnounceIn(Announcements announcements = {});
   // Closes everything that could still write to the log's files. Keeps the lock.
   void CloseFiles();
 
@@ -62,6 +71,7 @@ class LogStorage {
   Journal* journal() const { return journal_.get(); }
   Arena* arena() const { return arena_.get(); }
   TopicCatalog* catalog() const { return catalog_.get(); }
+  ChangeTable* changes() const { return changes_.get(); }  // may be null
   PartitionEnvironment MakePartitionEnvironment();
 
   // Runs `work`. If it fails because the disk is full, deletes the journal's reserve file to free
@@ -83,6 +93,7 @@ class LogStorage {
   std::unique_ptr<Arena> arena_;
   std::unique_ptr<TopicCatalog> catalog_;
   ExternalWriterView* external_writer_ = nullptr;
+  std::shared_ptr<ChangeTable> changes_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -63,10 +63,7 @@ absl::Status LogTailer::RunMaintenance() {
 absl::Status LogTailer::Refresh() {
   const TopicManager::Guard no_topic_change(log_.topic_manager);
   EVENTLOG_RETURN_IF_ERROR(partitions_->Refresh());
-  if (const auto catalog = partitions_->TakeNewCatalog(); catalog.has_value()) {
-    EVENTLOG_RETURN_IF_ERROR(log_.topic_manager->AdoptCatalog(
-        *catalog, [this](const TopicState& topic) { partitions_->FollowNew(topic); }));
-  }
+  EVENTLOG_RETURN_IF_ERROR(AdoptCatalog(no_topic_change));
   if (auto checkpoint = partitions_->TakeNewCheckpoint(); checkpoint.has_value()) {
     log_.checkpointer->SetGeneration(checkpoint->generation);
     // If the state in memory is older than the checkpoint, load it from the checkpoint. It cannot
@@ -84,10 +81,39 @@ absl::Status LogTailer::Refresh() {
 absl::Status LogTailer::RefreshTopics() {
   const TopicManager::Guard no_topic_change(log_.topic_manager);
   EVENTLOG_RETURN_IF_ERROR(partitions_->RefreshMetadata());
-  const auto catalog = partitions_->TakeNewCatalog();
-  if (!catalog.has_value()) return absl::OkStatus();
-  return log_.topic_manager->AdoptCatalog(
-      *catalog, [this](const TopicState& topic) { partitions_->FollowNew(topic); });
+  return AdoptCatalog(no_topic_change);
+}
+
+// Thread-safety analysis cannot see that the guard holds the TopicManager's lock.
+absl::Status LogTailer::AdoptCatalog(const TopicManager::Guard& /*no_topic_change*/)
+    ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  const auto follow = [this](const TopicState& topic) { partitions_->FollowNew(topic); };
+  const PartitionTailer::NewCatalog catalog = partitions_->TakeNewCatalog();
+  absl::Status adopted;
+  if (catalog.whole.has_value()) adopted = log_.topic_manager->AdoptCatalog(*catalog.whole, follow);
+  for (const CatalogChange& change : catalog.changes) {
+    if (adopted.ok()) adopted = log_.topic_manager->AdoptChange(change, follow);
+  }
+  if (!adopted.ok()) partitions_->ForgetCatalog();
+  return adopted;
+}
+
+absl::Status LogTailer::RefreshPartition(const TopicState& topic, int32_t partition) {
+  EVENTLOG_RETURN_IF_ERROR(RefreshTopics());
+  if (partition != kAnyPartition) return partitions_->Refresh(topic.id(), partition, partition);
+  return partitions_->Refresh(topic.id(), 0, topic.size().partitions - 1);
+}
+
+absl::Status LogTailer::RefreshKey(const TopicState& topic, std::string_view key) {
+  EVENTLOG_RETURN_IF_ERROR(RefreshTopics());
+  const auto count = static_cast<int32_t>(topic.partitions().size());
+  if (count == 1 || !topic.key_decides_partition()) {
+    return partitions_->Refresh(topic.id(), 0, count - 1);
+  }
+  // The topic may have grown from one partition. Partition 0 then has older records of every key.
+  EVENTLOG_RETURN_IF_ERROR(partitions_->Refresh(topic.id(), 0, 0));
+  const int32_t home = PartitionForKey(key, count);
+  return partitions_->Refresh(topic.id(), home, home);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -44,6 +45,11 @@ class LogTailer final : public Tailer {
 
   absl::Status Refresh() override;
   absl::Status RefreshTopics() override;
+  absl::Status RefreshPartition(const TopicState& topic, int32_t partition) override;
+  absl::Status RefreshKey(const TopicState& topic, std::string_view key) override;
+  void UseChangeTable(std::shared_ptr<const ChangeTable> changes) override {
+    partitions_->UseChangeTable(std::move(changes));
+  }
   absl::Status RunMaintenance() override;
   void SetPaused(bool paused) override { partitions_->SetPaused(paused); }
   void Stop() override { partitions_->Stop(); }
@@ -52,6 +58,7 @@ class LogTailer final : public Tailer {
   LogTailer(const TailerEnvironment& environment, std::unique_ptr<PartitionTailer> partitions);
   bool has_background_thread() const { return *log_.options->background_thread; }
   void TailWriter();
+  absl::Status AdoptCatalog(const TopicManager::Guard& no_topic_change);
 
   const TailerEnvironment log_;
   const std::unique_ptr<PartitionTailer> partitions_;

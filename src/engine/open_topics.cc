@@ -19,14 +19,15 @@ void OpenTopics::Use(TopicState* topic) const {
   topic->NoteRead();
 }
 
+std::shared_ptr<TopicState> OpenTopics::Peek(std::string_view name) const {
+  MutexLock lock(&mutex_);
+  const auto found = topics_.find(name);
+  return found == topics_.end() ? nullptr : found->second;
+}
+
 absl::StatusOr<std::shared_ptr<TopicState>> OpenTopics::Find(std::string_view name) const {
-  std::shared_ptr<TopicState> topic;
-  {
-    MutexLock lock(&mutex_);
-    const auto found = topics_.find(name);
-    if (found == topics_.end()) return UnknownTopic(name);
-    topic = found->second;
-  }
+  std::shared_ptr<TopicState> topic = Peek(name);
+  if (topic == nullptr) return UnknownTopic(name);
   Use(topic.get());
   return topic;
 }

@@ -39,6 +39,8 @@ class OpenTopics {
   // Like Find by name, but also fails if `id` is not 0 and the topic has a different id. That means
   // the topic was deleted and recreated.
   absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const;
+  // Returns null if no topic has this name. Unlike Find, it does not load the topic's records.
+  std::shared_ptr<TopicState> Peek(std::string_view name) const;
   // Returns null if no topic has this ID.
   std::shared_ptr<TopicState> ById(int32_t id) const;
   // Checks that the topic belongs to this log and is not deleted. Errors: FailedPrecondition

@@ -24,6 +24,7 @@ PartitionTailer::PartitionTailer(std::shared_ptr<inspect::LogMetadata> metadata,
     : metadata_(std::move(metadata)),
       tail_(std::make_shared<inspect::LogTail>(metadata_, clock, std::move(synced))),
       files_(files) {
+  tail_->SelectNone();
   if (!tail_->waits_for_writer()) return;
   const std::string& directory = metadata_->directory();
   watch_.emplace().Add(directory);
@@ -40,10 +41,24 @@ absl::StatusOr<std::unique_ptr<PartitionTailer>> PartitionTailer::Open(
 }
 
 absl::Status PartitionTailer::Refresh() {
+  constexpr int32_t kMax = std::numeric_limits<int32_t>::max();
+  return RefreshRange({0, 0}, {kMax, kMax});
+}
+
+absl::Status PartitionTailer::Refresh(int32_t topic_id, int32_t first, int32_t last) {
+  return RefreshRange({topic_id, first}, {topic_id, last});
+}
+
+void PartitionTailer::UseChangeTable(std::shared_ptr<const ChangeTable> changes) {
+  MutexLock lock(&mutex_);
+  metadata_->UseChangeTable(std::move(changes));
+}
+
+absl::Status PartitionTailer::RefreshRange(const Key& first, const Key& last) {
   MutexLock lock(&mutex_);
   for (int attempts = 1;; ++attempts) {
     missed_ = absl::OkStatus();
-    EVENTLOG_RETURN_IF_ERROR(RefreshOnce());
+    EVENTLOG_RETURN_IF_ERROR(RefreshOnce(first, last));
     // A guest must see every acknowledged record, so it retries a skipped partition now or returns
     // the error. A read-only log leaves the partition to the next refresh.
     if (missed_.ok() || tail_->waits_for_writer()) return absl::OkStatus();
@@ -51,14 +66,51 @@ absl::Status PartitionTailer::Refresh() {
   }
 }
 
-absl::Status PartitionTailer::RefreshOnce() {
+std::optional<int64_t> PartitionTailer::AnnouncedEnd(const Key& key,
+                                                     const Followed& followed) const {
+  if (metadata_->changes() == nullptr || !followed.stored.has_value() || followed.has_failed ||
+      followed.checkpoint != metadata_->checkpoint_version()) {
+    return std::nullopt;
+  }
+  return metadata_->changes()->EndOf(key.first, key.second);
+}
+
+bool PartitionTailer::IsCurrent(const Key& key, const Followed& followed) const {
+  const std::optional<int64_t> end = AnnouncedEnd(key, followed);
+  return end.has_value() && *end <= followed.shown->high_watermark();
+}
+
+bool PartitionTailer::RefreshFromArena(const Key& first, const Key& last) {
+  bool is_arena_read = false;
+  for (auto entry = followed_.lower_bound(first); entry != followed_.end() && entry->first <= last;
+       ++entry) {
+    Followed& followed = entry->second;
+    const std::optional<int64_t> end = AnnouncedEnd(entry->first, followed);
+    if (!end.has_value()) return false;
+    if (*end <= followed.shown->high_watermark()) continue;
+    if (!followed.stored->MayBeInArena()) return false;
+    if (!std::exchange(is_arena_read, true) && !tail_->RefreshArena()) return false;
+    followed.stored->ExtendFromTail();
+    if (followed.stored->end_offset() < *end || !Publish(absl::OkStatus(), &followed).ok()) {
+      return false;
+    }
+  }
+  return true;
+}
+
+absl::Status PartitionTailer::RefreshOnce(const Key& first, const Key& last) {
+  if (metadata_->changes() != nullptr) {
+    EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
+    if (RefreshFromArena(first, last)) return absl::OkStatus();
+  }
   EVENTLOG_RETURN_IF_ERROR(tail_->Refresh());
   // A new generation means that a writer has opened the log. Close the cached files, because the
   // directory may have been replaced by a copy of the log before that.
   if (generation_ != tail_->generation()) files_->ForgetAll();
   generation_ = tail_->generation();
-  for (auto next = followed_.begin(); next != followed_.end();) {
+  for (auto next = followed_.lower_bound(first); next != followed_.end() && next->first <= last;) {
     const auto entry = next++;
+    if (IsCurrent(entry->first, entry->second)) continue;
     if (!Refresh(&entry->second).ok()) followed_.erase(entry);
   }
   return absl::OkStatus();
@@ -66,15 +118,16 @@ absl::Status PartitionTailer::RefreshOnce() {
 
 absl::Status PartitionTailer::RefreshMetadata() {
   MutexLock lock(&mutex_);
-  const int64_t before = metadata_->checkpoint_version();
   EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
   // The writer deletes segments after a checkpoint. Close the cached files, so that the disk space
   // of deleted segments is freed.
-  if (metadata_->checkpoint_version() != before) files_->ForgetAll();
+  const int64_t version = metadata_->checkpoint_version();
+  if (std::exchange(files_version_, version) != version) files_->ForgetAll();
   return absl::OkStatus();
 }
 
 void PartitionTailer::SetPaused(bool paused) {
+  ForgetCatalog();  // a recovery loads the catalog itself
   MutexLock lock(&mutex_);
   is_paused_ = paused;
   // Free the buffered records, which would otherwise stay in memory while this process is the
@@ -89,6 +142,7 @@ absl::Status PartitionTailer::Refresh(Followed* followed) {
     const bool is_as_before = followed->damaged_at == metadata_->checkpoint_version();
     return is_as_before ? absl::OkStatus() : Open(followed);
   }
+  followed->checkpoint = metadata_->checkpoint_version();
   const absl::Status refreshed = std::exchange(followed->has_failed, false)
                                      ? followed->stored->Reload()
                                      : followed->stored->Refresh(followed->files_changed);
@@ -100,6 +154,7 @@ absl::Status PartitionTailer::Open(Followed* followed) {
   const PartitionName& name = followed->shown->name();
   const CatalogTopic* const topic = metadata_->FindTopic(name.topic_id);
   if (topic == nullptr) return Settle(UnknownTopic(name.topic), followed);
+  followed->checkpoint = metadata_->checkpoint_version();
   auto opened = inspect::StoredPartition::Open(tail_, *topic, name.identity.partition,
                                                /*tail_is_new=*/true);
   if (!opened.ok()) return Settle(opened.status(), followed);
@@ -182,12 +237,18 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
   return absl::OkStatus();
 }
 
-std::optional<CatalogFile> PartitionTailer::TakeNewCatalog() {
+PartitionTailer::NewCatalog PartitionTailer::TakeNewCatalog() {
   MutexLock lock(&mutex_);
-  if (std::exchange(catalog_version_, metadata_->catalog_version()) == catalog_version_) {
-    return std::nullopt;
-  }
-  return metadata_->catalog();
+  const int64_t before = std::exchange(catalog_version_, metadata_->catalog_version());
+  if (before == catalog_version_) return {};
+  auto changes = metadata_->TakeCatalogChanges();
+  if (before == 0 || !changes.has_value()) return {.whole = metadata_->catalog()};
+  return {.changes = *std::move(changes)};
+}
+
+void PartitionTailer::ForgetCatalog() {
+  MutexLock lock(&mutex_);
+  catalog_version_ = 0;
 }
 
 std::optional<Checkpoint> PartitionTailer::TakeNewCheckpoint() {
@@ -200,6 +261,7 @@ std::optional<Checkpoint> PartitionTailer::TakeNewCheckpoint() {
 
 void PartitionTailer::Follow(const TopicState& topic) {
   MutexLock lock(&mutex_);
+  tail_->Select(topic.id());
   if (!is_paused_) tail_->Refresh().IgnoreError();  // the next Refresh reports the error
   FollowAll(topic);
 }

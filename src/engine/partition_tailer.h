@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -40,14 +41,24 @@ class PartitionTailer final : public ExternalWriterView {
   // partition fails, the error is reported to that partition's readers, and the next call retries.
   // In a guest, a transient error in one partition is returned to the caller instead.
   absl::Status Refresh();
+  // Like Refresh, for the partitions of one topic from `first` to `last`.
+  absl::Status Refresh(int32_t topic_id, int32_t first, int32_t last);
+  void UseChangeTable(std::shared_ptr<const ChangeTable> changes);
   // Refreshes only the catalog and the checkpoint. Fails like inspect::LogMetadata.
   absl::Status RefreshMetadata();
   // Pauses or resumes tailing. The tailer is paused while this process is the owner and writes the
   // partitions itself.
   void SetPaused(bool paused);
-  // These return the catalog or the checkpoint that the last Refresh read, or nullopt if it has not
-  // changed since the previous call.
-  std::optional<CatalogFile> TakeNewCatalog();
+  // Returns how the catalog that the last Refresh read differs from that of the previous call.
+  struct NewCatalog {
+    std::optional<CatalogFile> whole = {};  // set if the changes are unknown
+    std::vector<CatalogChange> changes = {};
+  };
+  NewCatalog TakeNewCatalog();
+  // Makes the next TakeNewCatalog return the whole catalog.
+  void ForgetCatalog();
+  // Returns the checkpoint that the last Refresh read, or nullopt if it has not changed since the
+  // previous call.
   std::optional<Checkpoint> TakeNewCheckpoint();
   // Starts tailing the topic's partitions, until the topic is deleted.
   void Follow(const TopicState& topic) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -69,6 +80,7 @@ class PartitionTailer final : public ExternalWriterView {
     int64_t damaged_at = 0;   // checkpoint version at which corruption was found
     uint64_t generation = 0;  // log generation at the last publish
     int64_t sealed_end = 0;   // end offset of the segments at the last publish
+    int64_t checkpoint = 0;   // checkpoint version before the files were last read
     bool files_changed = true;
     bool has_failed = false;          // the last refresh had a transient error
     bool is_new = true;               // not seen by Wait yet
@@ -77,7 +89,19 @@ class PartitionTailer final : public ExternalWriterView {
 
   PartitionTailer(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files, Clock* clock,
                   inspect::SyncedByWriter synced);
-  absl::Status RefreshOnce() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // These refresh the partitions from `first` to `last`.
+  using Key = inspect::PartitionKey;
+  absl::Status RefreshRange(const Key& first, const Key& last) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status RefreshOnce(const Key& first, const Key& last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the partition's end offset from the owner's change table, provided that nothing but new
+  // records can have changed in its files.
+  std::optional<int64_t> AnnouncedEnd(const Key& key, const Followed& followed) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Whether the change table proves that the partition's files have nothing new.
+  bool IsCurrent(const Key& key, const Followed& followed) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns true if the partitions are current, or if the arena has all their new records.
+  bool RefreshFromArena(const Key& first, const Key& last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Fails with NotFound (kUnknownTopic) if the topic was deleted.
   absl::Status Refresh(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Open(Followed* followed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -97,9 +121,10 @@ class PartitionTailer final : public ExternalWriterView {
   FileCache* const files_;
   mutable Mutex mutex_;
   uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;  // log generation at the last refresh
-  std::map<inspect::PartitionKey, Followed> followed_ ABSL_GUARDED_BY(mutex_);
+  std::map<Key, Followed> followed_ ABSL_GUARDED_BY(mutex_);
   int64_t catalog_version_ ABSL_GUARDED_BY(mutex_) = 0;     // last seen by TakeNewCatalog
   int64_t checkpoint_version_ ABSL_GUARDED_BY(mutex_) = 0;  // last seen by TakeNewCheckpoint
+  int64_t files_version_ ABSL_GUARDED_BY(mutex_) = 0;  // checkpoint last seen by RefreshMetadata
   // The transient error that made a refresh skip a partition.
   absl::Status missed_ ABSL_GUARDED_BY(mutex_);
   bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;

@@ -1,7 +1,6 @@
 #include "engine/topic_manager.h"
 
 #include <cstddef>
-#include <map>
 #include <set>
 
 #include "base/error.h"
@@ -372,26 +371,36 @@ void TopicManager::AdoptRecovered(RecoveredLog* recovered) {
   log_.topics->Replace(std::move(topics));
 }
 
-absl::Status TopicManager::AdoptCatalog(const CatalogFile& file,
-                                        absl::FunctionRef<void(const TopicState&)> on_topic) {
+absl::Status TopicManager::AdoptCatalog(const CatalogFile& file, OnTopic on_topic) {
   EVENTLOG_RETURN_IF_ERROR(catalog()->Take(file));
-  std::set<int32_t> ids;
-  for (const CatalogTopic& stored : file.topics) ids.insert(stored.id);
-  std::map<int32_t, std::shared_ptr<TopicState>> known;
   for (const auto& [name, topic] : log_.topics->all()) {
-    if (ids.contains(topic->id())) {
-      known[topic->id()] = topic;
-      continue;
-    }
-    topic->MarkDeleted();
-    log_.topics->Remove(*topic);
-    // The files are not removed, because they belong to the writer.
-    for (const auto& partition : topic->partitions()) partition->Delete().IgnoreError();
+    if (FindCatalogTopic(file, topic->id()) == nullptr) AdoptRemoval(topic.get());
   }
-  for (const CatalogTopic& stored : file.topics) {
+  return AdoptTopics(file.topics, on_topic);
+}
+
+absl::Status TopicManager::AdoptChange(const CatalogChange& change, OnTopic on_topic) {
+  const std::shared_ptr<TopicState> removed =
+      change.removed_id.has_value() ? log_.topics->Peek(catalog()->NameOf(*change.removed_id))
+                                    : nullptr;
+  EVENTLOG_RETURN_IF_ERROR(catalog()->Take(change));
+  if (removed != nullptr) AdoptRemoval(removed.get());
+  return AdoptTopics(change.topics, on_topic);
+}
+
+void TopicManager::AdoptRemoval(TopicState* topic) const {
+  topic->MarkDeleted();
+  log_.topics->Remove(*topic);
+  // The files are not removed, because they belong to the writer.
+  for (const auto& partition : topic->partitions()) partition->Delete().IgnoreError();
+}
+
+absl::Status TopicManager::AdoptTopics(const std::vector<CatalogTopic>& topics, OnTopic on_topic) {
+  for (const CatalogTopic& stored : topics) {
     const TopicConfig config = *FromConfigPairs(stored.partitions, stored.configs);
-    std::shared_ptr<TopicState>& topic = known[stored.id];
+    std::shared_ptr<TopicState> topic = log_.topics->Peek(stored.name);
     if (topic == nullptr) topic = log_.new_topic(stored);
+    if (topic->id() != stored.id) return Corrupt("catalog", "two topics are named " + stored.name);
     EVENTLOG_RETURN_IF_ERROR(Publish(topic, stored, config));
     topic->SetConfig(config);
     on_topic(*topic);

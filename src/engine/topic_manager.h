@@ -99,8 +99,11 @@ class TopicManager {
   void AdoptRecovered(RecoveredLog* recovered);
   // In a reader or a guest, makes the open topics match the writer's catalog. Calls `on_topic` for
   // each topic in it.
-  absl::Status AdoptCatalog(const CatalogFile& file,
-                            absl::FunctionRef<void(const TopicState&)> on_topic)
+  using OnTopic = absl::FunctionRef<void(const TopicState&)>;
+  absl::Status AdoptCatalog(const CatalogFile& file, OnTopic on_topic)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Like AdoptCatalog, for one change of the catalog that was last adopted.
+  absl::Status AdoptChange(const CatalogChange& change, OnTopic on_topic)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
  private:
@@ -136,6 +139,8 @@ class TopicManager {
   absl::StatusOr<std::shared_ptr<TopicState>> AddTopic(std::string_view name,
                                                        const TopicConfig& config,
                                                        const Uuid* uuid = nullptr);
+  void AdoptRemoval(TopicState* topic) const;
+  absl::Status AdoptTopics(const std::vector<CatalogTopic>& topics, OnTopic on_topic);
 
   const TopicEnvironment log_;
   Mutex mutex_;  // held during every topic change

@@ -11,7 +11,6 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr uint64_t kLengthMask = (uint64_t{1} << 24) - 1;
 
 ArenaChunkHeader LoadChunkHeader(const char* from) {
   ArenaChunkHeader header;
@@ -78,7 +77,7 @@ absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
                    fmt::format("has generation {}, but the log's newest generation is {}",
                                chunk.generation, generation));
   }
-  const std::size_t bytes = published & kLengthMask;
+  const std::size_t bytes = PublishedBytes(published);
   const std::string_view units = file.substr(kArenaTableBytes + index * kArenaUnitBytes);
   if (bytes == 0 || bytes > chunk.chunk_bytes || chunk.chunk_bytes > units.size()) {
     return Corrupt("arena chunk", "the chunk size or the total record size is out of range");

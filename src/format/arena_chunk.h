@@ -72,6 +72,7 @@ inline uint64_t ChainRecord(uint64_t chain, std::string_view record) {
 // Returns the value of a slot's `published` field for `bytes` bytes of records with the chained
 // hash `chain`. `bytes` must be less than 16 MiB.
 inline uint64_t PublishedWord(std::size_t bytes, uint64_t chain) { return chain << 24 | bytes; }
+inline std::size_t PublishedBytes(uint64_t word) { return word & ((1U << 24) - 1); }
 
 // Returns the records of the chunk in slot `index` of an arena file, as a journal frame. Returns
 // nullopt if the chunk has no published records, or is from a generation before `generation`.

@@ -122,52 +122,69 @@ absl::Status CheckTopics(const CatalogFile& catalog) {
                             : Corrupt("catalog", fmt::format("invalid topic entry: {}", problem));
 }
 
-// Returns the fields of the appended change at room->next, and advances room->next past it. Returns
-// nullopt if that change is incomplete.
-std::optional<std::string_view> TakeChange(std::string_view file, CatalogRoom* room) {
-  const std::string_view rest = file.substr(static_cast<std::size_t>(room->next));
-  ByteReader reader(rest);
+// Removes the first appended change from *bytes, advances room->next past it, and returns its
+// fields. Returns nullopt if that change is incomplete.
+std::optional<std::string_view> TakeChange(std::string_view* bytes, CatalogRoom* room) {
+  ByteReader reader(*bytes);
   const std::string_view fields = reader.ReadString();
-  const std::size_t hashed = rest.size() - reader.remaining();
+  const std::size_t hashed = bytes->size() - reader.remaining();
   const auto hash = reader.Read<uint64_t>();
-  if (!reader.ok() || hash != Hash64(rest.substr(0, hashed), room->last_hash)) return std::nullopt;
+  if (!reader.ok() || hash != Hash64(bytes->substr(0, hashed), room->last_hash))
+    return std::nullopt;
+  bytes->remove_prefix(hashed + sizeof(hash));
   room->next += static_cast<int64_t>(hashed + sizeof(hash));
   room->last_hash = hash;
   return fields;
 }
 
+// Adds the topic, or replaces the one with the same id. Returns false, without changing anything,
+// if no topic has the id and it cannot be assigned.
+bool PutCatalogTopic(CatalogTopic topic, CatalogFile* catalog) {
+  if (const CatalogTopic* const known = FindCatalogTopic(*catalog, topic.id)) {
+    catalog->topics[static_cast<std::size_t>(known - catalog->topics.data())] = std::move(topic);
+    return true;
+  }
+  if (topic.id < catalog->next_topic_id || topic.id == std::numeric_limits<int32_t>::max()) {
+    return false;
+  }
+  catalog->next_topic_id = topic.id + 1;
+  catalog->topics.push_back(std::move(topic));
+  return true;
+}
+
 // Applies the appended changes to *catalog. Deleted topics are erased together at the end, because
 // erasing them one by one would take quadratic time.
 absl::Status DecodeChanges(std::string_view file, CatalogFile* catalog, CatalogRoom* room) {
+  const auto invalid = [] {
+    return Corrupt("catalog", "an appended topic change is truncated or invalid");
+  };
+  auto changes = DecodeCatalogChanges(file.substr(static_cast<std::size_t>(room->next)), room);
+  if (!changes.has_value()) return invalid();
   std::set<int32_t> removed;
-  while (const std::optional<std::string_view> fields = TakeChange(file, room)) {
-    ByteReader reader(*fields);
-    const auto id = reader.Read<int32_t>();
-    bool is_possible =
-        reader.ok() &&
-        (id == -1 || (FindCatalogTopic(*catalog, id) != nullptr && removed.insert(id).second));
-    while (is_possible && reader.remaining() > 0) {
-      CatalogTopic topic;
-      is_possible = ReadTopic(&reader, &topic) && !removed.contains(topic.id) &&
-                    PutCatalogTopic(std::move(topic), catalog);
+  for (auto& [topics, id] : *changes) {
+    if (id.has_value() &&
+        (FindCatalogTopic(*catalog, *id) == nullptr || !removed.insert(*id).second)) {
+      return invalid();
     }
-    if (!is_possible)
-      return Corrupt("catalog", "an appended topic change is truncated or has an invalid topic id");
+    for (CatalogTopic& topic : topics) {
+      if (removed.contains(topic.id) || !PutCatalogTopic(std::move(topic), catalog)) {
+        return invalid();
+      }
+    }
   }
   std::erase_if(catalog->topics, [&](const CatalogTopic& one) { return removed.contains(one.id); });
   if (file.find_first_not_of('\0', static_cast<std::size_t>(room->next)) != file.npos) {
     room->end = room->next;
   }
-  const std::string_view proof = file.substr(kCatalogHeaderBytes, kCatalogProofBytes);
-  CatalogRoom proven = *room;
-  proven.next = LoadLe<int64_t>(proof.data());
-  if (proof != EncodeCatalogProof(proven)) return absl::OkStatus();
-  if (proven.next > room->next || proven.next < room->proven) {
+  const std::optional<int64_t> proven =
+      DecodeCatalogProof(file.substr(kCatalogHeaderBytes, kCatalogProofBytes), *room);
+  if (!proven.has_value()) return absl::OkStatus();
+  if (*proven > room->next || *proven < room->proven) {
     return Corrupt("catalog",
                    fmt::format("the topic change at byte {} is incomplete, although it was fsynced",
                                room->next));
   }
-  room->proven = proven.next;
+  room->proven = *proven;
   return absl::OkStatus();
 }
 
@@ -243,6 +260,31 @@ absl::StatusOr<CatalogFile> DecodeCatalogAndRoom(std::string_view bytes, Catalog
   return catalog;
 }
 
+std::optional<int64_t> DecodeCatalogProof(std::string_view proof, const CatalogRoom& room) {
+  if (proof.size() != kCatalogProofBytes) return std::nullopt;
+  CatalogRoom proven = room;
+  proven.next = LoadLe<int64_t>(proof.data());
+  return proof == EncodeCatalogProof(proven) ? std::optional(proven.next) : std::nullopt;
+}
+
+std::optional<std::vector<CatalogChange>> DecodeCatalogChanges(std::string_view bytes,
+                                                               CatalogRoom* room) {
+  std::vector<CatalogChange> changes;
+  while (const std::optional<std::string_view> fields = TakeChange(&bytes, room)) {
+    ByteReader reader(*fields);
+    CatalogChange& change = changes.emplace_back();
+    if (const auto id = reader.Read<int32_t>(); id != -1) change.removed_id = id;
+    if (!reader.ok()) return std::nullopt;
+    while (reader.remaining() > 0) {
+      CatalogTopic& topic = change.topics.emplace_back();
+      if (!ReadTopic(&reader, &topic) || topic.partitions < 1 || topic.name.empty()) {
+        return std::nullopt;
+      }
+    }
+  }
+  return changes;
+}
+
 const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id) {
   const auto found =
       std::lower_bound(catalog.topics.begin(), catalog.topics.end(), id,
@@ -250,16 +292,15 @@ const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id) {
   return found == catalog.topics.end() || found->id != id ? nullptr : &*found;
 }
 
-bool PutCatalogTopic(CatalogTopic topic, CatalogFile* catalog) {
-  if (const CatalogTopic* const known = FindCatalogTopic(*catalog, topic.id)) {
-    catalog->topics[static_cast<std::size_t>(known - catalog->topics.data())] = std::move(topic);
-    return true;
+bool ApplyCatalogChange(CatalogChange change, CatalogFile* catalog) {
+  if (change.removed_id.has_value()) {
+    const CatalogTopic* const removed = FindCatalogTopic(*catalog, *change.removed_id);
+    if (removed == nullptr) return false;
+    catalog->topics.erase(catalog->topics.begin() + (removed - catalog->topics.data()));
   }
-  if (topic.id < catalog->next_topic_id || topic.id == std::numeric_limits<int32_t>::max()) {
-    return false;
+  for (CatalogTopic& topic : change.topics) {
+    if (!PutCatalogTopic(std::move(topic), catalog)) return false;
   }
-  catalog->next_topic_id = topic.id + 1;
-  catalog->topics.push_back(std::move(topic));
   return true;
 }
 

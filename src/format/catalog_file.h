@@ -123,11 +123,18 @@ std::string EncodeCatalogProof(const CatalogRoom& room);
 // no partitions.
 absl::StatusOr<CatalogFile> DecodeCatalog(std::string_view bytes);
 absl::StatusOr<CatalogFile> DecodeCatalogAndRoom(std::string_view bytes, CatalogRoom* room);
+// Returns the file position up to which `proof` says that the changes are durable. Returns nullopt
+// if it is torn, or belongs to another file than `room`.
+std::optional<int64_t> DecodeCatalogProof(std::string_view proof, const CatalogRoom& room);
+// Decodes the complete changes at the start of `bytes`, which were read at room->next, and advances
+// room->next past them. Returns nullopt if one is malformed.
+std::optional<std::vector<CatalogChange>> DecodeCatalogChanges(std::string_view bytes,
+                                                               CatalogRoom* room);
 
 // Returns null if the catalog has no such topic.
 const CatalogTopic* FindCatalogTopic(const CatalogFile& catalog, int32_t id);
-// Adds the topic, or replaces the one with the same id. Returns false, without changing anything,
-// if no topic has the id and it cannot be assigned, for example because it is below next_topic_id.
-bool PutCatalogTopic(CatalogTopic topic, CatalogFile* catalog);
+// Returns false if the change removes an unknown topic, or adds one whose id cannot be assigned,
+// for example because it is below next_topic_id. The change may then be applied in part.
+bool ApplyCatalogChange(CatalogChange change, CatalogFile* catalog);
 
 }  // namespace eventlog::inline v1::internal

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "base/bytes.h"
 #include "eventlog/status_macros.h"
 #include "format/arena_chunk.h"
 #include "format/file_names.h"
@@ -14,14 +15,6 @@ namespace eventlog::inline v1::inspect {
 namespace {
 
 using internal::kArenaSlotBytes;
-
-// Returns a deep copy of the frame, including its record bytes.
-TailFrame Own(const internal::JournalFrame& frame) {
-  const auto records = std::make_shared<const std::string>(frame.records);
-  TailFrame owned = {.frame = frame, .pin = records};
-  owned.frame.records = *records;
-  return owned;
-}
 
 }  // namespace
 
@@ -36,13 +29,18 @@ absl::Status ArenaFollower::Refresh(const internal::Checkpoint& checkpoint) {
   if (absl::IsNotFound(names.status())) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(names);
   for (const std::string& name : *names) {
-    const auto number = internal::ParseArenaName(name);
-    if (!number.has_value()) continue;
-    const auto file = file_system_->OpenFile(internal::ArenaPath(log_directory_, *number),
+    if (const auto number = internal::ParseArenaName(name)) files_.try_emplace(*number);
+  }
+  return RefreshKnownFiles();
+}
+
+absl::Status ArenaFollower::RefreshKnownFiles() {
+  for (auto& [number, chunks] : files_) {
+    const auto file = file_system_->OpenFile(internal::ArenaPath(log_directory_, number),
                                              FileSystem::Open::kReadOnly);
     if (absl::IsNotFound(file.status())) continue;
     EVENTLOG_RETURN_IF_ERROR(file);
-    EVENTLOG_RETURN_IF_ERROR(ReadFile(file->get(), &files_[*number]));
+    EVENTLOG_RETURN_IF_ERROR(ReadFile(file->get(), &chunks));
   }
   return absl::OkStatus();
 }
@@ -74,13 +72,13 @@ absl::StatusOr<std::optional<TailFrame>> ArenaFollower::ReadChunk(File* file, st
     std::optional<internal::ArenaChunkHeader> header;
     auto frame = internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header);
     if (!frame.ok() && header.has_value() && header->generation == generation_) {
-      const std::size_t most = scratch_.size() - at;
-      const absl::Span<char> records(&scratch_[at],
-                                     std::min<std::size_t>(header->chunk_bytes, most));
+      const std::size_t published = internal::PublishedBytes(
+          internal::LoadLe<uint64_t>(slot.data() + internal::kPublishedAt));
+      const absl::Span<char> records(&scratch_[at], std::min(published, scratch_.size() - at));
       EVENTLOG_RETURN_IF_ERROR(file->ReadAt(static_cast<int64_t>(at), records));
       frame = internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header);
     }
-    if (frame.ok()) return frame->has_value() ? std::optional(Own(**frame)) : std::nullopt;
+    if (frame.ok()) return frame->has_value() ? std::optional(CopyOfFrame(**frame)) : std::nullopt;
     const bool is_newer = header.has_value() && header->generation > generation_;
     if (is_newer || !absl::IsDataLoss(frame.status())) return frame.status();
     const std::string before(slot.data(), slot.size());

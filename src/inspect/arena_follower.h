@@ -26,6 +26,8 @@ class ArenaFollower {
   // (kCorruptData): a chunk has a later generation than `checkpoint`, which means that `checkpoint`
   // is outdated. Unimplemented (kNewerFormat).
   absl::Status Refresh(const internal::Checkpoint& checkpoint);
+  // Like Refresh with the same checkpoint, but does not look for new arena files.
+  absl::Status RefreshKnownFiles();
   // Returns one frame for each chunk that has records, unordered. Valid until the next Refresh.
   std::vector<const TailFrame*> Frames() const;
 

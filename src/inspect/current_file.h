@@ -1,6 +1,6 @@
-// Caches the decoded contents of a catalog or checkpoint file that another process may replace. The
-// file is decoded again only if it was replaced, so checking for changes costs three system calls
-// regardless of the file size.
+// Caches the decoded contents of a file that another process may replace, such as the checkpoint.
+// The file is decoded again only if it was replaced, so checking for changes costs three system
+// calls regardless of the file size.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace eventlog::inline v1::inspect {
 template <typename Contents>
 class CurrentFile {
  public:
-  // `read` is ReadCatalog or ReadCheckpoint.
+  // `read` reads and decodes the file.
   using Read = absl::StatusOr<Contents> (*)(FileSystem* file_system, const std::string& path);
   CurrentFile(FileSystem* file_system, std::string path, Read read)
       : file_system_(file_system), path_(std::move(path)), read_(read) {}
@@ -47,8 +47,7 @@ class CurrentFile {
 
  private:
   // Reads the first bytes of the file. They identify its contents, because the header includes a
-  // checksum of the rest of the file. A catalog can also grow in place; its header is followed by a
-  // field that is updated after each such change.
+  // checksum of the rest of the file.
   absl::StatusOr<std::string> ReadHeader() const {
     EVENTLOG_ASSIGN_OR_RETURN(const auto file,
                               file_system_->OpenFile(path_, FileSystem::Open::kReadOnly));

@@ -31,9 +31,18 @@ void JournalFollower::Start(const internal::Checkpoint& checkpoint) {
   used_.clear();
 }
 
-// Returns the group at `position` if it is complete and has the next sequence number. Most groups
-// are about as large as the previous one, so a single read usually suffices.
-absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file, int64_t position) {
+absl::StatusOr<std::unique_ptr<File>> JournalFollower::OpenFile(uint64_t number) const {
+  auto opened = file_system_->OpenFile(internal::JournalPath(log_directory_, number),
+                                       FileSystem::Open::kReadOnly);
+  if (absl::IsNotFound(opened.status())) return std::unique_ptr<File>();
+  return opened;
+}
+
+// Returns the group at the location if it is complete and has the expected sequence number. Most
+// groups are about as large as the previous one, so a single read usually suffices.
+absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file,
+                                                                const GroupLocation& location) {
+  const int64_t position = location.position;
   scratch_.resize(std::clamp(scratch_.size(), internal::kMaxHeaderBytes, kMaxSpeculativeReadBytes));
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t read_bytes,
                             file->ReadAt(position, absl::MakeSpan(scratch_)));
@@ -45,15 +54,16 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file, int6
   const auto group_bytes = internal::GroupBytes(read, generation_, log_id_);
   if (absl::IsUnimplemented(group_bytes.status())) return group_bytes.status();
   if (!group_bytes.ok()) return Group();
-  if (internal::ReadGroupClaim(read).sequence != sequence_) return Group();
+  if (internal::ReadGroupClaim(read).sequence != location.sequence) return Group();
   auto stored = std::make_shared<StoredGroup>();
+  stored->location = location;
   stored->bytes = read.substr(0, *group_bytes);
   if (stored->bytes.size() < *group_bytes) {
     stored->bytes.resize(*group_bytes);
     EVENTLOG_RETURN_IF_ERROR(file->ReadAt(position, absl::MakeSpan(stored->bytes)));
   }
   auto group = internal::DecodeGroup(stored->bytes, generation_, log_id_);
-  if (!group.ok() || group->sequence != sequence_) return Group();
+  if (!group.ok() || group->sequence != location.sequence) return Group();
   stored->group = *std::move(group);
   scratch_.resize(std::min(*group_bytes, kMaxSpeculativeReadBytes));
   return stored;
@@ -61,14 +71,12 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::GroupAt(File* file, int6
 
 absl::StatusOr<JournalFollower::Group> JournalFollower::NextInFile() {
   if (file_ == nullptr) {
-    auto opened = file_system_->OpenFile(internal::JournalPath(log_directory_, number_),
-                                         FileSystem::Open::kReadOnly);
-    if (absl::IsNotFound(opened.status())) return Group();
-    EVENTLOG_ASSIGN_OR_RETURN(file_, std::move(opened));
+    EVENTLOG_ASSIGN_OR_RETURN(file_, OpenFile(number_));
+    if (file_ == nullptr) return Group();
   }
   for (const int64_t unit : std::array(units_)) {
     const int64_t position = internal::RoundUp(position_, unit);
-    EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file_.get(), position));
+    EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file_.get(), {number_, position, sequence_}));
     if (group == nullptr) continue;
     position_ = position + std::ssize(group->bytes);
     // The alignment depends on whether the writer synced the previous group, which rarely changes.
@@ -87,11 +95,9 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::NextInOtherFile() {
   for (const std::string& name : names) {
     const auto number = internal::ParseJournalName(name);
     if (!number.has_value() || used_.contains(*number)) continue;
-    auto opened = file_system_->OpenFile(internal::JournalPath(log_directory_, *number),
-                                         FileSystem::Open::kReadOnly);
-    if (absl::IsNotFound(opened.status())) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<File> file, std::move(opened));
-    EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file.get(), 0));
+    EVENTLOG_ASSIGN_OR_RETURN(std::unique_ptr<File> file, OpenFile(*number));
+    if (file == nullptr) continue;
+    EVENTLOG_ASSIGN_OR_RETURN(Group group, GroupAt(file.get(), {*number, 0, sequence_}));
     if (group == nullptr) continue;
     number_ = *number;
     position_ = std::ssize(group->bytes);
@@ -101,18 +107,21 @@ absl::StatusOr<JournalFollower::Group> JournalFollower::NextInOtherFile() {
   return Group();
 }
 
-absl::StatusOr<std::vector<std::shared_ptr<const StoredGroup>>> JournalFollower::ReadNew() {
-  std::vector<Group> groups;
-  for (;;) {
-    EVENTLOG_ASSIGN_OR_RETURN(Group group, NextInFile());
-    if (group == nullptr) {
-      EVENTLOG_ASSIGN_OR_RETURN(group, NextInOtherFile());
-    }
-    if (group == nullptr) return groups;
-    groups.push_back(std::move(group));
-    used_.insert(number_);
-    ++sequence_;
+absl::StatusOr<JournalFollower::Group> JournalFollower::ReadNext() {
+  EVENTLOG_ASSIGN_OR_RETURN(Group group, NextInFile());
+  if (group == nullptr) {
+    EVENTLOG_ASSIGN_OR_RETURN(group, NextInOtherFile());
   }
+  if (group == nullptr) return group;
+  used_.insert(number_);
+  ++sequence_;
+  return group;
+}
+
+absl::StatusOr<JournalFollower::Group> JournalFollower::ReadAgain(const GroupLocation& location) {
+  if (location.file == number_ && file_ != nullptr) return GroupAt(file_.get(), location);
+  EVENTLOG_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, OpenFile(location.file));
+  return file == nullptr ? Group() : GroupAt(file.get(), location);
 }
 
 // Syncs only the current journal file. The writer has already synced all earlier files (R3).

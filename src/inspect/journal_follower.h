@@ -7,7 +7,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -17,28 +16,40 @@
 
 namespace eventlog::inline v1::inspect {
 
+struct GroupLocation {
+  uint64_t file = 0;
+  int64_t position = 0;
+  uint64_t sequence = 0;
+};
+
 struct StoredGroup {
+  GroupLocation location = {};
   std::string bytes = {};
   internal::JournalGroup group = {};  // views into `bytes`
 };
 
 class JournalFollower {
  public:
+  using Group = std::shared_ptr<const StoredGroup>;
+
   JournalFollower(FileSystem* file_system, std::string log_directory);
 
   // Positions the reader at the journal group from which recovery would replay after this
   // checkpoint.
   void Start(const internal::Checkpoint& checkpoint);
-  // Returns the journal groups written since the last call. If the writer makes a checkpoint and
-  // reuses journal files during the read, groups are missing from the result. The caller must then
-  // call Start with the new checkpoint. Unimplemented (kNewerFormat).
-  absl::StatusOr<std::vector<std::shared_ptr<const StoredGroup>>> ReadNew();
+  // Returns the next journal group, or null if it has not been written yet. If the writer makes a
+  // checkpoint and reuses journal files, groups are missed. The caller must then call Start with
+  // the new checkpoint. Unimplemented (kNewerFormat).
+  absl::StatusOr<Group> ReadNext();
+  // Reads a group that ReadNext has returned. Returns null if the writer has reused its file.
+  absl::StatusOr<Group> ReadAgain(const GroupLocation& location);
   // Fsyncs all journal groups that were read. This does not affect the writing process.
   absl::Status Sync();
 
  private:
-  using Group = std::shared_ptr<const StoredGroup>;
-  absl::StatusOr<Group> GroupAt(File* file, int64_t position);
+  // Returns null if the file does not exist.
+  absl::StatusOr<std::unique_ptr<File>> OpenFile(uint64_t number) const;
+  absl::StatusOr<Group> GroupAt(File* file, const GroupLocation& location);
   absl::StatusOr<Group> NextInFile();
   absl::StatusOr<Group> NextInOtherFile();
 

@@ -13,7 +13,7 @@ namespace eventlog::inline v1::inspect {
 LogMetadata::LogMetadata(FileSystem* file_system, const std::string& directory)
     : file_system_(file_system),
       directory_(directory),
-      catalog_(file_system, internal::CatalogPath(directory), ReadCatalog),
+      catalog_(file_system, internal::CatalogPath(directory)),
       checkpoint_(file_system, internal::CheckpointPath(directory), ReadCheckpoint) {}
 
 absl::StatusOr<std::shared_ptr<LogMetadata>> LogMetadata::Open(FileSystem* file_system,
@@ -32,7 +32,15 @@ absl::StatusOr<std::shared_ptr<LogMetadata>> LogMetadata::Open(FileSystem* file_
   return opened;
 }
 
+void LogMetadata::UseChangeTable(std::shared_ptr<const internal::ChangeTable> changes) {
+  changes_ = std::move(changes);
+  read_version_.reset();
+}
+
 absl::Status LogMetadata::Refresh() {
+  const auto version = changes_ == nullptr ? std::nullopt : changes_->MetadataVersion();
+  if (version.has_value() && version == read_version_) return absl::OkStatus();
+  read_version_.reset();
   EVENTLOG_RETURN_IF_ERROR(ReadBoth());
   if (catalog().log_id != *log_id_ || checkpoint().log_id != *log_id_) return GoneError();
   is_replaced_ = is_replaced_ || IsReplacedByCopy();
@@ -41,6 +49,7 @@ absl::Status LogMetadata::Refresh() {
                                directory_ + ": the log was replaced by a copy");
   }
   RecordPosition();
+  read_version_ = version;
   return absl::OkStatus();
 }
 

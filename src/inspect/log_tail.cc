@@ -30,6 +30,7 @@ LogTail::LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWr
 // Restarts reading the journal at the current checkpoint. Earlier journal groups are not needed:
 // their records are in segments, or are repeated in the group that the checkpoint references.
 void LogTail::StartAgain() {
+  Forget();
   const internal::Checkpoint& checkpoint = metadata_->checkpoint();
   checkpoint_version_ = metadata_->checkpoint_version();
   // Keep synced_upto_ across checkpoints, but reset it in a new generation, where sequence numbers
@@ -39,14 +40,20 @@ void LogTail::StartAgain() {
   synced_upto_ = std::max(synced_upto_, checkpoint.synced_upto);
   sync_ = ReaderSync();
   journal_.Start(checkpoint);
-  journaled_.clear();
-  unproven_.clear();
 }
 
 void LogTail::Forget() {
   checkpoint_version_ = 0;
   journaled_.clear();
+  skipped_.clear();
+  newly_selected_.clear();
   unproven_.clear();
+}
+
+void LogTail::Select(int32_t topic_id) {
+  if (selected_->insert(topic_id).second && skipped_.contains(topic_id)) {
+    newly_selected_.push_back(topic_id);
+  }
 }
 
 absl::Status LogTail::Refresh() {
@@ -68,13 +75,23 @@ absl::Status LogTail::Refresh() {
   return absl::UnavailableError("the checkpoint changes faster than the journal can be read");
 }
 
+bool LogTail::RefreshArena() {
+  if (checkpoint_version_ != metadata_->checkpoint_version()) return false;
+  const bool is_read = arena_.RefreshKnownFiles().ok();
+  PublishChunks();
+  return is_read;
+}
+
 absl::Status LogTail::ReadOnce() {
   const absl::Status arena = arena_.Refresh(metadata_->checkpoint());
   PublishChunks();
   EVENTLOG_RETURN_IF_ERROR(arena);
-  EVENTLOG_ASSIGN_OR_RETURN(const auto groups, journal_.ReadNew());
-  for (const Group& group : groups) {
+  EVENTLOG_RETURN_IF_ERROR(ReadSkipped());
+  for (;;) {
+    EVENTLOG_ASSIGN_OR_RETURN(const Group group, journal_.ReadNext());
+    if (group == nullptr) return absl::OkStatus();
     synced_upto_ = std::max(synced_upto_, group->group.synced_upto);
+    PublishSynced();
     if (clock_ != nullptr && HasFrame(*group, /*is_durable=*/true)) {
       // A group found by the first Refresh may have been written long ago, so do not wait for the
       // writer to fsync it.
@@ -82,6 +99,21 @@ absl::Status LogTail::ReadOnce() {
     } else {
       Publish(group);
     }
+  }
+}
+
+absl::Status LogTail::ReadSkipped() {
+  for (; !newly_selected_.empty(); newly_selected_.pop_back()) {
+    const int32_t topic_id = newly_selected_.back();
+    for (const GroupLocation& location : skipped_[topic_id]) {
+      EVENTLOG_ASSIGN_OR_RETURN(const Group group, journal_.ReadAgain(location));
+      if (group == nullptr) return absl::UnavailableError("the journal changed during the read");
+      for (const internal::JournalFrame& frame : group->group.frames) {
+        if (frame.topic_id != topic_id || internal::IsWatermarkNote(frame)) continue;
+        PublishFrame(CopyOfFrame(frame));
+      }
+    }
+    skipped_.erase(topic_id);
   }
   return absl::OkStatus();
 }
@@ -138,42 +170,60 @@ bool LogTail::AwaitOwnersSync() {
   return false;
 }
 
+void LogTail::PublishSynced() {
+  while (!unproven_.empty() && unproven_.front().group->group.sequence <= synced_upto_) {
+    Publish(unproven_.front().group);
+    unproven_.pop_front();
+  }
+}
+
 void LogTail::PublishProven() {
-  const auto show = [this] {
-    while (!unproven_.empty() && unproven_.front().group->group.sequence <= synced_upto_) {
-      Publish(unproven_.front().group);
-      unproven_.pop_front();
-    }
-  };
   const bool can_wait = waits_for_writer() || AwaitOwnersSync();
-  show();
+  PublishSynced();
   if (unproven_.empty()) return;
   const absl::Duration waited =
       can_wait ? clock_->Monotonic() - unproven_.front().since : absl::InfiniteDuration();
   if (!sync_.Try(waited, [this] { return journal_.Sync(); })) return;
   synced_upto_ = unproven_.back().group->group.sequence;
-  show();
+  PublishSynced();
 }
 
-// Makes the frames of a journal group visible. The writer may journal records a second time, in a
-// larger frame (R11). A frame that is contained in another is discarded, so that FindAfter needs to
-// check only one frame.
 void LogTail::Publish(const Group& group) {
-  for (const internal::JournalFrame& frame : group->group.frames) {
+  const auto is_skipped = [this](const internal::JournalFrame& frame) {
+    return selected_.has_value() && !internal::IsWatermarkNote(frame) &&
+           !selected_->contains(frame.topic_id);
+  };
+  const auto& frames = group->group.frames;
+  const bool keeps_group = std::none_of(frames.begin(), frames.end(), is_skipped);
+  for (const internal::JournalFrame& frame : frames) {
     if (internal::IsWatermarkNote(frame)) continue;
-    auto& frames = journaled_[{frame.topic_id, frame.partition}];
-    const auto end = frame.end_offset();
-    const auto holder = frames.lower_bound(end);
-    if (holder != frames.end() && holder->second.frame.first_offset <= frame.first_offset) continue;
-    const auto last = frames.upper_bound(end);
-    auto first = last;
-    while (first != frames.begin() &&
-           std::prev(first)->second.frame.first_offset >= frame.first_offset) {
-      --first;
+    if (!is_skipped(frame)) {
+      PublishFrame(keeps_group ? TailFrame{frame, group} : CopyOfFrame(frame));
+      continue;
     }
-    frames.erase(first, last);
-    frames.emplace(end, TailFrame{frame, group});
+    std::vector<GroupLocation>& locations = skipped_[frame.topic_id];
+    if (locations.empty() || locations.back().sequence != group->location.sequence) {
+      locations.push_back(group->location);
+    }
   }
+}
+
+// The writer may journal records a second time, in a larger frame (R11). A frame that is contained
+// in another is discarded, so that FindAfter needs to check only one frame.
+void LogTail::PublishFrame(TailFrame published) {
+  const internal::JournalFrame& frame = published.frame;
+  auto& frames = journaled_[{frame.topic_id, frame.partition}];
+  const auto end = frame.end_offset();
+  const auto holder = frames.lower_bound(end);
+  if (holder != frames.end() && holder->second.frame.first_offset <= frame.first_offset) return;
+  const auto last = frames.upper_bound(end);
+  auto first = last;
+  while (first != frames.begin() &&
+         std::prev(first)->second.frame.first_offset >= frame.first_offset) {
+    --first;
+  }
+  frames.erase(first, last);
+  frames.emplace(end, std::move(published));
 }
 
 const TailFrame* LogTail::Find(const PartitionKey& partition, int64_t offset) const {

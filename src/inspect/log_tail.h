@@ -17,6 +17,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -49,8 +51,16 @@ class LogTail {
   // Reads new records and refreshes the metadata. Returns the errors of LogMetadata, or Unavailable
   // if the checkpoint changes faster than the journal can be read.
   absl::Status Refresh();
+  // Reads only the known arena files, which is much faster than Refresh but may miss records.
+  // Returns false if it could not, for example because the checkpoint has changed since the last
+  // Refresh.
+  bool RefreshArena();
   // Frees the records read from the journal. The next Refresh reads them again.
   void Forget();
+  // Keeps journal records in memory only for the topics that are passed to Select. Call it first.
+  void SelectNone() { selected_.emplace(); }
+  // Makes the next Refresh load this topic's journal records.
+  void Select(int32_t topic_id);
 
   const std::shared_ptr<LogMetadata>& metadata() const { return metadata_; }
   // Returns the clock, or null if this reader also exposes unsynced records.
@@ -72,7 +82,7 @@ class LogTail {
   int64_t EndFrom(const PartitionKey& partition, int64_t offset) const;
 
  private:
-  using Group = std::shared_ptr<const StoredGroup>;
+  using Group = JournalFollower::Group;
   struct Unproven {
     Group group;
     absl::Duration since;  // when the group was first seen
@@ -87,7 +97,11 @@ class LogTail {
   // Returns false if the guest must fsync the journal itself.
   bool AwaitOwnersSync();
   void PublishProven();
+  void PublishSynced();
+  // Publishes the frames of the selected topics, and remembers where the others are.
   void Publish(const Group& group);
+  void PublishFrame(TailFrame published);
+  absl::Status ReadSkipped();
   void StartAgain();
 
   const std::shared_ptr<LogMetadata> metadata_;
@@ -101,7 +115,11 @@ class LogTail {
   std::multimap<PartitionKey, const TailFrame*> chunks_;  // point into arena_
   // Journal frames since the checkpoint, keyed by end offset.
   std::map<PartitionKey, std::map<int64_t, TailFrame>> journaled_;
-  std::deque<Unproven> unproven_;  // journal groups that are not known to be synced
+  std::optional<std::set<int32_t>> selected_;  // topic IDs; nullopt means all
+  // The journal groups with frames that were not kept, by topic ID.
+  std::map<int32_t, std::vector<GroupLocation>> skipped_;
+  std::vector<int32_t> newly_selected_;  // selected topics that are still in skipped_
+  std::deque<Unproven> unproven_;        // journal groups that are not known to be synced
   uint64_t synced_upto_ = 0;
   ReaderSync sync_;
   bool is_read_ = false;     // an earlier Refresh has succeeded

@@ -44,6 +44,8 @@ class StoredPartition {
   // was truncated at that offset, which removed records that Read has already returned. This error
   // is reported once.
   absl::Status Refresh(bool files_changed = true);
+  // Like Refresh after LogTail::RefreshArena. It reads no file, and requires MayBeInArena.
+  void ExtendFromTail() { FindEnd(end_offset_); }
   // Like Refresh, but reloads the partition from scratch. Call it when one of its segment files has
   // disappeared.
   absl::Status Reload();

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 #include <cstring>
 #include <system_error>
 
+#include "absl/time/clock.h"
 #include "base/error.h"
 #include "fmt/format.h"
 #include "io/descriptor.h"
@@ -36,17 +36,26 @@ int CallWithAddress(Call call, int fd, const std::string& path) {
 absl::StatusOr<LocalSocket> NewLocalSocket(const std::string& path) {
   OwnedDescriptor fd(NewSocketDescriptor(AF_UNIX));
   if (fd.get() < 0 || fcntl(fd.get(), F_SETFL, O_NONBLOCK) != 0) {
-    return ErrnoError(errno, "create a socket for", path);
+    return ErrnoError(errno == ENOBUFS ? ENOMEM : errno, "create a socket for", path);
   }
   return LocalSocket(std::move(fd));
 }
 
-std::optional<std::size_t> BytesMoved(ssize_t result) {
+// Pauses after a system call that would otherwise be retried at once, and fail again.
+void PauseAfterShortage() { absl::SleepFor(absl::Milliseconds(1)); }
+
+std::optional<std::size_t> BytesMoved(int fd, ssize_t result) {
   if (result > 0) return static_cast<std::size_t>(result);
-  // Report "0 bytes" instead of a closed connection for errors that may be transient. These include
-  // a shortage of kernel memory, or of buffers for passed descriptors.
-  const bool may_pass = errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
-  return result < 0 && may_pass ? std::optional<std::size_t>(0) : std::nullopt;
+  if (result == 0) return std::nullopt;
+  if (errno == EAGAIN) return 0;
+  if (errno == ENOBUFS || errno == ENOMEM) {
+    PauseAfterShortage();
+    return 0;
+  }
+  // Some errors, such as ETOOMANYREFS, leave the connection open. Both sides would then wait for a
+  // message that was never sent.
+  shutdown(fd, SHUT_RDWR);
+  return std::nullopt;
 }
 
 }  // namespace
@@ -80,27 +89,26 @@ std::optional<std::size_t> LocalSocket::Send(std::string_view bytes, int descrip
     std::memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
   }
   return BytesMoved(
-      RetryOnEintr([&] { return sendmsg(fd(), &message, MSG_DONTWAIT | MSG_NOSIGNAL); }));
+      fd(), RetryOnEintr([&] { return sendmsg(fd(), &message, MSG_DONTWAIT | MSG_NOSIGNAL); }));
 }
 
 std::optional<std::size_t> LocalSocket::Receive(absl::Span<char> bytes,
                                                 std::optional<OwnedDescriptor>* descriptor) {
   if (descriptor == nullptr) {
     return BytesMoved(
-        RetryOnEintr([&] { return recv(fd(), bytes.data(), bytes.size(), MSG_DONTWAIT); }));
+        fd(), RetryOnEintr([&] { return recv(fd(), bytes.data(), bytes.size(), MSG_DONTWAIT); }));
   }
   ssize_t got = 0;
   const int received = ReceiveDescriptor(fd(), bytes, &got);
   if (received >= 0) descriptor->emplace(received);
-  return BytesMoved(got);
+  return BytesMoved(fd(), got);
 }
 
 absl::StatusOr<SocketEndpoint> SocketEndpoint::Find(const std::string& path) {
-  const std::string parent = ParentDirectory(path);
-  OwnedDescriptor directory(OpenDescriptor(AT_FDCWD, parent, O_RDONLY | O_DIRECTORY));
-  if (directory.get() < 0) return PathError(errno, "open", parent);
+  EVENTLOG_ASSIGN_OR_RETURN(DirectoryHandle directory,
+                            DirectoryHandle::Open(ParentDirectory(path)));
   if (path.size() <= kMaxAddressBytes) return SocketEndpoint(std::move(directory), path, path);
-  const std::string by_number = fmt::format("/proc/self/fd/{}", directory.get());
+  const std::string by_number = fmt::format("/proc/self/fd/{}", directory.fd());
   if (!IdentityOf(by_number).has_value()) {
     return MakeError(
         ErrorReason::kInvalidOption,
@@ -130,7 +138,11 @@ absl::StatusOr<LocalSocket> SocketEndpoint::Connect() const {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, NewLocalSocket(path_));
   if (CallWithAddress(connect, socket.fd(), address_) == 0) return socket;
   const int error = errno;
-  if (error == ECONNREFUSED) return absl::NotFoundError("no process is listening at " + path_);
+  // The last three mean that something else is at the path. The owner will replace it.
+  if (error == ECONNREFUSED || error == EPROTOTYPE || error == ENOTSOCK || error == ELOOP) {
+    return absl::NotFoundError("no process is listening at " + path_);
+  }
+  if (error == ENOBUFS) return ErrnoError(ENOMEM, "connect to", path_);
   if (error == EAGAIN) return absl::UnavailableError("too many pending connections at " + path_);
   if (error != EACCES && error != EPERM) return PathError(error, "connect to", path_);
   return absl::PermissionDeniedError(
@@ -139,20 +151,12 @@ absl::StatusOr<LocalSocket> SocketEndpoint::Connect() const {
                   path_, std::generic_category().message(error)));
 }
 
-void SocketEndpoint::Remove() const { unlinkat(directory_.get(), name(), 0); }
-
-std::optional<uid_t> SocketEndpoint::user() const {
-  const OwnedDescriptor file(OpenDescriptor(directory_.get(), name(), O_PATH | O_NOFOLLOW));
-  struct stat status = {};
-  if (file.get() < 0 || fstat(file.get(), &status) != 0) return std::nullopt;
-  return status.st_uid;
-}
-
 void WaitForAny(absl::Span<pollfd> descriptors, absl::Duration timeout) {
   for (pollfd& each : descriptors) each.revents = 0;
   const timespec time = absl::ToTimespec(std::max(timeout, absl::ZeroDuration()));
-  ppoll(descriptors.data(), descriptors.size(),
-        timeout == absl::InfiniteDuration() ? nullptr : &time, nullptr);
+  const int ready = ppoll(descriptors.data(), descriptors.size(),
+                          timeout == absl::InfiniteDuration() ? nullptr : &time, nullptr);
+  if (ready < 0 && errno != EINTR) PauseAfterShortage();
 }
 
 }  // namespace eventlog::inline v1::internal

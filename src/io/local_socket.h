@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "io/directory_handle.h"
 #include "io/owned_descriptor.h"
 
 namespace eventlog::inline v1::internal {
@@ -33,12 +34,12 @@ class LocalSocket {
   // The process at the other end.
   Peer peer() const;
   // Accepts a connection after poll(2) has reported the listening socket as readable. Fails with
-  // ResourceExhausted if the process is out of descriptors. Any other error means that the
-  // connection was aborted.
+  // ResourceExhausted if the process is out of descriptors or memory. After an error, the socket
+  // may still be readable.
   absl::StatusOr<LocalSocket> Accept();
   // Send and Receive return the number of bytes transferred, possibly 0, or nullopt if the
-  // connection is closed. Unless `descriptor` is -1, Send passes that file descriptor to the peer
-  // with the first byte.
+  // connection is closed. Any permanent error closes it for both sides. Unless `descriptor` is -1,
+  // Send passes that file descriptor to the peer with the first byte.
   std::optional<std::size_t> Send(std::string_view bytes, int descriptor = -1);
   // If the peer passed a file descriptor with the bytes, stores it in *descriptor. If `descriptor`
   // is null, the passed descriptor is closed.
@@ -64,16 +65,16 @@ class SocketEndpoint {
   // Connects to the socket. Fails with NotFound if no process is listening, and with Unavailable if
   // the listen backlog is full. May also fail with PermissionDenied or ResourceExhausted.
   absl::StatusOr<LocalSocket> Connect() const;
-  void Remove() const;
-  // Returns the user that owns the socket file, or nullopt if it does not exist.
-  std::optional<uid_t> user() const;
+  void Remove() const { directory_.Remove(path_); }
+  // Describes the socket file. Fails with NotFound if it does not exist.
+  absl::StatusOr<DirectoryHandle::Entry> file() const { return directory_.Find(path_); }
+  const DirectoryHandle& directory() const { return directory_; }
 
  private:
-  SocketEndpoint(OwnedDescriptor directory, std::string path, std::string address)
+  SocketEndpoint(DirectoryHandle directory, std::string path, std::string address)
       : directory_(std::move(directory)), path_(std::move(path)), address_(std::move(address)) {}
-  const char* name() const { return path_.c_str() + path_.rfind('/') + 1; }
 
-  OwnedDescriptor directory_;
+  DirectoryHandle directory_;
   std::string path_;
   std::string address_;  // path_, or an alias under /proc/self/fd if path_ is too long
 };

@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/error.h"
 #include "fmt/format.h"
+#include "multiprocess/liveness_mark.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -19,31 +20,53 @@ bool HasHungUp(const Channel& channel) {
   return events.revents != 0;
 }
 
+absl::Status CheckGuestUser(uid_t user) {
+  // The kernel reports this for a user that this process's user namespace does not map.
+  constexpr uid_t kOverflowUser = 65534;
+  if (user == geteuid() || user == kRoot) return absl::OkStatus();
+  if (user != kOverflowUser) {
+    return absl::PermissionDeniedError(
+        fmt::format("the log belongs to user {}, not to user {}", geteuid(), user));
+  }
+  return absl::PermissionDeniedError(
+      "it does not know the user of this process, probably because it runs in a user namespace "
+      "such as a rootless container; run this process there, or as the user that owns the log");
+}
+
 }  // namespace
 
-Acceptor::Acceptor(const SocketEndpoint* place, int64_t owner, Event* wake, LocalSocket listener,
-                   EventFd stop)
-    : place_(place),
-      owner_(owner),
-      wake_(wake),
-      listener_(std::move(listener)),
-      stop_(std::move(stop)) {}
+Acceptor::Acceptor(const AcceptorOptions& options, EventFd stop)
+    : options_(options), stop_(std::move(stop)) {}
 
-absl::StatusOr<std::unique_ptr<Acceptor>> Acceptor::Open(const SocketEndpoint* place, int64_t owner,
-                                                         Event* wake) {
+absl::StatusOr<std::unique_ptr<Acceptor>> Acceptor::Open(const AcceptorOptions& options) {
   EVENTLOG_ASSIGN_OR_RETURN(EventFd stop, EventFd::Create());
   EVENTLOG_ASSIGN_OR_RETURN(EventFd spare, EventFd::Create());
-  EVENTLOG_ASSIGN_OR_RETURN(LocalSocket listener, place->Listen());
-  std::unique_ptr<Acceptor> acceptor(
-      new Acceptor(place, owner, wake, std::move(listener), std::move(stop)));
+  std::unique_ptr<Acceptor> acceptor(new Acceptor(options, std::move(stop)));
   acceptor->spare_.emplace(std::move(spare));
+  EVENTLOG_RETURN_IF_ERROR(acceptor->Listen());
   EVENTLOG_RETURN_IF_ERROR(acceptor->thread_.Start([open = acceptor.get()] { open->Run(); }));
   return acceptor;
 }
 
 Acceptor::~Acceptor() {
   Stop();
-  place_->Remove();
+  options_.place->Remove();
+}
+
+absl::Status Acceptor::Listen() {
+  EVENTLOG_ASSIGN_OR_RETURN(LocalSocket listener, options_.place->Listen());
+  listener_.emplace(std::move(listener));
+  const auto file = options_.place->file();
+  socket_file_ = file.ok() ? std::optional(file->identity) : std::nullopt;
+  return absl::OkStatus();
+}
+
+// After an error, the next check tries again.
+void Acceptor::ListenAgainIfReplaced() {
+  const auto file = options_.place->file();
+  if (file.ok() ? file->identity == socket_file_ : !absl::IsNotFound(file.status())) return;
+  // If the directory has moved, the socket's path may now belong to another log.
+  if (!options_.place->directory().HasMoved()) Listen().IgnoreError();
 }
 
 void Acceptor::Stop() {
@@ -59,49 +82,58 @@ std::list<Channel> Acceptor::TakeConnections() {
 }
 
 void Acceptor::Run() {
+  std::optional<LivenessMark> mark;
+  if (options_.memory != nullptr && options_.memory->changes() != nullptr) {
+    mark.emplace(options_.memory->changes()->owner_thread());
+  }
   for (;;) {
-    pollfd events[] = {{stop_.fd(), POLLIN, 0}, {listener_.fd(), POLLIN, 0}};
-    WaitForAny(events, absl::InfiniteDuration());
+    pollfd events[] = {{stop_.fd(), POLLIN, 0}, {listener_->fd(), POLLIN, 0}};
+    WaitForAny(events, options_.check_interval);
     if (events[0].revents != 0) return;
-    {
-      // Drop connections that the peer has closed. Otherwise the connections of liveness probes
-      // would accumulate while the server thread is busy.
-      MutexLock lock(&mutex_);
-      connections_.remove_if(HasHungUp);
-    }
-    auto accepted = listener_.Accept();
-    if (accepted.ok()) {
-      Admit(*std::move(accepted));
-    } else if (absl::IsResourceExhausted(accepted.status())) {
-      Reject(accepted.status());
+    if (events[1].revents != 0) {
+      AcceptOne();
+    } else {
+      ListenAgainIfReplaced();
     }
   }
 }
 
-void Acceptor::Admit(LocalSocket socket) {
-  const uid_t user = socket.peer().user;
-  Channel channel(std::move(socket));
-  if (user != geteuid() && user != kRoot) {
-    return channel.Send(
-        Greeting{.owner = owner_,
-                 .refusal = absl::PermissionDeniedError(
-                     fmt::format("the log belongs to user {}, not to user {}", geteuid(), user))});
+void Acceptor::AcceptOne() {
+  {
+    // Drop connections that the peer has closed. Otherwise the connections of liveness probes
+    // would accumulate while the server is busy.
+    MutexLock lock(&mutex_);
+    connections_.remove_if(HasHungUp);
   }
-  channel.Send(Greeting{.owner = owner_});
+  auto accepted = listener_->Accept();
+  accepted.ok() ? Admit(*std::move(accepted)) : Reject(accepted.status());
+}
+
+void Acceptor::Admit(LocalSocket socket) {
+  const absl::Status allowed = CheckGuestUser(socket.peer().user);
+  Channel channel(std::move(socket));
+  const bool offers_table = allowed.ok() && options_.memory != nullptr;
+  channel.Send(Greeting{.owner = options_.owner, .refusal = allowed},
+               offers_table ? options_.memory->changes_descriptor() : -1);
+  if (!allowed.ok()) return;
   {
     MutexLock lock(&mutex_);
     connections_.push_back(std::move(channel));
   }
-  wake_->Set();
+  options_.wake->Set();
 }
 
+// Called if a connection could not be accepted. The usual cause is the descriptor limit.
 void Acceptor::Reject(const absl::Status& why) {
-  spare_.reset();
-  if (auto accepted = listener_.Accept(); accepted.ok()) {
-    Channel(*std::move(accepted)).Send(Greeting{.owner = owner_, .refusal = why});
+  if (absl::IsResourceExhausted(why)) spare_.reset();
+  absl::StatusOr<LocalSocket> accepted =
+      spare_.has_value() ? absl::StatusOr<LocalSocket>(why) : listener_->Accept();
+  if (accepted.ok()) {
+    Channel(*std::move(accepted)).Send(Greeting{.owner = options_.owner, .refusal = why});
   } else {
-    absl::SleepFor(absl::Milliseconds(10));  // another thread took the freed descriptor
+    absl::SleepFor(absl::Milliseconds(10));  // the listener may still be readable
   }
+  if (spare_.has_value()) return;
   if (auto spare = EventFd::Create(); spare.ok()) spare_.emplace(*std::move(spare));
 }
 
@@ -113,7 +145,11 @@ std::string NameOfPeer(const Channel& channel) {
 absl::StatusOr<std::unique_ptr<Channel>> ConnectToOwner(const SocketEndpoint& place) {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, place.Connect());
   const uid_t user = socket.peer().user;
-  if (user == geteuid() || (geteuid() == kRoot && user == place.user())) {
+  const auto owns_socket = [&] {
+    const auto file = place.file();
+    return file.ok() && file->user == user;
+  };
+  if (user == geteuid() || (geteuid() == kRoot && owns_socket())) {
     return std::make_unique<Channel>(std::move(socket));
   }
   return absl::PermissionDeniedError(fmt::format(

@@ -1,6 +1,7 @@
 // Accepts connections from guests. A dedicated thread accepts each connection and sends a Greeting
-// message. That thread does no disk I/O, so a Greeting proves that the owner is alive even during a
-// long recovery or fsync.
+// message. That thread does not read or write the log, so a Greeting proves that the owner is alive
+// even during a long recovery or fsync. If the socket file is removed or replaced, it listens
+// again.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +17,26 @@
 #include "io/event_fd.h"
 #include "io/local_socket.h"
 #include "multiprocess/channel.h"
+#include "multiprocess/owner_memory.h"
 #include "partition/wait_set.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
+// The pointers must outlive the Acceptor.
+struct AcceptorOptions {
+  const SocketEndpoint* place = nullptr;
+  int64_t owner = 0;
+  Event* wake = nullptr;  // set for each new connection
+  // If it has a change table, that is sent with each Greeting, and is valid until Stop.
+  const OwnerMemory* memory = nullptr;
+  absl::Duration check_interval = absl::InfiniteDuration();  // for the socket file
+};
+
 // Used by the process that holds the log's lock. Thread-safe.
 class Acceptor {
  public:
-  // Starts listening. `wake` is set for each new connection. The pointers must outlive this object.
-  // Fails like SocketEndpoint::Listen and Thread::Start.
-  static absl::StatusOr<std::unique_ptr<Acceptor>> Open(const SocketEndpoint* place, int64_t owner,
-                                                        Event* wake);
+  // Starts listening. Fails like SocketEndpoint::Listen and Thread::Start.
+  static absl::StatusOr<std::unique_ptr<Acceptor>> Open(const AcceptorOptions& options);
   ~Acceptor();  // removes the socket
 
   // Returns the connections that were accepted since the last call. Each has been sent its
@@ -37,16 +47,17 @@ class Acceptor {
   void Stop();
 
  private:
-  Acceptor(const SocketEndpoint* place, int64_t owner, Event* wake, LocalSocket listener,
-           EventFd stop);
+  Acceptor(const AcceptorOptions& options, EventFd stop);
+  absl::Status Listen();
+  void ListenAgainIfReplaced();
   void Run();
+  void AcceptOne();
   void Admit(LocalSocket socket);
   void Reject(const absl::Status& why);
 
-  const SocketEndpoint* const place_;
-  const int64_t owner_;
-  Event* const wake_;
-  LocalSocket listener_;
+  const AcceptorOptions options_;
+  std::optional<LocalSocket> listener_;
+  std::optional<FileIdentity> socket_file_;  // of listener_
   EventFd stop_;
   // A spare file descriptor. If the process runs out of descriptors, it is closed, so that a
   // guest's connection can still be accepted and rejected with an error.

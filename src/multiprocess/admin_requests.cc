@@ -121,7 +121,7 @@ class AdminRequestVisitor {
 }  // namespace
 
 // AlterOffsets and DeleteGroup count as slow because, after a failover, they wait for the guests to
-// reconnect. The server thread must stay free to handle those reconnections.
+// reconnect. They would block all group commits meanwhile.
 bool IsSlow(const Request& request) {
   return std::holds_alternative<CompactTopic>(request) ||
          std::holds_alternative<RunMaintenance>(request) ||
@@ -130,7 +130,7 @@ bool IsSlow(const Request& request) {
          std::holds_alternative<DeleteGroup>(request);
 }
 
-Response RunAdminRequest(const Request& request, Receipt* receipt, Engine* engine) {
+Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine* engine) {
   Response response;
   if (std::holds_alternative<ReopenLog>(request)) {
     response.status = engine->Reopen();
@@ -138,9 +138,10 @@ Response RunAdminRequest(const Request& request, Receipt* receipt, Engine* engin
     return response;
   }
   const Call call(engine);
-  response.status = call.status().ok()
-                        ? std::visit(AdminRequestVisitor(receipt, engine, &response), request)
-                        : call.status();
+  response.status = call.status().ok() ? engine->RefreshTopics() : call.status();
+  if (!response.status.ok()) return response;
+  const auto receipt = std::make_shared<Receipt>(page);
+  response.status = std::visit(AdminRequestVisitor(receipt.get(), engine, &response), request);
   return response;
 }
 

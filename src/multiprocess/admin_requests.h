@@ -15,7 +15,7 @@ bool IsSlow(const Request& request);
 
 // Executes any request except AppendRecords, WriteElements and TakeJobs. The caller must not hold a
 // Call (see call.h). Blocks like the log operation that it calls.
-Response RunAdminRequest(const Request& request, Receipt* receipt, Engine* engine);
+Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine* engine);
 
 // Looks up the topic and work queue of a job that a guest has named. Fails with NotFound
 // (kUnknownTopic, kUnknownPartition).

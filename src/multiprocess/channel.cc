@@ -65,8 +65,14 @@ std::optional<std::string_view> Channel::Take() {
 }
 
 std::optional<OwnedDescriptor> Channel::TakeDescriptor() {
+  std::optional<OwnedDescriptor> taken = std::move(received_);
+  received_.reset();
+  return taken;
+}
+
+void Channel::RejectDescriptors() {
   takes_descriptor_ = false;
-  return std::move(received_);
+  received_.reset();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "base/bytes.h"
 #include "io/local_socket.h"
+#include "multiprocess/mailbox.h"
 #include "multiprocess/messages.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -39,12 +40,24 @@ class Channel {
   // while is_sending() is true.
   template <typename Message>
   void Send(const Message& message, int descriptor = -1) {
+    if (descriptor >= 0) to_send_ = descriptor;
+    PostOrSend(message, nullptr);
+  }
+  // Posts the message to the mailbox, which may be null, and returns true. If the mailbox does not
+  // accept it, sends it on the socket instead.
+  template <typename Message>
+  bool PostOrSend(const Message& message, Mailbox* mailbox) {
     const std::size_t at = out_.size();
     out_.append(kLengthBytes, '\0');
     Encode(message, &out_);
-    StoreLe<uint64_t>(&out_[at], out_.size() - at - kLengthBytes);
-    if (descriptor >= 0) to_send_ = descriptor;
+    const std::string_view encoded = std::string_view(out_).substr(at + kLengthBytes);
+    if (mailbox != nullptr && mailbox->Post(encoded)) {
+      out_.resize(at);
+      return true;
+    }
+    StoreLe<uint64_t>(&out_[at], encoded.size());
     Flush();
+    return false;
   }
   // Writes as much buffered output as the socket accepts.
   void Flush();
@@ -58,9 +71,10 @@ class Channel {
   void Receive();
   // Returns the next complete message, if any.
   std::optional<std::string_view> Take();
-  // Returns the file descriptor that the peer has sent so far, if any. Descriptors that the peer
-  // sends after this call are closed.
+  // Returns the file descriptor that the peer has sent since the last call, if any.
   std::optional<OwnedDescriptor> TakeDescriptor();
+  // Closes all descriptors that the peer has sent or will send.
+  void RejectDescriptors();
 
  private:
   static constexpr std::size_t kLengthBytes = sizeof(uint64_t);

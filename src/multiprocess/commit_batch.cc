@@ -27,20 +27,38 @@ absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Pa
     ProducerRecord& record = part->records[i];
     const bool is_named = std::exchange(record.partition, part->partition) != kAnyPartition;
     const absl::Status refused = topic->Check(record);
-    if (!refused.ok()) return WithFailedIndex(refused, i);
     if (!is_named) record.partition = kAnyPartition;  // matters to expected_version: see KeySearch
+    if (!refused.ok()) return WithFailedIndex(refused, i);
   }
   return topic;
+}
+
+// The guest may have read a topic change from the catalog that this process has not applied yet.
+// Waiting for topic changes means waiting for their fsyncs, so do it only if the result may differ.
+absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::CheckLatest(
+    AppendRecords::Part* part) const {
+  if (std::none_of(part->records.begin(), part->records.end(), HasExpectation)) {
+    if (auto topic = Check(part); topic.ok()) return topic;
+  }
+  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
+  return Check(part);
+}
+
+bool CommitBatch::NeedsNoSync(const AppendRecords& request, const Engine& engine) {
+  return std::all_of(request.parts.begin(), request.parts.end(), [&](const auto& part) {
+    const std::shared_ptr<TopicState> topic = engine.topics().Peek(part.topic.name);
+    return topic != nullptr && !topic->NeedsSync();
+  });
 }
 
 void CommitBatch::Add(AppendRecords* request, const ReceiptPage& page, Respond respond) {
   if (request->parts.size() > page.room()) return respond({NoRoomForReceipt()});
   Appending appending = {std::make_shared<Receipt>(page), std::move(respond)};
   std::vector<absl::Status>& results = appending.response.parts;
-  std::vector<std::shared_ptr<TopicState>> topics;
+  absl::InlinedVector<std::shared_ptr<TopicState>, 1> topics;
   std::size_t bytes = 0;
   for (AppendRecords::Part& part : request->parts) {
-    auto topic = Check(&part);
+    auto topic = CheckLatest(&part);
     results.push_back(topic.status());
     if (topic.ok()) topics.push_back(*std::move(topic));
     bytes += MaxEncodedBytes(part.records);
@@ -115,6 +133,7 @@ absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room
                                   Writing* writing) const {
   if (request.elements.empty())
     return absl::InvalidArgumentError("the write request has no elements");
+  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
   for (std::size_t i = 0; i < request.elements.size(); ++i) {
     const absl::Status added = AddElement(request.elements[i], &writing->batch);
     if (!added.ok()) return WithFailedIndex(added, i);

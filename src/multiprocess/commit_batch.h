@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/engine.h"
 #include "engine/write.h"
 #include "multiprocess/messages.h"
@@ -25,11 +26,12 @@ class CommitBatch {
 
   explicit CommitBatch(Engine* engine) : engine_(engine) {}
 
-  // The requests must outlive this object.
+  // Returns whether the request appends only to topics that are acknowledged without an fsync.
+  static bool NeedsNoSync(const AppendRecords& request, const Engine& engine);
+
+  // A request must stay valid until its response.
   void Add(AppendRecords* request, const ReceiptPage& page, Respond respond);
   void Add(const WriteElements& request, const ReceiptPage& page, Respond respond);
-  // Returns whether any request is waiting for Finish.
-  bool has_waiting() const { return !appends_.empty() || !writes_.empty(); }
   // Blocks until all requests are as durable as their topics require.
   void Finish();
 
@@ -38,7 +40,8 @@ class CommitBatch {
     std::shared_ptr<Receipt> receipt;
     Respond respond;
     Response response = {};
-    std::vector<std::optional<PendingAppend>> parts = {};  // nullopt if the result is already set
+    // An entry is nullopt if its result is already set.
+    absl::InlinedVector<std::optional<PendingAppend>, 1> parts = {};
   };
   struct Writing {
     std::shared_ptr<Receipt> receipt;
@@ -48,6 +51,7 @@ class CommitBatch {
   };
 
   absl::StatusOr<std::shared_ptr<TopicState>> Check(AppendRecords::Part* part) const;
+  absl::StatusOr<std::shared_ptr<TopicState>> CheckLatest(AppendRecords::Part* part) const;
   absl::Status Prepare(const WriteElements& request, std::size_t room, Writing* writing) const;
   absl::Status AddElement(const WriteElements::Element& element, WriteBatchState* batch) const;
   void FinishWrites();

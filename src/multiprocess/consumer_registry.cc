@@ -11,7 +11,7 @@ namespace eventlog::inline v1::internal::multiprocess {
 ConsumerRegistry::Registration::~Registration() {
   MutexLock lock(&consumers_->mutex_);
   consumers_->consumers_.erase(id_);
-  consumers_->NoteChange();
+  consumers_->NoteChange(id_);
   if (state_.member.has_value() || state_.worker.has_value()) consumers_->AwaitReported();
 }
 
@@ -24,12 +24,12 @@ absl::Status ConsumerRegistry::Registration::Check() const {
 void ConsumerRegistry::Registration::SetPartitions(std::vector<TopicPartition> partitions) {
   MutexLock lock(&consumers_->mutex_);
   state_.partitions = std::move(partitions);
-  consumers_->NoteChange();
+  consumers_->NoteChange(id_);
 }
 
 void ConsumerRegistry::Registration::NoteFollowed() {
   MutexLock lock(&consumers_->mutex_);
-  if (member_ != nullptr) consumers_->NoteChange();
+  if (member_ != nullptr) consumers_->NoteChange(id_);
 }
 
 void ConsumerRegistry::Registration::SetHasJobs(bool has_jobs) {
@@ -49,7 +49,7 @@ absl::StatusOr<std::unique_ptr<ConsumerRegistry::Registration>> ConsumerRegistry
       presence_.emplace(JournalDirectory(engine_->options().directory)).Show(guest_);
     }
     consumers_[consumer->id()] = consumer.get();
-    NoteChange();
+    NoteChange(consumer->id());
   }
   if (has_group) EVENTLOG_RETURN_IF_ERROR(AwaitConfirmed(*consumer));
   return consumer;
@@ -81,8 +81,9 @@ void ConsumerRegistry::Abandon(int64_t number) {
   monitor_->Set();
 }
 
-void ConsumerRegistry::NoteChange() {
-  if (!std::exchange(has_changed_, true) && has_session_) monitor_->Set();
+void ConsumerRegistry::NoteChange(int64_t id) {
+  if (changed_.empty() && has_session_) monitor_->Set();
+  changed_.insert(id);
 }
 
 void ConsumerRegistry::AwaitReported() {
@@ -112,18 +113,21 @@ bool ConsumerRegistry::has_members() const {
                      [](const auto& consumer) { return consumer.second->member_ != nullptr; });
 }
 
+const RegistrationState& ConsumerRegistry::CurrentState(Registration* consumer) {
+  if (const Membership* const member = consumer->member_) {
+    MemberState& state = *consumer->state_.member;
+    state.has_followed = member->has_followed();  // read first, so Owned() reflects the releases
+    state.owned = member->Owned();
+    state.last_poll_ms = member->last_poll_ms();
+  }
+  return consumer->state_;
+}
+
 std::vector<RegistrationState> ConsumerRegistry::States() {
-  has_changed_ = false;
+  changed_.clear();
   std::vector<RegistrationState> states;
   for (const auto& [id, consumer] : consumers_) {
-    if (consumer->is_refused_.load()) continue;
-    if (const Membership* const member = consumer->member_) {
-      MemberState& state = *consumer->state_.member;
-      state.has_followed = member->has_followed();  // read first, so Owned() reflects the releases
-      state.owned = member->Owned();
-      state.last_poll_ms = member->last_poll_ms();
-    }
-    states.push_back(consumer->state_);
+    if (!consumer->is_refused_.load()) states.push_back(CurrentState(consumer));
   }
   return states;
 }
@@ -139,16 +143,27 @@ Hello ConsumerRegistry::NewHello(uint64_t generation) {
   return {guest_, generation, States(), jobs_.ClaimFromOwner()};
 }
 
-std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls) {
+std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls, bool only_changed) {
   MutexLock lock(&mutex_);
-  const auto has_polled = [](const auto& entry) {
-    const Registration& consumer = *entry.second;
-    return consumer.member_ != nullptr &&
-           consumer.member_->last_poll_ms() != consumer.state_.member->last_poll_ms;
-  };
-  if (has_changed_ ||
-      (with_polls && std::any_of(consumers_.begin(), consumers_.end(), has_polled))) {
-    next_.consumers = States();
+  for (auto entry = consumers_.begin(); with_polls && entry != consumers_.end(); ++entry) {
+    const Registration& consumer = *entry->second;
+    if (consumer.member_ != nullptr && !consumer.is_refused_.load() &&
+        consumer.member_->last_poll_ms() != consumer.state_.member->last_poll_ms) {
+      changed_.insert(consumer.id());
+    }
+  }
+  if (!changed_.empty() && !only_changed) next_.consumers = States();
+  if (!changed_.empty()) {
+    next_.consumers.emplace();
+    next_.removed.emplace();
+  }
+  for (const int64_t id : std::exchange(changed_, {})) {
+    const auto found = consumers_.find(id);
+    if (found == consumers_.end() || found->second->is_refused_.load()) {
+      next_.removed->push_back(id);
+    } else {
+      next_.consumers->push_back(CurrentState(found->second));
+    }
   }
   if (!next_.consumers.has_value() && next_.number == 0 && next_.abandoned.empty())
     return std::nullopt;
@@ -169,7 +184,7 @@ void ConsumerRegistry::Apply(const Notification& notification, const absl::Statu
     } else if (is_change) {
       consumer->member_->SetOwnerChange(*update.change);
       ++consumer->state_.member->changes;
-      has_changed_ = true;
+      changed_.insert(update.id);
     } else if (update.has_jobs) {
       consumer->SetHasJobs(true);
     }
@@ -181,7 +196,7 @@ void ConsumerRegistry::Refuse(Registration* consumer, const absl::Status& why) {
   consumer->state_.is_new = false;
   consumer->refusal_ = OwnCopy(why);
   consumer->is_refused_.store(true);
-  has_changed_ = true;
+  changed_.insert(consumer->id());
   engine_->notifier()->sleepers()->Notify();
 }
 

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -81,8 +82,9 @@ class ConsumerRegistry {
   // Starts a session and returns its first message.
   Hello NewHello(uint64_t generation);
   // Returns the changes since the last report, or nullopt if there are none. With `with_polls`, a
-  // member's new last-poll time counts as a change.
-  std::optional<Report> TakeReport(bool with_polls);
+  // member's new last-poll time counts as a change. With `only_changed`, the report uses
+  // Report::removed.
+  std::optional<Report> TakeReport(bool with_polls, bool only_changed);
   // Applies a notification from the owner. `looked` is the result of loading the committed offsets
   // that its assignment changes depend on. If it is an error, the affected consumers fail with it.
   void Apply(const Notification& notification, const absl::Status& looked);
@@ -95,8 +97,9 @@ class ConsumerRegistry {
   void BecomeOwner(bool keeps_partitions);
 
  private:
+  static const RegistrationState& CurrentState(Registration* consumer);
   std::vector<RegistrationState> States() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteChange(int64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Asks the monitor thread to send the pending changes, and waits briefly for the owner to confirm
   // them. Does not wait for an owner that is known to be unresponsive.
   void AwaitReported() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -116,7 +119,7 @@ class ConsumerRegistry {
   CondVar confirmed_;
   std::map<int64_t, Registration*> consumers_ ABSL_GUARDED_BY(mutex_);
   bool has_session_ ABSL_GUARDED_BY(mutex_) = false;
-  bool has_changed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::set<int64_t> changed_ ABSL_GUARDED_BY(mutex_);  // IDs to report, also of removed consumers
   Report next_ ABSL_GUARDED_BY(mutex_);  // The next report, without its list of registrations.
   // The number of the last report for which the owner's confirmation was requested.
   int64_t last_report_ ABSL_GUARDED_BY(mutex_) = 0;

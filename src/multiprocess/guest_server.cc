@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/error.h"
 #include "engine/call.h"
-#include "engine/offset_records.h"
-#include "format/file_names.h"
 #include "multiprocess/admin_requests.h"
+#include "multiprocess/commit_batch.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -17,272 +17,308 @@ constexpr uint64_t kMaxSessionBytes = uint64_t{64} << 20;
 // minimal records that each go to a different partition.
 constexpr std::size_t kMaxPageBytes = std::size_t{64} << 20;
 
-// Returns the size limit for a request message. It exceeds max_write_bytes because a request
-// contains more than its records, such as a topic name for each element of a write.
-uint64_t MaxRequestBytes(const LogOptions& options) {
-  return 2 * static_cast<uint64_t>(options.max_write_bytes) + (uint64_t{16} << 20);
+// Whether the request relies on the partitions or jobs that its guest holds.
+bool UsesSession(const Request& request) {
+  return std::holds_alternative<WriteElements>(request) ||
+         std::holds_alternative<ReleaseJob>(request) || std::holds_alternative<RejectJob>(request);
+}
+
+// Marks the line's request as begun, or returns why it must not be executed.
+absl::Status BeginRequest(ServedLine* line, const Call& call) {
+  if (!call.status().ok() && !std::holds_alternative<ReopenLog>(*line->request())) {
+    return call.status();
+  }
+  if (line->page()->Begin()) return absl::OkStatus();
+  return absl::CancelledError("the guest cancelled the request before it began");
+}
+
+absl::StatusOr<std::shared_ptr<SharedMemory>> MapLineMemory(
+    const std::optional<OwnedDescriptor>& descriptor, const LineHello& hello) {
+  if (!descriptor.has_value()) return ErrnoError(EMFILE, "receive a descriptor from", "a guest");
+  const std::size_t mailboxes = hello.has_mailboxes.value_or(false) ? sizeof(Mailboxes) : 0;
+  EVENTLOG_ASSIGN_OR_RETURN(
+      auto memory,
+      SharedMemory::Map(*descriptor, ReceiptPage::BytesFor(1) + mailboxes, kMaxPageBytes));
+  if (mailboxes == 0 || memory->bytes().size() % alignof(Mailboxes) == 0) return memory;
+  return absl::InvalidArgumentError("the guest's mailboxes are not aligned");
 }
 
 }  // namespace
 
-GuestServer::GuestServer(Engine* engine, const Times& times, EventFd wake)
-    : engine_(engine), times_(times), wake_fd_(wake.fd()), wake_(std::move(wake)) {}
+GuestServer::GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
+                         Poller poller, EventFd changes_wake, EventFd jobs_wake)
+    : engine_(engine),
+      times_(times),
+      memory_(std::move(memory)),
+      poller_(std::move(poller)),
+      changes_wake_(std::move(changes_wake)),
+      jobs_wake_(std::move(jobs_wake)),
+      sessions_({.engine = engine,
+                 .changes_wake = &changes_wake_.event,
+                 .jobs_wake = &jobs_wake_.event,
+                 .proof = memory_->proof(),
+                 .proof_descriptor = memory_->proof_descriptor()}) {}
 
 absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
                                                                const SocketEndpoint* place,
                                                                int64_t owner, const Times& times) {
-  EVENTLOG_ASSIGN_OR_RETURN(EventFd wake, EventFd::Create());
-  std::unique_ptr<GuestServer> server(new GuestServer(engine, times, std::move(wake)));
-  EVENTLOG_ASSIGN_OR_RETURN(server->proof_,
-                            SharedMemory::Create(sizeof(SyncProof), &server->proof_descriptor_));
-  EVENTLOG_ASSIGN_OR_RETURN(server->acceptor_, Acceptor::Open(place, owner, &server->wake_));
+  auto memory = std::make_unique<OwnerMemory>();
+  EVENTLOG_RETURN_IF_ERROR(memory->Create());
+  EVENTLOG_ASSIGN_OR_RETURN(Poller poller, Poller::Create());
+  EVENTLOG_ASSIGN_OR_RETURN(EventFd changes_wake, EventFd::Create());
+  EVENTLOG_ASSIGN_OR_RETURN(EventFd jobs_wake, EventFd::Create());
+  if (!poller.Arm({changes_wake.fd(), POLLIN, 0}, kChangesId) ||
+      !poller.Arm({jobs_wake.fd(), POLLIN, 0}, kJobsId)) {
+    return ErrnoError(ENOMEM, "watch", "an eventfd");
+  }
+  std::unique_ptr<GuestServer> server(new GuestServer(engine, times, std::move(memory),
+                                                      std::move(poller), std::move(changes_wake),
+                                                      std::move(jobs_wake)));
+  EVENTLOG_ASSIGN_OR_RETURN(server->acceptor_,
+                            Acceptor::Open({.place = place,
+                                            .owner = owner,
+                                            .wake = &server->changes_wake_.event,
+                                            .memory = server->memory_.get(),
+                                            .check_interval = times.check_interval}));
   return server;
 }
 
 void GuestServer::Stop() {
   stops_.store(true);
-  wake_.Set();
+  changes_wake_.event.Set();
 }
 
-void GuestServer::Run(absl::FunctionRef<void()> resume) {
-  constexpr absl::Duration kGuestCheckInterval =
-      absl::Milliseconds(10);  // to notice guests that exit
-  Clock* const clock = Clock::System();
-  const absl::Duration wait_deadline = clock->Monotonic() + times_.for_guests;
-  awaited_.emplace(JournalDirectory(engine_->options().directory));
+void GuestServer::Run(std::function<void()> resume, std::function<void()> check) {
+  {
+    MutexLock lock(&mutex_);
+    const absl::Duration now = Clock::System()->Monotonic();
+    sessions_.AwaitReconnects(now + times_.for_guests, std::move(resume));
+    check_ = std::move(check);
+    next_check_ = now + times_.check_interval;
+  }
+  Serve(/*is_standby=*/false);
+  if (standby_thread_.joinable()) standby_thread_.Join();
+  acceptor_->Stop();
+  slow_requests_.Join(/*all=*/true);
+  MutexLock lock(&mutex_);
+  greeted_.clear();
+  lines_.Clear();
+  commits_ = {};
+  sessions_.Clear();
+}
+
+void GuestServer::Serve(bool is_standby) {
+  Loop loop = {.spinner = MailboxSpinner(&mailbox_room_), .is_standby = is_standby};
+  Lines commit;
+  for (bool waits = false; Dispatch(waits ? AwaitEvents(&loop) : Poller::Ids(), &loop, &commit);) {
+    waits = commit.empty();
+    for (const Line& line : loop.immediate) ExecuteNow(line, waits ? &loop.spinner : nullptr);
+    loop.immediate.clear();
+    if (waits) continue;
+    Commit(commit, std::ssize(commit) <= max_mailboxes_ ? &loop.spinner : nullptr);
+    MutexLock lock(&mutex_);
+    commits_.End();
+    sessions_.ResumeAll();
+  }
+  // Wake the other thread.
+  poller_.SetStandby(true);
+  changes_wake_.event.Set();
+}
+
+Poller::Ids GuestServer::AwaitEvents(Loop* loop) {
+  // The last request may have caused a notification, which must not wait for a spin.
+  if (changes_wake_.event.is_set() || jobs_wake_.event.is_set()) {
+    return poller_.Wait(/*blocks=*/false);
+  }
+  if (!loop->spinner.empty()) {
+    const int64_t now_ns = loop->spinner.Spin();
+    if (now_ns - loop->polled_ns < kSpinNs) return {};
+    loop->polled_ns = now_ns;
+  } else if (loop->is_standby) {
+    {
+      MutexLock lock(&mutex_);
+      if (needs_standby_) poller_.SetStandby(true);
+    }
+    poller_.AwaitStandby();
+  }
+  return poller_.Wait(/*blocks=*/loop->spinner.empty() && !loop->is_standby);
+}
+
+// --- Handling events
+
+bool GuestServer::Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) {
+  const auto route = [&](const Line& line, bool has_request)
+                         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { Route(line, has_request, loop); };
+  MutexLock lock(&mutex_);
+  loop->spinner.Collect(/*all=*/false, route);
+  for (const uint64_t id : ready) Handle(id, loop);
+  *commit = loop->is_standby ? Lines() : commits_.Begin();
+  if (!commit->empty()) {
+    loop->spinner.Collect(/*all=*/true, route);
+    needs_standby_ = true;
+    poller_.SetStandby(true);
+  }
+  for (const Line& line : *commit) {
+    if (UsesSession(*line->request())) sessions_.Pause(line->guest());
+  }
+  RunDueTasks();
   // Even if the log is being closed, keep running until the previous owner's guests have
   // reconnected. A guest that misses one owner loses its partition assignments at the next one.
-  while (!stops_.load() || awaited_.has_value()) {
-    if (awaited_.has_value() &&
-        (clock->Monotonic() >= wait_deadline || !awaited_->HasOthersThan(come_back_))) {
-      awaited_.reset();
-      resume();
-      may_notify_ = true;
-      continue;
-    }
-    SendNotifications();
-    Poll(awaited_.has_value() ? kGuestCheckInterval : notification_due_ - clock->Monotonic());
-    AwaitReturning();
-    DropEnded();
-    ServeRequests();
-    FinishSlowRequests();
-  }
-  acceptor_->Stop();
-  for (Connection& conn : connections_) {
-    if (!conn.slow_thread.joinable()) continue;
-    conn.slow_thread.Join();
-    Respond(conn.response, &conn);
-  }
-  connections_.clear();
-  guests_.store(0);
+  return !stops_.load() || sessions_.awaits_reconnects();
 }
 
-// --- Reading
-
-void GuestServer::Poll(absl::Duration timeout) {
-  events_.assign(1, {wake_fd_, POLLIN, 0});
-  for (const Connection& conn : connections_) {
-    const bool is_heard = !conn.request.has_value() && !conn.has_ended;
-    events_.push_back(is_heard ? conn.channel.ToPoll() : pollfd{-1, 0, 0});
-  }
-  WaitForAny(absl::MakeSpan(events_), timeout);
-  auto event = events_.begin();
-  for (Connection& conn : connections_) {
-    if ((++event)->revents != 0) Read(&conn);
-  }
-  if (events_.front().revents == 0) return;
-  wake_.Clear();
-  may_notify_ = true;
-  for (Channel& channel : acceptor_->TakeConnections()) {
-    connections_.emplace_back(std::move(channel)).channel.set_max_bytes(kMaxSessionBytes);
+void GuestServer::Handle(uint64_t id, Loop* loop) {
+  if (id == Poller::kTimerId) {
+    has_timer_expired_ = true;
+  } else if (id == kJobsId) {
+    jobs_wake_.event.Clear();
+    poller_.Arm({jobs_wake_.fd, POLLIN, 0}, id);
+    sessions_.NoteJobs();
+  } else if (id == kChangesId) {
+    changes_wake_.event.Clear();
+    poller_.Arm({changes_wake_.fd, POLLIN, 0}, id);
+    sessions_.NoteChange();
+    for (Channel& channel : acceptor_->TakeConnections()) {
+      channel.set_max_bytes(kMaxSessionBytes);
+      const uint64_t added = next_id_++;
+      greeted_.try_emplace(added, std::move(channel), &poller_, added);
+      ReadHello(added);
+    }
+  } else if (const Line line = lines_.Find(id)) {
+    Route(line, line->Read(), loop);
+  } else if (!sessions_.Read(id) && greeted_.contains(id)) {
+    ReadHello(id);
   }
 }
 
-// Reads and handles the connection's messages. Reads nothing while earlier responses are still
-// unsent, so a guest that does not read its responses cannot make the buffers grow without bound.
-void GuestServer::Read(Connection* conn) {
-  Channel* const channel = &conn->channel;
-  channel->Flush();
-  if (channel->is_sending()) return;
-  channel->Receive();
-  while (!conn->has_ended && !conn->request.has_value()) {
-    const std::optional<std::string_view> message = channel->Take();
-    if (!message.has_value()) {
-      conn->has_ended = channel->has_ended();
-      return;
-    }
-    if (conn->page.has_value()) {
-      TakeRequest(*message, conn);
-    } else if (conn->session == nullptr) {
-      TakeFirst(*message, conn);
-    } else if (Report report; Decode(*message, &report)) {
-      conn->session->Take(std::move(report));
-      may_notify_ = true;
-    } else {
-      conn->has_ended = true;
-    }
+void GuestServer::ReadHello(uint64_t id) {
+  auto entry = greeted_.extract(id);
+  PolledChannel& channel = entry.mapped();
+  channel.NoteReady();
+  channel.Transfer();
+  const std::optional<std::string_view> message = channel->Take();
+  if (!message.has_value()) {
+    if (!channel->has_ended() && channel.Arm()) greeted_.insert(std::move(entry));
+    return;
   }
-}
-
-void GuestServer::TakeFirst(std::string_view message, Connection* conn) {
-  const std::optional<OwnedDescriptor> descriptor = conn->channel.TakeDescriptor();
   FirstMessage first;
-  conn->has_ended = !Decode(message, &first);
-  if (conn->has_ended) return;
-  if (auto* const hello = std::get_if<Hello>(&first)) return TakeHello(std::move(*hello), conn);
-  const auto memory = descriptor.has_value()
-                          ? SharedMemory::Map(*descriptor, ReceiptPage::BytesFor(1), kMaxPageBytes)
-                          : ErrnoError(EMFILE, "receive a descriptor from", "a guest");
-  conn->channel.Send(Response{memory.status()});
-  conn->has_ended = !memory.ok();
-  if (conn->has_ended) return;
-  conn->guest = std::get<LineHello>(first).guest;
-  conn->page.emplace(*memory);
-  conn->channel.set_max_bytes(MaxRequestBytes(engine_->options()));
-}
-
-void GuestServer::TakeHello(Hello hello, Connection* conn) {
-  conn->has_ended = hello.guest <= 0 || hello.guest > Presence::kMaxNumber;
-  if (conn->has_ended) return;
-  conn->guest = hello.guest;
-  if (Connection* const earlier = std::exchange(sessions_[hello.guest], conn)) {
-    earlier->session.reset();
-    earlier->has_ended = true;
+  if (!Decode(*message, &first)) return;
+  if (auto* const hello = std::get_if<Hello>(&first)) {
+    channel->RejectDescriptors();
+    return sessions_.Add(std::move(channel), std::move(*hello));
   }
-  guests_.store(std::ssize(sessions_));
-  // The guest's group members keep their partitions only if no other consumer can have been
-  // assigned them since. That can have happened if the guest missed an owner, or if this owner has
-  // already stopped waiting for guests to reconnect.
-  const bool keeps_partitions = awaited_.has_value() && come_back_.insert(hello.guest).second &&
-                                hello.generation + 1 == proof()->generation();
-  conn->session =
-      std::make_unique<ServedGuest>(engine_, &wake_, std::move(hello), keeps_partitions);
-  conn->channel.Send(Welcome{engine_->log_time().NowMs(), keeps_partitions},
-                     proof_descriptor_->get());
+  AddLine(std::move(channel), std::get<LineHello>(first));
 }
 
-void GuestServer::TakeRequest(std::string_view message, Connection* conn) {
-  if (Decode(message, &conn->request.emplace())) return;
-  // Respond with an error. If the connection were closed instead, the guest would resend the
-  // request.
-  const uint64_t bytes = conn->channel.last_bytes();
-  Respond({bytes > message.size()
-               ? TooLarge("the call", bytes, "the owner's max_write_bytes",
-                          engine_->options().max_write_bytes)
-               : absl::InvalidArgumentError("the owner of the log cannot decode this request")},
-          conn);
-}
-
-void GuestServer::DropEnded() {
-  connections_.remove_if([this](const Connection& conn) {
-    if (conn.has_ended && conn.session != nullptr) sessions_.erase(conn.guest);
-    return conn.has_ended && !conn.slow_thread.joinable();
-  });
-  guests_.store(std::ssize(sessions_));
-}
-
-// --- Serving
-
-void GuestServer::AwaitReturning() {
-  const auto is_asking = [](const Connection& conn) {
-    return conn.request.has_value() && !conn.slow_thread.joinable();
-  };
-  const auto is_missing = [](const Connection& conn) {
-    return conn.is_expected && !conn.request.has_value() && !conn.has_ended;
-  };
-  if (std::none_of(connections_.begin(), connections_.end(), is_asking)) return;
-  Clock* const clock = Clock::System();
-  const absl::Duration end = clock->Monotonic() + last_sync_ / 2;
-  while (std::any_of(connections_.begin(), connections_.end(), is_missing) &&
-         clock->Monotonic() < end) {
-    Poll(end - clock->Monotonic());
+void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
+  const auto memory = MapLineMemory(channel->TakeDescriptor(), hello);
+  channel->RejectDescriptors();
+  const absl::Status admitted = memory.ok() ? lines_.MakeRoom(hello.guest) : memory.status();
+  if (!admitted.ok()) return channel->Send(Response{admitted});
+  // If the thread cannot be started, one thread serves alone, and the next line tries again.
+  if (!stops_.load() && !standby_thread_.joinable()) {
+    standby_thread_.Start([this] { Serve(/*is_standby=*/true); }).IgnoreError();
   }
-  for (Connection& conn : connections_) conn.is_expected = false;
+  lines_.Add(std::make_shared<ServedLine>(std::move(channel), hello, *memory, engine_->options()));
 }
 
-void GuestServer::ServeRequests() {
-  std::optional<Call> call;
-  CommitBatch commit_batch(engine_);
-  for (Connection& conn : connections_) {
-    if (!conn.request.has_value() || conn.slow_thread.joinable()) continue;
-    if (!call.has_value()) call.emplace(engine_);
-    if (call->status().ok()) engine_->RefreshTopics().IgnoreError();  // cannot fail in the owner
-    const bool is_reopen = std::holds_alternative<ReopenLog>(*conn.request);
-    if (!call->status().ok() && !is_reopen) {
-      Respond({call->status()}, &conn);
-    } else if (!conn.page->Begin()) {
-      Respond({absl::CancelledError("the guest cancelled the request before it began")}, &conn);
-    } else {
-      Begin(&conn, &commit_batch);
+void GuestServer::Route(const Line& line, bool has_request, Loop* loop) {
+  if (!has_request) return lines_.DropIfEnded(*line);
+  const Request& request = *line->request();
+  const auto* const append = std::get_if<AppendRecords>(&request);
+  if (append != nullptr ? CommitBatch::NeedsNoSync(*append, *engine_)
+                        : std::holds_alternative<TakeJobs>(request) || IsSlow(request)) {
+    loop->immediate.push_back(line);
+  } else {
+    commits_.Push(line);
+  }
+}
+
+void GuestServer::RunDueTasks() {
+  const bool has_expired = std::exchange(has_timer_expired_, false);
+  if (has_expired || sessions_.due() == -absl::InfiniteDuration()) {
+    const absl::Duration now = Clock::System()->Monotonic();
+    while (sessions_.due() <= now) sessions_.Step(Clock::System()->Monotonic());
+    if (next_check_ <= now) {
+      next_check_ = now + times_.check_interval;
+      slow_requests_.Join(/*all=*/false);
+      check_();
     }
   }
-  if (!commit_batch.has_waiting()) return;
-  for (Connection& conn : connections_) {
-    conn.is_expected = conn.request.has_value() && !conn.slow_thread.joinable();
-  }
-  const absl::Duration begun = Clock::System()->Monotonic();
-  commit_batch.Finish();
-  last_sync_ = Clock::System()->Monotonic() - begun;
+  const absl::Duration due = std::min({sessions_.due(), commits_.due(), next_check_});
+  if (std::exchange(timer_, due) == due && !has_expired) return;
+  poller_.SetTimer(due - Clock::System()->Monotonic());
 }
 
-void GuestServer::Begin(Connection* conn, CommitBatch* commit_batch) {
-  Request* const request = &*conn->request;
-  const auto respond = [conn](const Response& response) { Respond(response, conn); };
-  if (auto* const append = std::get_if<AppendRecords>(request)) {
-    commit_batch->Add(append, *conn->page, respond);
-  } else if (const auto* const write = std::get_if<WriteElements>(request)) {
-    commit_batch->Add(*write, *conn->page, respond);
-  } else if (const auto* const take = std::get_if<TakeJobs>(request)) {
-    // There is no session if the request comes from this process itself, which was a guest when the
-    // call began.
-    const auto session = sessions_.find(conn->guest);
-    respond(session == sessions_.end() ? Response() : session->second->session->TakeJobs(*take));
-  } else if (IsSlow(*request)) {
-    StartSlowRequest(conn);
+// --- Executing requests
+
+void GuestServer::ExecuteNow(const Line& line, MailboxSpinner* spinner) {
+  const Call call(engine_);
+  const auto respond = [&](const Response& response) {
+    MutexLock lock(&mutex_);
+    Respond(line, response, spinner);
+  };
+  if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+    respond({std::move(begun)});
+  } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
+    CommitBatch batch(engine_);
+    batch.Add(append, *line->page(), std::cref(respond));
+    batch.Finish();
+  } else if (const auto* const take = std::get_if<TakeJobs>(line->request())) {
+    MutexLock lock(&mutex_);
+    Respond(line, sessions_.TakeJobs(line->guest(), *take), spinner);
+    RunDueTasks();
   } else {
-    respond(RunAdminRequest(*request, std::make_shared<Receipt>(*conn->page).get(), engine_));
+    StartSlowRequest(line);
   }
 }
 
-void GuestServer::StartSlowRequest(Connection* conn) {
-  const absl::Status started = conn->slow_thread.Start([this, conn] {
-    conn->response =
-        RunAdminRequest(*conn->request, std::make_shared<Receipt>(*conn->page).get(), engine_);
-    conn->has_response.store(true);
-    wake_.Set();
+// Sends the responses together, after disabling the standby thread. The guests' next requests would
+// otherwise wake that thread, only to wait for the lock.
+void GuestServer::Commit(const Lines& lines, MailboxSpinner* spinner) {
+  std::vector<std::pair<const Line*, Response>> responses;
+  responses.reserve(lines.size());
+  const auto add_response = [&](const Line& line, const Response& response) {
+    responses.emplace_back(&line, response);
+    if (responses.size() < lines.size()) return;
+    MutexLock lock(&mutex_);
+    needs_standby_ = false;
+    poller_.SetStandby(false);
+    commits_.NoteResponses(std::ssize(responses));
+    for (const auto& [to, each] : responses) Respond(*to, each, spinner);
+  };
+  const Call call(engine_);
+  CommitBatch batch(engine_);
+  for (const Line& line : lines) {
+    const auto respond = [&add_response, &line](const Response& each) { add_response(line, each); };
+    if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+      respond({std::move(begun)});
+    } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
+      batch.Add(append, *line->page(), respond);
+    } else if (const auto* const write = std::get_if<WriteElements>(line->request())) {
+      batch.Add(*write, *line->page(), respond);
+    } else {
+      respond(RunAdminRequest(*line->request(), *line->page(), engine_));
+    }
+  }
+  batch.Finish();
+}
+
+void GuestServer::StartSlowRequest(const Line& line) {
+  MutexLock lock(&mutex_);
+  slow_requests_.Join(/*all=*/false);
+  const absl::Status started = slow_requests_.Start([this, line] {
+    const Response response = RunAdminRequest(*line->request(), *line->page(), engine_);
+    MutexLock responding(&mutex_);
+    Respond(line, response, nullptr);
   });
-  if (!started.ok()) Respond({Annotate(started, "the owner of the log")}, conn);
+  if (!started.ok()) Respond(line, {Annotate(started, "the owner of the log")}, nullptr);
 }
 
-void GuestServer::FinishSlowRequests() {
-  for (Connection& conn : connections_) {
-    if (!conn.slow_thread.joinable() || !conn.has_response.exchange(false)) continue;
-    conn.slow_thread.Join();
-    Respond(std::exchange(conn.response, {}), &conn);
-  }
-}
-
-void GuestServer::Respond(const Response& response, Connection* conn) {
-  // kClosed means that the owner is closing its own Log, which is not an error for the guest.
-  // Disconnect instead of responding, so that the guest retries with the next owner as it would
-  // after a crash.
-  if (ReasonOf(response.status) == ErrorReason::kClosed) {
-    conn->has_ended = true;
-  } else {
-    conn->channel.Send(response);
-  }
-  conn->request.reset();
-}
-
-void GuestServer::SendNotifications() {
-  if (!std::exchange(may_notify_, false) && notification_due_ == absl::InfiniteDuration()) return;
-  absl::Duration until = absl::InfiniteDuration();
-  for (const auto& [guest, conn] : sessions_) {
-    if (const std::optional<Notification> notification = conn->session->TakeNotification())
-      conn->channel.Send(*notification);
-    until = std::min(until, conn->session->UntilDue());
-  }
-  notification_due_ = Clock::System()->Monotonic() + until;
+void GuestServer::Respond(const Line& line, const Response& response, MailboxSpinner* spinner) {
+  if (spinner != nullptr) spinner->Add(line);
+  line->Respond(response);
+  lines_.DropIfEnded(*line);
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

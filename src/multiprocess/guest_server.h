@@ -1,31 +1,32 @@
-// The owner's event loop, which serves all guests on one thread. Each iteration reads from all
-// connections, starts every request, waits for one group commit, and sends the responses and
-// notifications.
+// The owner's event loop, which serves all guests. A request that needs no fsync is executed as
+// soon as it is read. All others wait in a queue, and are executed together as a group commit.
+// During that commit, a standby thread runs the loop, so that other requests do not wait for the
+// fsync.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
-#include <list>
+#include <functional>
 #include <map>
 #include <memory>
-#include <optional>
-#include <set>
-#include <string_view>
-#include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "base/thread.h"
 #include "engine/engine.h"
-#include "io/presence.h"
-#include "io/shared_memory.h"
+#include "io/poller.h"
 #include "multiprocess/acceptor.h"
-#include "multiprocess/commit_batch.h"
+#include "multiprocess/commit_queue.h"
+#include "multiprocess/guest_sessions.h"
+#include "multiprocess/mailbox_spinner.h"
 #include "multiprocess/open_shared.h"
-#include "multiprocess/served_guest.h"
+#include "multiprocess/owner_memory.h"
+#include "multiprocess/served_lines.h"
+#include "multiprocess/slow_requests.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
+// Thread-safe.
 class GuestServer {
  public:
   // Starts accepting connections; guests then wait until Run is called. Call it while holding the
@@ -34,72 +35,79 @@ class GuestServer {
                                                            const SocketEndpoint* place,
                                                            int64_t owner, const Times& times);
 
-  // Returns the shared memory in which the journal publishes its durable position to guests.
-  SyncProof* proof() const { return reinterpret_cast<SyncProof*>(proof_->bytes().data()); }
-  // Serves guests until Stop. Calls `resume` once the previous owner's guests have reconnected.
-  void Run(absl::FunctionRef<void()> resume);
-  // Stop and guests are thread-safe.
+  Announcements announcements() const { return {memory_->proof(), memory_->changes()}; }
+  // Serves guests until Stop. Calls `resume` once the previous owner's guests have reconnected, and
+  // `check` at every Times::check_interval. Neither may block.
+  void Run(std::function<void()> resume, std::function<void()> check);
   void Stop();
-  int64_t guests() const { return guests_.load(); }
+  int64_t guests() const { return sessions_.size(); }
 
  private:
-  // One connection.
-  struct Connection {
-    explicit Connection(Channel its_channel) : channel(std::move(its_channel)) {}
-
-    Channel channel;
-    bool has_ended = false;
-    int64_t guest = 0;                     // guest ID; 0 until the first message
-    std::unique_ptr<ServedGuest> session;  // null unless this is a session connection
-    // The remaining fields are used only by request connections.
-    std::optional<ReceiptPage> page;
-    std::optional<Request> request;  // received but not yet responded to
-    // Whether this connection took part in the last group commit, and so will probably send again
-    // soon.
-    bool is_expected = false;
-    Thread slow_thread;  // runs a slow request
-    std::atomic<bool> has_response{false};
-    Response response;  // result of the slow request
+  using Line = std::shared_ptr<ServedLine>;
+  using Lines = CommitQueue::Lines;
+  // The state of one of the two threads.
+  struct Loop {
+    MailboxSpinner spinner;
+    Lines immediate = {};  // have requests that this thread executes next
+    int64_t polled_ns = 0;
+    bool is_standby = false;
   };
+  // An Event that wakes one of the threads.
+  struct Wake {
+    explicit Wake(EventFd its_fd) : fd(its_fd.fd()), event(std::move(its_fd)) {}
+    const int fd;
+    Event event;
+  };
+  enum : uint64_t { kChangesId = Poller::kTimerId + 1, kJobsId, kFirstConnectionId };
 
-  GuestServer(Engine* engine, const Times& times, EventFd wake);
-  // Waits for input on any connection and reads it.
-  void Poll(absl::Duration timeout);
-  void Read(Connection* conn);
-  void TakeFirst(std::string_view message, Connection* conn);
-  void TakeHello(Hello hello, Connection* conn);
-  void TakeRequest(std::string_view message, Connection* conn);
-  // Waits briefly for the guests that took part in the last group commit to send their next
-  // requests, so that the next fsync covers those too.
-  void AwaitReturning();
-  void ServeRequests();
-  void Begin(Connection* conn, CommitBatch* commit_batch);
-  void StartSlowRequest(Connection* conn);
-  void FinishSlowRequests();
-  static void Respond(const Response& response, Connection* conn);
-  void SendNotifications();
-  void DropEnded();
+  GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
+              Poller poller, EventFd changes_wake, EventFd jobs_wake);
+  void Serve(bool is_standby);
+  Poller::Ids AwaitEvents(Loop* loop);
+
+  // --- Handling events
+  // Returns false if the server has stopped. Otherwise sets *commit to the requests that this
+  // thread must commit, if any.
+  bool Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Handle(uint64_t id, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ReadHello(uint64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void AddLine(PolledChannel channel, const LineHello& hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Handles a line after input on it, which may have been a request.
+  void Route(const Line& line, bool has_request, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void RunDueTasks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // --- Executing requests. If `spinner` is set, it then waits for the lines' next requests.
+  void ExecuteNow(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Commit(const Lines& lines, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void StartSlowRequest(const Line& line) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Respond(const Line& line, const Response& response, MailboxSpinner* spinner)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Engine* const engine_;
   const Times times_;
-  const int wake_fd_;
-  Event wake_;
-  std::optional<OwnedDescriptor> proof_descriptor_;
-  std::shared_ptr<SharedMemory> proof_;
+  const int max_mailboxes_ = MailboxSpinner::MaxMailboxes();
+  const std::unique_ptr<OwnerMemory> memory_;
+  Poller poller_;
+  Wake changes_wake_;  // also for new connections and for Stop
+  Wake jobs_wake_;
   std::unique_ptr<Acceptor> acceptor_;
   std::atomic<bool> stops_{false};
-  std::atomic<int64_t> guests_{0};
 
-  // The fields below are accessed only by the server thread.
-  std::list<Connection> connections_;
-  std::map<int64_t, Connection*> sessions_;  // by guest ID
-  std::vector<pollfd> events_;               // wake_ first, then one per connection
-  bool may_notify_ = false;
-  absl::Duration notification_due_ = absl::InfiniteDuration();
-  absl::Duration last_sync_;  // duration of the last group commit
-  // Set while the server waits for the previous owner's guests to reconnect.
-  std::optional<Presence> awaited_;
-  std::set<int64_t> come_back_;
+  // Not held during an fsync. Acquired before all of the engine's locks.
+  Mutex mutex_;
+  Thread standby_thread_;  // started with the first request line
+  SlowRequests slow_requests_;
+  GuestSessions sessions_;
+  uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = kFirstConnectionId;
+  std::map<uint64_t, PolledChannel> greeted_ ABSL_GUARDED_BY(mutex_);  // before their first message
+  ServedLines lines_ ABSL_GUARDED_BY(mutex_);
+  CommitQueue commits_ ABSL_GUARDED_BY(mutex_);
+  int mailbox_room_ = max_mailboxes_;
+  bool needs_standby_ ABSL_GUARDED_BY(mutex_) = false;
+  std::function<void()> check_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration next_check_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration timer_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();  // when it expires
+  bool has_timer_expired_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

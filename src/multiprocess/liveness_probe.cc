@@ -16,8 +16,10 @@ absl::Duration LivenessProbe::Tick() {
     if (auto connected = ConnectToOwner(*place_); connected.ok()) probe_ = *std::move(connected);
   }
   if (probe_ == nullptr) return silence_;
+  probe_->RejectDescriptors();
   probe_->Receive();
-  if (probe_->Take().has_value()) {
+  if (const std::optional<std::string_view> message = probe_->Take()) {
+    if (Greeting greeting; Decode(*message, &greeting)) greeter_ = greeting.owner;
     NoteLife();
   } else if (probe_->has_ended()) {
     probe_.reset();

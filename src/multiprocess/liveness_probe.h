@@ -1,7 +1,9 @@
 // Liveness probe: connects to the owner's socket to distinguish a hung owner from a slow one.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "io/local_socket.h"
@@ -22,10 +24,13 @@ class LivenessProbe {
   // its last response. Time during which this process itself was stopped is excluded.
   absl::Duration Tick();
   void NoteLife();
+  // Returns the ID of the owner whose Greeting has arrived since the last call, or 0.
+  int64_t TakeGreeter() { return std::exchange(greeter_, 0); }
 
  private:
   const SocketEndpoint* const place_;
   std::unique_ptr<Channel> probe_;
+  int64_t greeter_ = 0;
   absl::Duration silence_;
   absl::Duration last_tick_ = absl::InfiniteDuration();
   absl::Duration next_probe_ = -absl::InfiniteDuration();

@@ -59,13 +59,15 @@ auto FieldsOf(Wire, Holding& m) {
 }
 auto FieldsOf(Wire, Hello& m) { return std::tie(m.guest, m.generation, m.consumers, m.holdings); }
 auto FieldsOf(Wire, Welcome& m) { return std::tie(m.log_ms, m.keeps_partitions); }
-auto FieldsOf(Wire, Report& m) { return std::tie(m.number, m.consumers, m.let_go, m.abandoned); }
+auto FieldsOf(Wire, Report& m) {
+  return std::tie(m.number, m.consumers, m.let_go, m.abandoned, m.removed);
+}
 auto FieldsOf(Wire, ConsumerUpdate& m) { return std::tie(m.id, m.refusal, m.change, m.has_jobs); }
 auto FieldsOf(Wire, Notification& m) {
   return std::tie(m.report, m.health, m.offsets_end, m.consumers);
 }
 
-auto FieldsOf(Wire, LineHello& m) { return std::tie(m.guest); }
+auto FieldsOf(Wire, LineHello& m) { return std::tie(m.guest, m.has_mailboxes); }
 auto FieldsOf(Wire, AppendRecords::Part& m) { return std::tie(m.topic, m.partition, m.records); }
 auto FieldsOf(Wire, AppendRecords& m) { return std::tie(m.wall_ms, m.parts); }
 auto FieldsOf(Wire, JobRef& m) {

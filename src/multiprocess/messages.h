@@ -8,8 +8,9 @@
 //                      -> Request    <- Response
 //
 // A message is encoded as its fields in declaration order. Numbers are varints, lists and strings
-// are length-prefixed, and a variant is prefixed with its index. Any encoding change requires a new
-// kProtocol. Before eventlog 1.0, processes with different protocols cannot share a log.
+// are length-prefixed, and a variant is prefixed with its index. Processes with different kProtocol
+// cannot share a log, so messages grow by Extension fields instead. An owner that understands them
+// attaches the descriptor of its ChangeTable to each Greeting.
 //
 // A shared log starts writing a new file format only one release after the first release that can
 // read it. Processes that run the previous release can then still become the owner.
@@ -34,6 +35,13 @@
 namespace eventlog::inline v1::internal::multiprocess {
 
 inline constexpr int64_t kProtocol = 1;
+
+// The last field of a guest's message, which is encoded only if it is set. It must not be set for
+// an owner that has no ChangeTable, because that owner may predate the field.
+template <typename T>
+struct Extension : std::optional<T> {
+  using std::optional<T>::optional;
+};
 
 // The owner's first message on every connection. Its encoding is the same in every protocol
 // version.
@@ -101,10 +109,11 @@ struct Welcome {
 
 struct Report {
   int64_t number = 0;  // if above 0, the owner must confirm it immediately
-  std::optional<std::vector<RegistrationState>> consumers =
-      {};                                // the full list, if any has changed
-  std::vector<ShareHolder> let_go = {};  // holders that abandoned their jobs
-  std::vector<int64_t> abandoned = {};   // TakeJobs requests whose response was lost
+  // Set if any has changed. It has only the changed ones if `removed` is set, and otherwise all.
+  std::optional<std::vector<RegistrationState>> consumers = {};
+  std::vector<ShareHolder> let_go = {};          // holders that abandoned their jobs
+  std::vector<int64_t> abandoned = {};           // TakeJobs requests whose response was lost
+  Extension<std::vector<int64_t>> removed = {};  // IDs of consumers
 };
 
 // An update for one consumer. It also confirms the consumer's registration.
@@ -131,6 +140,7 @@ struct Notification {
 // Sent with the descriptor of a ReceiptPage.
 struct LineHello {
   int64_t guest = 0;
+  Extension<bool> has_mailboxes = {};  // the page is followed by Mailboxes
 };
 using FirstMessage = std::variant<Hello, LineHello>;
 

@@ -42,6 +42,8 @@ absl::StatusOr<Log> OpenShared(LogOptions options, const Times& times) {
   options.shared = true;
   EVENTLOG_RETURN_IF_ERROR(ResolveOptions(&options));
   EVENTLOG_ASSIGN_OR_RETURN(SocketEndpoint place, FindPlace(options));
+  // A guest changes the log through a socket, which even a read-only mount would allow.
+  EVENTLOG_RETURN_IF_ERROR(place.directory().CheckWritable());
   EVENTLOG_ASSIGN_OR_RETURN(EventFd wake, EventFd::Create());
   const auto engine = std::make_shared<Engine>(std::move(options));
   const int64_t id = NewProcessId();

@@ -1,9 +1,10 @@
-// A guest's pool of request connections ("lines") to the owner, and its view of the owner's state.
+// A guest's request connections ("lines") to the owner, and its view of the owner's state.
 // All waiting for the owner, and all timeouts, are implemented here.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,7 +16,7 @@
 #include "base/gate.h"
 #include "base/mutex.h"
 #include "engine/engine.h"
-#include "multiprocess/channel.h"
+#include "multiprocess/line_pool.h"
 #include "multiprocess/open_shared.h"
 #include "partition/receipt.h"
 
@@ -32,6 +33,11 @@ struct Reply {
 class OwnerLink {
  public:
   class Wait;
+  struct Owner {
+    int64_t id = 0;            // 0 if there is none
+    bool is_extended = false;  // it knows the protocol's extensions
+    std::string name = {};     // "process 4711"
+  };
 
   // Setting the event wakes the monitor thread, which watches the owner. The pointers must outlive
   // this object.
@@ -48,12 +54,21 @@ class OwnerLink {
   bool has_owner() const;
   // Returns why no process can become the owner, or OK if no such failure is known.
   absl::Status failure() const;
-  absl::Status health() const;
+  // Implements OwnerClient::CheckWritable.
+  absl::Status CheckWritable() const;
 
   // --- For the monitor thread
-  // Routes calls to this owner from now on. With 0, calls wait for the next owner.
-  void SetOwner(int64_t owner);
+  // Routes calls to this owner from now on. Without one, calls wait for the next owner.
+  void SetOwner(Owner owner);
   void SetFailure(const absl::Status& failure);
+  // Sets whether this process may still write to the log's directory. If not, requests fail.
+  void SetAccess(const absl::Status& access);
+  // Calls do not time out while this process recovers the log to become its owner.
+  void SetRecovering(bool is_recovering);
+  // Records that a message has arrived from the process with this ID.
+  void NoteMessage(int64_t owner, bool is_greeting);
+  // See LinePool::Trim.
+  void CloseIdleLines(absl::Duration age);
   // Stores the health status that the owner has reported for the log. Returns whether the previous
   // status was OK.
   bool SetHealth(const absl::Status& health);
@@ -69,18 +84,27 @@ class OwnerLink {
   void Close(absl::Duration timeout);
 
  private:
-  struct Line {
-    std::unique_ptr<Channel> channel;
-    ReceiptPage page;
-    int64_t owner = 0;
-  };
+  using Line = LinePool::Line;
 
+  // Sends the request on the line and waits for the reply.
+  absl::StatusOr<Reply> Exchange(const Request& request, GuestLine* line, Wait* wait);
+  // Waits for a line. If lines are limited, calls get them in the order in which they began to
+  // wait.
   absl::StatusOr<Line> TakeLine(std::size_t parts, Wait* wait);
-  // Opens a request connection. Fails with Unavailable or NotFound if this owner has exited.
-  absl::StatusOr<Line> NewLine(int64_t owner, std::size_t parts, Wait* wait);
-  // Waits for the next message. Returns nullopt if the owner has exited.
+  // Returns an idle line. Or returns null, and then either sets *connect_to to the owner to which
+  // the caller must open a line, or has waited for a while.
+  absl::StatusOr<Line> TakeIdleLine(std::size_t parts, Wait* wait, Owner* connect_to);
+  // Opens a line. Returns null if the caller should try again.
+  absl::StatusOr<Line> AddLine(const Owner& owner, std::size_t parts, Wait* wait);
+  // Fails with Unavailable or NotFound if this owner has exited.
+  absl::StatusOr<Line> Connect(const Owner& owner, std::size_t parts, Wait* wait);
+  // Waits for the next message. Returns nullopt if the owner has exited. `page` is the receipt of
+  // the request that the message responds to, or null.
   absl::StatusOr<std::optional<std::string_view>> Await(Channel* channel, int64_t owner,
-                                                        Wait* wait);
+                                                        const ReceiptPage* page, Wait* wait);
+  void LeaveQueue(Wait* wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Wakes the first call that waits for a line, or all.
+  void WakeQueue(bool all) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Engine* const engine_;
   const SocketEndpoint* const place_;
@@ -89,10 +113,16 @@ class OwnerLink {
   Event* const monitor_;
 
   mutable Mutex mutex_;
-  CondVar changed_;
-  int64_t owner_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::vector<Line> idle_ ABSL_GUARDED_BY(mutex_);  // idle connections to owner_
+  CondVar all_left_;
+  Owner owner_ ABSL_GUARDED_BY(mutex_);
+  // When the last message and the last Greeting from owner_ arrived.
+  int64_t message_ns_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t greeting_ns_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool is_recovering_ ABSL_GUARDED_BY(mutex_) = false;
+  LinePool lines_ ABSL_GUARDED_BY(mutex_);
+  std::list<Wait*> queue_ ABSL_GUARDED_BY(mutex_);  // the calls that wait for a line
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);
+  absl::Status access_ ABSL_GUARDED_BY(mutex_);
   absl::Status health_ ABSL_GUARDED_BY(mutex_);
   bool needs_probe_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Duration silence_ ABSL_GUARDED_BY(mutex_);
@@ -114,10 +144,11 @@ class OwnerLink::Wait {
   Wait(const Wait&) = delete;
   Wait& operator=(const Wait&) = delete;
 
-  // Returns OK if the caller should keep waiting. Must be called without a lock. Fails with
-  // DeadlineExceeded (kTimedOut) if the owner is unresponsive or the wait was interrupted, and with
-  // FailedPrecondition (kClosed).
-  absl::Status Tick();
+  // Returns OK if the caller should keep waiting. `has_begun` tells whether the owner has begun the
+  // call's current request. Must be called without a lock. Fails with DeadlineExceeded (kTimedOut)
+  // if the call makes no progress or the wait was interrupted, and with FailedPrecondition
+  // (kClosed).
+  absl::Status Tick(bool has_begun = false);
   // Records that an owner exited after it had started the request but before it had stored any of
   // it. Fails with Internal after three such exits, because the request itself may be crashing the
   // owners.
@@ -126,9 +157,17 @@ class OwnerLink::Wait {
  private:
   friend class OwnerLink;
 
+  // Returns whether the owner has shown since the last Tick that it works on this call.
+  bool HasProgressed(bool has_begun) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(link_->mutex_);
+  absl::Status CheckTimeout() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(link_->mutex_);
+
   OwnerLink* const link_;
   const WaitPolicy wait_policy_;
-  const absl::Duration begun_;
+  const int64_t begun_ns_;
+  int64_t last_tick_ns_ = begun_ns_;
+  absl::Duration stalled_;  // time without progress
+  CondVar turn_;
+  std::optional<std::list<Wait*>::iterator> queued_;  // guarded by the link's lock
   bool is_refused_ = false;
   bool has_begun_ = false;  // some owner has started a request of this call
   int owners_ended_ = 0;

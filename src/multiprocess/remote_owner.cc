@@ -345,10 +345,7 @@ absl::Status RemoteOwner::Reopen() {
   return absl::OkStatus();
 }
 
-absl::Status RemoteOwner::CheckWritable() const {
-  EVENTLOG_RETURN_IF_ERROR(link_->failure());
-  return link_->health();
-}
+absl::Status RemoteOwner::CheckWritable() const { return link_->CheckWritable(); }
 
 // --- Groups
 

@@ -37,9 +37,9 @@ GuestJob JobOf(const RecordView& view, const HeldRecord& held, int32_t deliverie
 
 }  // namespace
 
-ServedGuest::ServedGuest(Engine* engine, Event* wake, Hello hello, bool keeps_partitions)
-    : engine_(engine), wake_(wake) {
-  SetConsumers(std::move(hello.consumers));
+ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_partitions)
+    : engine_(environment.engine), server_(std::move(environment)) {
+  SetConsumers(std::move(hello.consumers), std::nullopt);
   for (auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr && keeps_partitions)
       consumer.member->Claim(consumer.state.member->owned);
@@ -53,7 +53,7 @@ ServedGuest::ServedGuest(Engine* engine, Event* wake, Hello hello, bool keeps_pa
 }
 
 ServedGuest::~ServedGuest() {
-  StopListening();
+  registration_.reset();
   for (const auto& [holder, held] : held_) Free(holder, held, /*has_failed=*/false);
 }
 
@@ -70,30 +70,35 @@ void ServedGuest::Take(Report report) {
       return entry.second.take == take;
     });
   }
-  if (report.consumers.has_value()) SetConsumers(*std::move(report.consumers));
+  if (report.consumers.has_value()) {
+    SetConsumers(*std::move(report.consumers), std::move(report.removed));
+  }
 }
 
 // --- Registrations
 
-void ServedGuest::SetConsumers(std::vector<RegistrationState> states) {
-  StopListening();
+void ServedGuest::SetConsumers(std::vector<RegistrationState> states,
+                               std::optional<std::vector<int64_t>> removed) {
+  registration_.reset();
   ForgetAcknowledged();  // so that an unused queue can be dropped when its consumer leaves
-  std::map<int64_t, Registration> before = std::exchange(consumers_, {});
+  if (removed.has_value()) {
+    for (const int64_t id : *removed) consumers_.erase(id);
+  } else {
+    std::set<int64_t> listed;
+    for (const RegistrationState& state : states) listed.insert(state.id);
+    std::erase_if(consumers_, [&](const auto& entry) { return !listed.contains(entry.first); });
+  }
   for (RegistrationState& state : states) {
     Registration& consumer = consumers_[state.id];
-    const auto known = before.extract(state.id);
     // Reuse the existing registration, unless the guest claims that the consumer has gained or lost
     // its group membership, which a consumer never does.
-    if (!known.empty() && known.mapped().state.member.has_value() == state.member.has_value()) {
-      consumer = std::move(known.mapped());
-    }
+    if (consumer.state.member.has_value() != state.member.has_value()) consumer = {};
     consumer.state = std::move(state);
     consumer.has_reported = true;
     if (consumer.member == nullptr || !consumer.state.member.has_value()) continue;
     consumer.member->SetAssignment(consumer.state.partitions);
     consumer.member->NotePolled(consumer.state.member->last_poll_ms);
   }
-  before.clear();  // removed members leave before new ones join
   JoinAll();
   FindWatched();
 }
@@ -101,19 +106,28 @@ void ServedGuest::SetConsumers(std::vector<RegistrationState> states) {
 void ServedGuest::JoinAll() {
   for (auto& [id, consumer] : consumers_) {
     if (consumer.has_joined || (consumer.state.is_new && engine_->shares()->is_held())) continue;
-    StopListening();
+    registration_.reset();
     consumer.has_joined = true;
     engine_->RefreshTopics().IgnoreError();  // cannot fail in the owner
     if (consumer.state.member.has_value()) {
       consumer.refusal = JoinGroup(*consumer.state.member, &consumer);
     } else if (consumer.state.worker.has_value()) {
-      // A non-owning pointer, because the engine owns this object.
-      auto worker =
-          ShareConsumerState::Create({std::shared_ptr<Engine>(), engine_}, *consumer.state.worker);
-      consumer.refusal = worker.status();
-      if (worker.ok()) consumer.worker = *std::move(worker);
+      consumer.refusal = JoinAsWorker(&consumer);
     }
   }
+}
+
+absl::Status ServedGuest::JoinAsWorker(Registration* consumer) {
+  const ShareConsumerOptions& options = *consumer->state.worker;
+  // A non-owning pointer, because the engine owns this object.
+  EVENTLOG_ASSIGN_OR_RETURN(
+      auto state, ShareConsumerState::Create({std::shared_ptr<Engine>(), engine_}, options));
+  consumer->worker = std::make_unique<JobDispatcher::Worker>(server_.jobs, options,
+                                                             std::move(state), [this, consumer] {
+                                                               consumer->has_jobs = true;
+                                                               server_.on_jobs();
+                                                             });
+  return absl::OkStatus();
 }
 
 absl::Status ServedGuest::JoinGroup(const MemberState& state, Registration* consumer) {
@@ -160,15 +174,8 @@ void ServedGuest::Listen() {
   for (const auto& [key, watched] : watched_) sets.push_back(watched.partition->waiters());
   for (const auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr) sets.push_back(consumer.member->waiters());
-    if (consumer.worker == nullptr || !consumer.waits_for_jobs) continue;
-    worker_registrations_.push_back(consumer.worker->Watch(wake_));
   }
-  registration_.emplace(wake_, std::move(sets));
-}
-
-void ServedGuest::StopListening() {
-  registration_.reset();
-  worker_registrations_.clear();
+  registration_.emplace(server_.wake, std::move(sets));
 }
 
 std::optional<Notification> ServedGuest::TakeNotification() {
@@ -194,7 +201,7 @@ std::optional<Notification> ServedGuest::TakeNotification() {
     notification.offsets_end = offsets.ok() ? (*offsets)->partition(0)->high_watermark() : 0;
   }
   is_listening_ = false;
-  StopListening();
+  registration_.reset();
   return notification;
 }
 
@@ -210,10 +217,7 @@ std::optional<ConsumerUpdate> ServedGuest::UpdateFor(Registration* consumer) {
       notification.change.emplace();
     if (notification.change.has_value()) ++consumer->changes;
   }
-  if (consumer->worker != nullptr && consumer->waits_for_jobs) {
-    notification.has_jobs = consumer->worker->has_updates();
-    consumer->waits_for_jobs = !notification.has_jobs;
-  }
+  notification.has_jobs = std::exchange(consumer->has_jobs, false);
   return is_first || notification.change.has_value() || notification.has_jobs
              ? std::optional(notification)
              : std::nullopt;
@@ -242,43 +246,34 @@ std::optional<GroupChange> ServedGuest::ChangeOf(Registration* consumer) {
   return change;
 }
 
-absl::Duration ServedGuest::UntilDue() const {
-  absl::Duration until = absl::InfiniteDuration();
-  for (const auto& [id, consumer] : consumers_) {
-    if (!is_listening_ || consumer.worker == nullptr || !consumer.waits_for_jobs) continue;
-    until = std::min(until, consumer.worker->UntilDue());
-  }
-  return until;
-}
-
 // --- Jobs
 
 Response ServedGuest::TakeJobs(const multiprocess::TakeJobs& request) {
   Response response;
   const auto found = consumers_.find(request.consumer);
   if (found == consumers_.end() || found->second.worker == nullptr) return response;
-  Registration& consumer = found->second;
+  ShareConsumerState* const worker = found->second.worker->consumer();
   ForgetAcknowledged();
   ConsumerRecords records;
-  response.status = consumer.worker->Poll(absl::ZeroDuration(), &records);
+  response.status = worker->Poll(absl::ZeroDuration(), &records);
   // The delivery count of each job in the current ShareHold, by offset.
   std::map<int64_t, int32_t> deliveries;
   for (const RecordView& view : records) {
     const ShareHold* const hold = ShareHold::Of(view);
     const HeldRecord job = hold->At(view.offset());
     for (const ShareRange& range : hold->Detach()) deliveries[range.begin] = range.deliveries;
-    Held& held = held_
-                     .try_emplace(job.holder,
-                                  Held{job.queue, consumer.worker->retries(), {}, request.number})
-                     .first->second;
+    Held& held =
+        held_.try_emplace(job.holder, Held{job.queue, worker->retries(), {}, request.number})
+            .first->second;
     held.offsets.push_back(view.offset());
     response.jobs.push_back(JobOf(view, job, deliveries[view.offset()]));
   }
-  response.has_more = !response.status.ok() || consumer.worker->has_updates();
-  if (std::exchange(consumer.waits_for_jobs, !response.has_more) != !response.has_more) {
-    StopListening();
-    wake_->Set();
-  }
+  response.has_more = !response.status.ok() || worker->has_updates();
+  found->second.has_jobs = false;
+  using State = JobDispatcher::Worker::State;
+  found->second.worker->NoteTake(response.has_more       ? State::kAsking
+                                 : response.jobs.empty() ? State::kIdle
+                                                         : State::kWorking);
   return response;
 }
 

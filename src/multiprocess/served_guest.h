@@ -4,25 +4,32 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "absl/time/time.h"
-#include "client/share_consumer_state.h"
 #include "engine/engine.h"
+#include "multiprocess/job_dispatcher.h"
 #include "multiprocess/messages.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
-// Used only on the GuestServer thread.
+// The parts of the server that a ServedGuest uses. They must outlive it.
+struct GuestEnvironment {
+  Engine* engine = nullptr;
+  Event* wake = nullptr;  // set when a notification may be ready to send
+  JobDispatcher* jobs = nullptr;
+  std::function<void()> on_jobs = {};  // called instead of setting `wake` if there are jobs
+};
+
+// Guarded by the GuestServer's lock.
 class ServedGuest {
  public:
-  // `wake` is set when a notification may be ready to send. `keeps_partitions` is true if the
-  // guest's group members may keep their partitions, because no other consumer can have been
-  // assigned them since the previous owner exited. The pointers must outlive this object.
-  ServedGuest(Engine* engine, Event* wake, Hello hello, bool keeps_partitions);
+  // `keeps_partitions` is true if the guest's group members may keep their partitions, because no
+  // other consumer can have been assigned them since the previous owner exited.
+  ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_partitions);
   ~ServedGuest();
   ServedGuest(const ServedGuest&) = delete;
   ServedGuest& operator=(const ServedGuest&) = delete;
@@ -31,9 +38,7 @@ class ServedGuest {
   // Returns the next notification, or nullopt if nothing has changed or the guest has not sent a
   // report since the previous one.
   std::optional<Notification> TakeNotification();
-  // Returns the time until a delayed or retried job becomes due for one of the guest's workers. The
-  // server must then call TakeNotification, because nothing sets `wake` at that time.
-  absl::Duration UntilDue() const;
+  bool is_listening() const { return is_listening_; }
   // Acquires jobs for one of the guest's share consumers. The caller must hold a Call (see call.h).
   Response TakeJobs(const multiprocess::TakeJobs& request);
 
@@ -47,8 +52,8 @@ class ServedGuest {
     int64_t changes = 0;  // number of assignment changes sent
     // Whether the guest has reported this consumer's state since ChangeOf last examined it.
     bool has_reported = false;
-    std::shared_ptr<ShareConsumerState> worker;
-    bool waits_for_jobs = true;
+    std::unique_ptr<JobDispatcher::Worker> worker;
+    bool has_jobs = false;  // the worker has not been told yet
   };
   struct Watched {
     std::shared_ptr<Partition> partition;
@@ -61,14 +66,16 @@ class ServedGuest {
     int64_t take = 0;  // number of its TakeJobs request; 0 if reclaimed
   };
 
-  void SetConsumers(std::vector<RegistrationState> states);
+  // If `removed` is unset, `states` lists all consumers.
+  void SetConsumers(std::vector<RegistrationState> states,
+                    std::optional<std::vector<int64_t>> removed);
   // Adds newly registered consumers to their groups. After a failover, consumers that the previous
   // owner did not know are deferred until its guests have reconnected.
   void JoinAll();
   absl::Status JoinGroup(const MemberState& state, Registration* consumer);
+  absl::Status JoinAsWorker(Registration* consumer);
   void FindWatched();
   void Listen();
-  void StopListening();
   std::optional<ConsumerUpdate> UpdateFor(Registration* consumer);
   static std::optional<GroupChange> ChangeOf(Registration* consumer);
   // Releases the jobs. With `has_failed`, the retry backoff applies; otherwise they are available
@@ -77,7 +84,7 @@ class ServedGuest {
   void ForgetAcknowledged();
 
   Engine* const engine_;
-  Event* const wake_;
+  const GuestEnvironment server_;
   std::map<int64_t, Registration> consumers_;
   std::map<const Partition*, Watched> watched_;
   std::map<ShareHolder, Held> held_;
@@ -88,7 +95,6 @@ class ServedGuest {
   int64_t sent_topic_changes_ = 0;
   // Set while the guest is waiting for a notification.
   std::optional<WaitRegistration> registration_;
-  std::vector<std::shared_ptr<void>> worker_registrations_;
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -33,7 +33,7 @@ Session::Session(std::unique_ptr<Channel> channel, Engine* engine, OwnerLink* li
       generation_(generation) {}
 
 Session::~Session() {
-  link_->SetOwner(0);
+  link_->SetOwner({});
   consumers_->EndSession();
 }
 
@@ -69,6 +69,10 @@ absl::Status Session::Step() {
 absl::Status Session::TakeGreeting(std::string_view message) {
   EVENTLOG_ASSIGN_OR_RETURN(owner_, ReadGreeting(message, *channel_));
   if (owner_ == 0) return MalformedMessage(*channel_);
+  if (const std::optional<OwnedDescriptor> descriptor = channel_->TakeDescriptor()) {
+    const auto memory = SharedMemory::Map(*descriptor, sizeof(ChangeTable), sizeof(ChangeTable));
+    if (memory.ok()) changes_ = ChangeTableIn(*memory);
+  }
   // The directory may now contain a different log. Do not register the consumers with its owner.
   const absl::Status looked = engine_->RefreshTopics();
   if (ReasonOf(looked) == ErrorReason::kDirectoryNotFound) return looked;
@@ -80,6 +84,7 @@ absl::Status Session::TakeWelcome(std::string_view message) {
   Welcome welcome;
   if (!Decode(message, &welcome)) return MalformedMessage(*channel_);
   const std::optional<OwnedDescriptor> descriptor = channel_->TakeDescriptor();
+  channel_->RejectDescriptors();
   if (!descriptor.has_value()) return ErrnoError(EMFILE, "receive a descriptor from", "the owner");
   EVENTLOG_ASSIGN_OR_RETURN(proof_,
                             SharedMemory::Map(*descriptor, sizeof(SyncProof), sizeof(SyncProof)));
@@ -132,7 +137,8 @@ void Session::SendReport() {
   const absl::Duration now = Clock::System()->Monotonic();
   const bool with_polls = now >= next_polls_;
   if (with_polls) next_polls_ = now + kBetweenPolls;
-  const std::optional<Report> report = consumers_->TakeReport(with_polls);
+  const std::optional<Report> report =
+      consumers_->TakeReport(with_polls, /*only_changed=*/changes_ != nullptr);
   if (!report.has_value() && (is_listening_ || now < next_listening_)) return;
   channel_->Send(report.value_or(Report()));
   is_listening_ = true;

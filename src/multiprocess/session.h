@@ -50,6 +50,8 @@ class Session {
   uint64_t generation() const { return generation_; }
   int64_t owner() const { return owner_; }
   const std::shared_ptr<SharedMemory>& proof() const { return proof_; }
+  // Null if the owner has no change table. It then may not know the protocol's extensions either.
+  const std::shared_ptr<ChangeTable>& changes() const { return changes_; }
 
  private:
   absl::Status TakeGreeting(std::string_view message);
@@ -66,6 +68,7 @@ class Session {
   int64_t owner_ = 0;
   std::optional<Welcome> welcome_;
   std::shared_ptr<SharedMemory> proof_;
+  std::shared_ptr<ChangeTable> changes_;
   bool has_heard_ = false;
   bool is_listening_ = false;  // the owner may send a notification
   absl::Duration next_listening_ = -absl::InfiniteDuration();

@@ -10,6 +10,7 @@
 #include "engine/call.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
+#include "format/file_names.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -28,7 +29,6 @@ SharedProcess::SharedProcess(Engine* engine, const Times& times, int64_t id, Soc
       times_(times),
       id_(id),
       place_(std::move(place)),
-      directory_(IdentityOf(engine->options().directory)),
       wake_fd_(wake.fd()),
       wake_(std::move(wake)) {}
 
@@ -47,24 +47,64 @@ void SharedProcess::Run() {
     if (!IsGone(ended)) ended = FindOwner(/*is_opening=*/false);
   }
   session_.reset();
-  if (IsGone(ended)) {  // all further calls fail with this error
-    link_.SetFailure(ended);
-    engine_->gate()->Shut(ended, absl::ZeroDuration());
-    engine_->notifier()->sleepers()->Notify();
-    engine_->notifier()->ReportSoon(
-        {.kind = LogEvent::Kind::kNoOwner, .message = std::string(ended.message())});
-  }
+  if (IsGone(ended)) FailAllCalls(ended);
   GuestServer* server = nullptr;
   {
     MutexLock lock(&mutex_);
     server = server_.get();
   }
   if (server == nullptr) return;
-  server->Run([this] {
+  const auto resume = [this] {
     engine_->ResumeGroups();
     MutexLock lock(&mutex_);
     resumed_.NotifyAll();
-  });
+  };
+  server->Run(resume, [this] { CheckAsOwner(); });
+}
+
+// --- Checking the directory
+
+absl::Status SharedProcess::CheckNotMoved() const {
+  if (!place_.directory().HasMoved()) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kDirectoryNotFound,
+      engine_->options().directory + ": the directory of the log was deleted, moved or replaced");
+}
+
+// Checks several entries, because the owner may recreate some while the directory is being removed.
+absl::Status SharedProcess::CheckNotRemoved() const {
+  const std::string& directory = engine_->options().directory;
+  for (const auto path_of : {CatalogPath, CheckpointPath, JournalDirectory, SegmentsDirectory}) {
+    const std::string path = path_of(directory);
+    if (!absl::IsNotFound(place_.directory().Find(path).status())) continue;
+    return MakeError(ErrorReason::kDirectoryNotFound,
+                     fmt::format("the log was deleted: {} no longer exists", path));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SharedProcess::CheckAsGuest() {
+  EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());
+  EVENTLOG_RETURN_IF_ERROR(CheckNotRemoved());
+  link_.SetAccess(place_.directory().CheckWritable());
+  link_.CloseIdleLines(2 * times_.check_interval);
+  engine_->RefreshTopics().IgnoreError();  // calls that need the topics report the error
+  return absl::OkStatus();
+}
+
+// The owner can continue in a directory that has moved, because it opens files relative to it.
+void SharedProcess::CheckAsOwner() {
+  link_.CloseIdleLines(times_.check_interval);
+  const absl::Status exists = CheckNotRemoved();
+  if (!exists.ok() && engine_->gate()->is_open()) FailAllCalls(exists);
+}
+
+void SharedProcess::FailAllCalls(const absl::Status& gone) {
+  link_.SetFailure(gone);
+  engine_->gate()->Shut(gone, absl::ZeroDuration());
+  engine_->notifier()->sleepers()->Notify();
+  engine_->notifier()->ReportSoon(
+      {.kind = LogEvent::Kind::kNoOwner, .message = std::string(gone.message())});
 }
 
 // --- Finding the owner
@@ -72,7 +112,7 @@ void SharedProcess::Run() {
 absl::Status SharedProcess::FindOwner(bool is_opening) {
   // Skip the delay that gives other processes priority if this is Open and the log has no socket,
   // because then no other process is waiting to become the owner.
-  const bool lets_others = !is_opening || place_.user().has_value();
+  const bool lets_others = !is_opening || place_.file().ok();
   Search search = {is_opening, Now(), Now() + (lets_others ? times_.for_others : absl::Duration()),
                    Now()};
   search.next_refresh = search.begun + absl::Milliseconds(100);
@@ -85,8 +125,10 @@ absl::Status SharedProcess::FindOwner(bool is_opening) {
     EndSession();
     EVENTLOG_RETURN_IF_ERROR(HandleFailedAttempt(found, &search));
     if (is_opening && !search.locked.ok()) {
-      const absl::Duration most = std::max(times_.for_listener, engine_->options().lock_timeout);
-      if (Now() - search.last_listener >= most || IsInterrupted()) return search.locked;
+      const absl::Duration waited = Now() - search.last_listener;
+      const bool has_expired = (waited >= times_.for_listener && waited >= ListenerTimeout()) ||
+                               Now() - search.begun >= OpenTimeout();
+      if (has_expired || IsInterrupted()) return search.locked;
     }
     if (!is_opening) ProbeOwner(search.locked);
     // Poll the files while there is no owner. A process that opened the log without `shared` may be
@@ -124,15 +166,21 @@ absl::Status SharedProcess::HandleFailedAttempt(const absl::Status& failed, Sear
   return absl::OkStatus();
 }
 
-absl::Status SharedProcess::CheckDirectory() const {
-  const std::string& path = engine_->options().directory;
-  if (IdentityOf(path) == directory_) return absl::OkStatus();
-  return MakeError(ErrorReason::kDirectoryNotFound,
-                   path + ": the directory of the log was deleted, moved or replaced");
+absl::Duration SharedProcess::ListenerTimeout() const {
+  // An owner whose socket was removed listens again at its next check.
+  const LogOptions& options = engine_->options();
+  const bool has_owner = Presence(SegmentsDirectory(options.directory)).HasOthersThan({});
+  return std::max(has_owner ? 2 * times_.check_interval : times_.for_listener,
+                  options.lock_timeout);
+}
+
+absl::Duration SharedProcess::OpenTimeout() const {
+  return std::max({times_.give_up, times_.report_unresponsive, engine_->options().lock_timeout});
 }
 
 absl::Status SharedProcess::TryToOwn(Search* search) {
-  EVENTLOG_RETURN_IF_ERROR(CheckDirectory());
+  EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());
+  if (!search->is_opening) EVENTLOG_RETURN_IF_ERROR(CheckNotRemoved());
   const LogOptions& options = engine_->options();
   auto locked =
       LockLogDirectory(options, search->is_opening ? options.open_mode : OpenMode::kExisting);
@@ -151,24 +199,30 @@ absl::Status SharedProcess::TryToOwn(Search* search) {
 }
 
 absl::Status SharedProcess::BecomeOwner(LockedDirectory locked, bool is_opening) {
-  EVENTLOG_RETURN_IF_ERROR(CheckDirectory());
+  EVENTLOG_RETURN_IF_ERROR(CheckNotMoved());
   // On failure, `server` is destroyed before `locked` releases the lock, so it cannot remove the
   // socket of the next owner.
   EVENTLOG_ASSIGN_OR_RETURN(auto server, GuestServer::Open(engine_, &place_, id_, times_));
-  SyncProof* const proof = server->proof();
-  const auto claim = [&] { consumers_.BecomeOwner(generation_ + 1 == proof->generation()); };
-  // Reset the liveness probe, so that waiting calls do not time out while this process runs
-  // recovery.
+  const Announcements announcements = server->announcements();
+  const auto claim = [&] {
+    consumers_.BecomeOwner(generation_ + 1 == announcements.proof->generation());
+  };
+  // Waiting calls must not time out while this process runs recovery.
   if (link_.failure().ok()) NoteLife();
-  EVENTLOG_RETURN_IF_ERROR(is_opening ? engine_->OpenAsOwner(std::move(locked), proof)
-                                      : engine_->FailOver(&locked, proof, claim));
+  link_.SetRecovering(true);
+  const absl::Status recovered = is_opening ? engine_->OpenAsOwner(std::move(locked), announcements)
+                                            : engine_->FailOver(&locked, announcements, claim);
+  link_.SetRecovering(false);
+  EVENTLOG_RETURN_IF_ERROR(recovered);
+  owner_presence_.emplace(SegmentsDirectory(engine_->options().directory)).Show(id_);
   {
     MutexLock lock(&mutex_);
     server_ = std::move(server);
     if (stops_.load()) server_->Stop();
   }
   NoteLife();
-  link_.SetOwner(id_);  // pending calls now connect to this process
+  link_.SetAccess(absl::OkStatus());
+  link_.SetOwner({id_, /*is_extended=*/true, "this process"});  // for the calls that are waiting
   engine_->notifier()->ReportSoon({.kind = LogEvent::Kind::kOwner,
                                    .message = is_opening ? "this process is the owner of the log"
                                                          : "this process has taken over the log"});
@@ -187,12 +241,17 @@ absl::Status SharedProcess::TryToJoin(Search* search) {
     Wait(LivenessProbe::kTick);
     search->last_listener = Now();
     EVENTLOG_RETURN_IF_ERROR(session_->Step());
-    if (session_->TakeHasHeard()) NoteLife();
+    NoteSessionMessages();
     if (!search->is_opening) {
       ProbeOwner(search->locked);
     } else if (silence_.Tick() >= open_timeout || IsInterrupted()) {
       return MakeError(ErrorReason::kLocked,
                        fmt::format("{} is locked by {}, which is not responding",
+                                   engine_->options().directory, session_->peer()));
+    } else if (!session_->welcome().has_value() && Now() - search->begun >= OpenTimeout()) {
+      return MakeError(ErrorReason::kLocked,
+                       fmt::format("{} is locked by {}, which is still opening it; "
+                                   "lock_timeout extends the wait",
                                    engine_->options().directory, session_->peer()));
     }
   }
@@ -208,9 +267,10 @@ absl::Status SharedProcess::BecomeGuest(bool is_opening) {
     const auto synced = [this](uint64_t generation) { return SyncedByOwner(generation); };
     EVENTLOG_RETURN_IF_ERROR(engine_->OpenAsGuest(synced, session_->welcome()->log_ms));
   }
+  engine_->role().tailer()->UseChangeTable(session_->changes());
   has_reported_failure_ = false;
   NoteLife();
-  link_.SetOwner(session_->owner());
+  link_.SetOwner({session_->owner(), session_->changes() != nullptr, session_->peer()});
   engine_->notifier()->sleepers()->Notify();  // share consumers can request jobs again
   return absl::OkStatus();
 }
@@ -223,17 +283,17 @@ std::optional<uint64_t> SharedProcess::SyncedByOwner(uint64_t generation) const 
 // --- Monitoring the owner
 
 absl::Status SharedProcess::KeepSession() {
-  absl::Duration next_refresh = Now() + times_.refresh_interval;
+  absl::Duration next_check = Now() + times_.check_interval;
   while (!stops_.load()) {
     EVENTLOG_RETURN_IF_ERROR(session_->Step());
-    if (session_->TakeHasHeard()) NoteLife();
+    NoteSessionMessages();
     if (link_.needs_probe()) ProbeOwner(absl::OkStatus());
-    if (Now() >= next_refresh) {
-      next_refresh = Now() + times_.refresh_interval;
-      engine_->RefreshTopics().IgnoreError();  // calls that need the topics report the error
+    if (Now() >= next_check) {
+      next_check = Now() + times_.check_interval;
+      EVENTLOG_RETURN_IF_ERROR(CheckAsGuest());
     }
     Wait(std::min(session_->UntilDue(),
-                  link_.needs_probe() ? LivenessProbe::kTick : next_refresh - Now()));
+                  link_.needs_probe() ? LivenessProbe::kTick : next_check - Now()));
   }
   return ClosedError("the log");
 }
@@ -252,6 +312,7 @@ void SharedProcess::Wait(absl::Duration timeout) {
 
 void SharedProcess::ProbeOwner(const absl::Status& locked) {
   const absl::Duration silence = silence_.Tick();
+  link_.NoteMessage(silence_.TakeGreeter(), /*is_greeting=*/true);
   if (silence == absl::ZeroDuration()) return NoteLife();
   const std::string time = absl::FormatDuration(absl::Floor(silence, absl::Milliseconds(100)));
   std::string why = session_.has_value()
@@ -265,6 +326,12 @@ void SharedProcess::ProbeOwner(const absl::Status& locked) {
         {.kind = LogEvent::Kind::kOwnerSilent, .duration = silence, .message = why});
   }
   link_.SetSilence(silence, std::move(why));
+}
+
+void SharedProcess::NoteSessionMessages() {
+  if (!session_->TakeHasHeard()) return;
+  link_.NoteMessage(session_->owner(), /*is_greeting=*/false);
+  NoteLife();
 }
 
 void SharedProcess::NoteLife() {
@@ -315,6 +382,7 @@ void SharedProcess::StopThread() {
 }
 
 void SharedProcess::Leave() {
+  owner_presence_.reset();
   MutexLock lock(&mutex_);
   server_.reset();
 }

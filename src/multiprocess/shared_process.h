@@ -17,7 +17,7 @@
 #include "base/mutex.h"
 #include "base/thread.h"
 #include "engine/engine.h"
-#include "io/file_identity.h"
+#include "io/presence.h"
 #include "multiprocess/consumer_registry.h"
 #include "multiprocess/guest_server.h"
 #include "multiprocess/liveness_probe.h"
@@ -77,7 +77,19 @@ class SharedProcess final : public Sharing {
   // unresponsive. `locked` is the error from the last attempt to lock the directory.
   void ProbeOwner(const absl::Status& locked);
   void NoteLife();
-  absl::Status CheckDirectory() const;
+  void NoteSessionMessages();
+  // These fail with NotFound (kDirectoryNotFound).
+  absl::Status CheckNotMoved() const;
+  absl::Status CheckNotRemoved() const;
+  // The periodic checks of a guest and of the owner. See Times::check_interval.
+  absl::Status CheckAsGuest();
+  void CheckAsOwner();
+  // Makes all further calls fail with this error.
+  void FailAllCalls(const absl::Status& gone);
+  // Returns how long Open waits for the process that holds the lock to listen.
+  absl::Duration ListenerTimeout() const;
+  // Returns how long Open waits in total for an owner that responds but does not admit it.
+  absl::Duration OpenTimeout() const;
   std::optional<uint64_t> SyncedByOwner(uint64_t generation) const;
   void StopThread();
 
@@ -85,7 +97,6 @@ class SharedProcess final : public Sharing {
   const Times times_;
   const int64_t id_;
   const SocketEndpoint place_;
-  const std::optional<FileIdentity> directory_;
   const int wake_fd_;
   Event wake_;
   OwnerLink link_{engine_, &place_, id_, times_, &wake_};
@@ -97,6 +108,7 @@ class SharedProcess final : public Sharing {
   uint64_t generation_ = 0;  // log generation under the previous owner
   LivenessProbe silence_{&place_};
   bool has_reported_failure_ = false;
+  std::optional<Presence> owner_presence_;  // tells Open that a shared log has an owner
   std::atomic<bool> has_reported_silence_{false};
 
   Mutex stop_mutex_;  // serializes Stop

@@ -7,9 +7,11 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 
 #include "base/assert.h"
+#include "base/change_table.h"
 #include "base/mutex.h"
 #include "partition/wait_set.h"
 
@@ -30,7 +32,7 @@ class PartitionEnds {
   // Resets the offsets so that all records from `log_start` to `end` are visible.
   void Restart(int64_t log_start, int64_t end) {
     EVENTLOG_ASSERT(0 <= log_start && log_start <= end);
-    log_end_ = end;
+    MoveLogEnd(end);
     log_start_.store(log_start, std::memory_order_release);
     high_watermark_.store(end);
   }
@@ -40,8 +42,12 @@ class PartitionEnds {
   }
   void SetLogEnd(int64_t offset) {
     EVENTLOG_ASSERT(high_watermark() <= offset);
-    log_end_ = offset;
+    MoveLogEnd(offset);
   }
+  // Assigns offsets to `count` records. Call it before they are written.
+  void ExtendLogEnd(std::size_t count) { MoveLogEnd(log_end_ + static_cast<int64_t>(count)); }
+  // In the owner of a shared log, this tells the guests the log end offset.
+  ChangeTable::EndAnnouncer* announcer() { return &announcer_; }
   // Makes the records below `offset` visible and wakes the waiting readers. No wakeup is lost: a
   // reader that saw the old value registers under the partition's lock and then checks again.
   void Publish(int64_t offset, Wakeups* wakeups) {
@@ -56,6 +62,10 @@ class PartitionEnds {
   }
 
  private:
+  void MoveLogEnd(int64_t offset) {
+    log_end_ = offset;
+    announcer_.Announce(offset);
+  }
   void StoreAndNotify(int64_t offset, Wakeups* wakeups) {
     high_watermark_.store(offset, std::memory_order_release);
     waiters_.NotifyLocked(wakeups);
@@ -65,6 +75,7 @@ class PartitionEnds {
   std::atomic<int64_t> high_watermark_{0};
   std::atomic<int64_t> log_start_{0};
   WaitSet waiters_;
+  ChangeTable::EndAnnouncer announcer_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -7,8 +7,8 @@
 namespace eventlog::inline v1::internal {
 
 void ReceiptPage::Prepare() {
-  count().store(0);
-  state().store(kAsked);
+  count().store(0, std::memory_order_relaxed);
+  state().store(kAsked, std::memory_order_release);
 }
 
 bool ReceiptPage::Leave(State next) {
@@ -36,6 +36,8 @@ void Receipt::Revoke(int32_t topic_id, int32_t partition, int64_t keep_end) {
   for (std::size_t i = 0; i < parts_.size(); ++i) {
     ReceiptPart& part = parts_[i];
     if (part.topic_id != topic_id || part.partition != partition) continue;
+    // If all records are kept, the page may already belong to the guest's next request.
+    if (part.first_offset + part.records <= keep_end) continue;
     part.records =
         static_cast<int32_t>(std::clamp<int64_t>(keep_end - part.first_offset, 0, part.records));
     std::atomic_ref(page_.part(i)->records).store(part.records);

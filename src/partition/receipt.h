@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/mutex.h"
 #include "io/shared_memory.h"
 
@@ -40,14 +41,17 @@ class ReceiptPage {
   static constexpr std::size_t BytesFor(std::size_t parts) {
     return 2 * sizeof(uint32_t) + parts * sizeof(ReceiptPart);
   }
-  // `memory` must have at least BytesFor(1) bytes.
-  explicit ReceiptPage(std::shared_ptr<SharedMemory> memory) : memory_(std::move(memory)) {}
+  // Uses `memory` except for its last `reserved_bytes`, which must leave at least BytesFor(1).
+  explicit ReceiptPage(std::shared_ptr<SharedMemory> memory, std::size_t reserved_bytes = 0)
+      : memory_(std::move(memory)),
+        room_((memory_->bytes().size() - reserved_bytes - BytesFor(0)) / sizeof(ReceiptPart)) {}
 
-  std::size_t room() const { return (memory_->bytes().size() - BytesFor(0)) / sizeof(ReceiptPart); }
+  std::size_t room() const { return room_; }
 
   // --- for the guest
   // Call this before sending a request.
   void Prepare();
+  bool has_begun() const { return state().load() == kBegun; }
   // Cancels the request. Returns true if the owner has not started it, in which case the owner
   // never will.
   bool Withdraw() { return Leave(kWithdrawn); }
@@ -74,6 +78,7 @@ class ReceiptPage {
   }
 
   std::shared_ptr<SharedMemory> memory_;
+  std::size_t room_;
 };
 
 // The owner's handle to the receipt of one request. Thread-safe.
@@ -91,7 +96,7 @@ class Receipt : public std::enable_shared_from_this<Receipt> {
   const ReceiptPage page_;
   Mutex mutex_;
   // A private copy of the page's parts, which the guest cannot modify.
-  std::vector<ReceiptPart> parts_ ABSL_GUARDED_BY(mutex_);
+  absl::InlinedVector<ReceiptPart, 1> parts_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

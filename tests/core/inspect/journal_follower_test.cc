@@ -19,9 +19,7 @@ struct Fixture {
   // Returns the first offset of each new frame.
   std::vector<int64_t> ReadNew() {
     std::vector<int64_t> offsets;
-    const auto read = follower.ReadNew();
-    REQUIRE(read.ok());
-    for (const auto& group : *read) {
+    while (const auto group = follower.ReadNext().value()) {
       for (const auto& frame : group->group.frames) offsets.push_back(frame.first_offset);
     }
     return offsets;

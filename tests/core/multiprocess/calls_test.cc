@@ -246,7 +246,7 @@ TEST_CASE("any process of a shared log can delete records, compact, run maintena
 TEST_CASE("an idle guest closes deleted segments so that their space is freed", "[shared]") {
   const SharedLogDir place;
   Log owner = place.Open();
-  Log guest = place.Open({}, {.refresh_interval = absl::Milliseconds(10)});
+  Log guest = place.Open({}, {.check_interval = absl::Milliseconds(10)});
   const Topic topic = Must(owner.OpenTopic("t", {.segment_bytes = 1 << 20}));
   for (int i = 0; i < 10; ++i) Must(topic.Append({.value = std::string(500'000, 'v')}));
   CHECK(ReadTopic(&guest, "t").size() == 10);

@@ -35,7 +35,8 @@ class FakeOwner {
   void Replace() {
     acceptor_.reset();
     connections_.clear();
-    acceptor_ = Must(multiprocess::Acceptor::Open(&socket_, ++owners_, &wake_));
+    acceptor_ =
+        Must(multiprocess::Acceptor::Open({.place = &socket_, .owner = ++owners_, .wake = &wake_}));
   }
   int64_t owners() const { return owners_; }
 
@@ -136,6 +137,36 @@ TEST_CASE("a guest does not resend an append that the owner stored before it exi
       fake_owner.While([&] { return topic.Append({.value = "v"}); }, exit_after_append);
   CHECK(appends == 1);
   CHECK(Must(appended).offset == 0);
+}
+
+TEST_CASE("only the greetings of an owner without the extensions keep a queued call waiting",
+          "[shared]") {
+  const SharedLogDir place;
+  FakeOwner fake_owner(place);
+  fake_owner.Replace();
+  const Times times = {.give_up = absl::Seconds(1)};
+  Log guest = Must(fake_owner.While(
+      [&] { return multiprocess::OpenShared(place.options(), times); }, [](auto) {}));
+  const Topic topic = Must(guest.OpenTopic("t"));
+  // This owner greets, but handles no connection until While is called.
+  auto compacted = std::async(std::launch::async, [&] { return topic.Compact(); });
+  CHECK(compacted.wait_for(std::chrono::seconds(2)) == std::future_status::timeout);
+  fake_owner.place().Remove();
+  CheckError(compacted.get(), ErrorReason::kTimedOut, "nothing was changed");
+}
+
+TEST_CASE("a send error that leaves the socket open disconnects both sides", "[shared]") {
+  const SharedLogDir place;
+  const FakeOwner fake_owner(place);
+  internal::LocalSocket listener = Must(fake_owner.place().Listen());
+  multiprocess::Channel sender(Must(fake_owner.place().Connect()));
+  multiprocess::Channel receiver(Must(listener.Accept()));
+  constexpr int kClosedDescriptor = 1 << 20;
+  sender.Send(multiprocess::Welcome(), kClosedDescriptor);
+  for (multiprocess::Channel* const channel : {&sender, &receiver}) {
+    channel->Receive();
+    CHECK(channel->has_ended());
+  }
 }
 
 TEST_CASE("a guest rejects malformed and incomplete responses from the owner", "[shared]") {

@@ -200,6 +200,7 @@ class ChildWithLog {
     kill(pid_, SIGKILL);
     waitpid(std::exchange(pid_, 0), nullptr, 0);
   }
+  pid_t pid() const { return pid_; }
   std::string name() const { return "process " + std::to_string(pid_); }
 
  private:

@@ -41,7 +41,7 @@ class FuzzedOwner {
     } else if (const auto* const write = std::get_if<multiprocess::WriteElements>(&request)) {
       round.Add(*write, page, respond);
     } else {
-      respond(RunAdminRequest(request, std::make_shared<internal::Receipt>(page).get(), engine()));
+      respond(RunAdminRequest(request, page, engine()));
     }
     round.Finish();
     EVENTLOG_ASSERT(answers == 1 && log_.CheckWritable().ok());
@@ -49,8 +49,11 @@ class FuzzedOwner {
 
   void Take(multiprocess::Hello hello, multiprocess::Report report) {
     internal::Event wake;
-    multiprocess::ServedGuest guest(engine(), &wake, std::move(hello), /*keeps_partitions=*/true);
+    multiprocess::JobDispatcher jobs(engine(), &wake);
+    multiprocess::ServedGuest guest({engine(), &wake, &jobs, [] {}}, std::move(hello),
+                                    /*keeps_partitions=*/true);
     guest.Take(std::move(report));
+    jobs.Dispatch(absl::ZeroDuration());
     guest.TakeNotification();
     guest.TakeJobs({.consumer = 1, .number = 1});
   }

@@ -39,7 +39,9 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
        .member = MemberState{"g", Assignor::kUniform, 9, {"t"}, {topic}, {{{"t", 0}, topic.id}}}}};
   add(1, FirstMessage(Hello{5, 1, consumers, {{7, "w", topic, 0, {}, {{0, 1}}}}}));
   add(1, FirstMessage(LineHello{5}));
+  add(1, FirstMessage(LineHello{5, true}));
   add(2, Report{1, consumers, {7}, {1}});
+  add(2, Report{1, consumers, {}, {}, std::vector<int64_t>{2}});
   add(3, Greeting{.owner = 5, .refusal = absl::PermissionDeniedError("no")});
   add(4, Welcome{1000});
   add(5, Notification{

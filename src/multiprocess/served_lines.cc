@@ -1,0 +1,58 @@
+#include "multiprocess/served_lines.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/monotonic.h"
+#include "fmt/format.h"
+#include "io/descriptor.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+std::size_t MaxLines() { return std::max<std::size_t>(DescriptorLimit() / 4, 1); }
+
+absl::Status ServedLines::MakeRoom(int64_t guest) {
+  // Without this delay, busy guests would keep closing each other's lines.
+  constexpr int64_t kMinIdleNs = 100'000'000;
+  const std::size_t most = MaxLines();
+  if (lines_.size() < most) return absl::OkStatus();
+  ServedLine* oldest = nullptr;
+  for (const auto& [id, line] : lines_) {
+    if (line->request() != nullptr || counts_[line->guest()] == 1) continue;
+    if (oldest == nullptr || line->last_used_ns() < oldest->last_used_ns()) oldest = line.get();
+  }
+  const bool is_first = !counts_.contains(guest);
+  if (oldest != nullptr && (is_first || MonotonicNs() - oldest->last_used_ns() >= kMinIdleNs)) {
+    oldest->End();
+    DropIfEnded(*oldest);
+  } else if (!is_first) {
+    return absl::ResourceExhaustedError(fmt::format(
+        "guests already use {} connections, a quarter of its limit on open files", most));
+  }
+  return absl::OkStatus();
+}
+
+void ServedLines::Add(std::shared_ptr<ServedLine> line) {
+  if (line->has_ended()) return;
+  ++counts_[line->guest()];
+  const uint64_t id = line->id();
+  lines_.emplace(id, std::move(line));
+}
+
+std::shared_ptr<ServedLine> ServedLines::Find(uint64_t id) const {
+  const auto found = lines_.find(id);
+  return found == lines_.end() ? nullptr : found->second;
+}
+
+void ServedLines::DropIfEnded(const ServedLine& line) {
+  if (!line.has_ended()) return;
+  const int64_t guest = line.guest();
+  if (lines_.erase(line.id()) > 0 && --counts_[guest] == 0) counts_.erase(guest);
+}
+
+void ServedLines::Clear() {
+  lines_.clear();
+  counts_.clear();
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

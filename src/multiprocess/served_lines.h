@@ -1,0 +1,37 @@
+// The request lines of all guests. Each line costs the owner a file descriptor, and the descriptors
+// belong to the application, so their number is limited. A guest whose line is closed or rejected
+// shares its remaining lines among its threads.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <unordered_map>
+
+#include "absl/status/status.h"
+#include "multiprocess/served_line.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+// Returns how many request lines a process may have: a quarter of its descriptor limit.
+std::size_t MaxLines();
+
+// Guarded by the GuestServer's lock.
+class ServedLines {
+ public:
+  // Makes room for a new line of the guest, by closing an idle one if necessary. Fails with
+  // ResourceExhausted, but never for the guest's first line.
+  absl::Status MakeRoom(int64_t guest);
+  void Add(std::shared_ptr<ServedLine> line);
+  // Returns null if no line has this ID.
+  std::shared_ptr<ServedLine> Find(uint64_t id) const;
+  void DropIfEnded(const ServedLine& line);
+  void Clear();
+
+ private:
+  std::unordered_map<uint64_t, std::shared_ptr<ServedLine>> lines_;  // by ID
+  std::map<int64_t, int> counts_;                                    // by guest
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess

@@ -1,0 +1,234 @@
+// Tests how the owner shares its threads, descriptors and jobs among the guests.
+#include <poll.h>
+
+#include <filesystem>
+#include <future>
+#include <list>
+#include <string>
+
+#include "client/handle_access.h"
+#include "core/multiprocess/processes.h"
+#include "engine/engine.h"
+#include "multiprocess/job_dispatcher.h"
+
+namespace eventlog::test {
+namespace {
+
+// Blocks the owner's group commit as soon as it has begun an atomic write, as a slow fsync would.
+class BlockedCommits {
+ public:
+  explicit BlockedCommits(const Log& owner)
+      : guard_(internal::HandleAccess::State(owner)->topic_manager()) {}
+
+ private:
+  const internal::TopicManager::Guard guard_;
+};
+
+absl::Status WriteOne(Log* log, const Topic& topic, const std::string& value) {
+  WriteBatch batch;
+  batch.Append(topic, {.value = value});
+  return log->Write(batch);
+}
+
+TEST_CASE("during a long commit, only calls that wait for the next commit time out",
+          "[shared][promise:shared-waits]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open({}, {.give_up = absl::Seconds(1)});
+  const Topic disk = Must(guest.OpenTopic("disk"));
+  const Topic process = Must(guest.OpenTopic("process", {.durability = Durability::kProcess}));
+  ShareConsumer worker = Must(guest.NewShareConsumer({.group = "w", .topics = {"process"}}));
+  ConsumerRecords jobs;
+  Must(process.Append({.value = "first"}));
+  Must(worker.Poll(kLong, &jobs));  // creates the topic for the queue's state
+  Must(worker.Accept(jobs[0]));
+  std::future<absl::Status> written;
+  {
+    const BlockedCommits blocked(owner);
+    written = std::async([&] { return WriteOne(&guest, disk, "slow"); });
+    CHECK(written.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
+    absl::Status queued;
+    REQUIRE(Eventually([&] { return !(queued = disk.Append({.value = "early"}).status()).ok(); }));
+    CheckError(queued, ErrorReason::kTimedOut,
+               "has not begun the call for 1s; nothing was changed");
+    Must(process.Append({.value = "second"}));
+    Must(worker.Poll(kLong, &jobs));
+    CHECK(ValuesOf(jobs) == Values{"second"});
+  }
+  Must(written.get());
+  CHECK(ReadTopic(&guest, "disk").back() == "slow");
+}
+
+TEST_CASE("a job is not redelivered while the owner writes the acknowledgement of a closed guest",
+          "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  Must(Must(owner.OpenTopic("t")).Append({.value = "job"}));
+  ShareConsumer first = Must(guest.NewShareConsumer({.group = "w", .topics = {"t"}}));
+  ShareConsumer second = Must(owner.NewShareConsumer({.group = "w", .topics = {"t"}}));
+  ConsumerRecords held;
+  ConsumerRecords again;
+  Must(first.Poll(kLong, &held));
+  {
+    const BlockedCommits blocked(owner);
+    auto accepted = std::async([&] { return first.Accept(held[0]); });
+    CHECK(accepted.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
+    Must(guest.Close());
+    CheckError(accepted.get(), ErrorReason::kClosed, "may have been made");
+    Must(second.Poll(absl::Milliseconds(100), &again));
+    CHECK(again.empty());
+  }
+  Must(second.Poll(absl::Milliseconds(100), &again));
+  CHECK(again.empty());
+}
+
+int64_t OpenDescriptors(const std::string& process) {
+  const std::filesystem::directory_iterator open("/proc/" + process + "/fd");
+  return std::distance(begin(open), end(open));
+}
+
+void AppendFromThreads(const Topic& topic, int threads, int appends) {
+  std::list<std::future<absl::Status>> results;
+  for (int thread = 0; thread < threads; ++thread) {
+    results.push_back(std::async(std::launch::async, [&] {
+      absl::Status status;
+      for (int i = 0; i < appends; ++i) status.Update(topic.Append({.value = "v"}).status());
+      return status;
+    }));
+  }
+  for (auto& result : results) Must(result.get());
+}
+
+TEST_CASE("guests' connections use at most a quarter of the owner's descriptors", "[shared]") {
+  constexpr int kLimit = 64;
+  constexpr int kGuests = 4;
+  const SharedLogDir place;
+  ChildWithLog owner(place.options(), [](Log* log, const ChildWithLog::Idle& idle) {
+    const ScopedLimit few(RLIMIT_NOFILE, kLimit);
+    EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("t")->Append({.value = "v"}));
+    return idle();
+  });
+  owner.Begin();
+  const int64_t before = OpenDescriptors(std::to_string(owner.pid()));
+  std::list<Log> guests;
+  for (int i = 0; i < kGuests; ++i) {
+    AppendFromThreads(Must(guests.emplace_back(place.Open()).OpenTopic("t")), 40, 20);
+  }
+  // Each guest may also have its session, its first line, and a file of the log.
+  CHECK(OpenDescriptors(std::to_string(owner.pid())) <= before + kLimit / 4 + 3 * kGuests);
+  CHECK(ReadTopic(&guests.back(), "t").size() == 1 + kGuests * 40 * 20);
+}
+
+TEST_CASE("a guest closes the connections that stay idle", "[shared]") {
+  const SharedLogDir place;
+  const ChildWithLog owner(place.options());
+  Log guest = place.Open({}, {.check_interval = absl::Milliseconds(20)});
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(topic.Append({.value = "v"}));
+  const int64_t before = OpenDescriptors("self");
+  AppendFromThreads(topic, 16, 50);
+  CHECK(Eventually([&] { return OpenDescriptors("self") <= before; }));
+}
+
+TEST_CASE("a job wakes one idle worker, and more while none of them takes it", "[shared]") {
+  using internal::multiprocess::JobDispatcher;
+  Log log = OpenLog({.memory = true});
+  const Topic topic = Must(log.OpenTopic("t"));
+  const auto engine = internal::HandleAccess::State(log);
+  const ShareConsumerOptions options = {.group = "w", .topics = {"t"}};
+  internal::Event wake;
+  JobDispatcher jobs(engine.get(), &wake);
+  std::list<JobDispatcher::Worker> workers;
+  int woken = 0;
+  for (int i = 0; i < 10; ++i) {
+    workers.emplace_back(&jobs, options,
+                         Must(internal::ShareConsumerState::Create(engine, options)),
+                         [&woken] { ++woken; });
+  }
+  jobs.Dispatch(absl::ZeroDuration());
+  CHECK(woken == 0);
+  CHECK(jobs.due() == absl::InfiniteDuration());
+  Must(topic.Append({.value = "job"}));
+  jobs.Dispatch(absl::ZeroDuration());
+  jobs.Dispatch(absl::Microseconds(1));
+  CHECK(woken == 1);
+  jobs.Dispatch(jobs.due());
+  CHECK(woken == 3);
+
+  ConsumerRecords records;
+  Must(workers.front().consumer()->Poll(absl::ZeroDuration(), &records));
+  workers.front().NoteTake(JobDispatcher::Worker::State::kWorking);
+  jobs.Dispatch(absl::Seconds(1));
+  CHECK(woken == 3);
+  CHECK(jobs.due() == absl::InfiniteDuration());
+}
+
+TEST_CASE("a job reaches the one worker that polls among many that do not", "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const Topic topic = Must(owner.OpenTopic("t"));
+  std::list<ShareConsumer> workers;
+  for (int i = 0; i < 40; ++i) {
+    workers.push_back(Must(guest.NewShareConsumer({.group = "w", .topics = {"t"}})));
+  }
+  pollfd ready = {Must(workers.front().ReadyFd()), POLLIN, 0};
+  Must(topic.Append({.value = "job"}));
+  CHECK(poll(&ready, 1, static_cast<int>(absl::ToInt64Milliseconds(kLong))) == 1);
+}
+
+// Back-to-back appends to a `process` topic use the mailboxes whenever two CPUs are free. Each of
+// their steps takes a good share of the time, so the signals arrive between all of them.
+TEST_CASE("back-to-back appends are stored once when owners are stopped and killed at random",
+          "[shared]") {
+  constexpr int kOwners = 12;
+  const SharedLogDir place;
+  std::list<ChildWithLog> owners;
+  for (int i = 0; i < kOwners; ++i) {
+    owners.emplace_back(place.options(),
+                        [](Log*, const ChildWithLog::Idle& idle) { return idle(); });
+  }
+  owners.front().Begin();
+  Log guest = place.Open({}, {.for_others = kLong});
+  const Topic topic = Must(guest.OpenTopic("t", {.durability = Durability::kProcess}));
+  std::atomic<int64_t> appended = 0;
+  std::atomic<bool> stops = false;
+  auto appender = std::async(std::launch::async, [&]() -> absl::Status {
+    for (; !stops.load(); ++appended) {
+      EVENTLOG_ASSIGN_OR_RETURN(const RecordMetadata stored, topic.Append({.value = "v"}));
+      EVENTLOG_ASSIGN_OR_RETURN(const Watermarks marks,
+                                appended % 64 == 0
+                                    ? topic.GetWatermarks(0)
+                                    : Watermarks{.high_watermark = stored.offset + 1});
+      if (stored.offset != appended || marks.high_watermark != appended + 1) {
+        return absl::DataLossError("wrong offset after " + std::to_string(appended));
+      }
+    }
+    return absl::OkStatus();
+  });
+  const auto await_appends = [&] {
+    const int64_t goal = appended + 100;
+    Eventually([&] {
+      return appended >= goal ||
+             appender.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
+  };
+  for (; owners.size() > 1; owners.pop_front()) {
+    std::next(owners.begin())->Begin();
+    for (int stop = 0; stop < 5; ++stop) {
+      await_appends();
+      owners.front().Stop();
+      absl::SleepFor(absl::Microseconds(300));
+      owners.front().Continue();
+    }
+    await_appends();
+  }
+  await_appends();
+  stops.store(true);
+  Must(appender.get());
+  CHECK(Must(topic.GetWatermarks(0)).high_watermark == appended);
+}
+
+}  // namespace
+}  // namespace eventlog::test
