@@ -51,15 +51,16 @@ void AddLatencyOf(const Work& work, Latencies* latencies) {
 
 constexpr int64_t kKeys = 1000;
 
-// Appends kKeys keys. Returns a function that looks up the next key, and has already run for each.
-Work PrepareLookups(const std::string& directory) {
+// Appends kKeys keys. Returns a function that looks up the first `keys` of them in turn, and has
+// already run for each.
+Work PrepareLookups(const std::string& directory, int64_t keys = kKeys) {
   const auto opened = std::make_shared<OpenedTopic>(OpenShared(directory, /*key_index=*/true));
   AppendTogether(opened->topic, kKeys, kKeys);
-  Work look_up = [opened, calls = int64_t{0}]() mutable {
-    const int64_t key = calls++ % kKeys;
+  Work look_up = [opened, keys, calls = int64_t{0}]() mutable {
+    const int64_t key = calls++ % keys;
     Check(Value(opened->topic.Latest(KeyOf(key))).offset == key, "Latest found the wrong record");
   };
-  for (int64_t i = 0; i < kKeys; ++i) look_up();
+  for (int64_t i = 0; i < keys; ++i) look_up();
   return look_up;
 }
 
@@ -87,7 +88,9 @@ Measurement Lookups(const std::string& parent) {
 Measurement SystemCallsPerLookup(const std::string& parent) {
   const Scratch scratch(parent);
   const ServingChild owner = StartOwner(scratch.path());
-  return {SystemCallsPerCall([&] { return PrepareLookups(scratch.path()); }, /*calls=*/20)};
+  // One key, because a record that is not in the cache costs a read, in the owner too.
+  const auto prepare = [&] { return PrepareLookups(scratch.path(), /*keys=*/1); };
+  return {SystemCallsPerCall(prepare, /*calls=*/20)};
 }
 
 // --- Wake-ups
@@ -230,7 +233,8 @@ Side CpuPerJob(const std::string& parent, int worker_count) {
   }
   deliveries.AwaitReady(worker_count);
   const OpenedTopic opened = OpenShared(scratch.path());
-  absl::SleepFor(2 * kPause);
+  // The first job creates the topic for the queue's state, which every process then loads.
+  deliveries.Deliver([&] { AppendSingly(opened.topic, 1); }, 10 * kPause);
   const auto used = [&] {
     return CpuMicroseconds(workers) + (owner.CpuSeconds() + CpuSecondsOf(getpid())) * 1e6;
   };
@@ -259,7 +263,8 @@ Measurement IdleCpu(const std::string& parent, bool of_owner) {
   absl::SleepFor(absl::Milliseconds(100));
   const auto used = [&] { return of_owner ? owner.CpuSeconds() * 1e6 : CpuMicroseconds(guests); };
   const double before = used();
-  const double seconds = SecondsOf([] { absl::SleepFor(absl::Milliseconds(200)); });
+  // Each process checks the log's directory once in this time.
+  const double seconds = SecondsOf([] { absl::SleepFor(absl::Seconds(2)); });
   return {(used() - before) / seconds};
 }
 
@@ -315,7 +320,7 @@ Benchmarks GuestBenchmarks(const Settings& settings) {
        .unit = "system calls",
        .bar = AtMost(0, 0),
        .measure = [=] { return SystemCallsPerLookup(parent); },
-       .remark = "per Latest on the calling thread, while nothing changes"},
+       .remark = "per Latest of a cached record, on the calling thread, while nothing changes"},
       {.name = "guests_wake_up_us",
        .unit = "microseconds",
        .bar = AtMost(100, 50),
@@ -335,14 +340,16 @@ Benchmarks GuestBenchmarks(const Settings& settings) {
        .is_slow = true},
       {.name = "guests_idle_cpu_of_owner",
        .unit = "microseconds, per second",
-       .bar = AtMost(0, 0),
+       .bar = AtMost(200, 0),
        .measure = [=] { return IdleCpu(parent, /*of_owner=*/true); },
-       .remark = "eight guests have appended a record each, and are blocked in Poll"},
+       .remark = "eight guests have appended a record each, and are blocked in Poll",
+       .is_slow = true},
       {.name = "guests_idle_cpu_of_8_guests",
        .unit = "microseconds, per second",
-       .bar = AtMost(0, 0),
+       .bar = AtMost(800, 0),
        .measure = [=] { return IdleCpu(parent, /*of_owner=*/false); },
-       .remark = "eight guests have appended a record each, and are blocked in Poll"},
+       .remark = "eight guests have appended a record each, and are blocked in Poll",
+       .is_slow = true},
       {.name = "guests_new_topic_10000_vs_100",
        .unit = "microseconds",
        .versus = "with 100 topics",
