@@ -38,8 +38,11 @@ absl::StatusOr<Log> OpenSharedIfPossible(const LogOptions& options) {
   // support sockets or may be full, and a resource limit or a sandbox may deny any of the three.
   absl::StatusOr<Log> exclusive = Log::Open(options);
   // If an owner exists, the reason why this process could not join it is the more useful error.
-  return ReasonOf(exclusive.status()) == ErrorReason::kLocked ? std::move(shared)
-                                                              : std::move(exclusive);
+  // Root gets PermissionDenied instead of kLocked for another user's log.
+  const bool may_have_owner =
+      ReasonOf(exclusive.status()) == ErrorReason::kLocked ||
+      (absl::IsPermissionDenied(exclusive.status()) && absl::IsPermissionDenied(shared.status()));
+  return may_have_owner ? std::move(shared) : std::move(exclusive);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -117,6 +118,35 @@ TEST_CASE("a shared log rejects other users, and admits root only as a guest", "
   waitpid(owner, nullptr, 0);
   CheckError(topic.Append({.value = "late"}).status(), ErrorReason::kTimedOut, "user 54321");
   CHECK_FALSE(root.is_owner());
+}
+
+TEST_CASE("an owner in a user namespace names it as the reason for rejecting root", "[shared]") {
+  if (geteuid() != 0) return;
+  const SharedLogDir place;
+  LetAllUsersIn(place);
+  enum Phase { kStarted, kUnshared, kMapped, kOpen, kUnsupported };
+  SharedMemory<std::atomic<Phase>> phase;
+  const pid_t owner = fork();
+  if (owner == 0) {
+    StopBeingRoot();
+    phase->store(unshare(CLONE_NEWUSER) == 0 ? kUnshared : kUnsupported);
+    Eventually([&] { return phase->load() == kMapped; });
+    const absl::StatusOr<Log> log = Log::Open(place.options());
+    phase->store(kOpen);
+    absl::SleepFor(kLong);
+    _exit(0);
+  }
+  REQUIRE(Eventually([&] { return phase->load() != kStarted; }));
+  if (phase->load() == kUnshared) {
+    std::ofstream("/proc/" + std::to_string(owner) + "/uid_map") << "0 54321 1";
+    std::ofstream("/proc/" + std::to_string(owner) + "/gid_map") << "0 0 1";
+    phase->store(kMapped);
+    CHECK(Eventually([&] { return phase->load() == kOpen; }));
+    CHECK_THAT(Log::Open(place.options()).status().ToString(),
+               Catch::StartsWith("PERMISSION_DENIED") && Catch::Contains("user namespace"));
+  }
+  kill(owner, SIGKILL);
+  waitpid(owner, nullptr, 0);
 }
 
 TEST_CASE("an inaccessible owner socket causes PermissionDenied rather than kLocked", "[shared]") {
