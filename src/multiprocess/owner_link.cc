@@ -216,10 +216,12 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::AddLine(const Owner& owner, std::size
   const bool is_scarce = absl::IsResourceExhausted(line.status());
   lines_.NoteConnectFailed(is_scarce, parts);
   // If this process or the owner has run out of file descriptors, wait for another thread's line.
-  const absl::Duration waited = absl::Nanoseconds(MonotonicNs() - wait->begun_ns_);
-  const bool may_pass = is_scarce
-                            ? !lines_.empty() || waited < times_.report_unresponsive
-                            : absl::IsUnavailable(line.status()) || absl::IsNotFound(line.status());
+  // Give up only if this guest has had none for a while.
+  const int64_t now_ns = MonotonicNs();
+  if (!is_scarce || !lines_.empty() || wait->without_line_ns_ == 0) wait->without_line_ns_ = now_ns;
+  const bool may_pass =
+      is_scarce ? absl::Nanoseconds(now_ns - wait->without_line_ns_) < times_.report_unresponsive
+                : absl::IsUnavailable(line.status()) || absl::IsNotFound(line.status());
   return may_pass ? Line() : std::move(line);
 }
 

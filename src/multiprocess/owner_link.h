@@ -165,7 +165,8 @@ class OwnerLink::Wait {
   const WaitPolicy wait_policy_;
   const int64_t begun_ns_;
   int64_t last_tick_ns_ = begun_ns_;
-  absl::Duration stalled_;  // time without progress
+  absl::Duration stalled_;       // time without progress
+  int64_t without_line_ns_ = 0;  // since when a lack of descriptors has left the guest no line
   CondVar turn_;
   std::optional<std::list<Wait*>::iterator> queued_;  // guarded by the link's lock
   bool is_refused_ = false;
