@@ -101,8 +101,14 @@ class Write:
             await in_thread(self._write)
 
     def _write(self) -> None:
-        holds = [job._held() for job in self._jobs]
-        self._offsets = _core.write(self._log._session.log, self._appends, self._expectations, self._records, holds)
+        # No variable refers to the holds, because an exception's traceback would then keep the jobs from being retried.
+        self._offsets = _core.write(
+            self._log._session.log,
+            self._appends,
+            self._expectations,
+            self._records,
+            [job._held() for job in self._jobs],
+        )
         for job in self._jobs:
             job._hold = None
 

@@ -72,6 +72,23 @@ def test_write_stores_a_result_and_completes_its_job_atomically(log: Log) -> Non
     assert (log.lag("jobs.workers"), [result.text for result in log.read("results")]) == (0, ["y"])
 
 
+def test_exception_of_a_failed_write_does_not_hold_its_job(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
+    jobs, results = log.queue("jobs", backoff=0.001, timeout=LONG), log.topic("results", key_index=True)
+    jobs.put("x")
+
+    def fail_to_retry(job: Job) -> None:
+        raise eventlog.Error("the disk is full", "DISK_FULL")
+
+    def work(job: Job) -> None:
+        with log.write() as write:
+            write.expect(results, "key", 7).done(job)
+
+    monkeypatch.setattr(Job, "retry", fail_to_retry)
+    with pytest.raises(eventlog.Error) as kept:
+        jobs.run(work)
+    assert (next(iter(jobs)).tries, kept.value.reason) == (2, "DISK_FULL")
+
+
 def test_delays_and_backoffs_use_the_log_clock() -> None:
     with eventlog.memory(now=datetime(2026, 1, 1, tzinfo=UTC)) as log:
         jobs = log.queue("jobs", backoff=timedelta(minutes=1), timeout=0)
