@@ -254,6 +254,14 @@ void GuestServer::RunDueTasks() {
 
 void GuestServer::ExecuteNow(const Line& line, MailboxSpinner* spinner) {
   const Call call(engine_);
+  if (const auto* const take = std::get_if<TakeJobs>(line->request())) {
+    // Begin under the lock. The other thread could otherwise read the guest's report that it has
+    // abandoned this request, before the jobs are acquired.
+    MutexLock lock(&mutex_);
+    const absl::Status begun = BeginRequest(line.get(), call);
+    Respond(line, begun.ok() ? sessions_.TakeJobs(line->guest(), *take) : Response{begun}, spinner);
+    return RunDueTasks();
+  }
   const auto respond = [&](const Response& response) {
     MutexLock lock(&mutex_);
     Respond(line, response, spinner);
@@ -264,10 +272,6 @@ void GuestServer::ExecuteNow(const Line& line, MailboxSpinner* spinner) {
     CommitBatch batch(engine_);
     batch.Add(append, *line->page(), std::cref(respond));
     batch.Finish();
-  } else if (const auto* const take = std::get_if<TakeJobs>(line->request())) {
-    MutexLock lock(&mutex_);
-    Respond(line, sessions_.TakeJobs(line->guest(), *take), spinner);
-    RunDueTasks();
   } else {
     StartSlowRequest(line);
   }
