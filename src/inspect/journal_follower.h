@@ -41,6 +41,7 @@ class JournalFollower {
   // checkpoint and reuses journal files, groups are missed. The caller must then call Start with
   // the new checkpoint. Unimplemented (kNewerFormat).
   absl::StatusOr<Group> ReadNext();
+  uint64_t next_sequence() const { return sequence_; }
   // Reads a group that ReadNext has returned. Returns null if the writer has reused its file.
   absl::StatusOr<Group> ReadAgain(const GroupLocation& location);
   // Fsyncs all journal groups that were read. This does not affect the writing process.

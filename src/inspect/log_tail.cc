@@ -7,6 +7,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/clock.h"
 #include "base/error.h"
+#include "fmt/format.h"
+#include "format/file_names.h"
 #include "format/watermark_note.h"
 #include "inspect/journal_verifier.h"
 #include "inspect/verify_report.h"
@@ -87,9 +89,17 @@ absl::Status LogTail::ReadOnce() {
   PublishChunks();
   EVENTLOG_RETURN_IF_ERROR(arena);
   EVENTLOG_RETURN_IF_ERROR(ReadSkipped());
+  const uint64_t synced = waits_for_writer() ? 0 : synced_by_writer_(generation_).value_or(0);
   for (;;) {
     EVENTLOG_ASSIGN_OR_RETURN(const Group group, journal_.ReadNext());
-    if (group == nullptr) return absl::OkStatus();
+    if (group == nullptr && journal_.next_sequence() > synced) return absl::OkStatus();
+    if (group == nullptr) {
+      return internal::MakeError(
+          ErrorReason::kCorruptData,
+          fmt::format("{}: group {} is missing or corrupt, although the owner has fsynced it",
+                      internal::JournalDirectory(metadata_->directory()),
+                      journal_.next_sequence()));
+    }
     synced_upto_ = std::max(synced_upto_, group->group.synced_upto);
     PublishSynced();
     if (clock_ != nullptr && HasFrame(*group, /*is_durable=*/true)) {

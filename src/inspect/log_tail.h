@@ -45,7 +45,8 @@ class LogTail {
   // this object.
   //
   // If `synced` is set, Refresh exposes every record that was acknowledged before the call. To do
-  // so, it immediately fsyncs the journal groups that `synced` does not report as synced.
+  // so, it immediately fsyncs the journal groups that `synced` does not report as synced. It
+  // fails with DataLoss (kCorruptData) if a group that is reported as synced cannot be read.
   LogTail(std::shared_ptr<LogMetadata> metadata, Clock* clock, SyncedByWriter synced = nullptr);
 
   // Reads new records and refreshes the metadata. Returns the errors of LogMetadata, or Unavailable

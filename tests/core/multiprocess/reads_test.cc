@@ -1,11 +1,14 @@
 // Tests that a guest skips the log's files when nothing has changed, and never reads stale data.
 #include <malloc.h>
 
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <random>
 #include <string>
 
 #include "core/multiprocess/processes.h"
+#include "format/file_names.h"
 
 namespace eventlog::test {
 namespace {
@@ -55,6 +58,32 @@ TEST_CASE("a guest ignores the change table of an owner that has exited", "[shar
   CHECK(LatestValue(topic, "k") == "new");
   Must(next.OpenTopic("u"));
   CHECK(Must(guest.ListTopics()) == Values{"t", "u"});
+}
+
+TEST_CASE("a guest reports a corrupt journal instead of the records before the corruption",
+          "[shared][promise:shared-reads]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const Topic topic = Must(guest.OpenTopic("t", {.key_index = true}));
+  for (const char* const value : {"older", "corrupted", "newer"}) {
+    Must(topic.Append({.key = "k", .value = value}));
+  }
+  int corrupted = 0;
+  for (const auto& entry :
+       std::filesystem::directory_iterator(internal::JournalDirectory(place.directory()))) {
+    std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
+    std::string bytes(64 << 10, '\0');
+    file.read(bytes.data(), std::ssize(bytes));
+    const std::size_t at = bytes.find("corrupted");
+    if (at == std::string::npos) continue;
+    file.clear();
+    file.seekp(static_cast<std::streamoff>(at)).put('X');
+    ++corrupted;
+  }
+  REQUIRE(corrupted == 1);
+  const absl::StatusOr<Record> latest = topic.Latest("k");
+  CheckError(latest.status(), ErrorReason::kCorruptData, "journal");
 }
 
 TEST_CASE("a guest finds a key that was appended before the topic grew from one partition",
