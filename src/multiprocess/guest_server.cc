@@ -213,7 +213,8 @@ void GuestServer::ReadHello(uint64_t id) {
 void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
   const auto memory = MapLineMemory(channel->TakeDescriptor(), hello);
   channel->RejectDescriptors();
-  const absl::Status admitted = memory.ok() ? lines_.MakeRoom(hello.guest) : memory.status();
+  const absl::Status admitted =
+      memory.ok() ? lines_.MakeRoom(hello.guest, sessions_.size()) : memory.status();
   if (!admitted.ok()) return channel->Send(Response{admitted});
   // If the thread cannot be started, one thread serves alone, and the next line tries again.
   if (!stops_.load() && !standby_thread_.joinable()) {

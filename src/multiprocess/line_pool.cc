@@ -26,11 +26,11 @@ void LinePool::Return(Line line) {
 }
 
 bool LinePool::BeginConnect() {
-  // Each attempt costs the owner a descriptor before it can reject the line.
+  // Each attempt costs the owner a descriptor before it can reject the line. So start slowly,
+  // because all guests connect at the same time after a failover.
   constexpr std::size_t kMaxConnecting = 8;
-  if (connecting_ >= (is_limited_ ? 1 : kMaxConnecting) || MonotonicNs() < next_connect_ns_) {
-    return false;
-  }
+  const std::size_t at_once = is_limited_ ? 1 : std::clamp<std::size_t>(in_use_, 1, kMaxConnecting);
+  if (connecting_ >= at_once || MonotonicNs() < next_connect_ns_) return false;
   const std::size_t most = MaxLines();
   const std::size_t busy = in_use_ + connecting_;
   is_limited_ = is_limited_ || busy >= most;

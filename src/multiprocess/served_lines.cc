@@ -11,11 +11,11 @@ namespace eventlog::inline v1::internal::multiprocess {
 
 std::size_t MaxLines() { return std::max<std::size_t>(DescriptorLimit() / 4, 1); }
 
-absl::Status ServedLines::MakeRoom(int64_t guest) {
+absl::Status ServedLines::MakeRoom(int64_t guest, int64_t sessions) {
   // Without this delay, busy guests would keep closing each other's lines.
   constexpr int64_t kMinIdleNs = 100'000'000;
   const std::size_t most = MaxLines();
-  if (lines_.size() < most) return absl::OkStatus();
+  if (lines_.size() + static_cast<std::size_t>(sessions) < most) return absl::OkStatus();
   ServedLine* oldest = nullptr;
   for (const auto& [id, line] : lines_) {
     if (line->request() != nullptr || counts_[line->guest()] == 1) continue;

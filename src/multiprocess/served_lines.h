@@ -21,8 +21,8 @@ std::size_t MaxLines();
 class ServedLines {
  public:
   // Makes room for a new line of the guest, by closing an idle one if necessary. Fails with
-  // ResourceExhausted, but never for the guest's first line.
-  absl::Status MakeRoom(int64_t guest);
+  // ResourceExhausted, but never for the guest's first line. The `sessions` count toward the limit.
+  absl::Status MakeRoom(int64_t guest, int64_t sessions);
   void Add(std::shared_ptr<ServedLine> line);
   // Returns null if no line has this ID.
   std::shared_ptr<ServedLine> Find(uint64_t id) const;
