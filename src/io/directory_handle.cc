@@ -40,7 +40,10 @@ absl::StatusOr<DirectoryHandle::Entry> DirectoryHandle::Find(const std::string& 
   return Entry{{status.st_dev, status.st_ino}, status.st_uid};
 }
 
-void DirectoryHandle::Remove(const std::string& path) const { unlinkat(fd(), EntryName(path), 0); }
+void DirectoryHandle::Remove(const std::string& path) const {
+  if (unlinkat(fd(), EntryName(path), 0) == 0 || errno != EISDIR) return;
+  unlinkat(fd(), EntryName(path), AT_REMOVEDIR);
+}
 
 // Other errors do not concern the directory. For example, an old seccomp filter rejects the
 // system call itself with EPERM.

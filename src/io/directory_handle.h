@@ -31,6 +31,7 @@ class DirectoryHandle {
   bool HasMoved() const;
   // Fails with NotFound if there is no such entry.
   absl::StatusOr<Entry> Find(const std::string& path) const;
+  // Removes a file or an empty directory, and ignores errors.
   void Remove(const std::string& path) const;
   // Fails with PermissionDenied if the directory's mode or its mount forbids writing.
   absl::Status CheckWritable() const;

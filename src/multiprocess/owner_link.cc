@@ -88,14 +88,13 @@ absl::Status OwnerLink::Wait::CheckTimeout() const {
   const absl::Duration max_stalled =
       is_short ? std::min(link_->times_.give_up, kMaxShortStall) : link_->times_.give_up;
   if (link_->silence_ < max_silence && stalled_ < max_stalled) return absl::OkStatus();
-  const std::string& directory = link_->engine_->options().directory;
-  const std::string time = absl::FormatDuration(max_stalled);
-  const std::string why =
-      link_->silence_ >= kPollTimeout ? link_->why_silent_
-      : link_->owner_.id == 0
-          ? fmt::format("no process has finished opening {} as the owner for {}", directory, time)
-          : fmt::format("the owner of {}, {}, has not begun the call for {}", directory,
-                        link_->owner_.name, time);
+  // After a failover, the current owner's silence explains only a part of the wait.
+  std::string why = link_->why_silent_;
+  if (link_->silence_ < std::min(max_silence, max_stalled / 2)) {
+    why = fmt::format("no owner of {} has worked on the call for {}",
+                      link_->engine_->options().directory, absl::FormatDuration(max_stalled));
+    if (link_->owner_.id != 0) why += fmt::format(" (the owner is {})", link_->owner_.name);
+  }
   return MakeError(is_hurried ? ErrorReason::kClosed : ErrorReason::kTimedOut,
                    (is_hurried ? "the log is closed, and " : "") + why);
 }

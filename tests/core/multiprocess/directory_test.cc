@@ -33,7 +33,7 @@ void BindDatagramSocket(const std::string& path) {
 }
 
 TEST_CASE("the owner listens again after its socket is removed or replaced", "[shared]") {
-  const std::string replacement = GENERATE("none", "file", "socket", "link");
+  const std::string replacement = GENERATE("none", "file", "socket", "link", "directory");
   INFO(replacement);
   const SharedLogDir place;
   Log owner = place.Open({}, kFrequentChecks);
@@ -45,6 +45,7 @@ TEST_CASE("the owner listens again after its socket is removed or replaced", "[s
   std::error_code ignored;
   if (replacement == "file") std::ofstream(path) << "text";
   if (replacement == "socket") BindDatagramSocket(path);
+  if (replacement == "directory") std::filesystem::create_directory(path, ignored);
   if (replacement == "link") std::filesystem::create_symlink(path, path, ignored);
 
   Log later = place.Open({}, {.for_listener = absl::ZeroDuration()});
@@ -72,6 +73,7 @@ TEST_CASE("appends fail in every process after the log's files are removed", "[s
   CheckError(guests.Append({.value = "v"}).status(), ErrorReason::kDirectoryNotFound);
   CHECK(Eventually([&] { return !guest.ListTopics().ok(); }));
   CHECK_FALSE(guest.is_owner());
+  if (removed.empty()) CheckError(owner.Close(), ErrorReason::kDirectoryNotFound);
 }
 
 TEST_CASE("after the directory is renamed, a guest's calls all fail and the owner continues",

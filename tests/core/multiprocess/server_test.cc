@@ -49,8 +49,8 @@ TEST_CASE("during a long commit, only calls that wait for the next commit time o
     CHECK(written.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
     absl::Status queued;
     REQUIRE(Eventually([&] { return !(queued = disk.Append({.value = "early"}).status()).ok(); }));
-    CheckError(queued, ErrorReason::kTimedOut,
-               "has not begun the call for 1s; nothing was changed");
+    CheckError(queued, ErrorReason::kTimedOut, "has worked on the call for 1s");
+    CheckError(queued, ErrorReason::kTimedOut, "nothing was changed");
     Must(process.Append({.value = "second"}));
     Must(worker.Poll(kLong, &jobs));
     CHECK(ValuesOf(jobs) == Values{"second"});
