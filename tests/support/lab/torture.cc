@@ -156,10 +156,14 @@ std::string KillOwners(uint64_t seed, const Place& place, Stats* stats) {
   return FailOver(seed, place, /*old_worker=*/"", stats);
 }
 
+#ifdef EVENTLOG_OLD_WORKER
+constexpr char kOldWorker[] = EVENTLOG_OLD_WORKER;
+#else
+constexpr char kOldWorker[] = "";
+#endif
+
 std::string MixVersions(uint64_t seed, const Place& place, Stats* stats) {
-  if (std::filesystem::exists(EVENTLOG_OLD_WORKER)) {
-    return FailOver(seed, place, EVENTLOG_OLD_WORKER, stats);
-  }
+  if (std::filesystem::exists(kOldWorker)) return FailOver(seed, place, kOldWorker, stats);
   return std::string(kSkipped) + "EVENTLOG_OLD_PREFIX names no installation of an older version";
 }
 
