@@ -14,6 +14,12 @@ namespace {
 
 const char* EntryName(const std::string& path) { return path.c_str() + path.rfind('/') + 1; }
 
+// Returns 0 or an error number. Uses O_PATH for the same reason as IdentityOf.
+int StatusAt(int directory_fd, const char* path, int flags, struct stat* status) {
+  const OwnedDescriptor file(OpenDescriptor(directory_fd, path, O_PATH | flags));
+  return file.get() < 0 || fstat(file.get(), status) != 0 ? errno : 0;
+}
+
 }  // namespace
 
 absl::StatusOr<DirectoryHandle> DirectoryHandle::Open(const std::string& directory) {
@@ -25,8 +31,8 @@ absl::StatusOr<DirectoryHandle> DirectoryHandle::Open(const std::string& directo
 bool DirectoryHandle::HasMoved() const {
   struct stat opened = {};
   struct stat named = {};
-  if (fstatat(AT_FDCWD, directory_.c_str(), &named, 0) != 0) {
-    return errno == ENOENT || errno == ENOTDIR || errno == ELOOP;
+  if (const int error = StatusAt(AT_FDCWD, directory_.c_str(), 0, &named); error != 0) {
+    return error == ENOENT || error == ENOTDIR || error == ELOOP;
   }
   return fstat(fd(), &opened) == 0 &&
          (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino);
@@ -34,8 +40,8 @@ bool DirectoryHandle::HasMoved() const {
 
 absl::StatusOr<DirectoryHandle::Entry> DirectoryHandle::Find(const std::string& path) const {
   struct stat status = {};
-  if (fstatat(fd(), EntryName(path), &status, AT_SYMLINK_NOFOLLOW) != 0) {
-    return ErrnoError(errno, "stat", path);
+  if (const int error = StatusAt(fd(), EntryName(path), O_NOFOLLOW, &status); error != 0) {
+    return ErrnoError(error, "stat", path);
   }
   return Entry{{status.st_dev, status.st_ino}, status.st_uid};
 }

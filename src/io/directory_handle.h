@@ -1,5 +1,5 @@
-// An open directory, for detecting that it or its entries were removed, moved or replaced. The
-// checks need no further descriptor, so they work in a process that has run out of them.
+// An open directory, for detecting that it or its entries were removed, moved or replaced. A
+// check that fails for another reason, such as a lack of descriptors, reports no such change.
 #pragma once
 
 #include <sys/types.h>
