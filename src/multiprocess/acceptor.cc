@@ -61,7 +61,7 @@ absl::Status Acceptor::Listen() {
   return absl::OkStatus();
 }
 
-// After an error, the next check tries again.
+// After an error, the next check retries.
 void Acceptor::ListenAgainIfReplaced() {
   const auto file = options_.place->file();
   if (file.ok() ? file->identity == socket_file_ : !absl::IsNotFound(file.status())) return;

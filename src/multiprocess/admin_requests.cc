@@ -121,7 +121,7 @@ class AdminRequestVisitor {
 }  // namespace
 
 // AlterOffsets and DeleteGroup count as slow because, after a failover, they wait for the guests to
-// reconnect. They would block all group commits meanwhile.
+// reconnect. They would block all group commits while they wait.
 bool IsSlow(const Request& request) {
   return std::holds_alternative<CompactTopic>(request) ||
          std::holds_alternative<RunMaintenance>(request) ||

@@ -20,7 +20,7 @@ std::optional<std::string_view> GuestLine::Send(const Request& request) {
   // Above this latency, a wakeup adds little, and spinning would waste much.
   constexpr int64_t kMaxLatencyNs = 200'000;
   page_.Prepare();
-  // Never spin on the owner's CPU, because the owner could not run meanwhile.
+  // Never spin on the owner's CPU, because the owner could not run during the spin.
   const bool is_awaited =
       mailboxes_ != nullptr && mailboxes_->requests.IsOpenOnOtherCpu() && backoff_.ShouldSpin();
   const bool spins = is_awaited && latency_ns_ < kMaxLatencyNs;

@@ -216,7 +216,7 @@ void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
   const absl::Status admitted =
       memory.ok() ? lines_.MakeRoom(hello.guest, sessions_.size()) : memory.status();
   if (!admitted.ok()) return channel->Send(Response{admitted});
-  // If the thread cannot be started, one thread serves alone, and the next line tries again.
+  // If the thread cannot be started, one thread serves alone, and the next line retries.
   if (!stops_.load() && !standby_thread_.joinable()) {
     standby_thread_.Start([this] { Serve(/*is_standby=*/true); }).IgnoreError();
   }

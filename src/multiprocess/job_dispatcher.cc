@@ -12,7 +12,7 @@ void JobDispatcher::Dispatch(absl::Duration now) {
 absl::Duration JobDispatcher::Dispatch(Pool* pool, absl::Duration now) {
   constexpr absl::Duration kBetweenBursts = absl::Milliseconds(2);
   if (pool->idle.empty()) {
-    pool->watch.reset();  // so that appends wake nobody while all workers are busy
+    pool->watch.reset();  // so that appends wake no thread while all workers are busy
     return absl::InfiniteDuration();
   }
   ShareConsumerState* const consumer = pool->idle.front()->consumer();

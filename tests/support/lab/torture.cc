@@ -205,8 +205,8 @@ std::vector<Campaign> Campaigns() {
 #ifdef EVENTLOG_HAS_MIXED_LOAD
       {"cuts", "backups", &Stats::backups, BackUpUnderMixedLoad},
 #endif
-      {"shared", "take-overs", &Stats::failovers, KillOwners},
-      {"upgrade", "take-overs", &Stats::failovers, MixVersions},
+      {"shared", "failovers", &Stats::failovers, KillOwners},
+      {"upgrade", "failovers", &Stats::failovers, MixVersions},
       {"damage", "corruptions", &Stats::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Stats::ext4_cuts, CrashExt4},
   };
@@ -301,7 +301,7 @@ std::string Torture::Progress() const {
   const Stats& now = *stats_;
   return fmt::format(
       "{:.0f} s: {} simulated power cuts, {} fault points, {} SIGKILLs, {} corruptions, "
-      "{} ext4 cuts, {} backups, {} take-overs, {} violations",
+      "{} ext4 cuts, {} backups, {} failovers, {} violations",
       absl::ToDoubleSeconds(took_), now.simulated_power_cuts, now.fault_points, now.sigkills,
       now.corruptions, now.ext4_cuts, now.backups, now.failovers, violations_);
 }
