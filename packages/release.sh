@@ -39,10 +39,14 @@ build_arm64() {
     examples/clients/billing_test.sh
 }
 
-# Builds the wheels of the Python library, and tests them as installed packages.
+# Builds the sdist and the wheels of the Python library, and tests them as installed packages.
 release_python_library() {
+  need_python
+  quietly build-python/bin/python -c 'import scikit_build_core.build as b; b.build_sdist("release")'
+  echo "dev: installing the sdist of packages/python-library"
+  JOBS=$jobs tests/system/python/from_source.sh "$PWD/release/eventlog_db-$1.tar.gz"
   if [ "$(uname -m)" != x86_64 ] || ! command -v micromamba >/dev/null; then
-    echo "dev: packages/python-library is skipped, because it needs micromamba on x86-64"
+    echo "dev: the wheels of packages/python-library are skipped, because they need micromamba on x86-64"
     return
   fi
   need dpkg-dev python3-pip

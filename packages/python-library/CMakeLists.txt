@@ -1,10 +1,12 @@
 # Builds the package in <build>/python/eventlog, with a module for each Python in EVENTLOG_PYTHON.
-# These modules link this machine's libraries; manylinux/ builds the modules for the wheels.
+# These modules link this machine's libraries. manylinux/ builds the modules for the release wheels,
+# and from_source/ builds the module for `pip install`.
 set(package ${PROJECT_BINARY_DIR}/python/eventlog)
-file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/eventlog
+file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/eventlog
   eventlog/*.py eventlog/*.pyi eventlog/py.typed)
-file(MAKE_DIRECTORY ${package})
 foreach(file IN LISTS files)
+  cmake_path(GET file PARENT_PATH folder)
+  file(MAKE_DIRECTORY ${package}/${folder})
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/eventlog/${file} ${package}/${file} SYMBOLIC)
 endforeach()
 

@@ -38,7 +38,7 @@ tidy_python() {
   $bin/ruff check --quiet
   $bin/mypy --no-error-summary
   # Checked separately, because some module names collide with the others.
-  $bin/mypy --no-error-summary packages/python-library{/build,/eventlog} \
+  $bin/mypy --no-error-summary packages/python-library/{build,eventlog,from_source} \
     {tests/system,examples}/python/*.py
 }
 

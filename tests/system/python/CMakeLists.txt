@@ -19,3 +19,12 @@ foreach(python IN LISTS EVENTLOG_PYTHON)
       LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
   endforeach()
 endforeach()
+
+# Independent of the Python version, and of how the module was built.
+if(EVENTLOG_PYTHON AND NOT EVENTLOG_SANITIZE)
+  list(GET EVENTLOG_PYTHON 0 python)
+  add_test(NAME "python: source_package.py" COMMAND ${python} -m pytest -q source_package.py
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties("python: source_package.py" PROPERTIES
+    LABELS python TIMEOUT ${eventlog_test_seconds} ENVIRONMENT "${environment}")
+endif()

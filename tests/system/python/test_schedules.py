@@ -79,7 +79,7 @@ def test_an_interval_ticks_at_its_multiples_whenever_workers_start(noon: eventlo
 )
 @pytest.mark.parametrize("worker", ["running", "restarting", "down"])
 def test_daylight_saving_changes(start: str, cron: str, expected: list[str], worker: str) -> None:
-    options = {"cron": cron, "zone": "Europe/Berlin", "missed": "all" if worker == "down" else None}
+    options: dict[str, Any] = {"cron": cron, "zone": "Europe/Berlin", "missed": "all" if worker == "down" else None}
     with eventlog.memory(now=datetime.fromisoformat(f"2030-{start}Z")) as log:
         ticker = start_ticker(log, **options)
         for _ in range(3 * DAY // (20 * MINUTE)):

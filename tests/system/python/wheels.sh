@@ -9,10 +9,11 @@ trap 'rm -rf "$work"' EXIT
 export PYTHONDONTWRITEBYTECODE=1 PIP_ROOT_USER_ACTION=ignore PIP_DISABLE_PIP_VERSION_CHECK=1
 unset PYTHONPATH
 
-[ -d "$tools/pytest" ] || python3 -m pip install -q --target "$tools/pytest" "$(grep ^pytest requirements.txt)" pip
+[ -d "$tools/pytest/cronsim" ] ||
+  python3 -m pip install -q --upgrade --target "$tools/pytest" "$(grep ^pytest requirements.txt)" pip cronsim freezegun
 [ -d "$tools/checks" ] || python3 -m pip install -q --no-warn-conflicts --target "$tools/checks" abi3audit auditwheel twine
 check() { PYTHONPATH=$tools/checks python3 -m "$@"; }
-check twine check --strict "$wheels"/eventlog_db-*.whl
+check twine check --strict "$wheels"/eventlog_db-*
 check abi3audit --strict "$wheels"/eventlog_db-*-abi3-*.whl
 for wheel in "$wheels"/eventlog_db-*.whl; do
   check auditwheel show "$wheel" | tr '\n' ' ' | grep -Eq 'platform +tag: +"manylinux_2_(1.|2[0-8])_' ||
