@@ -14,7 +14,8 @@ function(eventlog_python_module target file headers nanobind)
     target_compile_definitions(${target}_nanobind PUBLIC NB_FREE_THREADED)
   endif()
 
-  set(sources calls.cc consumer.cc events.cc log.cc module.cc queue.cc records.cc topic.cc write.cc)
+  set(sources calls.cc consumer.cc events.cc log.cc module.cc process.cc queue.cc records.cc
+    topic.cc write.cc)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/)
   add_library(${target} MODULE ${sources})
   target_compile_definitions(${target} PRIVATE EVENTLOG_VERSION="${eventlog_VERSION}")

@@ -9,6 +9,7 @@
 
 #include "eventlog/status_macros.h"
 #include "events.h"
+#include "records.h"
 
 namespace eventlog::python {
 namespace {
@@ -76,6 +77,32 @@ void Reset(OpenLog& open, const std::string& group, const std::string& name, Off
   });
 }
 
+// Returns the fields of TopicSettings in _retention.py.
+nb::tuple TopicSettings(OpenLog& open, const std::string& name) {
+  const TopicOptions options = Run([&] { return open.log.DescribeTopic(name); }).options;
+  return nb::make_tuple(absl::ToDoubleSeconds(options.retention.value_or(absl::InfiniteDuration())),
+                        options.retention_bytes, ToTexts(options.retain_for_groups),
+                        options.key_index.value_or(false),
+                        options.durability == Durability::kProcess);
+}
+
+// Returns up to `limit` records of a partition from `offset` on. Empty at the end.
+nb::list Fetch(OpenLog& open, const std::string& topic, int32_t partition, int64_t offset,
+               int32_t limit) {
+  ConsumerRecords records;
+  Run([&]() -> absl::Status {
+    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
+                              open.log.NewConsumer({.assignment = {{topic, partition}},
+                                                    .from = OffsetSpec::At(offset),
+                                                    .max_poll_records = limit}));
+    do {
+      EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
+    } while (records.empty() && !records.caught_up());
+    return absl::OkStatus();
+  });
+  return ToList(records);
+}
+
 void Advance(OpenLog& open, double seconds) {
   if (open.clock == nullptr) throw nb::value_error("advance needs a log from memory(now=...)");
   open.clock->Advance(absl::Seconds(seconds));
@@ -128,6 +155,10 @@ void BindLog(nb::module_& module) {
            [](OpenLog& open) { return ToTexts(Run([&] { return open.log.ListTopics(); })); })
       .def("groups",
            [](OpenLog& open) { return ToTexts(Run([&] { return open.log.ListGroups(); })); })
+      .def("delete_group",
+           [](OpenLog& open, Name name) { Run([&] { return open.log.DeleteGroup(name); }); })
+      .def("topic_settings", TopicSettings)
+      .def("fetch", Fetch)
       .def("committed", Committed)
       .def("lag", Lag)
       .def("reset", Reset)

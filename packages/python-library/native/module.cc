@@ -4,6 +4,7 @@
 #include "consumer.h"
 #include "events.h"
 #include "log.h"
+#include "process.h"
 #include "queue.h"
 #include "records.h"
 #include "topic.h"
@@ -13,6 +14,7 @@ NB_MODULE(_core, module) {
   using namespace eventlog::python;
   nb::set_leak_warnings(false);  // daemon threads and forked children never free their objects
   module.attr("VERSION") = EVENTLOG_VERSION;
+  BindProcess(module);
   BindRecords(module);
   BindEvents(module);
   BindLog(module);

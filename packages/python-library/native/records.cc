@@ -66,6 +66,19 @@ nb::str Describe(nb::pointer_and_handle<ReadRecord> self) {
               value.size() > kShownBytes ? "..." : "");
 }
 
+// Rebuilds a record that another process has read.
+ReadRecord MakeRecord(const std::string& topic, int32_t partition, int64_t offset,
+                      const Draft& draft) {
+  const ProducerRecord fields = draft.view();
+  Record record;
+  record.offset = offset;
+  record.timestamp = fields.timestamp.value_or(absl::UnixEpoch());
+  if (!fields.key.is_null()) record.key.emplace(fields.key.view());
+  if (!fields.value.is_null()) record.value.emplace(fields.value.view());
+  record.headers = Headers(fields.headers);
+  return {NewOrigin(topic, partition), std::move(record)};
+}
+
 int GetBuffer(PyObject* self, Py_buffer* buffer, int flags) {
   const ReadRecord* record = nullptr;
   if (nb::try_cast(nb::handle(self), record)) {
@@ -209,6 +222,7 @@ void BindRecords(nb::module_& module) {
            [](Self self, int) { return Owned(PyMemoryView_FromObject(self.value.ptr())); })
 #endif
       .def("__repr__", Describe);
+  module.def("make_record", MakeRecord);
 }
 
 }  // namespace eventlog::python

@@ -71,6 +71,19 @@ nb::list History(const Topic& topic, nb::handle key, int64_t start) {
   return ToList(records);
 }
 
+// Returns the offset after the last record of each partition.
+std::vector<int64_t> Ends(const Topic& topic) {
+  std::vector<int64_t> ends;
+  for (const auto& end : Run([&] { return topic.ListOffsets(OffsetSpec::Latest()); })) {
+    ends.push_back(end.offset);
+  }
+  return ends;
+}
+
+void DeleteRecords(const Topic& topic, int32_t partition, int64_t before) {
+  Run([&] { return topic.DeleteRecords(partition, before); });
+}
+
 using Sends = std::vector<std::pair<const Topic*, const Draft*>>;
 using Results = std::vector<absl::StatusOr<RecordMetadata>>;
 
@@ -110,6 +123,8 @@ void BindTopic(nb::module_& module) {
   nb::class_<Topic>(module, "Topic")
       .def_prop_ro("partitions", &Topic::partitions)
       .def("append", Append)
+      .def("ends", Ends)
+      .def("delete_records", DeleteRecords)
       .def("extend", Extend, nb::arg().none())
       .def("latest", Latest, nb::arg().none())
       .def("version", Version, nb::arg().none())

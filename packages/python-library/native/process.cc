@@ -1,0 +1,91 @@
+#include "process.h"
+
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <csignal>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <tuple>
+
+namespace eventlog::python {
+namespace {
+
+// A line that is written to stderr if the process crashes. A signal handler reads it, so it is
+// neither allocated nor locked.
+struct CrashNote {
+  std::atomic<bool> is_taken = false;
+  std::atomic<std::size_t> size = 0;
+  std::array<char, 368> text = {};
+};
+
+std::array<CrashNote, 256> crash_notes;
+std::atomic<pid_t> crash_notes_pid = 0;  // a forked child does not report its parent's notes
+
+void WriteCrashNotes(int number) {
+  constexpr std::string_view kHead = "eventlog: the process crashed while it was running ";
+  for (const CrashNote& note : crash_notes) {
+    if (note.size == 0 || crash_notes_pid != getpid()) continue;
+    std::ignore = write(STDERR_FILENO, kHead.data(), kHead.size());
+    std::ignore = write(STDERR_FILENO, note.text.data(), note.size);
+    std::ignore = write(STDERR_FILENO, "\n", 1);
+  }
+  std::ignore = std::signal(number, SIG_DFL);
+  std::ignore = std::raise(number);
+}
+
+void RemoveCrashNote(std::size_t index) {
+  if (index >= crash_notes.size()) return;
+  crash_notes[index].size = 0;
+  crash_notes[index].is_taken = false;
+}
+
+// Returns the argument for RemoveCrashNote. If all notes are in use, the text is dropped.
+std::size_t AddCrashNote(const std::string& text) {
+  std::size_t index = 0;
+  while (index < crash_notes.size() && crash_notes[index].is_taken.exchange(true)) ++index;
+  if (index == crash_notes.size()) return index;
+  CrashNote& note = crash_notes[index];
+  note.size = text.copy(note.text.data(), note.text.size());
+  return index;
+}
+
+// Leaves existing handlers alone, because some runtimes recover from these signals.
+void ReportCrashes() {
+  const pid_t before = crash_notes_pid.exchange(getpid());
+  if (before != 0 && before != getpid()) {
+    for (std::size_t i = 0; i < crash_notes.size(); ++i) RemoveCrashNote(i);
+  }
+  for (const int number : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT}) {
+    struct sigaction action = {};
+    if (sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
+    std::ignore = std::signal(number, WriteCrashNotes);
+  }
+}
+
+// The kernel kills this process when the thread that forked it ends.
+void DieWithParent() {
+  if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0) return;
+  PyErr_SetFromErrno(PyExc_OSError);
+  throw nb::python_error();
+}
+
+// Raises an exception of this type in another thread.
+void RaiseInThread(std::size_t thread, nb::handle type) {
+  PyThreadState_SetAsyncExc(thread, type.ptr());
+}
+
+}  // namespace
+
+void BindProcess(nb::module_& module) {
+  module.def("report_crashes", ReportCrashes);
+  module.def("add_crash_note", AddCrashNote);
+  module.def("remove_crash_note", RemoveCrashNote);
+  module.def("die_with_parent", DieWithParent);
+  module.def("raise_in_thread", RaiseInThread);
+}
+
+}  // namespace eventlog::python
