@@ -15,8 +15,9 @@ Rules for the whole package:
 - Blocking calls release the GIL. Ctrl-C interrupts a wait for records or for another process.
 - In asyncio use `async for`, `async with` and `send`, which never block the event loop, and `asyncio.to_thread` for
   other calls.
-- Several processes may have a log open. In a forked child, calls on the parent's objects raise `Error` ("FORKED") and
-  `close` does nothing: open the log after the fork. These objects cannot be pickled; send `record.value` instead.
+- Several processes may have a log open. In a forked child, a log reopens itself, so its topics, queues and tasks keep
+  working. The parent's consumers and jobs raise `Error` ("FORKED"), as do logs in memory or with exclusive access.
+  None of these objects can be pickled; send `record.value` instead.
 - Log events, such as disk failures, are reported to `logging.getLogger("eventlog")`.
 """
 
@@ -24,13 +25,15 @@ from typing import Final
 
 from eventlog import _core
 from eventlog._arguments import Bytes, Durability, Headers, Place, Value
+from eventlog._attempt import Hook
 from eventlog._consumer import Consumer
 from eventlog._core import DELETE, Record
-from eventlog._errors import Closed, Conflict, Error, Reason, Reject
-from eventlog._job import Job
+from eventlog._errors import Closed, Conflict, Error, NoResult, Reason, Reject, TimeLimitExceeded
+from eventlog._job import Job, current_job
+from eventlog._job_ref import JobCounts, JobRef, JobState
 from eventlog._log import Log, memory, open, restore
 from eventlog._queue import Queue
-from eventlog._task import Task
+from eventlog._task import Task, TrackedTask
 from eventlog._time import Duration
 from eventlog._topic import NEW, NO_RECORD, Topic
 from eventlog._write import Write
@@ -49,22 +52,33 @@ __all__ = [
     "Duration",
     "Error",
     "Headers",
+    "Hook",
     "Job",
+    "JobCounts",
+    "JobRef",
+    "JobState",
     "Log",
+    "NoResult",
     "Place",
     "Queue",
     "Reason",
     "Record",
     "Reject",
     "Task",
+    "TimeLimitExceeded",
     "Topic",
+    "TrackedTask",
     "Value",
     "Write",
+    "current_job",
     "memory",
     "open",
     "restore",
 ]
 
 # Tracebacks and `help` show the names that users import.
-for _kind in (Closed, Conflict, Consumer, Error, Job, Log, Queue, Record, Reject, Task, Topic, Write):
+for _kind in (
+    Closed, Conflict, Consumer, Error, Job, JobCounts, JobRef, Log, NoResult, Queue, Record, Reject, Task,
+    TimeLimitExceeded, Topic, TrackedTask, Write,
+):  # fmt: skip
     _kind.__module__ = __name__

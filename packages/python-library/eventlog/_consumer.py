@@ -6,7 +6,6 @@ import threading
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
-from time import monotonic
 from typing import TYPE_CHECKING, Self
 
 from eventlog import _core
@@ -15,7 +14,7 @@ from eventlog._core import Record
 from eventlog._errors import Closed, Error, closed, logger
 from eventlog._reader import Reader
 from eventlog._time import Duration, to_timeout
-from eventlog._waiting import CLOSE_TIMEOUT, WaitLimit, in_event_loop, in_thread, wait, wait_async
+from eventlog._waiting import CLOSE_TIMEOUT, WaitLimit, in_event_loop, in_thread, monotonic, wait, wait_async
 
 if TYPE_CHECKING:
     from eventlog._log import Log
@@ -33,7 +32,8 @@ class Consumer(Reader):
     """
 
     def __init__(self, log: Log, group: str | None, open_native: Callable[[], _core.Consumer], timeout: float) -> None:
-        self._log = log
+        self._log = log  # keeps the log open
+        self._session = log._session
         self._group = group
         self._open_native = open_native
         self._native: _core.Consumer | None = None
@@ -46,7 +46,7 @@ class Consumer(Reader):
         self._lock = threading.RLock()  # guards `_native`; reentrant because a signal handler may close
         self._is_in_call = False
         self._is_closed = False
-        log._session.add_reader(self)
+        self._session.add_reader(self)
         # Joining a group may wait for another process, which must not block an event loop.
         if group is None or not in_event_loop():
             self._open()
@@ -120,7 +120,7 @@ class Consumer(Reader):
 
     def close(self) -> None:
         """Commits the done records, leaves the group, and ends the loop, even in another thread."""
-        if self._log._session.is_forked():
+        if self._session.is_forked():
             return
         self._is_closed = True
         # A call that is in progress finishes the close when it returns.
@@ -137,7 +137,7 @@ class Consumer(Reader):
     @contextmanager
     def _exclusive_use(self) -> Iterator[None]:
         """Excludes other threads: with two consuming threads, one would commit the other's unfinished records."""
-        self._log._session.check_not_forked()
+        self._session.check_not_forked()
         with self._lock:
             self._check_exclusive_use()
             before, self._user = self._user, threading.get_ident()
@@ -147,13 +147,13 @@ class Consumer(Reader):
             self._user = before
 
     def _check_exclusive_use(self) -> None:
-        self._log._session.check_not_forked()
+        self._session.check_not_forked()
         if self._user not in (None, threading.get_ident()):
             raise RuntimeError("another thread is using this consumer: create one consumer per thread")
 
     @contextmanager
     def _call(self) -> Iterator[_core.Consumer]:
-        self._log._session.check_not_forked()
+        self._session.check_not_forked()
         with self._lock:
             if self._is_closed:
                 raise closed("consumer")
@@ -191,7 +191,7 @@ class Consumer(Reader):
         deadline = monotonic() + timeout
         with suppress(Closed):
             while idle := self._fetch(deadline):
-                wait(idle[1], deadline)
+                wait([idle[1]], deadline)
         return self._has_next()
 
     async def _fill_async(self) -> None:

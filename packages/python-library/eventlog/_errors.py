@@ -8,7 +8,7 @@ logger = logging.getLogger("eventlog")
 
 Reason: TypeAlias = Literal[
     "INVALID_OPTION", "INVALID_TOPIC_NAME", "RECORD_TOO_LARGE", "WRONG_LOG",
-    "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_GROUP", "TOPIC_EXISTS", "DIRECTORY_NOT_FOUND",
+    "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_GROUP", "UNKNOWN_JOB", "TOPIC_EXISTS", "DIRECTORY_NOT_FOUND",
     "BELOW_LOG_START", "BEYOND_HIGH_WATERMARK", "LOG_TRUNCATED",
     "CLOSED", "POISONED", "FORKED", "IN_CALLBACK", "NO_GROUP", "CONFIG_MISMATCH", "LOCKED", "NOT_ON_THIS_FILE_SYSTEM",
     "GROUP_ACTIVE", "NO_KEY_INDEX", "NOT_LEADER", "NOT_HELD", "INCONSISTENT_GROUP_PROTOCOL", "AMBIGUOUS_KEY",
@@ -43,6 +43,17 @@ class Closed(Error):
 
 class Reject(Exception):
     """Raised by a worker's function: the job can never succeed."""
+
+
+class TimeLimitExceeded(BaseException):
+    """Raised in a task that has reached its `time_limit`. `except Exception` does not catch it."""
+
+    def __init__(self, message: str = "the task has reached its time limit") -> None:
+        super().__init__(message)
+
+
+class NoResult(Exception):
+    """Raised by `JobRef.result`: the job is dead or cancelled, or its result was not stored."""
 
 
 # Replacements for the C++ names in the library's messages.
@@ -87,4 +98,4 @@ def closed(what: str) -> Closed:
 
 
 def forked() -> Error:
-    return Error("the log was opened by the parent of this process: open it after the fork", "FORKED")
+    return Error("this object belongs to the parent of this process: create it after the fork", "FORKED")

@@ -1,10 +1,18 @@
 """A job that a worker holds, and its acknowledgement."""
 
+from __future__ import annotations
+
 from collections.abc import Callable
+from contextvars import ContextVar
+from typing import TYPE_CHECKING
 
 from eventlog import _core
 from eventlog._errors import Closed, Error, logger
+from eventlog._outcomes import ENQUEUED_HEADER, ID_HEADER, NO_RESULT, Result
 from eventlog._time import Duration, to_seconds
+
+if TYPE_CHECKING:
+    from eventlog._outcomes import Outcomes
 
 TASK_HEADER = "task"
 
@@ -15,11 +23,16 @@ class Job(_core.Record):
     A second acknowledgement raises `Error` ("NOT_HELD").
     """
 
-    def __init__(self, hold: _core.Hold, log: object) -> None:
+    def __init__(self, hold: _core.Hold, outcomes: Outcomes) -> None:
         super().__init__(hold.record())
-        self._log = log  # keeps the log open
+        self._outcomes = outcomes  # also keeps the log open
         self._tries = hold.tries()
         self._hold: _core.Hold | None = hold  # None once acknowledged
+
+    @property
+    def id(self) -> str:
+        """Identifies the job for `Queue.job`. It is the same in every try, and after `Queue.redrive`."""
+        return self.headers.get(ID_HEADER, b"").decode(errors="replace") or self._stored_id()
 
     @property
     def tries(self) -> int:
@@ -28,8 +41,11 @@ class Job(_core.Record):
 
     def done(self) -> None:
         """Marks the job as done, so it is never delivered again. As durable as an append to its topic."""
-        self._held().accept()
-        self._hold = None
+        if is_tracked(self):
+            self._done_with(NO_RESULT)
+        else:
+            self._held().accept()
+            self._hold = None
 
     def retry(self, after: Duration = 0) -> None:
         """Retries the job after its backoff, or after `after` if that is longer."""
@@ -41,10 +57,39 @@ class Job(_core.Record):
         self._held().reject(str(reason).encode(errors="backslashreplace").decode())
         self._hold = None
 
+    def _done_with(self, result: Result) -> None:
+        self._outcomes.accept(self, result)
+        self._hold = None
+
+    def _give_back(self) -> None:
+        """Returns a job that has not been started, without using a try."""
+        self._held().give_back()
+        self._hold = None
+
+    def _stored_id(self) -> str:
+        """The ID of this record, which differs from `id` after a redrive."""
+        jobs, hold = self._outcomes.jobs, self._hold
+        return jobs.id_at(self.partition, self.offset) if hold is None else jobs.id_of(hold)
+
     def _held(self) -> _core.Hold:
         if (hold := self._hold) is None:
             raise Error("the job has already been acknowledged", "NOT_HELD")
         return hold
+
+
+running_job: ContextVar[Job] = ContextVar("eventlog.job")
+
+
+def current_job() -> Job:
+    """Returns the job that the calling task or hook is processing. Raises `LookupError` outside a worker."""
+    if (job := running_job.get(None)) is None:
+        raise LookupError("there is no current job: the caller was not started by a worker")
+    return job
+
+
+def is_tracked(job: _core.Record) -> bool:
+    """Returns whether the job's outcome is stored when it is done."""
+    return ENQUEUED_HEADER in job.headers
 
 
 def name_of(job: Job) -> str:
@@ -62,5 +107,6 @@ def acknowledge(job: Job, give: Callable[[], None]) -> None:
     except Error as error:
         job._hold = None  # releases the job
         if not isinstance(error, Closed) and error.reason != "NOT_HELD":
+            error.add_note(f"while acknowledging {name_of(job)}")
             raise
         logger.warning("%s will be redelivered, because its acknowledgement was rejected: %s", name_of(job), error)

@@ -1,8 +1,10 @@
 """Opens logs, and their topics, consumers and queues."""
 
 import math
+import os
 import weakref
-from collections.abc import Mapping
+from collections.abc import Hashable, Iterator, Mapping
+from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from datetime import datetime
 from functools import partial
 from os import PathLike
@@ -21,12 +23,18 @@ from eventlog._arguments import (
     to_place,
     to_topic_options,
 )
+from eventlog._attempt import Handling, Hook
 from eventlog._consumer import Consumer
 from eventlog._errors import Error
+from eventlog._event_loop import shared_loop
+from eventlog._outcomes import Outcomes
 from eventlog._queue import Queue
-from eventlog._session import Session
-from eventlog._time import Duration, to_millis, to_seconds, to_timeout
+from eventlog._registry import Registry
+from eventlog._retention import keep_jobs
+from eventlog._session import Session, Sessions
+from eventlog._time import Duration, to_backoff, to_millis, to_seconds, to_timeout
 from eventlog._topic import Topic
+from eventlog._workers import Capacity, Run
 from eventlog._write import Write
 
 
@@ -37,11 +45,12 @@ class Log:
     process exits.
     """
 
-    def __init__(self, session: Session, *, is_read_only: bool = False) -> None:
-        self._session = session
-        self._native = session.log
+    def __init__(self, sessions: Sessions, identity: Hashable, *, is_read_only: bool = False) -> None:
+        self._sessions = sessions
+        self._identity = identity  # equal for all logs of one directory
         self._is_read_only = is_read_only
-        weakref.finalize(self, session.abandon).atexit = False
+        self._queues: dict[tuple[str, str], Registry] = {}  # by topic and group
+        weakref.finalize(self, sessions.abandon).atexit = False
 
     def topic(
         self,
@@ -124,41 +133,103 @@ class Log:
         tries: int = 20,
         backoff: Duration = 1.0,
         timeout: Duration | None = None,
+        keep: Duration | None = None,
     ) -> Queue:
         """Opens a job queue, creating its topic if necessary. `group` defaults to the topic's name plus ".workers".
 
         A failed job is retried after `backoff`, which doubles with each failure, up to an hour. After `tries` attempts
-        it goes to the topic `<group>.dead-letters`. timeout: as for `consumer`.
+        it goes to the topic `<group>.dead-letters`. timeout: as for `consumer`. keep: finished jobs and their outcomes
+        are deleted after at least this time, and unfinished jobs never. The log stores it; None changes nothing.
         """
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
         check_number(tries, "tries", 1, 1_000_000)
-        if not 0.001 <= (pause := to_seconds(backoff, "backoff")) <= 3600:
-            raise ValueError(f"backoff must be between a millisecond and an hour, not {backoff!r}")
-        idle_timeout = to_timeout(timeout)
+        pause, idle_timeout = to_backoff(backoff), to_timeout(timeout)
+        retention = None if keep is None else to_seconds(keep, "keep")
+        if retention is not None and retention < 0.001:
+            raise ValueError(f"keep must be at least a millisecond, not {keep!r}")
+        if retention is not None and "," in group:
+            raise ValueError(f"keep needs a group whose name has no comma, not {group!r}")
         self._check_keeps_groups()
-        return Queue(self.topic(topic), group, tries, pause, idle_timeout)
+        jobs = self.topic(topic)
+        if retention is not None:
+            keep_jobs(self, topic, group, retention)
+            Outcomes(jobs, group).keep(retention)
+        registry = self._queues[topic, group] = Registry.of(self._identity, topic, group)
+        return Queue(jobs, group, registry, tries=tries, backoff=pause, timeout=idle_timeout)
+
+    def run(
+        self,
+        *queues: Queue,
+        threads: int = 1,
+        processes: int | None = None,
+        concurrency: int | None = None,
+        max_jobs: int | None = None,
+        around: Hook | None = None,
+    ) -> None:
+        """Runs the tasks of the queues until Ctrl-C or SIGTERM, or until all queues are closed or have timed out.
+
+        A job is taken from a queue only if the earlier queues have none. It is done when its task returns, and is
+        retried after any exception except `Reject`. A job whose task this process lacks is also retried, because
+        during a deployment another process may have it. If the log fails, this raises its `Error`.
+
+        threads: how many jobs run at a time. processes: runs each job in one of this many forked children instead; a
+        child that crashes or exceeds a time limit is replaced. concurrency: how many `async def` tasks run at a time,
+        on the process's shared event loop; without it, each occupies a thread. max_jobs: after this many jobs a child
+        is replaced, or without `processes` this returns. around: is called with each job, and returns a context
+        manager that encloses the task.
+
+        On the main thread, a signal lets the jobs of all runs in the process finish. A second one logs the jobs that
+        are still running, and raises `KeyboardInterrupt` or `SystemExit`.
+        """
+        capacity = Capacity(threads, processes, concurrency, max_jobs)
+        timeout = max(queue._timeout for queue in self._check_queues(queues))
+        Run(queues, Handling(None, around, shared_loop), capacity, timeout).run()
+
+    def working(
+        self, *queues: Queue, threads: int = 1, concurrency: int | None = None, around: Hook | None = None
+    ) -> AbstractAsyncContextManager[None]:
+        """Runs the tasks of the queues during an `async with` block, as `run` does, but on the caller's event loop.
+
+        Leaving the block waits for the running jobs. If the worker fails meanwhile, it logs the error and restarts. It
+        handles no signals, and ignores the `timeout` of the queues.
+        """
+        from eventlog._working import working
+
+        self._check_queues(queues)
+        capacity = Capacity(threads, concurrency=concurrency)
+        return working(lambda loop: Run(queues, Handling(None, around, lambda: loop), capacity, math.inf))
 
     def write(self) -> Write:
         """Starts an atomic write of records and acknowledgements, which is applied at the end of the `with` block."""
-        self._session.check_not_forked()
+        self._sessions.current()  # raises if the log cannot be used in this process
         return Write(self)
 
     def committed(self, group: str) -> dict[tuple[str, int], int]:
         """Returns the offset of the next record that the group will read, by topic and partition."""
-        return self._native.committed(check_name(group, "group"))
+        with self._joined(check_name(group, "group")):
+            return self._native.committed(group)
 
     def lag(self, group: str) -> int:
         """Returns the number of records that the group has not processed; for a queue's group, the unfinished jobs."""
-        return self._native.lag(check_name(group, "group"))
+        with self._joined(check_name(group, "group")):
+            return self._native.lag(group)
 
     def groups(self) -> list[str]:
         """Returns the group names, sorted, including those of queues."""
-        return self._native.groups()
+        topics = self.topics()
+        return sorted({*self._native.groups(), *(group for topic, group in self._queues.copy() if topic in topics)})
 
     def reset(self, group: str, topic: str, to: Place = "start") -> None:
         """Resets the offsets of a group that is not in use, so that it rereads or skips records."""
-        self._native.reset(check_name(group, "group"), check_name(topic, "topic"), to_place(to))
+        key, place = (check_name(topic, "topic"), check_name(group, "group")), to_place(to)
+        if key not in self._queues or topic not in self.topics() or group in self._native.groups():
+            self._native.reset(group, topic, place)
+        elif to == "end":  # storing offsets would turn the queue's new group into a consumer group
+            Outcomes(self.topic(topic), group).jobs.purge()
+        elif to != "start":
+            message = f"no worker of {group} has taken a job yet, so it can be reset only to 'start' or 'end'"
+            raise Error(message, "UNKNOWN_GROUP")
 
     def backup(self, directory: str | PathLike[str], *, verify: bool = False, force: bool = False) -> None:
         """Copies a consistent state of the log while it is in use, and replaces a previous backup atomically.
@@ -183,13 +254,44 @@ class Log:
 
     def close(self) -> None:
         """Closes the log's consumers and queues, which ends their loops, flushes sent records, and closes the files."""
-        self._session.close()
+        self._sessions.close()
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, tb: TracebackType | None) -> None:
         self.close()
+
+    @property
+    def _session(self) -> Session:
+        return self._sessions.current()
+
+    @property
+    def _native(self) -> _core.Log:
+        return self._sessions.current().log
+
+    @contextmanager
+    def _joined(self, group: str) -> Iterator[None]:
+        """Joins the group's queues briefly, because the library knows only partitions that a worker has opened."""
+        members = []
+        for topic, its_group in self._queues.copy():
+            if its_group == group:
+                with suppress(Error):  # the topic was deleted, or the caller's own call reports the error
+                    members.append(_core.Queue(self._native, topic, group, 1, 1.0))
+        try:
+            yield
+        finally:
+            members.clear()
+
+    def _check_queues(self, queues: tuple[Queue, ...]) -> tuple[Queue, ...]:
+        if not queues:
+            raise TypeError("name at least one queue")
+        for queue in queues:
+            if not isinstance(queue, Queue):
+                raise TypeError(f"a queue must be a Queue, as log.queue(name) returns it, not {type(queue).__name__}")
+            if queue._topic._log._identity != self._identity:
+                raise Error(f"queue {queue.name} belongs to another log", "WRONG_LOG")
+        return queues
 
     def _to_read(self, topics: tuple[str, ...]) -> list[str]:
         """Creates requested dead-letter topics, which the library otherwise creates only for the first dead letter."""
@@ -231,7 +333,12 @@ def open(
     path, seconds = to_path(directory), to_seconds(timeout, "timeout")
     shares = shared and mode != "read" and repair is None
     session = Session(lambda events: _core.Log.open(events, path, mode, shares, seconds, repair or ""))
-    return Log(session, is_read_only=mode == "read")
+    real_path, again = os.path.realpath(path), "read" if mode == "read" else "existing"
+
+    def reopen(events: _core.Events) -> _core.Log:
+        return _core.Log.open(events, real_path, again, shares, seconds, "")
+
+    return Log(Sessions(session, reopen if shares or mode == "read" else None), real_path, is_read_only=mode == "read")
 
 
 def restore(backup: str | PathLike[str], directory: str | PathLike[str]) -> None:
@@ -242,4 +349,4 @@ def restore(backup: str | PathLike[str], directory: str | PathLike[str]) -> None
 def memory(*, now: datetime | None = None) -> Log:
     """Opens an in-memory log, for tests. With `now` its clock is frozen until `Log.advance` advances it."""
     millis = None if now is None else to_millis(now)
-    return Log(Session(lambda events: _core.Log.memory(events, millis)))
+    return Log(Sessions(Session(lambda events: _core.Log.memory(events, millis)), None), object())

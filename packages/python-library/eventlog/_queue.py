@@ -2,23 +2,30 @@
 
 from __future__ import annotations
 
-import functools
-import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from datetime import datetime
-from time import monotonic
-from typing import ParamSpec, TypeVar, overload
+from functools import partial
+from typing import Any, Literal, ParamSpec, TypeVar, overload
 
 from eventlog import _core
-from eventlog._arguments import Bytes, Headers, check_name, check_number
-from eventlog._errors import Closed, closed
+from eventlog._arguments import Bytes, Headers, check_choice, check_name, check_number
+from eventlog._attempt import Handling, Hook
+from eventlog._errors import Closed
+from eventlog._event_loop import shared_loop
 from eventlog._job import Job, acknowledge
+from eventlog._job_ref import UNFINISHED, JobCounts, JobRef
+from eventlog._membership import Membership, Terms
+from eventlog._outcomes import Outcomes
+from eventlog._per_process import PerProcess
 from eventlog._reader import Reader
-from eventlog._task import Task, call_task
-from eventlog._time import Duration, from_millis, to_seconds
+from eventlog._redrive import redrive
+from eventlog._registry import Definition, Registry
+from eventlog._schedule import parse_schedule
+from eventlog._task import Task
+from eventlog._time import Duration, from_millis, to_backoff, to_delay, to_seconds, to_timeout
 from eventlog._topic import Topic
-from eventlog._waiting import in_thread, wait, wait_async
-from eventlog._workers import run_workers
+from eventlog._waiting import in_thread, monotonic, wait, wait_async
+from eventlog._workers import Capacity, Run
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
@@ -28,101 +35,180 @@ class Queue(Reader):
     """A job queue, returned by `Log.queue`. Each job goes to one worker. Any number of threads may iterate over it.
 
     A job is done when the loop requests the next one, unless `retry` or `reject` was called. After an exception or a
-    `break`, the job is retried once the application drops it. A job that was being delivered during a Ctrl-C or a
-    cancellation is also retried, and that delivery counts as a try.
+    `break`, the job is retried once the application drops it. A job that was being delivered during a Ctrl-C is also
+    retried, and that delivery counts as a try. The queue joins its group when it first requests a job.
     """
 
-    def __init__(self, topic: Topic, group: str, tries: int, backoff: float, timeout: float) -> None:
+    def __init__(
+        self, topic: Topic, group: str, registry: Registry, *, tries: int, backoff: float, timeout: float
+    ) -> None:
         self._topic = topic
-        self._session = topic._log._session
         self._group = group
         self._tries = tries
         self._backoff = backoff
-        self._runs: set[Queue] = set()
         self._timeout = timeout
-        self._functions: dict[str, Callable[..., object]] = {}
-        self._functions_lock = threading.Lock()
-        self._native: _core.Queue | None = _core.Queue(self._session.log, topic.name, group, tries, backoff)
-        self._session.add_reader(self)
+        self._registry = registry
+        self._own_tasks: dict[str, Definition] = {}
+        self._outcomes = Outcomes(topic, group)
+        self._new_membership = partial(Membership, Terms(topic, group, tries, backoff))
+        self._membership = PerProcess(self._new_membership)  # for loops and `take`
+        self._runs: set[Membership] = set()
+        self._is_closed = False
+
+    def __repr__(self) -> str:
+        return f"<Queue {self.name}>"
+
+    @property
+    def name(self) -> str:
+        """The name of the queue's topic."""
+        return self._topic.name
 
     def put(
         self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
     ) -> int:
         """Stores a job, and returns its offset once it is durable. It is not delivered before `delay` has passed."""
-        return self._topic.append(value, key=key, headers=headers, timestamp=self._due(delay))
+        return self._topic.append(value, key=key, headers=headers, timestamp=self._due(to_delay(delay)))
 
     def send(
         self, value: Bytes, *, key: Bytes | None = None, headers: Headers | None = None, delay: Duration = 0
     ) -> Awaitable[int]:
         """`put` for asyncio."""
-        return self._topic.send(value, key=key, headers=headers, timestamp=self._due(delay))
+        return self._topic.send(value, key=key, headers=headers, timestamp=self._due(to_delay(delay)))
 
     @overload
     def task(self, function: Callable[_P, _R], /) -> Task[_P, _R]: ...
     @overload
-    def task(self, /, *, name: str) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
     def task(
-        self, function: Callable[_P, _R] | None = None, /, *, name: str | None = None
+        self,
+        /,
+        *,
+        name: str | None = None,
+        tries: int | None = None,
+        backoff: Duration | None = None,
+        time_limit: Duration | None = None,
+        cron: str | None = None,
+        every: Duration | None = None,
+        zone: str | None = None,
+        missed: str | None = None,
+    ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
+    def task(
+        self,
+        function: Callable[_P, _R] | None = None,
+        /,
+        *,
+        name: str | None = None,
+        tries: int | None = None,
+        backoff: Duration | None = None,
+        time_limit: Duration | None = None,
+        cron: str | None = None,
+        every: Duration | None = None,
+        zone: str | None = None,
+        missed: str | None = None,
     ) -> Task[_P, _R] | Callable[[Callable[_P, _R]], Task[_P, _R]]:
-        """Registers a function as a task of this queue: `@mails.task`. Its arguments must be JSON-serializable.
+        """Registers a function as a task of this queue: `@mails.task` or `@mails.task(tries=5)`.
 
-        A stored job refers to its function by `name`, which defaults to the function's name: pass the old name after
-        renaming it. A duplicate name raises `ValueError`.
+        name: how a stored job refers to the function; its own name by default. Pass the old name after renaming it. A
+        name that another function has in this queue raises `ValueError`. tries: at most the queue's. backoff: at least
+        the queue's. time_limit: a try that takes longer fails with `TimeLimitExceeded`. cron or every: the workers
+        enqueue the task on this schedule, in the time zone `zone`; `missed` selects what happens after downtime.
         """
+        if tries is not None:
+            check_number(tries, "tries", 1, 1_000_000)
+        pause = None if backoff is None else to_backoff(backoff)
+        limit = None if time_limit is None else to_seconds(time_limit, "time_limit")
+        if limit == 0:
+            raise ValueError("time_limit must be more than 0")
+        schedule = parse_schedule(cron=cron, every=every, zone=zone, missed=missed)
 
         def add(function: Callable[_P, _R]) -> Task[_P, _R]:
             if not callable(function):
                 raise TypeError(f"a task must be a function, not {type(function).__name__}; to set its name, use name=")
             its_name = check_name(function.__name__ if name is None else name, "task")
             task = Task(self, function, its_name)
-            self._session.check_not_forked()
-            with self._functions_lock:
-                if its_name in self._functions:
-                    raise ValueError(f"the queue already has a task named {its_name!r}")
-                self._functions[its_name] = function
+            if schedule is not None:
+                task._encode((), {})  # a tick passes no arguments
+            definition = Definition(its_name, function, _is_async(function), tries, pause, limit, schedule)
+            self._check_settings(definition)
+            self._registry.add(definition, self._topic._log._sessions, self._own_tasks)
             return task
 
         return add if function is None else add(function)
 
-    def run(self, function: Callable[[Job], object] | None = None, *, threads: int = 1) -> None:
-        """Processes jobs with `function`, or with the registered tasks, until `close`, Ctrl-C or SIGTERM.
-
-        Each worker then finishes its current job. A job is done when the function returns; an `async def` runs in its
-        worker's event loop. After an exception the job is retried, except after `Reject`. A job whose task is not
-        registered in this process is also retried, because during a deployment another process may have it. If the log
-        fails, this raises its `Error`. Signals are handled only on the main thread. The queue's `timeout` ends it as it
-        ends a loop.
-        """
-        check_number(threads, "threads", 1, 10_000)
-        self._session.check_not_forked()
-        if function is None:
-            if not self._functions:
-                raise ValueError("the queue has no task yet, so run needs a function")
-            function = functools.partial(call_task, self._functions)
-        elif not callable(function):
+    def run(
+        self,
+        function: Callable[[Job], object] | None = None,
+        *,
+        threads: int = 1,
+        processes: int | None = None,
+        concurrency: int | None = None,
+        max_jobs: int | None = None,
+        around: Hook | None = None,
+    ) -> None:
+        """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks."""
+        if function is not None and not callable(function):
             raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
-        try:
-            own = Queue(self._topic, self._group, self._tries, self._backoff, self._timeout)  # closed by signals
-        except Closed:
-            return
-        with own:
-            self._runs.add(own)
-            try:
-                if self._native is not None:
-                    run_workers(own, function, threads)
-            finally:
-                self._runs.remove(own)
+        handler = None if function is None else Definition("", function, _is_async(function))
+        capacity = Capacity(threads, processes, concurrency, max_jobs)
+        Run([self], Handling(handler, around, shared_loop), capacity, self._timeout).run()
+
+    def take(self, timeout: Duration | None = 0) -> Job | None:
+        """Returns the next job, or None after `timeout`. With None it waits indefinitely. Raises `Closed`.
+
+        The caller acknowledges the job with `done`, `retry` or `reject`, and may hold several jobs at a time.
+        """
+        deadline = monotonic() + to_timeout(timeout)
+        while isinstance(found := self._take(deadline), tuple):
+            wait([found[1]], deadline)
+        return found
+
+    def job(self, id: str) -> JobRef[Any]:
+        """Returns the job with this ID. Raises `Error` ("UNKNOWN_JOB") if the queue has no such job any more."""
+        if not isinstance(id, str):
+            raise TypeError(f"a job ID must be a str, not {type(id).__name__}")
+        ref: JobRef[Any] = JobRef(self._outcomes, id.encode(errors="backslashreplace").decode())
+        ref._describe()
+        return ref
+
+    def jobs(
+        self,
+        state: Literal["delayed", "waiting", "running"] | None = None,
+        *,
+        limit: int = 100,
+        after: JobRef[Any] | str | None = None,
+    ) -> list[JobRef[Any]]:
+        """Returns unfinished jobs, oldest first. For the next page, pass the last job or its ID as `after`."""
+        check_choice(state, "state", *UNFINISHED, None)
+        check_number(limit, "limit", 1)
+        last = after if after is None or isinstance(after, JobRef) else self.job(after)
+        found = self._outcomes.jobs.list(state, limit, "" if last is None else last._describe().id)
+        records = (next(self._topic._read(job.partition, job.offset, 1), None) for job in found)
+        return [
+            JobRef.at(self._outcomes, record)
+            for job, record in zip(found, records, strict=True)
+            if record is not None and record.offset == job.offset  # unless retention has just deleted it
+        ]
+
+    def counts(self) -> JobCounts:
+        """Counts the unfinished jobs. The cost grows with their number."""
+        return JobCounts(*self._outcomes.jobs.count())
+
+    def purge(self) -> int:
+        """Cancels all delayed and waiting jobs, and returns their number. Workers may be running."""
+        return self._outcomes.jobs.purge()
+
+    def redrive(self) -> int:
+        """Moves the current dead letters back to the queue, and returns their number. Each keeps its ID.
+
+        Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`
+        ("GROUP_ACTIVE") while another redrive is running.
+        """
+        return redrive(self._outcomes)
 
     def __iter__(self) -> Iterator[Job]:
         try:
-            while True:
-                deadline = monotonic() + self._timeout
-                while isinstance(found := self._take(deadline), tuple):
-                    wait(found[1], deadline)
-                if found is None:
-                    return
-                yield found
-                acknowledge(found, found.done)
+            while (job := self.take(self._timeout)) is not None:
+                yield job
+                acknowledge(job, job.done)
         except Closed:
             return
 
@@ -135,29 +221,65 @@ class Queue(Reader):
 
     def close(self) -> None:
         """Ends `run` and all loops over the queue. Workers can finish their current jobs, and `put` keeps working."""
-        native, self._native = self._native, None
-        if native is not None:
-            native.close()
-        for run in self._runs.copy():
-            run.close()
+        self._is_closed = True
+        for membership in (self._membership.peek(), *self._runs.copy()):
+            if membership is not None:
+                membership.close()
 
     def _open(self) -> _core.Queue:
-        if (native := self._native) is None:
-            raise closed("queue")
-        return native
+        membership = self._membership.get()
+        if self._is_closed:
+            membership.close()
+        return membership.open()
+
+    def _add_run(self, membership: Membership) -> None:
+        self._runs.add(membership)
+        if self._is_closed:
+            membership.close()
 
     def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
         """Returns the next job. If it must wait, returns the native queue and the descriptor that it owns."""
         native = self._open()
         if hold := native.take():
-            return Job(hold, self._topic._log)
+            return Job(hold, self._outcomes)
         return None if monotonic() >= deadline else (native, native.fileno())
 
-    def _due(self, delay: Duration) -> datetime | None:
-        seconds = to_seconds(delay, "delay")
-        if seconds > 1000 * 365 * 86400:
-            raise ValueError(f"delay must be at most 1,000 years, not {delay!r}")
-        return from_millis(self._session.log.now_millis() + round(seconds * 1000)) if seconds else None
+    def _due(self, when: float | datetime) -> datetime | None:
+        """Returns the timestamp of a job that is due after some seconds or at a time. None: immediately."""
+        if isinstance(when, datetime):
+            return when
+        return from_millis(self._topic._log._native.now_millis() + round(when * 1000)) if when else None
+
+    def _find_task(self, name: str) -> Definition | None:
+        return self._own_tasks.get(name) or self._registry.find(name)
+
+    def _all_tasks(self) -> list[Definition]:
+        return list((self._registry.all() | self._own_tasks).values())
+
+    def _check_tasks(self) -> None:
+        if not (tasks := self._all_tasks()):
+            raise ValueError(f"the queue {self.name} has no task yet: import its tasks, or pass a function to its run")
+        for task in tasks:
+            self._check_settings(task)
+
+    def _check_settings(self, task: Definition) -> None:
+        """The library enforces the queue's settings, also after a crash. A task can only be stricter."""
+        if task.tries is not None and task.tries > self._tries:
+            raise ValueError(
+                f"the task {task.name} has tries={task.tries}, but its queue allows only {self._tries}: "
+                "pass the largest number to Log.queue"
+            )
+        if task.backoff is not None and task.backoff < self._backoff:
+            raise ValueError(
+                f"the task {task.name} has backoff={task.backoff:g}, but its queue waits at least {self._backoff:g} s: "
+                "pass the shortest backoff to Log.queue"
+            )
+
+
+def _is_async(function: Callable[..., object]) -> bool:
+    import inspect
+
+    return inspect.iscoroutinefunction(function)
 
 
 class _AsyncLoop(AsyncIterator[Job]):
@@ -173,7 +295,7 @@ class _AsyncLoop(AsyncIterator[Job]):
             await in_thread(acknowledge, job, job.done)
         deadline = monotonic() + self._queue._timeout
         try:
-            while isinstance(found := await in_thread(self._queue._take, deadline), tuple):
+            while isinstance(found := await self._take(deadline), tuple):
                 await wait_async(found[1], deadline)
         except Closed:
             raise StopAsyncIteration from None
@@ -181,3 +303,15 @@ class _AsyncLoop(AsyncIterator[Job]):
             raise StopAsyncIteration
         self._job = found
         return found
+
+    async def _take(self, deadline: float) -> Job | tuple[_core.Queue, int] | None:
+        import asyncio
+
+        results: list[Job | tuple[_core.Queue, int] | None] = []
+        try:
+            await in_thread(lambda: results.append(self._queue._take(deadline)))
+        except asyncio.CancelledError:
+            if results and isinstance(job := results[0], Job):
+                await in_thread(acknowledge, job, job._give_back)
+            raise
+        return results.pop()

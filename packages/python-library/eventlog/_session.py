@@ -7,10 +7,13 @@ import os
 import threading
 import weakref
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Protocol
 
 from eventlog import _core
 from eventlog._errors import Error, closed, forked, in_python, logger
+from eventlog._gevent import NativeThread
+from eventlog._per_process import PerProcess
 from eventlog._sender import Sender
 from eventlog._waiting import CLOSE_TIMEOUT
 
@@ -34,10 +37,7 @@ class Session:
         self._readers: weakref.WeakSet[Closable] = weakref.WeakSet()
         self._sender: Sender | None = None
         self._events = _core.Events()
-        self._event_thread = threading.Thread(
-            target=_log_events, args=[self._events], name="eventlog-events", daemon=True
-        )
-        self._event_thread.start()
+        self._event_thread = NativeThread(partial(_log_events, self._events), "eventlog-events")
         try:
             self.log = open_log(self._events)
         except BaseException:
@@ -111,8 +111,37 @@ class Session:
         if self._sender is not None:
             self._sender.close(CLOSE_TIMEOUT)
         self._events.end()
-        if self._event_thread is not threading.current_thread():
-            self._event_thread.join(CLOSE_TIMEOUT)  # bounded: this thread may be inside `logging`
+        self._event_thread.join(CLOSE_TIMEOUT)  # bounded: this thread may be inside `logging`
+
+
+class Sessions:
+    """The session of a `Log` in each process. A forked child opens the log again when it first uses it."""
+
+    def __init__(self, first: Session, reopen: Callable[[_core.Events], _core.Log] | None) -> None:
+        """Without `reopen`, the log cannot be used after a fork."""
+        self.is_closed = False
+        self._reopen = reopen
+        self._session = PerProcess(self._open_in_child, first)
+        self.current = self._session.get
+
+    def close(self) -> None:
+        self.is_closed = True
+        if (session := self._session.peek()) is not None:
+            session.close()
+
+    def abandon(self) -> None:
+        self.is_closed = True
+        if (session := self._session.peek()) is not None:
+            session.abandon()
+
+    def _open_in_child(self) -> Session:
+        if self._reopen is None:
+            raise Error(
+                "a log in memory or with exclusive access cannot be inherited: open it after the fork", "FORKED"
+            )
+        if self.is_closed:
+            raise closed("log")
+        return Session(self._reopen)
 
 
 def _log_events(events: _core.Events) -> None:
@@ -123,6 +152,6 @@ def _log_events(events: _core.Events) -> None:
 
 
 @atexit.register  # registered at import, so that the application's own exit handlers run first
-def _close_all() -> None:
+def close_all() -> None:
     for session in list(_sessions):
         session.abandon()

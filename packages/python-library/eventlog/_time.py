@@ -6,6 +6,8 @@ from typing import TypeAlias
 
 Duration: TypeAlias = timedelta | float
 
+MAX_BACKOFF = 3600.0
+
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 
@@ -21,6 +23,24 @@ def to_seconds(duration: Duration, name: str) -> float:
 
 def to_timeout(duration: Duration | None) -> float:
     return math.inf if duration is None else to_seconds(duration, "timeout")
+
+
+def to_backoff(duration: Duration) -> float:
+    if not 0.001 <= (seconds := to_seconds(duration, "backoff")) <= MAX_BACKOFF:
+        raise ValueError(f"backoff must be between a millisecond and an hour, not {duration!r}")
+    return seconds
+
+
+def to_delay(duration: Duration) -> float:
+    if (seconds := to_seconds(duration, "delay")) > 1000 * 365 * 86400:
+        raise ValueError(f"delay must be at most 1,000 years, not {duration!r}")
+    return seconds
+
+
+def to_due_time(time: datetime) -> datetime:
+    """Rounds up to the log's precision, so that a job is never early. Any time in the past is due immediately."""
+    millis = to_millis(time)
+    return from_millis(max(millis + (time.microsecond % 1000 > 0), 0))
 
 
 def to_millis(time: datetime) -> int:

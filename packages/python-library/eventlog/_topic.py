@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Iterable, Mapping
+from collections.abc import Awaitable, Iterable, Iterator, Mapping
 from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from eventlog import _core
 from eventlog._arguments import Bytes, Headers, Value, check_number
 from eventlog._core import Draft, Record
+from eventlog._errors import Error
+from eventlog._per_process import PerProcess
 
 if TYPE_CHECKING:
     from eventlog._log import Log
@@ -26,7 +29,8 @@ class Topic:
     def __init__(self, log: Log, name: str, native: _core.Topic) -> None:
         self._log = log
         self._name = name
-        self._native = native
+        self._natives = PerProcess(partial(_open_in_child, log, name), native)
+        self._last_native = native  # for `append`, which is too fast to compare process IDs
 
     def __repr__(self) -> str:
         return f"<Topic {self._name}>"
@@ -56,7 +60,14 @@ class Topic:
         more than 1 MiB raises `Error` ("RECORD_TOO_LARGE"). After "DISK_FULL" nothing was appended; after "POISONED",
         "TIMED_OUT" or Ctrl-C the record may or may not exist.
         """
-        return self._native.append(Draft(value, key, headers, timestamp, partition, expected_version))
+        draft = Draft(value, key, headers, timestamp, partition, expected_version)
+        try:
+            return self._last_native.append(draft)
+        except Error as error:
+            if error.reason != "FORKED":
+                raise
+        self._last_native = self._native
+        return self._last_native.append(draft)
 
     def extend(self, values: Iterable[Bytes | tuple[Bytes | None, Value]]) -> list[int]:
         """Appends many values or (key, value) pairs, with one fsync per 8 MiB. Returns their offsets.
@@ -103,3 +114,29 @@ class Topic:
     def history(self, key: Bytes, start: int = 0) -> list[Record]:
         """Returns all records of the key from the offset `start` on. Needs `key_index` or a compacted topic."""
         return self._native.history(key, check_number(start, "start", 0))
+
+    @property
+    def _native(self) -> _core.Topic:
+        return self._natives.get()
+
+    def _read(self, partition: int, offset: int, batch: int = 100) -> Iterator[Record]:
+        """Yields the existing records of a partition from `offset` on."""
+        while True:
+            try:
+                records = self._log._native.fetch(self._name, partition, offset, batch)
+            except Error as error:
+                if error.reason == "BELOW_LOG_START" and error.offset is not None:
+                    offset = error.offset
+                    continue
+                if error.reason not in ("BEYOND_HIGH_WATERMARK", "UNKNOWN_PARTITION"):
+                    raise
+                return
+            if not records:
+                return
+            yield from records
+            offset = records[-1].offset + 1
+
+
+def _open_in_child(log: Log, name: str) -> _core.Topic:
+    log._native.topic_settings(name)  # raises if the topic was deleted, instead of creating it again
+    return log._native.topic(name, 0, [])

@@ -7,17 +7,20 @@ import math
 import os
 import select
 import sys
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from contextvars import ContextVar
 from functools import partial
-from time import monotonic
 from typing import ParamSpec, TypeVar
 
 from eventlog._errors import logger
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+
+monotonic: Callable[[], float] = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
+"""The clock of all timeouts. Unlike `time.monotonic`, it continues while freezegun has stopped the time."""
 
 CLOSE_TIMEOUT = 2.0
 """How many seconds `close` and a cancelled task wait for an unresponsive owner of the log."""
@@ -49,12 +52,13 @@ def gives_up() -> bool:
     return limit is not None and monotonic() >= limit.deadline
 
 
-def wait(fd: int, deadline: float) -> None:
-    """Waits until the descriptor is readable or the `monotonic` deadline passes. May return earlier."""
+def wait(fds: Iterable[int], deadline: float) -> bool:
+    """Waits until a descriptor is readable, and returns whether one is. Returns by the `monotonic` deadline."""
     events = select.poll()
-    events.register(fd, select.POLLIN)
+    for fd in fds:
+        events.register(fd, select.POLLIN)
     # Wake up every second, because a signal that is delivered to another thread does not interrupt this call.
-    events.poll(1000 * min(max(deadline - monotonic(), 0), 1))
+    return bool(events.poll(1000 * min(max(deadline - monotonic(), 0), 1)))
 
 
 async def wait_async(fd: int, deadline: float) -> None:

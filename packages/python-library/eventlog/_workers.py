@@ -1,112 +1,295 @@
-"""The worker threads of `Queue.run`, and the signals that stop them."""
+"""A run of a worker: its threads, its schedules and its end."""
 
 from __future__ import annotations
 
+import math
 import signal
 import threading
-from collections.abc import Awaitable, Callable, Iterator
-from contextlib import ExitStack, contextmanager
-from functools import partial
-from types import AsyncGeneratorType, GeneratorType
-from typing import TYPE_CHECKING
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, NamedTuple
 
-from eventlog._errors import Reject, logger
-from eventlog._job import Job, acknowledge, name_of
+from eventlog import _core
+from eventlog._arguments import check_number
+from eventlog._attempt import Attempt, Ending, Failure, Handling
+from eventlog._dispatcher import Dispatcher
+from eventlog._errors import Closed, Error, logger
+from eventlog._gevent import has_greenlets
+from eventlog._job import name_of
+from eventlog._shutdown import Shutdown, current_shutdown
+from eventlog._ticks import Ticks
+from eventlog._time_limit import GRACE_SECONDS, TimeLimit
 
 if TYPE_CHECKING:
-    from asyncio import Runner
-
+    from eventlog._async_jobs import AsyncJobs
+    from eventlog._child import Child
     from eventlog._queue import Queue
 
-
-def run_workers(queue: Queue, function: Callable[[Job], object], count: int) -> None:
-    """Jobs never run on the calling thread, so that Ctrl-C interrupts none of them."""
-    workers = [_Worker(queue, function, number) for number in range(count)]
-    with _closing_at_sigterm(queue):
-        try:
-            for worker in workers:
-                worker.start()
-            for worker in workers:
-                worker.await_end()
-        except BaseException:
-            queue.close()
-            for worker in workers:
-                worker.await_end()  # a second Ctrl-C abandons the workers, so the process can exit
-            raise
-    for worker in workers:
-        if worker.failure is not None:
-            raise worker.failure
+# How often the calling thread checks time limits and signals. A signal that is delivered to another thread does not
+# interrupt its wait.
+_CHECK_SECONDS = 0.1
 
 
-@contextmanager
-def _closing_at_sigterm(queue: Queue) -> Iterator[None]:
-    if threading.current_thread() is not threading.main_thread():
-        yield
-        return
-    before = signal.signal(signal.SIGTERM, lambda number, frame: queue.close())
-    try:
-        yield
-    finally:
-        signal.signal(signal.SIGTERM, signal.SIG_DFL if before is None else before)
+class Capacity(NamedTuple):
+    """The arguments of `Log.run` that limit a run."""
+
+    threads: int = 1
+    processes: int | None = None
+    concurrency: int | None = None
+    max_jobs: int | None = None
+
+    def check(self) -> None:
+        check_number(self.threads, "threads", 1, 10_000)
+        if self.concurrency is not None:
+            check_number(self.concurrency, "concurrency", 1, 100_000)
+        if self.max_jobs is not None:
+            check_number(self.max_jobs, "max_jobs", 1)
+        if self.processes is None:
+            return
+        check_number(self.processes, "processes", 1, 1_000)
+        if self.threads != 1 or self.concurrency is not None:
+            raise ValueError("processes cannot be combined with threads or concurrency: each runs one job at a time")
+        if has_greenlets():
+            raise ValueError("processes cannot be used under gevent: start several workers instead")
 
 
-class _Worker(threading.Thread):
-    def __init__(self, queue: Queue, function: Callable[[Job], object], number: int) -> None:
-        super().__init__(name=f"eventlog-worker-{number}", daemon=True)
-        self.failure: BaseException | None = None
-        self._queue = queue
-        self._function = function
-        self._has_ended = threading.Event()  # after a Ctrl-C in `join`, Python 3.11 considers the thread ended
-        self._resources = ExitStack()
-        self._runner: Runner | None = None
+class Run:
+    """Jobs never run on the thread that calls `run`, so that Ctrl-C interrupts none of them."""
 
-    def await_end(self) -> None:
-        # Wake up every second, because a signal that is delivered to another thread does not interrupt the
-        # wait.
-        while self.ident is not None and not self._has_ended.wait(1):
-            pass
+    def __init__(self, queues: Sequence[Queue], handling: Handling, capacity: Capacity, timeout: float) -> None:
+        capacity.check()
+        if handling.around is not None and not callable(handling.around):
+            raise TypeError(f"around must be a function of the job, not {type(handling.around).__name__}")
+        if handling.function is None:
+            for queue in queues:
+                queue._check_tasks()
+        self._queues = queues
+        self._handling = handling
+        self._capacity = capacity
+        self._threads = capacity.processes or capacity.threads
+        self._dispatcher = Dispatcher(
+            queues,
+            handling,
+            threads=self._threads,
+            concurrency=capacity.concurrency,
+            max_jobs=None if capacity.processes else capacity.max_jobs,
+            timeout=timeout,
+        )
+        self._async_jobs: AsyncJobs | None = None
+        self._children: list[Child] = []
+        self._running: dict[Attempt, int | None] = {}  # with its crash note
+        self._users = 1  # the worker threads, and the calling thread until it has started them
+        self._users_lock = threading.Lock()
+        self._has_ended = threading.Event()
+        self._is_stopping = False
+        self._failure: BaseException | None = None
 
-    def run(self) -> None:
-        try:
-            with self._resources:
-                for job in self._queue:
-                    self._work_on(job)
-        except BaseException as failure:
-            self.failure = failure
-            self._queue.close()
-        finally:
+    def run(self, on_start: Callable[[], None] = lambda: None) -> None:
+        """Calls `on_start` once the first ticks are enqueued and the threads are taking jobs."""
+        shutdown = current_shutdown()
+        if threading.current_thread() is threading.main_thread():
+            with shutdown.at_sigterm():
+                self._run_on_main_thread(shutdown, on_start)
+        else:
+            self._run(shutdown, on_start, is_main=False)
+        if self._failure is not None:
+            raise self._failure
+
+    def stop(self) -> None:
+        """Lets the running jobs finish, and takes no more. A signal handler may call it."""
+        self._is_stopping = True
+        self._dispatcher.close()
+
+    def abandon(self) -> None:
+        """Ends `run` without waiting for the running jobs."""
+        self.stop()
+        if not self._has_ended.is_set():
+            for attempt in self._running.copy():
+                logger.error("the worker ends without waiting for %s, which will be retried", name_of(attempt.job))
+            for child in self._children:
+                child.kill()
             self._has_ended.set()
 
-    def _work_on(self, job: Job) -> None:
+    # --- the calling thread
+
+    def _run_on_main_thread(self, shutdown: Shutdown, on_start: Callable[[], None]) -> None:
+        """After a signal, also waits for the runs of other threads, which may be daemons."""
         try:
-            self._finish(self._function(job))
-        except Reject as error:
-            logger.error("%s is rejected: %s", name_of(job), error, exc_info=error.__cause__)
-            acknowledge(job, partial(job.reject, str(error)))
-        except BaseException as error:
-            if isinstance(error, SystemExit | KeyboardInterrupt):  # a CancelledError fails only this job
-                acknowledge(job, job.retry)
+            try:
+                self._run(shutdown, on_start, is_main=True)
+            finally:
+                while shutdown.is_requested and shutdown.runs and not self._has_given_up(shutdown):
+                    time.sleep(0.01)
+        finally:
+            if shutdown.is_requested:
+                shutdown.abandon()
+
+    def _run(self, shutdown: Shutdown, on_start: Callable[[], None], *, is_main: bool) -> None:
+        watched = shutdown if is_main else None
+        with shutdown.including(self):
+            try:
+                ticks = self._start()
+                on_start()
+                self._supervise(ticks, watched)
+            except BaseException as error:
+                if is_main and isinstance(error, KeyboardInterrupt):
+                    shutdown.request()
+                self.stop()
+                try:
+                    self._supervise(None, watched)
+                except BaseException:  # a second Ctrl-C
+                    self.abandon()
+                    shutdown.abandon()
+                    raise
                 raise
-            if job.tries < self._queue._tries:
-                logger.warning("%s has failed, try %d", name_of(job), job.tries, exc_info=error)
-                acknowledge(job, job.retry)
+            finally:
+                self._dispatcher.leave()
+
+    def _start(self) -> Ticks | None:
+        try:
+            if not self._dispatcher.join():
+                return None
+            ticks = Ticks(self._queues if self._handling.function is None else [])
+            ticks.enqueue_due()
+            self._start_threads()
+            return ticks
+        except Closed:
+            return None
+        finally:
+            self._leave()
+
+    def _start_threads(self) -> None:
+        _core.report_crashes()
+        if self._capacity.concurrency is not None:
+            from eventlog._async_jobs import AsyncJobs
+
+            self._async_jobs = AsyncJobs(self._capacity.concurrency, self._finish_async)
+        if self._capacity.processes is not None:
+            from eventlog._child import Child
+
+            self._children = [
+                Child(self._queues, self._handling, self._capacity.max_jobs) for _ in range(self._threads)
+            ]
+        for number in range(self._threads):
+            child = self._children[number] if self._children else None
+            thread = threading.Thread(target=self._work, args=[child], name=f"eventlog-worker-{number}", daemon=True)
+            with self._users_lock:
+                self._users += 1
+            try:
+                thread.start()
+            except RuntimeError:  # too many threads
+                self._leave()
+                raise
+
+    def _supervise(self, ticks: Ticks | None, shutdown: Shutdown | None) -> None:
+        until_tick = 0.0
+        while not self._has_ended.wait(min(until_tick, _CHECK_SECONDS)):
+            if shutdown is not None and self._has_given_up(shutdown):
+                return
+            if self._are_all_jobs_stuck():
+                self._has_ended.set()
+            until_tick = math.inf
+            if ticks is not None and not self._is_stopping:
+                with suppress(Closed):
+                    until_tick = ticks.enqueue_due()
+
+    def _has_given_up(self, shutdown: Shutdown) -> bool:
+        """Abandons all runs after a repeated SIGTERM."""
+        if not shutdown.is_overdue():
+            return False
+        shutdown.abandon()
+        self._failure = SystemExit(128 + signal.SIGTERM)
+        return True
+
+    def _are_all_jobs_stuck(self) -> bool:
+        """Enforces time limits. A thread cannot be killed, so a job that ignores its limit ends the run."""
+        running = self._running.copy()
+        stuck = [attempt for attempt in running if attempt.limit is not None and attempt.limit.enforce()]
+        if stuck and self._failure is None:
+            message = (
+                f"{', '.join(name_of(attempt.job) for attempt in stuck)} is still running {GRACE_SECONDS:g} s after "
+                "its time limit and cannot be interrupted; with processes=, the worker would kill it and continue"
+            )
+            logger.error("%s", message)
+            self._fail(Error(message, "TIMED_OUT"))
+        return bool(stuck) and len(stuck) == len(running)
+
+    # --- the other threads
+
+    def _work(self, child: Child | None) -> None:
+        try:
+            yields = has_greenlets()
+            while self._work_on_next(child):
+                if yields:
+                    time.sleep(0)  # otherwise a backlog would starve the other greenlets
+        except BaseException as failure:
+            self._fail(failure)
+        finally:
+            try:
+                if child is not None:
+                    child.close()
+            finally:
+                self._leave()
+
+    def _work_on_next(self, child: Child | None) -> bool:
+        if child is not None and not self._is_stopping:
+            child.prepare()
+        if (attempt := self._dispatcher.next()) is None:
+            return False
+        ending: Ending = attempt.check_tries()
+        if child is None and attempt.time_limit is not None:
+            attempt.limit = TimeLimit(attempt.time_limit)
+        self._running[attempt] = _core.add_crash_note(name_of(attempt.job)) if child is None else None
+        if attempt.is_async and self._async_jobs is not None:
+            if ending is None:
+                self._async_jobs.start(attempt, self._handling.loop())
             else:
-                logger.error("%s has failed for the last time", name_of(job), exc_info=error)
-                acknowledge(job, partial(job.reject, f"{type(error).__name__}: {error}"))
+                self._finish_async(attempt, ending)
+            return True
+        try:
+            ending = ending or (attempt.run() if child is None else child.run(attempt))
+        except BaseException as failure:  # of the worker, such as a failed fork
+            failure.add_note(f"while running {name_of(attempt.job)}")
+            self._finish(attempt, Failure.of(failure))
+            raise
+        self._finish(attempt, ending)
+        if isinstance(ending, Failure) and isinstance(ending.error, KeyboardInterrupt):
+            raise ending.error  # under gevent, Ctrl-C interrupts whichever greenlet is running
+        return True
 
-    def _finish(self, result: object) -> None:
-        """Runs a returned coroutine to completion, and rejects a generator: neither has started yet."""
-        if result is None:
-            return
-        if isinstance(result, GeneratorType | AsyncGeneratorType):
-            raise TypeError("a function with `yield` cannot process a job")
-        if isinstance(result, Awaitable):
-            if self._runner is None:
-                import asyncio
+    def _finish(self, attempt: Attempt, ending: Ending) -> None:
+        attempt.limit = None
+        try:
+            attempt.settle(ending)
+        finally:
+            if (note := self._running.pop(attempt)) is not None:
+                _core.remove_crash_note(note)
 
-                self._runner = self._resources.enter_context(asyncio.Runner())
-            self._runner.run(_awaited(result))
+    def _finish_async(self, attempt: Attempt, ending: Ending) -> None:
+        try:
+            self._finish(attempt, ending)
+        except BaseException as failure:
+            self._fail(failure)
+        finally:
+            self._dispatcher.end_async()
 
+    def _fail(self, failure: BaseException) -> None:
+        if self._failure is None:
+            self._failure = failure
+        self.stop()
 
-async def _awaited(result: Awaitable[object]) -> None:
-    await result
+    def _leave(self) -> None:
+        with self._users_lock:
+            self._users -= 1
+            if self._users > 0:
+                return
+        if self._async_jobs is None:
+            self._has_ended.set()
+        else:  # the last user may be the calling thread, which must not wait here
+            threading.Thread(target=self._end_after, args=[self._async_jobs], name="eventlog-end", daemon=True).start()
+
+    def _end_after(self, async_jobs: AsyncJobs) -> None:
+        self._dispatcher.await_async_jobs()
+        async_jobs.close()
+        self._has_ended.set()

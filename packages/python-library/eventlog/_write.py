@@ -4,18 +4,24 @@ from __future__ import annotations
 
 from datetime import datetime
 from types import TracebackType
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Any, ParamSpec, Self
 
 from eventlog import _core
 from eventlog._arguments import Bytes, Headers, Value
 from eventlog._core import Record
-from eventlog._errors import Error
-from eventlog._job import Job
+from eventlog._errors import Conflict, Error
+from eventlog._job import TASK_HEADER, Job, is_tracked
+from eventlog._job_ref import JobRef
+from eventlog._outcomes import NO_RESULT
+from eventlog._task import Task, TrackedTask
 from eventlog._topic import Topic
+from eventlog._tracked import TrackedJob
 from eventlog._waiting import in_thread
 
 if TYPE_CHECKING:
     from eventlog._log import Log
+
+_P = ParamSpec("_P")
 
 
 class Write:
@@ -28,7 +34,7 @@ class Write:
 
     def __init__(self, log: Log) -> None:
         self._log = log
-        self._appends: list[tuple[_core.Topic, _core.Draft]] = []
+        self._appends: list[tuple[_core.Topic, _core.Draft | TrackedJob]] = []
         self._expectations: list[_core.Expectation] = []
         self._records: list[Record] = []
         self._jobs: list[Job] = []
@@ -52,6 +58,18 @@ class Write:
         draft = _core.Draft(value, key, headers, timestamp, partition, expected_version)
         self._appends.append((self._own(topic), draft))
         return self
+
+    def put(self, task: Task[_P, Any] | TrackedTask[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> Self:
+        """Adds a job, as for `Task.put`. A duplicate of an unfinished unique job makes the write raise `Conflict`."""
+        self._check_open()
+        if isinstance(task, TrackedTask):
+            job = task._to_job(args, kwargs)
+            self._appends.append((self._own(job.topic), job))
+            return self
+        if not isinstance(task, Task):
+            raise TypeError(f"put takes a task, as Queue.task returns it, not {type(task).__name__}")
+        value, queue = task._encode(args, kwargs), task._queue
+        return self.append(queue._topic, value, headers={TASK_HEADER: task._name}, timestamp=queue._due(task._when))
 
     def done(self, record: Record) -> Self:
         """Marks a job or record as done if this write succeeds. In a group, earlier records are then done too."""
@@ -79,6 +97,12 @@ class Write:
             raise RuntimeError("nothing is written yet: that happens at the end of the with block")
         return self._offsets
 
+    @property
+    def jobs(self) -> list[JobRef[Any]]:
+        """The jobs that were put with `Task.options`, in order. Available after the `with` block."""
+        stored = zip(self._appends, self.offsets, strict=True)
+        return [job.ref_at(offset) for (_, job), offset in stored if isinstance(job, TrackedJob)]
+
     def __enter__(self) -> Self:
         if self._has_begun:
             raise RuntimeError("a Write cannot be reused: call log.write() again")
@@ -101,14 +125,16 @@ class Write:
             await in_thread(self._write)
 
     def _write(self) -> None:
+        appends = [(topic, _to_draft(record)) for topic, record in self._appends]
+        for job in self._jobs:
+            job._held()  # raises unless this process holds it
+            if is_tracked(job):
+                appends += job._outcomes.appends_for(job, NO_RESULT)
         # No variable refers to the holds, because an exception's traceback would then keep the jobs from being retried.
-        self._offsets = _core.write(
-            self._log._session.log,
-            self._appends,
-            self._expectations,
-            self._records,
-            [job._held() for job in self._jobs],
+        offsets = _core.write(
+            self._log._native, appends, self._expectations, self._records, [job._held() for job in self._jobs]
         )
+        self._offsets = offsets[: len(self._appends)]
         for job in self._jobs:
             job._hold = None
 
@@ -122,3 +148,10 @@ class Write:
         if topic._log is not self._log:
             raise Error(f"topic {topic.name} belongs to another log", "WRONG_LOG")
         return topic._native
+
+
+def _to_draft(record: _core.Draft | TrackedJob) -> _core.Draft:
+    draft = record.prepare() if isinstance(record, TrackedJob) else record
+    if isinstance(draft, JobRef):
+        raise Conflict(f"the unfinished job {draft.id} has the same unique string", "CONFLICT")
+    return draft

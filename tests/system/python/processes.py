@@ -55,6 +55,10 @@ def raises(reason: eventlog.Reason, says: str | None = None) -> Iterator[None]:
     assert "::" not in str(raised.value) and "Options" not in str(raised.value)
 
 
+def dead_reasons(log: eventlog.Log) -> list[str]:
+    return [letter.headers["__dlq.errors.message"].decode() for letter in log.read("*.dead-letters")]
+
+
 class Process(subprocess.Popen[str]):
     def line(self) -> str:
         assert self.stdout is not None

@@ -2,7 +2,6 @@
 
 import asyncio
 import select
-import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from threading import Barrier
@@ -11,11 +10,7 @@ import pytest
 
 import eventlog
 from eventlog import Job, Log
-from processes import LONG, eventually, in_thread, raises
-
-
-def reasons(log: Log) -> list[str]:
-    return [letter.headers["__dlq.errors.message"].decode() for letter in log.read("*.dead-letters")]
+from processes import LONG, dead_reasons, eventually, in_thread, raises
 
 
 def test_job_is_done_unless_the_loop_retries_or_rejects_it(log: Log) -> None:
@@ -33,7 +28,7 @@ def test_job_is_done_unless_the_loop_retries_or_rejects_it(log: Log) -> None:
         if len(seen) == 5:
             jobs.close()
     assert sorted(seen) == [("bad", 1), ("good", 1), ("shaky", 1), ("shaky", 2), ("shaky", 3)]
-    assert (log.lag("jobs.workers"), reasons(log)) == (0, ["it is bad"])
+    assert (log.lag("jobs.workers"), dead_reasons(log)) == (0, ["it is bad"])
     with raises("NOT_HELD"):
         job.done()
 
@@ -117,7 +112,7 @@ def test_dead_letter_records_the_last_failure_as_its_reason(log: Log, caplog: py
 
     jobs.put("private")
     jobs.run(fail)
-    assert reasons(log) == ["OSError: try 2 \\udcff"]
+    assert dead_reasons(log) == ["OSError: try 2 \\udcff"]
     told = [(record.levelname, record.getMessage()) for record in caplog.records if record.exc_info]
     assert told == [
         ("WARNING", "job 0 of jobs has failed, try 1"),
@@ -133,7 +128,7 @@ def test_workers_run_concurrently(log: Log) -> None:
     eventually(lambda: log.lag("jobs.workers") == 0)
     jobs.close()
     running.result(LONG)
-    assert reasons(log) == []
+    assert dead_reasons(log) == []
 
 
 def test_run_executes_functions_and_coroutines_but_rejects_generators(log: Log) -> None:
@@ -170,7 +165,7 @@ def test_run_executes_functions_and_coroutines_but_rejects_generators(log: Log) 
         jobs.task(name="old_name")(print)
     jobs.run()
     assert done == ["plain 1 ", "plain 2 x", "coroutine", "coroutine"]
-    assert [reason[:20] for reason in reasons(log)] == [
+    assert [reason[:20] for reason in dead_reasons(log)] == [
         "CancelledError: ",
         "TypeError: a functio",
         "the job is not a tas",
@@ -181,11 +176,12 @@ def test_run_executes_functions_and_coroutines_but_rejects_generators(log: Log) 
 def test_unregistered_task_is_retried_until_a_worker_has_it(log: Log) -> None:
     old, new = log.queue("jobs", backoff=0.2, timeout=0), log.queue("jobs")
     old.task(name="other")(lambda: None)
-    new.task(name="added")(new.close).put()
+    new.put("[[], {}]", headers={"task": "added"})
     old.run()
+    new.task(name="added")(new.close)
     assert log.lag("jobs.workers") == 1
     in_thread(new.run).result(LONG)
-    assert (log.lag("jobs.workers"), reasons(log)) == (0, [])
+    assert (log.lag("jobs.workers"), dead_reasons(log)) == (0, [])
 
 
 def test_a_worker_finishes_its_job_after_close_and_can_put_the_next(log: Log) -> None:
@@ -201,11 +197,15 @@ def test_a_worker_finishes_its_job_after_close_and_can_put_the_next(log: Log) ->
     assert log.committed("jobs.workers") == {("jobs", 0): 1} and log.lag("jobs.workers") == 1
 
 
-def test_run_propagates_system_exit_and_log_errors(log: Log) -> None:
+def test_run_propagates_keyboard_interrupts_and_log_errors(log: Log) -> None:
     jobs = log.queue("jobs")
     jobs.put("x")
-    with pytest.raises(SystemExit):
-        jobs.run(lambda job: sys.exit(3), threads=2)
+
+    def interrupt(job: Job) -> None:
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        jobs.run(interrupt, threads=2)
     assert log.lag("jobs.workers") == 1
 
     others = log.queue("others")

@@ -239,34 +239,37 @@ def test_a_second_ctrl_c_does_not_wait_for_the_job(processes: Processes) -> None
     assert signals > 1 and worker.finish()[0] == -signal.SIGINT
 
 
-def test_forked_child_gets_forked_errors_and_can_open_the_log_again(directory: Path, processes: Processes) -> None:
+def test_forked_child_reopens_the_log_but_not_its_consumers_and_jobs(directory: Path, processes: Processes) -> None:
     parent = processes.start("""
         import asyncio, warnings
         warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads
         async def send():
             await topic.send('sent')
-        with eventlog.open(directory) as log:
-            topic, jobs = log.topic('t'), log.queue('t')
+        os.mkdir(directory), os.chdir(directory)
+        memory, alone = eventlog.memory().topic('t'), eventlog.open('exclusive', shared=False)
+        with eventlog.open('shared') as log:
+            topic, jobs, tasks = log.topic('t'), log.queue('t'), log.queue('tasks', timeout=0)
+            task = tasks.task(name='append')(topic.append)
             asyncio.run(send())
-            topic.append('appended')
             consumer, job = log.consumer('g', 't'), next(iter(jobs))
-            next(consumer)
+            next(consumer), tasks.take()
             if os.fork() == 0:
-                for code in ("topic.append('x')", "asyncio.run(send())", "log.topics()", "log.write()", "log.read('t')",
-                             "next(consumer)", "list(consumer)", "list(jobs)", "jobs.run(print)", "job.done()"):
+                os.chdir('/')
+                for code in ("next(consumer)", "list(consumer)", "job.done()", "memory.append('x')", "alone.write()"):
                     try:
                         print(code, eval(code))
                     except eventlog.Error as error:
                         assert error.reason == 'FORKED' and 'after the fork' in str(error)
+                topic.append('child'), asyncio.run(send()), task.put('task'), tasks.run()
+                assert jobs.take().text == 'child' and tasks.take() is None
                 consumer.close(), jobs.close()
-                eventlog.open(directory).topic('t').append('child')
                 sys.exit(7)
             print(os.waitstatus_to_exitcode(os.wait()[1]))
             job.done()
             topic.append('parent')
             print(*(record.text for record in log.read('t')))
         """)
-    assert parent.finish() == (0, "7\nsent appended child parent\n")
+    assert parent.finish() == (0, "7\nsent child sent task parent\n")
 
 
 @pytest.mark.parametrize("run", range(5))

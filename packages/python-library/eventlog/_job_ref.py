@@ -1,0 +1,197 @@
+"""The state, result and cancellation of one job."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from datetime import datetime
+from typing import Any, Generic, Literal, NamedTuple, TypeAlias, TypeVar, cast
+
+from eventlog import _core
+from eventlog._codec import decode_call, decode_value
+from eventlog._core import Record
+from eventlog._dead_letters import COUNT_HEADER, letters_of, position_of
+from eventlog._errors import Error, NoResult
+from eventlog._job import TASK_HEADER
+from eventlog._outcomes import ENQUEUED_HEADER, ID_HEADER, TRIES_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
+from eventlog._time import Duration, from_millis, to_timeout
+from eventlog._waiting import monotonic
+
+_R = TypeVar("_R", covariant=True)
+
+JobState: TypeAlias = Literal["delayed", "waiting", "running", "done", "dead", "cancelled", "finished"]
+"""A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
+
+UNFINISHED = ("delayed", "waiting", "running")
+
+
+class JobCounts(NamedTuple):
+    """The number of unfinished jobs in each state. A job that waits for its retry is delayed."""
+
+    delayed: int
+    waiting: int
+    running: int
+
+
+class JobRef(Generic[_R]):
+    """A reference to a stored job, from `Task.options` or `Queue.job`. To pass it on, pass its `id`.
+
+    Each property reads the current state, and may block. Once retention has deleted the information, it raises `Error`
+    ("UNKNOWN_JOB").
+    """
+
+    def __init__(self, outcomes: Outcomes, id: str, record: Record | None = None) -> None:
+        self._outcomes = outcomes
+        self._id = id
+        self._record = record
+
+    @staticmethod
+    def at(outcomes: Outcomes, record: Record) -> JobRef[Any]:
+        original = record.headers.get(ID_HEADER, b"").decode(errors="replace")
+        return JobRef(outcomes, original or outcomes.jobs.id_at(record.partition, record.offset), record)
+
+    def __repr__(self) -> str:
+        return f"<JobRef {self._id}>"
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, JobRef) and (self._id, self._outcomes.group) == (other._id, other._outcomes.group)
+
+    def __hash__(self) -> int:
+        return hash(self._id)
+
+    @property
+    def id(self) -> str:
+        return self._id
+
+    @property
+    def state(self) -> JobState:
+        return cast(JobState, self._describe().state)
+
+    @property
+    def tries(self) -> int:
+        """The deliveries so far, including a running one. 0 if the job is "cancelled" or "finished"."""
+        job = self._describe()
+        if job.state == "done":
+            return int(self._outcome(job).headers.get(TRIES_HEADER, 0))
+        if job.state != "dead":
+            return job.tries
+        position, tries = (self._outcomes.job_topic.name, job.partition, job.offset), 0
+        for letter in letters_of(self._outcomes):
+            if position_of(letter) == position:
+                tries = int(letter.headers.get(COUNT_HEADER, 0))
+        return tries
+
+    @property
+    def due(self) -> datetime | None:
+        """When a delayed job can be delivered. None in all other states."""
+        millis = self._describe().due_millis
+        return None if millis is None else from_millis(millis)
+
+    @property
+    def error(self) -> str | None:
+        """The reason why the job is dead. None in all other states."""
+        job = self._describe()
+        return job.outcome.decode(errors="replace") if job.state == "dead" else None
+
+    @property
+    def task(self) -> str | None:
+        """The name of the task, or None if the job is a plain value."""
+        name = self._stored().headers.get(TASK_HEADER)
+        return None if name is None else name.decode(errors="replace")
+
+    @property
+    def value(self) -> bytes:
+        """The value of the job's record."""
+        return self._stored().value
+
+    @property
+    def args(self) -> list[Any]:
+        """Raises `ValueError` if the job is not a task call."""
+        return decode_call(self.value)[0]
+
+    @property
+    def kwargs(self) -> dict[str, Any]:
+        """Raises `ValueError` if the job is not a task call."""
+        return decode_call(self.value)[1]
+
+    @property
+    def enqueued_at(self) -> datetime:
+        """For a job that was delayed without `Task.options`, this is the time when it first became due."""
+        record = self._stored()
+        millis = record.headers.get(ENQUEUED_HEADER)
+        return record.timestamp if millis is None else from_millis(int(millis))
+
+    @property
+    def finished_at(self) -> datetime | None:
+        """None unless the job is "done", "dead" or "cancelled"."""
+        job = self._describe()
+        return self._outcome(job).timestamp if job.state in ("done", "dead", "cancelled") else None
+
+    def result(self, timeout: Duration | None = None) -> _R:
+        """Waits until the job is finished, and returns the task's return value.
+
+        Raises `TimeoutError` after `timeout`, and `NoResult` if the job is dead or cancelled, or has stored no result.
+        """
+        deadline = monotonic() + to_timeout(timeout)
+        job = self._describe()
+        if job.state in UNFINISHED:
+            job = self._await_end(deadline)
+        if job.state != "done":
+            reason = job.outcome.decode(errors="replace")
+            text = {"dead": f"is dead: {reason}", "cancelled": "was cancelled"}
+            raise NoResult(f"job {self._id} {text.get(job.state, 'has finished without storing its outcome')}")
+        outcome = self._outcome(job)
+        if (why := outcome.headers.get(UNSTORED_HEADER)) is not None:
+            raise NoResult(f"job {self._id} is done, but its result was not stored: {why.decode(errors='replace')}")
+        return cast(_R, decode_value(outcome.value, outcome.headers.get(TYPES_HEADER)))
+
+    def cancel(self) -> bool:
+        """Cancels a delayed or waiting job. Returns False if it is running, or has finished in another way."""
+        self._outcomes.open()
+        return self._outcomes.jobs.cancel(self._describe().id)
+
+    def _await_end(self, deadline: float) -> _core.JobDescription:
+        with self._outcomes.log.read(self._outcomes.open().name, start="end", until=None) as outcomes:
+            while (job := self._describe()).state in UNFINISHED:
+                if monotonic() >= deadline:
+                    raise TimeoutError(f"job {self._id} is still {job.state}")
+                check = min(deadline, monotonic() + 1)  # a job may finish without an outcome
+                while (left := check - monotonic()) > 0:
+                    if any(outcome.key == job.id for outcome in outcomes.poll(left)):
+                        break
+        return job
+
+    def _describe(self) -> _core.JobDescription:
+        """Describes the job's newest record, which a redrive has appended if there was one."""
+        jobs = self._outcomes.jobs
+        try:
+            job = jobs.describe(self._id)
+        except ValueError as error:
+            raise Error(str(error), "UNKNOWN_JOB") from None
+        if job.state != "finished" or not job.outcome:
+            return job
+        for record in self._read(*json.loads(job.outcome)):  # see _redrive.py
+            if record.headers.get(ID_HEADER) == self._id.encode():
+                return jobs.describe(jobs.id_at(record.partition, record.offset))
+        raise self._deleted("record")
+
+    def _stored(self) -> Record:
+        if self._record is None:
+            job = self._describe()
+            record = next(self._read(job.partition, job.offset, batch=1), None)
+            if record is None or self._outcomes.jobs.id_at(record.partition, record.offset) != job.id:
+                raise self._deleted("record")
+            self._record = record
+        return self._record
+
+    def _outcome(self, job: _core.JobDescription) -> Record:
+        topic = self._outcomes.find()
+        if topic is None or (outcome := topic.latest(job.id)) is None:
+            raise self._deleted("outcome")
+        return outcome
+
+    def _read(self, partition: int, offset: int, batch: int = 100) -> Iterator[Record]:
+        return self._outcomes.job_topic._read(partition, offset, batch)
+
+    def _deleted(self, what: str) -> Error:
+        return Error(f"the {what} of job {self._id} has been deleted", "UNKNOWN_JOB")

@@ -1,0 +1,52 @@
+"""Membership in a queue's group, which begins with the first request for a job."""
+
+import threading
+
+from eventlog import _core
+from eventlog._errors import closed
+from eventlog._retention import warn_if_jobs_expire
+from eventlog._topic import Topic
+
+
+class Terms:
+    """What a queue joins its group with. Warns once if retention does not wait for the group."""
+
+    def __init__(self, topic: Topic, group: str, tries: int, backoff: float) -> None:
+        self.log = topic._log
+        self._topic = topic.name
+        self._group = group
+        self._retries = (tries, backoff)
+        self._has_warned = warn_if_jobs_expire(self.log, self._topic, group)
+
+    def join(self) -> _core.Queue:
+        self._has_warned = self._has_warned or warn_if_jobs_expire(self.log, self._topic, self._group)
+        return _core.Queue(self.log._native, self._topic, self._group, *self._retries)
+
+
+class Membership:
+    def __init__(self, terms: Terms) -> None:
+        self._terms = terms
+        self._native: _core.Queue | None = None
+        self._is_closed = False
+        self._lock = threading.RLock()
+
+    def open(self) -> _core.Queue:
+        """Joins the group if necessary. Raises `Closed`."""
+        if (native := self._native) is not None:
+            return native
+        with self._lock:
+            if self._native is None and not self._is_closed:
+                self._terms.log._session.add_reader(self)
+                self._native = self._terms.join()
+            native = self._native
+        if native is None or self._is_closed:
+            self.close()  # it may have been closed while it joined
+            raise closed("queue")
+        return native
+
+    def close(self) -> None:
+        """Ends all waits for jobs. Takes no lock, so a signal handler may call it."""
+        self._is_closed = True
+        native, self._native = self._native, None
+        if native is not None:
+            native.close()

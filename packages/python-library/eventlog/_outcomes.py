@@ -1,0 +1,116 @@
+"""The outcomes of a queue's jobs: a compacted topic with one record for each finished job, keyed by the job's ID.
+
+The library writes the outcomes of dead and cancelled jobs, and this package writes those of done and redriven jobs.
+The topic does not exist until the application needs an outcome.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, NamedTuple
+
+from eventlog import _core
+from eventlog._codec import encode_value
+from eventlog._errors import Error, logger
+from eventlog._per_process import PerProcess
+from eventlog._retention import is_same_retention, settings_of
+from eventlog._topic import Topic
+
+if TYPE_CHECKING:
+    from eventlog._job import Job
+
+# Headers of a job.
+ENQUEUED_HEADER = "__job.enqueued"  # in Unix milliseconds; only a job with this header stores its result
+ID_HEADER = "__job.id"  # the original ID of a redriven job
+
+# Headers of the outcome "done".
+TRIES_HEADER = "tries"
+TYPES_HEADER = "types"  # see _codec.py
+UNSTORED_HEADER = "unstored"  # why the result is missing
+
+
+class Result(NamedTuple):
+    """The encoded return value of a task."""
+
+    value: str
+    headers: dict[str, str]
+
+
+NO_RESULT = Result("null", {})
+
+
+def to_result(value: object) -> Result:
+    """A result that cannot be stored does not fail its job, because a retry would repeat the task's side effects."""
+    try:
+        text, types = encode_value(value)
+    except (TypeError, ValueError, RecursionError) as error:
+        return _unstored(error)
+    return Result(text, {} if types is None else {TYPES_HEADER: types})
+
+
+def _unstored(error: Exception) -> Result:
+    return Result("null", {UNSTORED_HEADER: str(error)})
+
+
+class Outcomes:
+    def __init__(self, topic: Topic, group: str) -> None:
+        self.log = topic._log
+        self.job_topic = topic
+        self.group = group
+        self._jobs = PerProcess(lambda: _core.Jobs(topic._native, group))
+        self._topic: Topic | None = None
+
+    @property
+    def jobs(self) -> _core.Jobs:
+        return self._jobs.get()
+
+    def find(self) -> Topic | None:
+        """Returns the topic if it exists."""
+        name = _core.outcome_topic_of(self.group)
+        if self._topic is None and name in self.log.topics():
+            self._topic = self.log.topic(name)
+        return self._topic
+
+    def open(self) -> Topic:
+        """Returns the topic, and creates it if necessary, with the durability and retention of the jobs."""
+        if (topic := self._topic or self.find()) is not None:
+            return topic
+        name, jobs = _core.outcome_topic_of(self.group), settings_of(self.log, self.job_topic.name)
+        durability = {"durability": "process"} if jobs.has_process_durability else {}
+        try:
+            topic = self.log.topic(name, retention=jobs.retention, configs=_cleanup(jobs.retention) | durability)
+        except Error as error:
+            if error.reason != "CONFIG_MISMATCH":
+                raise
+            topic = self.log.topic(name)  # another process has just created it
+        self._topic = topic
+        return topic
+
+    def keep(self, seconds: float) -> None:
+        """Changes the retention of the topic, if it exists."""
+        topic = self.find()
+        if topic is not None and not is_same_retention(settings_of(self.log, topic.name).retention, seconds):
+            self.log.alter_topic(topic.name, retention=seconds, configs=_cleanup(seconds))
+
+    def appends_for(self, job: Job, result: Result) -> list[tuple[_core.Topic, _core.Draft]]:
+        """Returns the records that the write that accepts the job must append."""
+        topic = self.open()._native
+        headers = {_core.OUTCOME_STATE_HEADER: "done", TRIES_HEADER: str(job.tries), **result.headers}
+        keys = {job.id, job._stored_id()}
+        return [(topic, _core.Draft(result.value, key, headers, None, None, None)) for key in keys]
+
+    def accept(self, job: Job, result: Result) -> None:
+        """Accepts the job and stores its result, atomically."""
+        try:
+            _core.write(self.log._native, self.appends_for(job, result), [], [], [job._held()])
+        except Error as error:
+            if error.reason != "RECORD_TOO_LARGE" or UNSTORED_HEADER in result.headers:
+                raise
+            self.accept(job, _unstored(error))
+        else:
+            if (reason := result.headers.get(UNSTORED_HEADER)) is not None:
+                logger.error("job %s is done, but its result cannot be stored: %s", job.id, reason)
+
+
+def _cleanup(retention: float) -> dict[str, str]:
+    return {"cleanup.policy": "compact" if retention == math.inf else "compact,delete"}

@@ -1,0 +1,49 @@
+"""The retention of a queue's topic."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, NamedTuple
+
+from eventlog._errors import logger
+
+if TYPE_CHECKING:
+    from eventlog._log import Log
+
+
+class TopicSettings(NamedTuple):
+    retention: float  # in seconds; infinite if unlimited
+    retention_bytes: int  # negative if unlimited
+    retained_groups: list[str]
+    has_key_index: bool
+    has_process_durability: bool
+
+
+def settings_of(log: Log, topic: str) -> TopicSettings:
+    return TopicSettings(*log._native.topic_settings(topic))
+
+
+def keep_jobs(log: Log, topic: str, group: str, seconds: float) -> None:
+    """Makes retention delete jobs that are older than `seconds`, but only after the group has finished them."""
+    stored = settings_of(log, topic)
+    if not is_same_retention(stored.retention, seconds) or group not in stored.retained_groups:
+        groups = ",".join(sorted({*stored.retained_groups, group}))
+        log.alter_topic(topic, retention=seconds, configs={"retain.for.groups": groups})
+
+
+def is_same_retention(stored: float, wanted: float) -> bool:
+    return math.isclose(stored, wanted, rel_tol=0, abs_tol=0.0006)  # it is stored in whole milliseconds
+
+
+def warn_if_jobs_expire(log: Log, topic: str, group: str) -> bool:
+    """Returns whether it has warned."""
+    stored = settings_of(log, topic)
+    expires = (stored.retention != math.inf or stored.retention_bytes > 0) and group not in stored.retained_groups
+    if expires:
+        logger.warning(
+            "the retention of topic %s deletes jobs that group %s has not finished; to keep them, pass keep= to "
+            "Log.queue, or add the group to the config retain.for.groups",
+            topic,
+            group,
+        )
+    return expires
