@@ -1,7 +1,8 @@
-"""Prints the table of docs/python/README.md. `./dev bench python` runs it.
+"""Prints the tables of docs/python/README.md. `./dev bench python` runs it.
 
 Each measurement runs in a new process, with an empty subdirectory of the working directory. The stores alternate, and
 the table shows the median of five rounds. In the rows of a guest, an idle process has opened the same store first.
+job_processes.py measures the second table, whose rows start with "processes".
 """
 
 import argparse
@@ -18,6 +19,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+import job_processes
+from job_systems import SYSTEMS
 from stores import STORES, Store
 
 SECONDS = 0.5
@@ -119,9 +122,8 @@ def run_child(role: str, row: str, name: str, directory: str) -> None:
         print("nan")
 
 
-def measure_apart(row: str, store: str, parent: str) -> float:
-    os.sync()  # flush the previous run's dirty pages
-    task = (row, store, tempfile.mkdtemp(dir=parent))
+def measure_apart(row: str, store: str, directory: str) -> float:
+    task = (row, store, directory)
     with running(__file__, "--child", "owner", *task) if ROWS[row].guest else contextlib.nullcontext():
         return float(subprocess.check_output([sys.executable, __file__, "--child", "measure", *task]))
 
@@ -130,12 +132,16 @@ def to_text(figure: float) -> str:
     return "" if math.isnan(figure) else f"{float(f'{figure:.3g}'):,.{1 if figure < 10 else 0}f}"
 
 
-def print_table(rows: list[str], rounds: int) -> None:
-    names = [kind.name for kind in STORES]
-    print(f"Python {platform.python_version()}\n\n| | {' | '.join(names)} |\n|---{'|--:' * len(names)}|")
+def print_table(rows: list[str], names: list[str], measure: Callable[[str, str, str], float], rounds: int) -> None:
+    def measure_fresh(row: str, name: str, parent: str) -> float:
+        os.sync()  # flush the previous run's dirty pages
+        return measure(row, name, tempfile.mkdtemp(dir=parent))
+
+    if rows:
+        print(f"\n| | {' | '.join(names)} |\n|---{'|--:' * len(names)}|")
     for row in rows:
         with tempfile.TemporaryDirectory(dir=".") as parent:
-            figures = [[measure_apart(row, name, parent) for name in names] for _ in range(rounds)]
+            figures = [[measure_fresh(row, name, parent) for name in names] for _ in range(rounds)]
         medians = [statistics.median(of_store) for of_store in zip(*figures, strict=True)]
         print(f"| {row} | {' | '.join(map(to_text, medians))} |", flush=True)
 
@@ -149,13 +155,19 @@ def main() -> None:
     arguments = parser.parse_args()
     if arguments.child:
         return run_child(*arguments.child)
-    rows = [row for row in ROWS if any(text in row for text in arguments.texts or [""])]
-    if not rows:
+    rows, process_rows = (
+        [row for row in table if any(text in row for text in arguments.texts or [""])]
+        for table in (ROWS, job_processes.ROWS)
+    )
+    if not rows and not process_rows:
         parser.error("no row contains " + " or ".join(arguments.texts))
     with contextlib.ExitStack() as busy:
         for _ in range(2 * (os.cpu_count() or 1) if arguments.oversubscribe else 0):
             busy.enter_context(running("-c", BUSY_LOOP))
-        print_table(rows, rounds=1 if arguments.quick else 5)
+        rounds = 1 if arguments.quick else 5
+        print(f"Python {platform.python_version()}")
+        print_table(rows, [kind.name for kind in STORES], measure_apart, rounds)
+        print_table(process_rows, [kind.name for kind in SYSTEMS], job_processes.measure, rounds)
 
 
 if __name__ == "__main__":
