@@ -63,8 +63,11 @@ class Attempt:
         self.limit: TimeLimit | None = None  # set if this process enforces `time_limit`
         self._handling = handling
         self._is_tracked = ENQUEUED_HEADER in headers
-        self._name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
-        self._task = task = handling.function or (None if self._name is None else queue._find_task(self._name))
+        self._task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
+        self.name = name_of(job, self._task_name)
+        self._task = task = handling.function or (
+            None if self._task_name is None else queue._find_task(self._task_name)
+        )
         self._tries = (task and task.tries) or queue._tries
         self.is_async = task is not None and task.is_async
         self.time_limit = None if task is None else task.time_limit
@@ -116,17 +119,17 @@ class Attempt:
     def settle(self, ending: Ending) -> None:
         job = self.job
         if ending is None:
-            acknowledge(job, job.done)
+            acknowledge(job, job._accept)
         elif isinstance(ending, Result):
             acknowledge(job, partial(job._done_with, ending))
         elif ending.is_final:
-            logger.error("%s is rejected: %s", name_of(job), ending.reason, exc_info=ending.error)
+            logger.error("%s is rejected: %s", self.name, ending.reason, exc_info=ending.error)
             acknowledge(job, partial(job.reject, ending.reason))
         elif job.tries >= self._tries:
-            logger.error("%s has failed for the last time", name_of(job), exc_info=ending.error)
+            logger.error("%s has failed for the last time", self.name, exc_info=ending.error)
             acknowledge(job, partial(job.reject, ending.reason))
         else:
-            logger.warning("%s has failed, try %d", name_of(job), job.tries, exc_info=ending.error)
+            logger.warning("%s has failed, try %d", self.name, job.tries, exc_info=ending.error)
             if self._task is None or self._task.backoff is None:
                 acknowledge(job, job.retry)
             else:
@@ -136,10 +139,10 @@ class Attempt:
     def _call(self) -> object:
         if self._handling.function is not None:
             return self._handling.function.function(self.job)
-        if self._name is None:
+        if self._task_name is None:
             raise Reject("the job is not a task call: pass a function to Queue.run to process it")
         if self._task is None:
-            raise LookupError(f"this process has no task {self._name!r}")
+            raise LookupError(f"this process has no task {self._task_name!r}")
         try:
             args, kwargs = decode_call(self.job.value)
         except ValueError as error:

@@ -44,8 +44,7 @@ class Job(_core.Record):
         if is_tracked(self):
             self._done_with(NO_RESULT)
         else:
-            self._held().accept()
-            self._hold = None
+            self._accept()
 
     def retry(self, after: Duration = 0) -> None:
         """Retries the job after its backoff, or after `after` if that is longer."""
@@ -55,6 +54,10 @@ class Job(_core.Record):
     def reject(self, reason: str) -> None:
         """Dead-letters the job, because it can never succeed."""
         self._held().reject(str(reason).encode(errors="backslashreplace").decode())
+        self._hold = None
+
+    def _accept(self) -> None:
+        self._held().accept()
         self._hold = None
 
     def _done_with(self, result: Result) -> None:
@@ -92,10 +95,14 @@ def is_tracked(job: _core.Record) -> bool:
     return ENQUEUED_HEADER in job.headers
 
 
-def name_of(job: Job) -> str:
+def task_of(job: _core.Record) -> str | None:
+    return None if (name := job.headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
+
+
+def name_of(job: Job, task: str | None) -> str:
     """Describes a job for `logging`, without its value, which may be private."""
     name = f"job {job.offset} of {job.topic}" + (f"/{job.partition}" if job.partition else "")
-    return f"{name} ({task.decode(errors='replace')})" if (task := job.headers.get(TASK_HEADER)) else name
+    return f"{name} ({task})" if task else name
 
 
 def acknowledge(job: Job, give: Callable[[], None]) -> None:
@@ -106,7 +113,8 @@ def acknowledge(job: Job, give: Callable[[], None]) -> None:
         give()
     except Error as error:
         job._hold = None  # releases the job
+        name = name_of(job, task_of(job))
         if not isinstance(error, Closed) and error.reason != "NOT_HELD":
-            error.add_note(f"while acknowledging {name_of(job)}")
+            error.add_note(f"while acknowledging {name}")
             raise
-        logger.warning("%s will be redelivered, because its acknowledgement was rejected: %s", name_of(job), error)
+        logger.warning("%s will be redelivered, because its acknowledgement was rejected: %s", name, error)

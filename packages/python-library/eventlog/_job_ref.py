@@ -12,7 +12,7 @@ from eventlog._codec import decode_call, decode_value
 from eventlog._core import Record
 from eventlog._dead_letters import COUNT_HEADER, letters_of, position_of
 from eventlog._errors import Error, NoResult
-from eventlog._job import TASK_HEADER
+from eventlog._job import task_of
 from eventlog._outcomes import ENQUEUED_HEADER, ID_HEADER, TRIES_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
 from eventlog._time import Duration, from_millis, to_timeout
 from eventlog._waiting import monotonic
@@ -96,8 +96,7 @@ class JobRef(Generic[_R]):
     @property
     def task(self) -> str | None:
         """The name of the task, or None if the job is a plain value."""
-        name = self._stored().headers.get(TASK_HEADER)
-        return None if name is None else name.decode(errors="replace")
+        return task_of(self._stored())
 
     @property
     def value(self) -> bytes:

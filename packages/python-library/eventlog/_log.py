@@ -30,12 +30,14 @@ from eventlog._event_loop import shared_loop
 from eventlog._outcomes import Outcomes
 from eventlog._queue import Queue
 from eventlog._registry import Registry
-from eventlog._retention import keep_jobs
+from eventlog._retention import keep_jobs, warn_if_jobs_expire
 from eventlog._session import Session, Sessions
 from eventlog._time import Duration, to_backoff, to_millis, to_seconds, to_timeout
 from eventlog._topic import Topic
 from eventlog._workers import Capacity, Run
 from eventlog._write import Write
+
+_MAX_TRIES = 1_000_000
 
 
 class Log:
@@ -50,6 +52,7 @@ class Log:
         self._identity = identity  # equal for all logs of one directory
         self._is_read_only = is_read_only
         self._queues: dict[tuple[str, str], Registry] = {}  # by topic and group
+        self._expiring_queues: set[tuple[str, str]] = set()  # those whose retention has been warned of
         weakref.finalize(self, sessions.abandon).atexit = False
 
     def topic(
@@ -143,7 +146,7 @@ class Log:
         """
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
-        check_number(tries, "tries", 1, 1_000_000)
+        check_number(tries, "tries", 1, _MAX_TRIES)
         pause, idle_timeout = to_backoff(backoff), to_timeout(timeout)
         retention = None if keep is None else to_seconds(keep, "keep")
         if retention is not None and retention < 0.001:
@@ -155,6 +158,7 @@ class Log:
         if retention is not None:
             keep_jobs(self, topic, group, retention)
             Outcomes(jobs, group).keep(retention)
+        warn_if_jobs_expire(self, topic, group)
         registry = self._queues[topic, group] = Registry.of(self._identity, topic, group)
         return Queue(jobs, group, registry, tries=tries, backoff=pause, timeout=idle_timeout)
 
@@ -274,10 +278,11 @@ class Log:
     def _joined(self, group: str) -> Iterator[None]:
         """Joins the group's queues briefly, because the library knows only partitions that a worker has opened."""
         members = []
-        for topic, its_group in self._queues.copy():
-            if its_group == group:
-                with suppress(Error):  # the topic was deleted, or the caller's own call reports the error
-                    members.append(_core.Queue(self._native, topic, group, 1, 1.0))
+        for topic in [topic for topic, its_group in self._queues.copy() if its_group == group]:
+            known = sum(name == topic for name, _ in self._native.committed(group))
+            if topic in self.topics() and known < self.topic(topic).partitions:
+                with suppress(Error):  # the caller's own call reports any error that matters
+                    members.append(_core.Queue(self._native, topic, group, _MAX_TRIES, 1.0))
         try:
             yield
         finally:

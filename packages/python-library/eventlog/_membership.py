@@ -8,24 +8,11 @@ from eventlog._retention import warn_if_jobs_expire
 from eventlog._topic import Topic
 
 
-class Terms:
-    """What a queue joins its group with. Warns once if retention does not wait for the group."""
-
+class Membership:
     def __init__(self, topic: Topic, group: str, tries: int, backoff: float) -> None:
-        self.log = topic._log
-        self._topic = topic.name
+        self._topic = topic
         self._group = group
         self._retries = (tries, backoff)
-        self._has_warned = warn_if_jobs_expire(self.log, self._topic, group)
-
-    def join(self) -> _core.Queue:
-        self._has_warned = self._has_warned or warn_if_jobs_expire(self.log, self._topic, self._group)
-        return _core.Queue(self.log._native, self._topic, self._group, *self._retries)
-
-
-class Membership:
-    def __init__(self, terms: Terms) -> None:
-        self._terms = terms
         self._native: _core.Queue | None = None
         self._is_closed = False
         self._lock = threading.RLock()
@@ -36,8 +23,10 @@ class Membership:
             return native
         with self._lock:
             if self._native is None and not self._is_closed:
-                self._terms.log._session.add_reader(self)
-                self._native = self._terms.join()
+                log, topic = self._topic._log, self._topic.name
+                log._session.add_reader(self)
+                warn_if_jobs_expire(log, topic, self._group)
+                self._native = _core.Queue(log._native, topic, self._group, *self._retries)
             native = self._native
         if native is None or self._is_closed:
             self.close()  # it may have been closed while it joined

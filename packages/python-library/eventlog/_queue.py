@@ -14,7 +14,7 @@ from eventlog._errors import Closed
 from eventlog._event_loop import shared_loop
 from eventlog._job import Job, acknowledge
 from eventlog._job_ref import UNFINISHED, JobCounts, JobRef
-from eventlog._membership import Membership, Terms
+from eventlog._membership import Membership
 from eventlog._outcomes import Outcomes
 from eventlog._per_process import PerProcess
 from eventlog._reader import Reader
@@ -50,7 +50,7 @@ class Queue(Reader):
         self._registry = registry
         self._own_tasks: dict[str, Definition] = {}
         self._outcomes = Outcomes(topic, group)
-        self._new_membership = partial(Membership, Terms(topic, group, tries, backoff))
+        self._new_membership = partial(Membership, topic, group, tries, backoff)
         self._membership = PerProcess(self._new_membership)  # for loops and `take`
         self._runs: set[Membership] = set()
         self._is_closed = False

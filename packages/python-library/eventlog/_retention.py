@@ -35,15 +35,16 @@ def is_same_retention(stored: float, wanted: float) -> bool:
     return math.isclose(stored, wanted, rel_tol=0, abs_tol=0.0006)  # it is stored in whole milliseconds
 
 
-def warn_if_jobs_expire(log: Log, topic: str, group: str) -> bool:
-    """Returns whether it has warned."""
+def warn_if_jobs_expire(log: Log, topic: str, group: str) -> None:
+    """Warns once for each queue of a log."""
+    if (topic, group) in log._expiring_queues:
+        return
     stored = settings_of(log, topic)
-    expires = (stored.retention != math.inf or stored.retention_bytes > 0) and group not in stored.retained_groups
-    if expires:
+    if (stored.retention != math.inf or stored.retention_bytes > 0) and group not in stored.retained_groups:
+        log._expiring_queues.add((topic, group))
         logger.warning(
             "the retention of topic %s deletes jobs that group %s has not finished; to keep them, pass keep= to "
             "Log.queue, or add the group to the config retain.for.groups",
             topic,
             group,
         )
-    return expires

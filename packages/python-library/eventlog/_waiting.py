@@ -7,11 +7,13 @@ import math
 import os
 import select
 import sys
+import threading
 import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from contextvars import ContextVar
 from functools import partial
+from types import BuiltinFunctionType
 from typing import ParamSpec, TypeVar
 
 from eventlog._errors import logger
@@ -67,7 +69,14 @@ async def wait_async(fd: int, deadline: float) -> None:
     loop = asyncio.get_running_loop()
     ready = asyncio.Event()
     own = os.dup(fd)  # an event loop allows one reader per descriptor, but a queue may have many workers
-    timer = loop.call_later(min(deadline - monotonic(), 3600), ready.set)
+    seconds = min(deadline - monotonic(), 3600)
+    timer: asyncio.TimerHandle | threading.Timer
+    if isinstance(time.monotonic, BuiltinFunctionType):
+        timer = loop.call_later(seconds, ready.set)
+    else:  # freezegun has stopped the event loop's clock
+        timer = threading.Timer(seconds, loop.call_soon_threadsafe, [ready.set])
+        timer.daemon = True
+        timer.start()
     try:
         loop.add_reader(own, ready.set)
         await ready.wait()

@@ -16,7 +16,6 @@ from eventlog._attempt import Attempt, Ending, Failure, Handling
 from eventlog._dispatcher import Dispatcher
 from eventlog._errors import Closed, Error, logger
 from eventlog._gevent import has_greenlets
-from eventlog._job import name_of
 from eventlog._shutdown import Shutdown, current_shutdown
 from eventlog._ticks import Ticks
 from eventlog._time_limit import GRACE_SECONDS, TimeLimit
@@ -106,7 +105,7 @@ class Run:
         self.stop()
         if not self._has_ended.is_set():
             for attempt in self._running.copy():
-                logger.error("the worker ends without waiting for %s, which will be retried", name_of(attempt.job))
+                logger.error("the worker ends without waiting for %s, which will be retried", attempt.name)
             for child in self._children:
                 child.kill()
             self._has_ended.set()
@@ -133,10 +132,10 @@ class Run:
                 on_start()
                 self._supervise(ticks, watched)
             except BaseException as error:
-                if is_main and isinstance(error, KeyboardInterrupt):
-                    shutdown.request()
-                self.stop()
                 try:
+                    if is_main and isinstance(error, KeyboardInterrupt):
+                        shutdown.request()
+                    self.stop()
                     self._supervise(None, watched)
                 except BaseException:  # a second Ctrl-C
                     self.abandon()
@@ -205,10 +204,10 @@ class Run:
     def _are_all_jobs_stuck(self) -> bool:
         """Enforces time limits. A thread cannot be killed, so a job that ignores its limit ends the run."""
         running = self._running.copy()
-        stuck = [attempt for attempt in running if attempt.limit is not None and attempt.limit.enforce()]
+        stuck = [attempt for attempt in running if (limit := attempt.limit) is not None and limit.enforce()]
         if stuck and self._failure is None:
             message = (
-                f"{', '.join(name_of(attempt.job) for attempt in stuck)} is still running {GRACE_SECONDS:g} s after "
+                f"{', '.join(attempt.name for attempt in stuck)} is still running {GRACE_SECONDS:g} s after "
                 "its time limit and cannot be interrupted; with processes=, the worker would kill it and continue"
             )
             logger.error("%s", message)
@@ -240,7 +239,7 @@ class Run:
         ending: Ending = attempt.check_tries()
         if child is None and attempt.time_limit is not None:
             attempt.limit = TimeLimit(attempt.time_limit)
-        self._running[attempt] = _core.add_crash_note(name_of(attempt.job)) if child is None else None
+        self._running[attempt] = _core.add_crash_note(attempt.name) if child is None else None
         if attempt.is_async and self._async_jobs is not None:
             if ending is None:
                 self._async_jobs.start(attempt, self._handling.loop())
@@ -250,7 +249,7 @@ class Run:
         try:
             ending = ending or (attempt.run() if child is None else child.run(attempt))
         except BaseException as failure:  # of the worker, such as a failed fork
-            failure.add_note(f"while running {name_of(attempt.job)}")
+            failure.add_note(f"while running {attempt.name}")
             self._finish(attempt, Failure.of(failure))
             raise
         self._finish(attempt, ending)

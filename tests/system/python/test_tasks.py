@@ -177,7 +177,8 @@ def test_retention_that_ignores_the_group_is_reported_once(
     jobs = log.queue("jobs", timeout=0)
     log.alter_topic("jobs", configs={config: 1_000_000})
     jobs.run(print)
-    jobs.run(print)
+    assert len(caplog.messages) == 1
+    log.queue("jobs", timeout=0).run(print)
     assert len(caplog.messages) == 1 and "pass keep= to Log.queue" in caplog.text
-    log.queue("jobs")
+    log.queue("jobs", group="other")
     assert len(caplog.messages) == 2

@@ -45,7 +45,6 @@ def test_a_crash_costs_one_try_of_one_job(directory: Path, processes: Processes)
         jobs.task(name='raise')(lambda: 1 / 0).put()
         jobs.run(processes=2, max_jobs=100)
         """,
-        timeout=0.5,
     )
     assert worker.finish() == (0, "healthy at try 1\n")
     with eventlog.open(directory) as log:

@@ -6,7 +6,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Generator, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
@@ -200,9 +200,13 @@ def test_time_limits_interrupt_threads_and_coroutines(log: Log) -> None:
     async def own_timeout() -> None:
         raise TimeoutError("its own")
 
+    class Endless:
+        def __await__(self) -> Generator[object, None, None]:
+            return asyncio.sleep(1000).__await__()
+
     spin.put()
     jobs.task(name="sleep", time_limit=0.01)(asyncio.sleep).put(1000)
-    jobs.task(name="wrapped", time_limit=0.01)(lambda: asyncio.sleep(1000)).put()
+    jobs.task(name="wrapped", time_limit=0.01)(Endless).put()
     own_timeout.put()
     jobs.run()
     assert dead_reasons(log) == ["TimeLimitExceeded: the task has reached its time limit"] * 3 + [
@@ -294,14 +298,16 @@ def test_a_running_worker_enqueues_ticks_when_the_clock_advances() -> None:
 def test_timeouts_expire_under_freezegun(processes: Processes) -> None:
     pytest.importorskip("freezegun")
     program = processes.start("""
-        import freezegun
+        import asyncio, freezegun
+        async def drain():
+            return [job async for job in jobs]
         with freezegun.freeze_time('2020-01-01'), eventlog.memory() as log:
             jobs = log.queue('jobs', timeout=0.01)
             jobs.task(print).put('ran')
             jobs.run()
-            print(list(jobs), len(list(log.consumer('g', 'jobs', timeout=0.01))))
+            print(list(jobs), asyncio.run(drain()), len(list(log.consumer('g', 'jobs', timeout=0.01))))
         """)
-    assert program.finish() == (0, "ran\n[] 1\n")
+    assert program.finish() == (0, "ran\n[] [] 1\n")
 
 
 def test_workers_run_under_gevent(directory: Path, processes: Processes) -> None:
@@ -354,14 +360,13 @@ def test_repeated_signals_end_a_stuck_worker(processes: Processes, options: str,
         jobs = eventlog.open(directory).queue('jobs')
         jobs.task(name='stuck')(lambda: (print('works'), time.sleep(1000))).put()
         def tell():
-            while any(run._native for run in jobs._runs):
+            while not any(run._is_closed for run in jobs._runs.copy()):
                 time.sleep(0.01)
             print('stopping')
-        signal.signal(signal.SIGUSR1, lambda *_: threading.Thread(target=tell).start())
+        threading.Thread(target=tell, daemon=True).start()
         jobs.run({options})
         """)
     assert worker.line() == "works"
-    worker.send_signal(signal.SIGUSR1)
     worker.send_signal(number)
     assert worker.line() == "stopping"
     worker.send_signal(number)
