@@ -1,6 +1,7 @@
 // Tests what a running application sees of a test broker's reset, and the waits and baselines that
 // tests use with it.
 #include <future>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "components/kafka/ask.h"
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
+#include "eventlog/clock.h"
 #include "eventlog/testing/test_broker.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
@@ -73,6 +75,7 @@ class Application {
     request.topics.at(0).partitions.at(0).index = partition;
     return leader_.Call<FetchResponse>(request, 11).topics.at(0).partitions.at(0).error_code;
   }
+  void ListOffsets() { leader_.Call<ListOffsetsResponse>(ListOffsetsRequest(), 5); }
 
  private:
   template <typename Request>
@@ -183,14 +186,21 @@ TEST_CASE("a reset deletes the results of records that a running consumer had fe
   Application application(*broker);
   broker->Reset();
   application.Join();
-  broker->Append("t", {.value = "first test"});
-  CHECK_FALSE(application.Read().empty());
-  std::future<void> reset = std::async(std::launch::async, [&] { broker->Reset(); });
-  while (application.Heartbeat() == ErrorCode::kNone) absl::SleepFor(absl::Milliseconds(1));
-  broker->Append("results", {.value = "of the first test"});
-  CHECK(application.Fetch(0, 1) == ErrorCode::kNotLeaderOrFollower);
-  application.Join();
-  reset.get();
+  ErrorCode fetched = ErrorCode::kNone;
+  // A drain waits at most 4 s, so repeat the scenario if this thread has stalled for that long.
+  for (bool is_in_time = false; !is_in_time;) {
+    broker->Append("t", {.value = "first test"});
+    CHECK_FALSE(application.Read().empty());
+    const absl::Duration limit = Clock::System()->Monotonic() + absl::Seconds(4);
+    std::future<void> reset = std::async(std::launch::async, [&] { broker->Reset(); });
+    while (application.Heartbeat() == ErrorCode::kNone) absl::SleepFor(absl::Milliseconds(1));
+    broker->Append("results", {.value = "of the first test"});
+    fetched = application.Fetch(0, 1);
+    is_in_time = Clock::System()->Monotonic() < limit;
+    application.Join();
+    reset.get();
+  }
+  CHECK(fetched == ErrorCode::kNotLeaderOrFollower);
   CHECK(broker->Records("results").empty());
   CHECK(application.Heartbeat() == ErrorCode::kNone);  // it does not have to rejoin again
   CHECK(application.CommittedOffset() == 0);
@@ -230,6 +240,36 @@ TEST_CASE("until it rejoins, a member cannot fetch a partition that it had not a
   CHECK(application.Fetch(1, 0) == ErrorCode::kNotLeaderOrFollower);
   application.Join();
   CHECK(application.Fetch(1, 0) == ErrorCode::kNone);
+}
+
+TEST_CASE("until it rejoins, a member that was choosing its start offsets cannot fetch",
+          "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  if (GENERATE(false, true)) {  // it has fetched, but only before its last rebalance
+    CHECK(application.Fetch(0, 0) == ErrorCode::kNone);
+    application.Leave();
+    application.Join();
+  }
+  broker->Reset();
+  application.ListOffsets();
+  CHECK(application.Fetch(0, 0) == ErrorCode::kNotLeaderOrFollower);
+  application.Join();
+  CHECK(application.Fetch(0, 0) == ErrorCode::kNone);
+}
+
+TEST_CASE("a new consumer can fetch although a stale member has the same client ID", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application stale(*broker);
+  const bool has_fetched = GENERATE(true, false);
+  if (has_fetched) CHECK(stale.Fetch(0, 0) == ErrorCode::kNone);
+  broker->Reset();
+  broker->Append("t", {.value = "v"});
+  std::optional<Application> member;
+  if (!has_fetched) member.emplace(*broker);
+  Client reader(broker->address());
+  reader.Call<ListOffsetsResponse>(ListOffsetsRequest(), 5);
+  CHECK_FALSE(ValuesOf(reader.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)).empty());
 }
 
 TEST_CASE("with several brokers, a member that has not rejoined fetches no records and no error",

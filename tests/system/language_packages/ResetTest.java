@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(KafkaExtension.class)
 class ResetTest {
   private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration MAX_DRAIN = Duration.ofSeconds(4);
 
   @Test
   void anOpenTransactionContinuesInTheSamePartition(KafkaBroker broker) throws Exception {
@@ -50,17 +51,25 @@ class ResetTest {
       consumer.subscribe(List.of("orders"));
       while (consumer.assignment().isEmpty()) consumer.poll(POLL);
       broker.reset();
-      broker.append(new ProducerRecord<>("orders", "order-1"));
-      while (consumer.poll(POLL).isEmpty()) continue;
-
-      // A reset removes this fault as its first step.
-      broker.inject(KafkaFault.on("DeleteTopics").error("POLICY_VIOLATION"));
-      var reset = CompletableFuture.runAsync(broker::reset);
-      while (!broker.faults().isEmpty()) Thread.onSpinWait();
-      broker.append(new ProducerRecord<>("bills", "bill for order-1"));
-      while (!reset.isDone()) consumer.poll(POLL);
-      reset.join();
+      while (!billDuringReset(broker, consumer)) continue;
     }
     assertEquals(List.of(), broker.records("bills"));
+  }
+
+  /** Returns false if this thread has stalled for longer than a reset waits for a consumer. */
+  private static boolean billDuringReset(KafkaBroker broker, KafkaConsumer<?, ?> consumer) {
+    broker.append(new ProducerRecord<>("orders", "order-1"));
+    while (consumer.poll(POLL).isEmpty()) continue;
+
+    // A reset removes this fault as its first step.
+    broker.inject(KafkaFault.on("DeleteTopics").error("POLICY_VIOLATION"));
+    long begun = System.nanoTime();
+    var reset = CompletableFuture.runAsync(broker::reset, task -> new Thread(task).start());
+    while (!broker.faults().isEmpty()) Thread.onSpinWait();
+    broker.append(new ProducerRecord<>("bills", "bill for order-1"));
+    boolean isInTime = System.nanoTime() - begun < MAX_DRAIN.toNanos();
+    while (!reset.isDone()) consumer.poll(POLL);
+    reset.join();
+    return isInTime;
   }
 }

@@ -1,11 +1,14 @@
 """What a reset and the waits can know about a librdkafka consumer."""
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
 from confluent_kafka import Consumer
 from pytest_eventlog import Broker
+
+MAX_DRAIN_SECONDS = 4
 
 
 def subscribe(kafka: Broker, topics: list[str]) -> Consumer:
@@ -18,22 +21,32 @@ def subscribe(kafka: Broker, topics: list[str]) -> Consumer:
     return consumer
 
 
-def test_the_result_of_a_fetched_record_is_deleted(kafka: Broker) -> None:
-    kafka.create_topic("orders")
-    with closing(subscribe(kafka, ["orders"])) as consumer, ThreadPoolExecutor() as threads:
-        kafka.reset()
-        kafka.append("orders", "order-1")
-        while consumer.poll(0.05) is None:
-            pass
+def bill_during_reset(kafka: Broker, consumer: Consumer) -> bool:
+    """Returns False if this thread has stalled for longer than a reset waits for a consumer."""
+    kafka.append("orders", "order-1")
+    while consumer.poll(0.05) is None:
+        pass
 
-        kafka.inject("DeleteTopics", error="POLICY_VIOLATION")  # a reset removes faults as its first step
+    kafka.inject("DeleteTopics", error="POLICY_VIOLATION")  # a reset removes faults as its first step
+    limit = time.monotonic() + MAX_DRAIN_SECONDS
+    with ThreadPoolExecutor() as threads:
         reset = threads.submit(kafka.reset)
         while kafka.faults():
             pass
         kafka.append("bills", "bill for order-1")
+        is_in_time = time.monotonic() < limit
         while not reset.done():
             consumer.poll(0.05)
-        reset.result()
+    reset.result()
+    return is_in_time
+
+
+def test_the_result_of_a_fetched_record_is_deleted(kafka: Broker) -> None:
+    kafka.create_topic("orders")
+    with closing(subscribe(kafka, ["orders"])) as consumer:
+        kafka.reset()
+        while not bill_during_reset(kafka, consumer):
+            pass
     assert kafka.records("bills") == []
 
 

@@ -39,6 +39,16 @@ std::set<TopicPartition> FetchPositions::PastStart(const ClientIdentity& client)
   return past_start;
 }
 
+bool FetchPositions::HasFetched(const ClientIdentity& client, absl::Duration since) const {
+  for (const auto& [connection, reader] : readers_) {
+    if (reader.client != client) continue;
+    for (const auto& [partition, position] : reader.positions) {
+      if (position.fetched_at >= since) return true;
+    }
+  }
+  return false;
+}
+
 int32_t FetchPositions::CountReaders(const ClientIdentity& client, const TopicPartition& partition,
                                      absl::Duration since) const {
   int32_t count = 0;

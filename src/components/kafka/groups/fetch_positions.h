@@ -28,6 +28,8 @@ class FetchPositions {
 
   // Returns the partitions that this client fetches, but on no connection from offset 0.
   std::set<TopicPartition> PastStart(const ClientIdentity& client) const;
+  // Returns whether this client has fetched any partition since `since`.
+  bool HasFetched(const ClientIdentity& client, absl::Duration since) const;
   // Returns the number of this client's connections that have fetched the partition since `since`.
   int32_t CountReaders(const ClientIdentity& client, const TopicPartition& partition,
                        absl::Duration since) const;

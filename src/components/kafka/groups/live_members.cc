@@ -60,6 +60,7 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   state.epoch = epoch;
   state.is_joining = joins;
   state.is_classic = !requires { request.member_epoch; };
+  state.is_in_share_group = Request::kApi.key == api::kShareGroupHeartbeat.key;
   state.knows_of_reset = state.is_stale;
 }
 
@@ -89,7 +90,9 @@ void LiveMembers::Note(const Exchange& exchange) {
   const int16_t key = exchange.api().key;
   omitted_topics_.Note(exchange);
   if (key == api::kFetch.key) positions_.Note(exchange, SystemTime());
-  if (key == api::kListOffsets.key) begun_.insert(exchange.peer().connection);
+  if (key == api::kListOffsets.key && !IsStaleStart(exchange.client())) {
+    begun_.insert(exchange.peer().connection);
+  }
   if (LeaveGroupRequest leave; key == api::kLeaveGroup.key && exchange.Decode(&leave)) {
     NoteLeave(leave.group_id, exchange.peer().connection);
   }
@@ -150,7 +153,10 @@ void LiveMembers::Reset() {
     return !each.second.connection.has_value() && !each.second.IsRunning();
   });
   for (auto& [member, state] : members_) {
-    if (!std::exchange(state.is_stale, true)) state.past_start = positions_.PastStart(state.client);
+    if (std::exchange(state.is_stale, true)) continue;
+    state.past_start = positions_.PastStart(state.client);
+    state.was_starting =
+        !state.is_in_share_group && !positions_.HasFetched(state.client, state.epoch_at);
   }
   positions_.Clear();
   begun_.clear();
@@ -184,6 +190,16 @@ bool LiveMembers::IsStaleLeave(const Exchange& exchange) const {
   }
   return IsStaleLeaveHeartbeat<ConsumerGroupHeartbeatRequest>(exchange) ||
          IsStaleLeaveHeartbeat<ShareGroupHeartbeatRequest>(exchange);
+}
+
+bool LiveMembers::IsStaleStart(const ClientIdentity& client) const {
+  bool was_starting = false;
+  for (const auto& [member, state] : members_) {
+    if (state.client != client) continue;
+    if (!state.is_stale) return false;
+    was_starting = was_starting || (state.was_starting && state.IsRunning());
+  }
+  return was_starting;
 }
 
 bool LiveMembers::IsStaleRead(const Exchange& exchange) {

@@ -71,8 +71,10 @@ class LiveMembers {
     absl::Duration epoch_at = {};            // when `epoch` changed
     bool is_joining = false;                 // the last heartbeat was a request to join
     bool is_classic = true;                  // the group protocol
+    bool is_in_share_group = false;
     bool is_stale = false;
-    bool knows_of_reset = false;               // has sent a heartbeat since it became stale
+    bool was_starting = false;    // if stale: it had not fetched since its last rebalance
+    bool knows_of_reset = false;  // has sent a heartbeat since it became stale
     std::set<TopicPartition> past_start = {};  // if stale: where it does not fetch from offset 0
 
     bool IsRunning() const;
@@ -86,6 +88,9 @@ class LiveMembers {
   bool IsStale(const Member& member) const;
   template <typename Request>
   bool IsStaleLeaveHeartbeat(const Exchange& exchange) const;
+  // Returns whether a ListOffsets request of this client probably comes from a stale member that
+  // is choosing its start offsets, rather than from a consumer that began after the reset.
+  bool IsStaleStart(const ClientIdentity& client) const;
   bool IsStaleRead(const Exchange& exchange);
   bool IsStaleCommit(const Exchange& exchange) const;
 
