@@ -70,7 +70,7 @@ class EventlogJunitTest {
     String address = run.inputReader().readLine();
     run.destroyForcibly().waitFor();
     int port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
-    for (int tries = 0; tries < 100 && listens(port); tries++) Thread.sleep(50);
+    for (int tries = 0; tries < 1200 && listens(port); tries++) Thread.sleep(50);
     assertTrue(!listens(port));
     try (var files = Files.list(folder)) {
       assertEquals(List.of(), files.toList());

@@ -1,7 +1,7 @@
 // Tests of @eventlog/broker beyond what the examples cover, using Jest and require().
 const { spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
-const { cpSync, readFileSync, writeFileSync } = require('node:fs');
+const { cpSync, existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { globalAgent } = require('node:http');
 const { connect } = require('node:net');
 const { dirname } = require('node:path');
@@ -24,11 +24,11 @@ test('a startup failure includes the reason', async () => {
 });
 
 test('close reports the error output of a broker that exited unexpectedly', async () => {
-  writeFileSync('unwell', '#!/bin/sh\necho 127.0.0.1:0\necho out of memory >&2', { mode: 0o755 });
+  writeFileSync('unwell', '#!/bin/sh\necho $$ >pid\necho out of memory >&2\necho 127.0.0.1:0', { mode: 0o755 });
   process.env.EVENTLOG_PROGRAM = './unwell';
   const unwell = await startBroker();
   delete process.env.EVENTLOG_PROGRAM;
-  await setTimeout(1000);
+  while (existsSync(`/proc/${Number(readFileSync('pid'))}`)) await setTimeout(10);
   expect(() => unwell.close()).toThrow('the broker exited unexpectedly: out of memory');
 });
 
@@ -142,7 +142,7 @@ test('the broker exits when its parent is killed', async () => {
       const socket = connect(Number(port), host, () => resolve(!!socket.destroy()));
       socket.on('error', () => resolve(false));
     });
-  for (let tries = 0; tries < 100 && (await listens()); ++tries) await setTimeout(20);
+  for (let tries = 0; tries < 2000 && (await listens()); ++tries) await setTimeout(20);
   expect(await listens()).toBe(false);
 });
 

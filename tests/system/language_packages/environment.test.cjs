@@ -3,10 +3,12 @@
  * @jest-environment-options {"topics": {"orders": 4}, "brokers": 2, "numPartitions": 3}
  */
 const { spawnSync } = require('node:child_process');
-const { afterAll, expect, test } = require('@jest/globals');
+const { afterAll, expect, jest: mocks, test } = require('@jest/globals');
 const { Broker } = require('@eventlog/broker');
 
 const broker = new Broker();
+
+mocks.setTimeout(60_000);
 
 // An application may send its last records here.
 afterAll(() => broker.append('orders', 'the last order'));

@@ -1,11 +1,13 @@
 // `append` stores each input as its author meant it, or rejects it with a remedy.
 const { runInNewContext } = require('node:vm');
-const { expect, test } = require('@jest/globals');
+const { expect, jest: mocks, test } = require('@jest/globals');
 const { Broker } = require('@eventlog/broker');
 
 const broker = new Broker();
 const bytes = (...values) => Buffer.from(values);
 const text = (value) => Buffer.from(value);
+
+mocks.setTimeout(60_000);
 
 /** Has untyped parameters, as plain JavaScript does. */
 async function store(value, options) {

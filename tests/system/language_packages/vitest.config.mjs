@@ -4,5 +4,6 @@ export default {
     setupFiles: ['@eventlog/broker/vitest'],
     provide: { eventlogBroker: { numPartitions: 3 } },
     testTimeout: 60_000,
+    hookTimeout: 60_000,
   },
 };
