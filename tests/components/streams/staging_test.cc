@@ -210,29 +210,9 @@ std::unique_ptr<SimulatedDisk> PartlyPublishedDisk() {
   return nullptr;
 }
 
-TEST_CASE("results that span several writes are written exactly once after a crash at any write") {
-  const FanOut kind = GENERATE(FanOut::kWindows, FanOut::kSessions, FanOut::kFlatMap, FanOut::kJoin,
-                               FanOut::kForeignKeyJoin, FanOut::kPunctuator);
-  INFO("topology " << static_cast<int>(kind));
-  const StreamsBuilder topology = FanOutTopology(kind);
-  int with_staged_records = 0;
-  for (auto& disk : CrashedDisks(kind, topology)) {
-    const std::unique_ptr<SimulatedDisk> own = std::move(disk);
-    StagingLog run(own.get());
-    if (run.CountOf(kStaging) > 0) ++with_staged_records;
-    REQUIRE(run.Run(topology) == absl::OkStatus());
-    REQUIRE(run.HasEachResultOnce());
-    REQUIRE(run.CountOf(kStaging) == 0);
-  }
-  CHECK(with_staged_records > 10);
-}
-
-TEST_CASE("staged results are written exactly once after a crash with process durability") {
-  const Durabilities durabilities =
-      GENERATE(Durabilities{Durability::kProcess, Durability::kProcess},
-               Durabilities{Durability::kDisk, Durability::kProcess},
-               Durabilities{Durability::kProcess, Durability::kDisk});
-  const FanOut kind = GENERATE(FanOut::kFlatMap, FanOut::kPunctuator);
+// Checks that a restart after each crash writes every result once. Returns the number of crashes
+// that left staged records.
+int RecoverFromEachCrash(FanOut kind, const Durabilities& durabilities = {}) {
   const StreamsBuilder topology = FanOutTopology(kind);
   int with_staged_records = 0;
   for (auto& disk : CrashedDisks(kind, topology, durabilities)) {
@@ -243,7 +223,23 @@ TEST_CASE("staged results are written exactly once after a crash with process du
     REQUIRE(run.HasEachResultOnce());
     REQUIRE(run.CountOf(kStaging) == 0);
   }
-  CHECK(with_staged_records > 3);
+  return with_staged_records;
+}
+
+TEST_CASE("results that span several writes are written exactly once after a crash at any write") {
+  const FanOut kind = GENERATE(FanOut::kWindows, FanOut::kSessions, FanOut::kFlatMap, FanOut::kJoin,
+                               FanOut::kForeignKeyJoin, FanOut::kPunctuator);
+  INFO("topology " << static_cast<int>(kind));
+  CHECK(RecoverFromEachCrash(kind) > 10);
+}
+
+TEST_CASE("staged results are written exactly once after a crash with process durability") {
+  const Durabilities durabilities =
+      GENERATE(Durabilities{Durability::kProcess, Durability::kProcess},
+               Durabilities{Durability::kDisk, Durability::kProcess},
+               Durabilities{Durability::kProcess, Durability::kDisk});
+  const FanOut kind = GENERATE(FanOut::kFlatMap, FanOut::kPunctuator);
+  CHECK(RecoverFromEachCrash(kind, durabilities) > 3);
 }
 
 // Opens the replica `name` of a log without a coordinator. An empty `leader` makes it the leader.
