@@ -3,13 +3,15 @@
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 import eventlog
 from eventlog._schedule import ScheduledTask, Ticker, parse_schedule
-from processes import raises
+from processes import Process, Processes, eventually, raises
+from test_pages import Terminal, read
 
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
 NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
@@ -195,6 +197,48 @@ def test_a_worker_that_loses_the_race_enqueues_nothing(noon: eventlog.Log, monke
     monkeypatch.setattr(noon, "write", write_after_the_other_worker)
     slow.tick()
     assert days_and_times(noon) == ["01 13:00"]
+
+
+def test_a_worker_runs_the_ticks_of_the_manual_clock(noon: eventlog.Log) -> None:
+    queue, runs = noon.queue("jobs", timeout=0), []
+    queue.task(name="local", cron="0 4 * * *", zone="Asia/Tokyo")(lambda: runs.append("local"))
+    queue.task(name="hourly", every=HOUR, missed="all")(lambda: runs.append("hourly"))
+    queue.run()
+    noon.advance(2 * DAY)
+    queue.run()
+    queue.run()
+    assert (runs.count("local"), runs.count("hourly")) == (1, 48)
+
+
+def test_killed_workers_enqueue_each_tick_exactly_once(processes: Processes, directory: Path) -> None:
+    code = """
+        queue = eventlog.open(directory).queue("jobs", backoff=0.001)
+        queue.task(name="report", every=0.01, missed="all")(lambda: None)
+        print("open")
+        queue.run()
+    """
+
+    def start() -> Process:
+        worker = processes.start(code)
+        assert worker.line() == "open"
+        return worker
+
+    def await_more_ticks(log: eventlog.Log) -> None:
+        count = len(ticks(log))
+        eventually(lambda: len(ticks(log)) > count + 5)
+
+    workers = [start() for _ in range(3)]
+    with eventlog.open(directory, mode="read") as log:  # so that one of the workers is the owner
+        for _ in range(6):
+            await_more_ticks(log)
+            workers.pop(0).kill()
+            workers.append(start())
+        enqueued = ticks(log)
+    assert enqueued == [enqueued[0] + number * timedelta(milliseconds=10) for number in range(len(enqueued))]
+
+
+def test_the_page_works_as_printed(tmp_path: Path, processes: Processes) -> None:
+    assert Terminal(processes, tmp_path).follow(read("docs/python/schedules.md")) == 3
 
 
 @pytest.mark.parametrize(
