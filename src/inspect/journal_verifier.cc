@@ -95,6 +95,7 @@ absl::Status VerifyJournal(FileSystem* file_system, const std::string& log_direc
   }
   EVENTLOG_RETURN_IF_ERROR(CheckFiles(file_system, log_directory, checkpoint, sizes, report));
   const uint64_t missing = checkpoint.has_value() ? FindMissingGroup(*checkpoint, groups) : 0;
+  report->missing_journal_group = missing;
   if (missing != 0) {
     report->damage.push_back(
         {.file = directory,

@@ -92,13 +92,8 @@ absl::Status LogTail::ReadOnce() {
   const uint64_t synced = waits_for_writer() ? 0 : synced_by_writer_(generation_).value_or(0);
   for (;;) {
     EVENTLOG_ASSIGN_OR_RETURN(const Group group, journal_.ReadNext());
-    if (group == nullptr && journal_.next_sequence() > synced) return absl::OkStatus();
     if (group == nullptr) {
-      return internal::MakeError(
-          ErrorReason::kCorruptData,
-          fmt::format("{}: group {} is missing or corrupt, although the owner has fsynced it",
-                      internal::JournalDirectory(metadata_->directory()),
-                      journal_.next_sequence()));
+      return journal_.next_sequence() > synced ? absl::OkStatus() : MissingGroup();
     }
     synced_upto_ = std::max(synced_upto_, group->group.synced_upto);
     PublishSynced();
@@ -128,21 +123,44 @@ absl::Status LogTail::ReadSkipped() {
   return absl::OkStatus();
 }
 
-// Verifies the journal of a closed log. JournalFollower stops at a corrupt group as if it were the
-// end of the journal. Without a concurrent writer, such a group can be detected from the
-// `synced_upto` of the other groups. One check is enough, because a writer that opens the log later
-// verifies the journal itself.
+// JournalFollower stops at a corrupt group as if it were the end of the journal. Such a group can
+// be detected from the `synced_upto` of the other groups. One check is enough: later groups are
+// read right after they are written, and a writer that opens the log verifies the journal itself.
 absl::Status LogTail::CheckJournal() {
   if (is_checked_) return absl::OkStatus();
-  VerifyReport report;
-  if (!internal::IsPosixLogOpen(metadata_->directory())) {
-    EVENTLOG_RETURN_IF_ERROR(VerifyJournal(metadata_->file_system(), metadata_->directory(),
-                                           metadata_->checkpoint(), &report));
+  if (internal::IsPosixLogOpen(metadata_->directory())) {
+    // A guest needs no scan, because the owner tells it which groups exist.
+    if (waits_for_writer()) EVENTLOG_RETURN_IF_ERROR(CheckJournalOfWriter());
+    is_checked_ = true;
+    return absl::OkStatus();
   }
+  VerifyReport report;
+  EVENTLOG_RETURN_IF_ERROR(VerifyJournal(metadata_->file_system(), metadata_->directory(),
+                                         metadata_->checkpoint(), &report));
   is_checked_ = report.damage.empty();
   if (is_checked_) return absl::OkStatus();
   const Finding& first = report.damage.front();
   return internal::MakeError(ErrorReason::kCorruptData, first.file + ": " + first.what);
+}
+
+// A scan that races with the writer can miss a group and then find a later one. The group is
+// corrupt only if it still cannot be read afterwards.
+absl::Status LogTail::CheckJournalOfWriter() {
+  VerifyReport report;
+  // Ignore errors and other findings: the writer adds and removes files during the scan.
+  VerifyJournal(metadata_->file_system(), metadata_->directory(), metadata_->checkpoint(), &report)
+      .IgnoreError();
+  if (report.missing_journal_group == 0) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(ReadOnce());
+  return journal_.next_sequence() > report.missing_journal_group ? absl::OkStatus()
+                                                                 : MissingGroup();
+}
+
+absl::Status LogTail::MissingGroup() const {
+  return internal::MakeError(
+      ErrorReason::kCorruptData,
+      fmt::format("{}: group {} is missing or corrupt, although the writer has fsynced it",
+                  internal::JournalDirectory(metadata_->directory()), journal_.next_sequence()));
 }
 
 void LogTail::PublishChunks() {

@@ -90,6 +90,8 @@ class LogTail {
   };
   absl::Status ReadOnce();
   absl::Status CheckJournal();
+  absl::Status CheckJournalOfWriter();
+  absl::Status MissingGroup() const;  // the error for the group that ReadOnce cannot read
   void PublishChunks();
   // Whether the journal group has records of a topic that survives power loss (if `is_durable`), or
   // of a `process` topic (otherwise).

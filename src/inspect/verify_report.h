@@ -31,10 +31,11 @@ struct VerifyReport {
   int64_t partitions = 0;
   int64_t segments = 0;
   int64_t batches = 0;
-  int64_t records = 0;         // may count records twice if compaction runs concurrently
-  int64_t bytes = 0;           // total size of the segment files
-  int64_t indexes = 0;         // index files that match their segment
-  int64_t journal_groups = 0;  // groups that the next open will replay
+  int64_t records = 0;                 // may count records twice if compaction runs concurrently
+  int64_t bytes = 0;                   // total size of the segment files
+  int64_t indexes = 0;                 // index files that match their segment
+  int64_t journal_groups = 0;          // groups that the next open will replay
+  uint64_t missing_journal_group = 0;  // the first fsynced group that is corrupt or missing, or 0
   std::vector<Finding> damage = {};
   // Invalid segment bytes after the checkpointed position. A crash leaves such bytes, and the next
   // open truncates them. Any acknowledged records among them are also in the journal.

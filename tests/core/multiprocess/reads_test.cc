@@ -60,7 +60,7 @@ TEST_CASE("a guest ignores the change table of an owner that has exited", "[shar
   CHECK(Must(guest.ListTopics()) == Values{"t", "u"});
 }
 
-TEST_CASE("a guest reports a corrupt journal instead of the records before the corruption",
+TEST_CASE("a reader beside a writer reports a corrupt journal instead of the records before it",
           "[shared][promise:shared-reads]") {
   const SharedLogDir place;
   Log owner = place.Open();
@@ -84,6 +84,9 @@ TEST_CASE("a guest reports a corrupt journal instead of the records before the c
   REQUIRE(corrupted == 1);
   const absl::StatusOr<Record> latest = topic.Latest("k");
   CheckError(latest.status(), ErrorReason::kCorruptData, "journal");
+  const absl::StatusOr<Log> read_only =
+      Log::Open({.directory = place.directory(), .open_mode = OpenMode::kReadOnly});
+  CheckError(read_only.status(), ErrorReason::kCorruptData, "journal");
 }
 
 TEST_CASE("a guest finds a key that was appended before the topic grew from one partition",
