@@ -26,6 +26,7 @@ enum class ErrorReason : int32_t {
   kUnknownPartition = 21,
   kUnknownGroup = 22,
   kDirectoryNotFound = 24,
+  kUnknownJob = 25,
   // AlreadyExists
   kTopicExists = 23,
 

@@ -41,9 +41,8 @@ struct ShareConsumerOptions {
   // alone. A process crash counts as a failure. Twenty deliveries take eight hours. Default 20; 1
   // to 1,000,000.
   int32_t delivery_count_limit = 20;
-  // Delivers a record no earlier than its timestamp. Use it to delay jobs. At most 1,000,000
-  // records per partition can wait at a time; later ones are read when some of those are done.
-  // Default false.
+  // Delivers a record no earlier than its timestamp. Use it to delay jobs; they do not block other
+  // records. Default false.
   bool wait_for_timestamp = false;
   // The topic for records that were rejected or have failed too often. It receives a copy of the
   // record, with Kafka's headers for the origin and the reason: __dlq.errors.topic, .partition,
@@ -63,8 +62,15 @@ struct ShareConsumerOptions {
 //
 // You hold a record for the lifetime of the ConsumerRecords that Poll has filled, which may move to
 // another thread. There is no time limit. Accept, release or reject each record. Refilling,
-// clearing or destroying the container releases its unacknowledged records. A record that was held
-// when the process exited is redelivered by the next process.
+// clearing or destroying the container releases its unacknowledged records.
+//
+// A record that is held when the log is closed is available again immediately. If the process exits
+// without closing the log, the record is *lost*, and may have caused the crash. It waits for its
+// retry_backoff, counted from the next Poll of any worker. It is then delivered in isolation: to a
+// process that holds no other record of the log, and that receives no other record until it has
+// acknowledged this one. If all processes are busy, one receives no records until it has
+// acknowledged its own. Each of these two waits ends after one minute, except that a final attempt
+// never shares its process with another lost record.
 //
 // Accept is as durable as Consumer::Commit: it waits for an fsync if the record's topic has `disk`
 // durability. Release does not sync, so after power loss the record may be redelivered earlier.
@@ -107,6 +113,10 @@ class ShareConsumer {
   // human-readable text, truncated to 4 KiB. Same errors as Accept; also InvalidArgument
   // (kInvalidOption) if the dead-letter topic is compacted and the record has no key.
   [[nodiscard]] absl::Status Reject(const RecordView& record, std::string_view reason);
+  // Returns a job that the worker has not started. The delivery does not count, and the record is
+  // available again immediately. It does count if the log's writer crashes before its next
+  // checkpoint. Writes nothing. FailedPrecondition (kNotHeld); NotFound (kUnknownTopic).
+  [[nodiscard]] absl::Status GiveBack(const RecordView& record);
 
   // Stops delivering records: Poll returns kClosed on all threads. Records that workers hold can
   // still be acknowledged. The group counts as active until this object is destroyed. Closing it

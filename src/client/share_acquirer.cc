@@ -10,11 +10,12 @@
 
 namespace eventlog::inline v1::internal {
 
-absl::StatusOr<std::vector<ShareRange>> ShareAcquirer::Take(ShareHolder holder, std::size_t most,
-                                                            ShareReader* reader,
+absl::StatusOr<std::vector<ShareRange>> ShareAcquirer::Take(const ShareWorker& worker,
+                                                            std::size_t most, ShareReader* reader,
                                                             ShareBudget* room) {
-  Taking taking = {holder, most, reader, room};
+  Taking taking = {worker, most, reader, room};
   if (engine_->shares()->is_held()) return taking.taken;
+  EVENTLOG_RETURN_IF_ERROR(ScheduleLost(worker.scope));
   const absl::Status status = TakeOffers(&taking);
   if (taking.taken.empty() && !status.ok()) return status;
   if (taking.taken.empty()) return taking.taken;
@@ -29,6 +30,28 @@ absl::StatusOr<std::vector<ShareRange>> ShareAcquirer::Take(ShareHolder holder, 
   return counted;
 }
 
+// Persists the start of each backoff, so that a worker that restarts often does not restart it too.
+absl::Status ShareAcquirer::ScheduleLost(ShareScope scope) {
+  std::vector<ShareRange> scheduled;
+  {
+    Wakeups wakeups;
+    MutexLock lock(&from_.queue->mutex);
+    if (!from_.queue->records.has_unscheduled()) return absl::OkStatus();
+    // On a follower or in a read-only log, these records may be held in another process.
+    EVENTLOG_RETURN_IF_ERROR(engine_->role().CheckWritable());
+    scheduled = from_.queue->records.ScheduleLost(
+        now_, scope == ShareScope::kAll ? ShareRetries{.backoff_ms = 0} : retries_);
+    from_.queue->waiters.NotifyLocked(&wakeups);
+  }
+  constexpr std::size_t kRangesPerRecord = 10'000;
+  for (std::size_t i = 0; i < scheduled.size(); i += kRangesPerRecord) {
+    const auto ranges = absl::MakeConstSpan(scheduled).subspan(i, kRangesPerRecord);
+    EVENTLOG_RETURN_IF_ERROR(
+        engine_->queues()->CountDeliveries(*from_.queue, {ranges.begin(), ranges.end()}));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
   const Partition& partition = *from_.partition();
   ShareQueue* const queue = from_.queue.get();
@@ -40,7 +63,7 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
       if (queue->records.start() < partition.log_start_offset()) {
         queue->records.Skip(0, partition.log_start_offset());
       }
-      offer = queue->records.Next(now_, taking->reader->end());
+      offer = queue->records.Next(now_, taking->reader->end(), taking->worker.scope);
     }
     if (!offer.has_value()) break;
     EVENTLOG_RETURN_IF_ERROR(engine_->role().CheckWritable());
@@ -59,7 +82,7 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
 
 absl::StatusOr<bool> ShareAcquirer::TakeOffer(const SharePartition::Offer& offer, Taking* taking) {
   if (offer.deliveries >= retries_.delivery_count_limit) {
-    EVENTLOG_RETURN_IF_ERROR(DeadLetterExhausted(offer, taking->holder));
+    EVENTLOG_RETURN_IF_ERROR(DeadLetterExhausted(offer, taking->worker.holder));
     return true;
   }
   ShareBudget* const room = taking->room;
@@ -77,7 +100,8 @@ absl::StatusOr<bool> ShareAcquirer::TakeOffer(const SharePartition::Offer& offer
       records->Delay(record.offset, record.not_before_ms);
       continue;
     }
-    records->Hold(record.offset, taking->holder, offer.deliveries + 1);
+    records->Hold(record.offset, taking->worker.holder, offer.deliveries + 1,
+                  taking->worker.process);
     taking->taken.push_back({record.offset, at, offer.deliveries + 1, 0});
     ++room->taken;
   }

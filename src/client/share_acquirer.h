@@ -1,10 +1,9 @@
 // Acquires records from one partition of a work queue, on behalf of a share consumer or the Kafka
 // protocol server.
 //
-// When a worker's process dies, every record that it holds counts as a failed delivery, even if the
-// worker had not started on that record. A record with a high delivery count is therefore delivered
-// in a smaller batch, and alone on its final attempt. A record that crashes workers is then
-// dead-lettered without the other records of its batch.
+// When a worker fails, every record that it holds counts as a failed delivery, even if the worker
+// had not started on that record. A record with a high delivery count is therefore delivered in a
+// smaller batch, and alone on its final attempt. See WorkerProcess for the death of a process.
 #pragma once
 
 #include <algorithm>
@@ -63,30 +62,37 @@ struct ShareBudget {
   std::size_t taken = 0;
 };
 
+// The worker for which records are acquired.
+struct ShareWorker {
+  ShareHolder holder = 0;
+  WorkerProcessId process = 0;
+  // With kAll, lost records are redelivered immediately and like any others, as in Kafka.
+  ShareScope scope = ShareScope::kAll;
+};
+
 class ShareAcquirer {
  public:
   // `retries` sets the backoff for an unreadable record, and the number of deliveries after which a
   // record moves to `dead_letter_topic`. All arguments must outlive this object.
   ShareAcquirer(Engine* engine, const SharedPartition& from, const ShareRetries& retries,
-                std::string_view dead_letter_topic)
+                std::string_view dead_letter_topic, const LogMoment& now)
       : engine_(engine),
         from_(from),
         retries_(retries),
         dead_letter_topic_(dead_letter_topic),
-        now_(engine->log_time().Now()) {}
+        now_(now) {}
 
-  const LogMoment& now() const { return now_; }
-  // Acquires up to `most` records for `holder`, increments their delivery counts, and returns them
+  // Acquires up to `most` records for `worker`, increments their delivery counts, and returns them
   // in offset order. Only one poll at a time searches a partition, so no two polls find the same
   // record. If an error is returned, no records are held. If an error occurs after some records
   // were acquired, those records are returned and the next call reports the error. Blocks on disk
   // I/O.
-  absl::StatusOr<std::vector<ShareRange>> Take(ShareHolder holder, std::size_t most,
+  absl::StatusOr<std::vector<ShareRange>> Take(const ShareWorker& worker, std::size_t most,
                                                ShareReader* reader, ShareBudget* room);
 
  private:
   struct Taking {
-    ShareHolder holder;
+    ShareWorker worker;
     std::size_t most;
     ShareReader* reader;
     ShareBudget* room;
@@ -95,6 +101,7 @@ class ShareAcquirer {
     std::size_t left() const { return std::min(most - taken.size(), room->left()); }
   };
 
+  absl::Status ScheduleLost(ShareScope scope);
   absl::Status TakeOffers(Taking* taking);
   // Acquires the records in the offset range `offer`. Returns whether the poll can take more
   // records.

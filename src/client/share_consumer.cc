@@ -63,6 +63,12 @@ absl::Status ShareConsumer::Reject(const RecordView& record, std::string_view re
   return state_->Reject(record, reason);
 }
 
+absl::Status ShareConsumer::GiveBack(const RecordView& record) {
+  const internal::Call call(EngineOf(state_));
+  EVENTLOG_RETURN_IF_ERROR(call.status());
+  return state_->GiveBack(record);
+}
+
 void ShareConsumer::Close() {
   if (state_ != nullptr) state_->Close();
 }

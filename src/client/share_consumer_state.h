@@ -23,6 +23,7 @@
 #include "eventlog/share_consumer.h"
 #include "group/share_groups.h"
 #include "group/subscription.h"
+#include "group/worker_process.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -39,9 +40,11 @@ struct ShareSource {
 class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerState> {
  public:
   // Validates the options, joins the group and resolves the topics. Fails like
-  // Log::NewShareConsumer.
+  // Log::NewShareConsumer. `guest` is set if the consumer polls on behalf of a guest, and must
+  // outlive it.
   static absl::StatusOr<std::shared_ptr<ShareConsumerState>> Create(std::shared_ptr<Engine> engine,
-                                                                    ShareConsumerOptions options);
+                                                                    ShareConsumerOptions options,
+                                                                    WorkerProcess* guest = nullptr);
   ~ShareConsumerState();
 
   Engine* engine() const { return engine_.get(); }
@@ -68,11 +71,13 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   absl::Status Accept(const RecordView& record);
   absl::Status Release(const RecordView& record, absl::Duration delay);
   absl::Status Reject(const RecordView& record, std::string_view reason);
+  absl::Status GiveBack(const RecordView& record);
 
  private:
   using Sources = std::vector<std::shared_ptr<ShareSource>>;
 
-  ShareConsumerState(std::shared_ptr<Engine> engine, ShareConsumerOptions options);
+  ShareConsumerState(std::shared_ptr<Engine> engine, ShareConsumerOptions options,
+                     WorkerProcess* guest);
   absl::Status Subscribe();
   // Returns the current partitions of all subscribed topics.
   std::shared_ptr<const Sources> FollowTopics();
@@ -82,7 +87,13 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   HeldRecord HeldBy(const RecordView& record) const;
 
   absl::Status PollOnce(ConsumerRecords* records);
-  absl::Status TakeFrom(ShareSource* source, ShareBudget* room, ConsumerRecords* to);
+  WorkerProcess::LostJob FindLost(const Sources& sources, const LogMoment& now) const;
+  // Each returns the first error, also if it has acquired records.
+  absl::Status TakeLost(const Sources& sources, const WorkerProcess::LostJob& lost,
+                        const LogMoment& now, ConsumerRecords* to);
+  absl::Status TakeOthers(const Sources& sources, const LogMoment& now, ConsumerRecords* to);
+  absl::Status TakeFrom(ShareSource* source, const ShareWorker& worker, const LogMoment& now,
+                        ShareBudget* room, ConsumerRecords* to);
   absl::Status TakeFromOwner(ConsumerRecords* to);
   absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);
   std::vector<WaitSet*> WaitSets(const Sources& sources);
@@ -97,6 +108,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   const std::shared_ptr<Engine> engine_;
   const ShareConsumerOptions options_;
   const ShareRetries retries_;
+  WorkerProcess* const process_;
   bool joined_ = false;
   std::unique_ptr<WorkerRegistration> registration_;  // null unless created in a guest
   std::atomic<bool> closed_{false};

@@ -7,5 +7,5 @@ target_sources(eventlog PRIVATE
   topic_state.cc version_collisions.cc write.cc write_batch_state.cc)
 target_sources(eventlog_cold PRIVATE
   checkpointed_topic.cc compactor.cc destroy.cc engine.cc engine_shared.cc eraser.cc
-  locked_directory.cc log_loader.cc log_options.cc log_storage.cc recovery.cc retention_manager.cc
-  retention_rules.cc topic_manager.cc)
+  job_outcomes.cc locked_directory.cc log_loader.cc log_options.cc log_storage.cc queues_jobs.cc
+  recovery.cc retention_manager.cc retention_rules.cc topic_manager.cc)

@@ -10,12 +10,8 @@
 namespace eventlog::inline v1::internal {
 
 Acknowledgements::~Acknowledgements() {
-  for (const HeldRecord& record : held_) {
-    Wakeups wakeups;
-    MutexLock lock(&record.queue->mutex);
-    record.queue->records.Unsettle(record.offset);
-    record.queue->waiters.NotifyLocked(&wakeups);
-  }
+  if (held_.empty()) return;
+  Return([](SharePartition* records, int64_t offset) { records->Unsettle(offset); });
 }
 
 absl::StatusOr<int32_t> Acknowledgements::Add(const HeldRecord& record) {
@@ -61,19 +57,32 @@ WritePart Acknowledgements::PartFor(std::shared_ptr<Partition> partition) {
 }
 
 void Acknowledgements::Release(int64_t not_before_ms) {
+  Return([=](SharePartition* records, int64_t offset) { records->Release(offset, not_before_ms); });
+}
+
+void Acknowledgements::GiveBack() {
+  Return([](SharePartition* records, int64_t offset) { records->UndoHold(offset); });
+}
+
+void Acknowledgements::Return(absl::FunctionRef<void(SharePartition*, int64_t offset)> change) {
   for (const HeldRecord& record : std::exchange(held_, {})) {
-    Wakeups wakeups;
-    MutexLock lock(&record.queue->mutex);
-    record.queue->records.Release(record.offset, not_before_ms);
-    record.queue->waiters.NotifyLocked(&wakeups);
+    {
+      Wakeups wakeups;
+      MutexLock lock(&record.queue->mutex);
+      change(&record.queue->records, record.offset);
+      record.queue->waiters.NotifyLocked(&wakeups);
+    }
+    record.queue->isolation->NoteRelease();
   }
 }
 
 void Acknowledgements::Finish() {
-  for (const HeldRecord& record : std::exchange(held_, {})) {
+  const std::vector<HeldRecord> finished = std::exchange(held_, {});
+  for (const HeldRecord& record : finished) {
     MutexLock lock(&record.queue->mutex);
     record.queue->records.Finish(record.offset);
   }
+  if (!finished.empty()) finished.front().queue->isolation->NoteRelease();
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "eventlog/record.h"
 #include "group/share_groups.h"
@@ -45,8 +46,12 @@ class Acknowledgements {
   // `not_before_ms`, which is measured by the log's own clock (see log_time.h).
   void Finish();
   void Release(int64_t not_before_ms);
+  void GiveBack();  // undoes the deliveries, which needs no write
 
  private:
+  // Applies `change` to each record, forgets them, and wakes the workers.
+  void Return(absl::FunctionRef<void(SharePartition*, int64_t offset)> change);
+
   struct Changes {
     const ShareQueue* queue = nullptr;
     std::vector<ShareRange> ranges;

@@ -88,6 +88,18 @@ class LocalMutations {
                       std::string_view dead_letter_topic, std::string_view reason) const {
     return log_.writes.queues->Reject(job, record, dead_letter_topic, reason);
   }
+  absl::Status GiveBack(const HeldRecord& job) const { return log_.writes.queues->GiveBack(job); }
+  absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
+                                                 const TopicState& topic) const {
+    return log_.writes.queues->ListJobs(query, topic, log_.role->CheckWritable().ok());
+  }
+  absl::StatusOr<int64_t> CancelJobs(std::string_view group,
+                                     const std::shared_ptr<TopicState>& topic, int32_t partition,
+                                     absl::Span<const JobPosition> jobs) const {
+    EVENTLOG_RETURN_IF_ERROR(log_.role->CheckWritable());
+    log_.writes.groups->AwaitGuests();  // they reclaim the jobs that they are running
+    return log_.writes.queues->CancelJobs(group, topic, partition, jobs);
+  }
 
  private:
   const MutationsEnvironment log_;

@@ -125,6 +125,20 @@ void AddJobs(const std::string& group, const std::vector<std::shared_ptr<ShareQu
   }
 }
 
+// Guests omit this metric, because only the owner runs retention.
+std::string TextOfExpiredJobs(Engine* engine) {
+  Metric expired("eventlog_jobs_expired_total", "counter",
+                 "Unfinished jobs that retention has deleted.");
+  for (const std::string& group : engine->shares()->Groups()) {
+    for (const auto& queue : engine->shares()->QueuesOf(group)) {
+      const auto topic = engine->topics().ById(queue->key.topic_id);
+      if (topic == nullptr || engine->is_guest()) continue;
+      expired.Add({NameLabel("group", group), TopicLabel(*topic->name())}, queue->expired.load());
+    }
+  }
+  return expired.Text();
+}
+
 std::string TextOfGroups(Engine* engine) {
   Metric lags("eventlog_group_lag_records", "gauge", "Records that the group has not finished.");
   Metric members("eventlog_group_members", "gauge", "Open consumers of the group.");
@@ -220,7 +234,7 @@ std::string PrometheusText(Engine* engine) {
   poisoned.Add({}, is_poisoned ? 1 : 0);
   if (is_reopening) return poisoned.Text();
   engine->Refresh().IgnoreError();  // stale numbers are better than none
-  return TextOfPartitions(engine->topics()) + TextOfGroups(engine) +
+  return TextOfPartitions(engine->topics()) + TextOfGroups(engine) + TextOfExpiredJobs(engine) +
          TextOfConnectors(engine->connectors()->Count()) + TextOfSharing(*engine) +
          TextOf(*engine->journal()->sync_times()) + TextOf(engine->storage().errors()) +
          poisoned.Text();

@@ -19,6 +19,7 @@
 #include "absl/types/span.h"
 #include "base/log_time.h"
 #include "engine/acknowledgements.h"
+#include "engine/job_outcomes.h"
 #include "eventlog/log.h"
 
 namespace eventlog::inline v1::internal {
@@ -82,6 +83,14 @@ class Mutations {
                                absl::Duration delay) = 0;
   virtual absl::Status Reject(const HeldRecord& job, const RecordView& record,
                               std::string_view dead_letter_topic, std::string_view reason) = 0;
+  virtual absl::Status GiveBack(const HeldRecord& job) = 0;
+  // Like the methods of Queues. Only the owner knows which jobs are held.
+  virtual absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
+                                                         const TopicState& topic) = 0;
+  virtual absl::StatusOr<int64_t> CancelJobs(std::string_view group,
+                                             const std::shared_ptr<TopicState>& topic,
+                                             int32_t partition,
+                                             absl::Span<const JobPosition> jobs) = 0;
 };
 
 }  // namespace eventlog::inline v1::internal

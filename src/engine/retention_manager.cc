@@ -132,6 +132,29 @@ std::string RetentionManager::WaitForGroups(LogStart* log_start) const {
   return log_start->offset > unread ? slowest : std::string();
 }
 
+std::vector<RetentionManager::ExpiredJobs> RetentionManager::FindExpiredJobs(
+    const LogStart& log_start) const {
+  const Partition& partition = *log_start.partition;
+  const PartitionName& name = partition.name();
+  std::vector<ExpiredJobs> expired;
+  for (const auto& queue : log_.shares->QueuesOf(name.topic_id, name.identity.partition)) {
+    const int64_t count =
+        log_.shares->CountUnfinished(queue->key, partition.log_start_offset(), log_start.offset);
+    if (count > 0) expired.push_back({queue, count, log_start.offset});
+  }
+  return expired;
+}
+
+void RetentionManager::Report(const PartitionName& name, const ExpiredJobs& jobs) const {
+  log_.notifier->events()->Push(
+      {.kind = LogEvent::Kind::kUnreadDeleted,
+       .topic = name.topic,
+       .partition = name.identity.partition,
+       .message = fmt::format("retention has deleted unfinished jobs of group {}: {} below offset "
+                              "{}; to keep such jobs, add the group to retain.for.groups",
+                              jobs.queue->key.group, jobs.count, jobs.below)});
+}
+
 void RetentionManager::Retain() {
   CheckTopicsAndSchedule(log_.options->tuning.retention_check_interval);
   if (log_.health->poisoned()) return;
@@ -140,6 +163,7 @@ void RetentionManager::Retain() {
   if (!log_.role->CheckWritable().ok()) return;
   std::vector<LogStart> log_starts;
   std::vector<std::string> losers;  // for each of log_starts, the result of WaitForGroups
+  std::vector<std::vector<ExpiredJobs>> expired;  // for each of log_starts
   for (const auto& partition : log_.topics->Partitions()) {
     if (!LimitsOf(*partition).any()) continue;
     // Remove segments that an earlier run could not remove.
@@ -148,6 +172,7 @@ void RetentionManager::Retain() {
     if (!log_start.ok()) continue;
     std::string loser = WaitForGroups(&*log_start);
     if (log_start->offset <= partition->log_start_offset()) continue;
+    expired.push_back(FindExpiredJobs(*log_start));
     log_starts.push_back(*std::move(log_start));
     losers.push_back(std::move(loser));
   }
@@ -160,6 +185,10 @@ void RetentionManager::Retain() {
     const auto topic = log_.topics->Find(name.topic);
     if (topic.ok() && (*topic)->config().max_compaction_lag_ms != kUnlimited)
       log_.eraser->Schedule();
+    for (const ExpiredJobs& jobs : expired[i]) {
+      jobs.queue->expired.fetch_add(jobs.count);
+      if (jobs.queue->key.group != losers[i]) Report(name, jobs);  // a loser is reported below
+    }
     if (losers[i].empty()) continue;
     log_.notifier->events()->Push(
         {.kind = LogEvent::Kind::kUnreadDeleted,

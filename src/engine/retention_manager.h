@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -61,8 +62,17 @@ class RetentionManager {
   void RunNow() { log_.scheduler->RunNow(task_); }
 
  private:
+  // The unfinished jobs of one group that a new log start offset deletes.
+  struct ExpiredJobs {
+    std::shared_ptr<ShareQueue> queue;
+    int64_t count = 0;
+    int64_t below = 0;
+  };
+
   absl::Status AdvanceLogStarts(absl::Span<const LogStart> log_starts);
   std::string WaitForGroups(LogStart* log_start) const;
+  std::vector<ExpiredJobs> FindExpiredJobs(const LogStart& log_start) const;
+  void Report(const PartitionName& name, const ExpiredJobs& jobs) const;
   void Retain();
 
   const RetentionEnvironment log_;

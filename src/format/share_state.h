@@ -8,12 +8,13 @@
 //
 // `end` is exclusive. `deliveries` is the delivery count; a range with a positive count has a
 // single offset. 0: never delivered. -1: finished, and never delivered again. `not_before_ms` is
-// the log time from which the record may be redelivered.
+// the log time from which the record may be redelivered. It is 0 for a record that was delivered
+// and not released, and negated for one that was lost with its worker's process.
 //
 // A record of __share_group_state holds only the ranges that changed, and the checkpoint holds all
 // unfinished ranges. Records may be applied in any order, because conflicts are resolved by fixed
 // rules: a finished offset remains finished; otherwise the state with the higher delivery count is
-// kept; and for equal counts, the one with the later not_before_ms.
+// kept; and for equal counts, the one with the greater absolute not_before_ms.
 #pragma once
 
 #include <cstdint>

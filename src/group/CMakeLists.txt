@@ -1,4 +1,5 @@
 target_sources(eventlog PRIVATE
-  memberships.cc offset_store.cc share_groups.cc share_partition.cc)
+  delayed_ranges.cc memberships.cc offset_store.cc share_groups.cc share_partition.cc
+  share_retries.cc worker_process.cc)
 target_sources(eventlog_cold PRIVATE
   group_assignment.cc subscription.cc)

@@ -1,5 +1,6 @@
 #include "group/share_groups.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
@@ -19,6 +20,15 @@ absl::Status InconsistentProtocol(std::string_view group, std::string_view what)
 bool ShareGroups::HasQueue(std::string_view group) const {
   const auto first = queues_.lower_bound({std::string(group), 0, 0});
   return first != queues_.end() && first->first.group == group;
+}
+
+absl::Status ShareGroups::JoinWhenFree(std::string_view group) {
+  absl::Status joined;
+  do {
+    offsets_->AwaitBriefMembers(group);
+    joined = Join(group);
+  } while (absl::IsUnavailable(joined));
+  return joined;
 }
 
 absl::Status ShareGroups::Join(std::string_view group) {
@@ -50,12 +60,28 @@ absl::Status ShareGroups::CheckHasOffsets(std::string_view group) const {
   return InconsistentProtocol(group, "is a share group, which commits no offsets");
 }
 
+bool ShareGroups::HasJobs(WorkerProcessId process) const {
+  MutexLock lock(&mutex_);
+  return std::any_of(queues_.begin(), queues_.end(), [process](const auto& entry) {
+    MutexLock queue_lock(&entry.second->mutex);
+    return entry.second->records.has_holders(process);
+  });
+}
+
+void ShareGroups::DropJobsOf(WorkerProcessId process) {
+  MutexLock lock(&mutex_);
+  for (const auto& [key, queue] : queues_) {
+    MutexLock queue_lock(&queue->mutex);
+    queue->records.DropAllOf(process);
+  }
+}
+
 // --- queues
 
 std::shared_ptr<ShareQueue> ShareGroups::Open(const ShareStateKey& key) {
   MutexLock lock(&mutex_);
   std::shared_ptr<ShareQueue>& queue = queues_[key];
-  if (queue == nullptr) queue = std::make_shared<ShareQueue>(key);
+  if (queue == nullptr) queue = std::make_shared<ShareQueue>(key, &isolation_);
   return queue;
 }
 
@@ -67,6 +93,22 @@ std::vector<std::shared_ptr<ShareQueue>> ShareGroups::QueuesOf(std::string_view 
     queues.push_back(queue->second);
   }
   return queues;
+}
+
+std::vector<std::shared_ptr<ShareQueue>> ShareGroups::QueuesOf(int32_t topic_id,
+                                                               int32_t partition) const {
+  std::vector<std::shared_ptr<ShareQueue>> queues;
+  MutexLock lock(&mutex_);
+  for (const auto& [key, queue] : queues_) {
+    if (key.topic_id == topic_id && key.partition == partition) queues.push_back(queue);
+  }
+  return queues;
+}
+
+std::shared_ptr<ShareQueue> ShareGroups::Find(const ShareStateKey& key) const {
+  MutexLock lock(&mutex_);
+  const auto queue = queues_.find(key);
+  return queue == queues_.end() ? nullptr : queue->second;
 }
 
 std::vector<std::string> ShareGroups::Groups() const {

@@ -38,13 +38,33 @@ enum class ShareLog : int32_t {
   kDeliveries = 1,        // deliveries and everything else
 };
 
+// Wakes the polls that wait because of the isolation of a lost job (see WorkerProcess).
+class IsolationWaiters {
+ public:
+  WaitSet* waiters() { return &waiters_; }
+  // Counts the processes that may have such polls.
+  void AddProcesses(int count) { processes_.fetch_add(count); }
+  bool is_active() const { return processes_.load() > 0; }
+  // Call it after a worker has stopped holding a record.
+  void NoteRelease() {
+    if (is_active()) waiters_.Notify();
+  }
+
+ private:
+  std::atomic<int> processes_{0};
+  Mutex mutex_;
+  WaitSet waiters_{&mutex_};
+};
+
 // A share group's state for one partition of a topic.
 struct ShareQueue {
-  explicit ShareQueue(const ShareStateKey& its_key)
-      : key(its_key), encoded_key(EncodeShareStateKey(its_key)) {}
+  ShareQueue(const ShareStateKey& its_key, IsolationWaiters* its_isolation)
+      : key(its_key), encoded_key(EncodeShareStateKey(its_key)), isolation(its_isolation) {}
 
   const ShareStateKey key;
   const std::string encoded_key;
+  IsolationWaiters* const isolation;
+  std::atomic<int64_t> expired{0};  // unfinished jobs that retention has deleted
   // Held while searching for records to deliver, so that two consumers never find the same ones.
   Mutex reading;
   Mutex mutex;
@@ -52,6 +72,9 @@ struct ShareQueue {
   // The state before ShareGroups::Start, kept until Finish so that held records remain held.
   SharePartition before ABSL_GUARDED_BY(mutex);
   WaitSet waiters{&mutex};  // notified when a record may be deliverable again
+  // The process that is finishing its jobs in order to take a lost one, or 0, and since when.
+  WorkerProcessId drainer ABSL_GUARDED_BY(mutex) = 0;
+  int64_t drains_since_ms ABSL_GUARDED_BY(mutex) = 0;
 };
 
 // Thread-safe.
@@ -62,12 +85,21 @@ class ShareGroups {
   // --- members
   // Joins a share group, which can have any number of members. Fails with FailedPrecondition if the
   // group has committed offsets (kInconsistentGroupProtocol) or an open consumer (kGroupActive).
+  // Waits while a call is altering the group.
+  absl::Status JoinWhenFree(std::string_view group);
+  // Like JoinWhenFree, but fails with Unavailable instead of waiting.
   absl::Status Join(std::string_view group);
   void Leave(std::string_view group);
   // Checks that the group can have committed offsets. Fails with FailedPrecondition
   // (kInconsistentGroupProtocol) if it is a share group.
   absl::Status CheckHasOffsets(std::string_view group) const;
   ShareHolder NewHolder() { return last_holder_.fetch_add(1) + 1; }
+  WorkerProcessId NewProcess() { return last_process_.fetch_add(1) + 1; }
+  // Whether the process holds a record of any queue.
+  bool HasJobs(WorkerProcessId process) const;
+  // Call it when the process closes the log, so that the records that it holds are not lost.
+  void DropJobsOf(WorkerProcessId process);
+  IsolationWaiters* isolation() { return &isolation_; }
   // Suspends job deliveries until Resume. Used in a shared log, like Memberships::Hold.
   void Hold(ShareHolder last_holder) {
     last_holder_.store(last_holder);
@@ -80,6 +112,9 @@ class ShareGroups {
   std::shared_ptr<ShareQueue> Open(const ShareStateKey& key);
   // Returns the group's queues, sorted. Empty if there is no such share group.
   std::vector<std::shared_ptr<ShareQueue>> QueuesOf(std::string_view group) const;
+  // Returns the queues of all groups in one partition.
+  std::vector<std::shared_ptr<ShareQueue>> QueuesOf(int32_t topic_id, int32_t partition) const;
+  std::shared_ptr<ShareQueue> Find(const ShareStateKey& key) const;  // null if it is not open
   std::vector<std::string> Groups() const;
   // Returns the first offset that the group has not finished, or nullopt if it has not started.
   std::optional<int64_t> StartOf(const ShareStateKey& key) const;
@@ -120,7 +155,9 @@ class ShareGroups {
 
   OffsetStore* const offsets_;
   std::atomic<ShareHolder> last_holder_{0};
+  std::atomic<WorkerProcessId> last_process_{0};
   std::atomic<bool> is_held_{false};
+  IsolationWaiters isolation_;
   mutable Mutex mutex_;  // acquired before the locks of the queues
   Queues queues_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, int, std::less<>> members_ ABSL_GUARDED_BY(mutex_);  // member counts

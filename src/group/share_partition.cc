@@ -1,62 +1,158 @@
 #include "group/share_partition.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
-#include <limits>
 
 #include "format/record_batch.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+// A due time that has always passed. A stored time of 0 means that the record is held.
+constexpr int64_t kDueNow = 1;
+
+// Returns the time by which retries are due. A manual clock may start at 0.
+int64_t RetryTime(int64_t log_ms) { return std::max(log_ms, kDueNow); }
+
+int64_t DueOf(const ShareRange& range) {
+  return range.not_before_ms >= 0 ? range.not_before_ms
+                                  : -std::max(range.not_before_ms, -kMaxOffset);
+}
+
+template <typename Range>
+void SortByBegin(std::vector<Range>* ranges) {
+  std::sort(ranges->begin(), ranges->end(),
+            [](const Range& a, const Range& b) { return a.begin < b.begin; });
+}
+
+// Merges adjacent ranges of records that were never delivered.
+template <typename Range>
+void JoinUndelivered(std::vector<Range>* ranges) {
+  std::size_t kept = 0;
+  for (const Range& range : *ranges) {
+    Range* const last = kept == 0 ? nullptr : &(*ranges)[kept - 1];
+    if (last != nullptr && last->end == range.begin && last->deliveries == 0 &&
+        range.deliveries == 0) {
+      last->end = range.end;
+    } else {
+      (*ranges)[kept++] = range;
+    }
+  }
+  ranges->resize(kept);
+}
+
+absl::Duration UntilTime(int64_t due_ms, int64_t now_ms) {
+  return due_ms <= now_ms ? absl::ZeroDuration() : absl::Milliseconds(due_ms - now_ms);
+}
+
+}  // namespace
 
 SharePartition::SharePartition() : untouched_{{kMaxOffset, 0}} {}
 
 // --- delivery
 
-std::optional<SharePartition::Offer> SharePartition::Next(const LogMoment& now, int64_t end) {
+std::optional<SharePartition::Offer> SharePartition::Next(const LogMoment& now, int64_t end,
+                                                          ShareScope scope) {
+  if (scope != ShareScope::kNotLost) {
+    const std::optional<Offer> lost = NextLost(now);
+    if (lost.has_value() || scope == ShareScope::kLost) return lost;
+  }
   for (const int64_t offset : std::exchange(dropped_, {})) {
     const auto found = in_flight_.find(offset);
     if (found == in_flight_.end() || found->second.phase != Phase::kDropped) continue;
-    // Records without a backoff use due time 0, so that they are delivered in offset order.
+    // Records without a backoff have the same due time, so that they are delivered in offset order.
     const int64_t wait_ms = found->second.due_ms;
-    Wait(offset, found->second.deliveries, wait_ms == 0 ? 0 : now.log_ms + wait_ms);
+    Wait(offset, found->second.deliveries, wait_ms == 0 ? kDueNow : now.log_ms + wait_ms);
   }
   for (const auto& [queue, now_ms] :
-       {std::pair(&retries_, now.log_ms), std::pair(&delayed_, now.wall_ms)}) {
+       {std::pair(&retries_, RetryTime(now.log_ms)), std::pair(&delayed_, now.wall_ms)}) {
     if (queue->empty() || queue->begin()->first > now_ms) continue;
     const int64_t offset = queue->begin()->second;
     return Offer{offset, offset + 1, in_flight_.at(offset).deliveries, false, retries_.size()};
+  }
+  while (const auto due = delayed_ranges_.TakeDue(now.wall_ms)) {
+    untouched_.emplace(due->second, due->first);
   }
   if (!HasUntouched(end)) return std::nullopt;
   const auto& [range_end, begin] = *untouched_.begin();
   return Offer{begin, std::min(range_end, end), 0, true};
 }
 
-bool SharePartition::HasNext(const LogMoment& now, int64_t end) const {
-  return HasUntouched(end) || UntilDue(now) == absl::ZeroDuration();
+std::optional<SharePartition::Offer> SharePartition::NextLost(const LogMoment& now) const {
+  if (lost_.empty()) return std::nullopt;
+  const auto first = lost_.lower_bound({kDueNow, 0});
+  if (first == lost_.end() || first->first > RetryTime(now.log_ms)) return std::nullopt;
+  const int64_t offset = first->second;
+  return Offer{offset, offset + 1, in_flight_.at(offset).deliveries, false, lost_.size()};
 }
 
-absl::Duration SharePartition::UntilDue(const LogMoment& now) const {
+bool SharePartition::HasNext(const LogMoment& now, int64_t end, ShareScope scope) const {
+  return HasUntouched(end) || UntilDue(now, scope) == absl::ZeroDuration();
+}
+
+absl::Duration SharePartition::UntilDue(const LogMoment& now, ShareScope scope) const {
   if (!dropped_.empty()) return absl::ZeroDuration();
   absl::Duration until = absl::InfiniteDuration();
-  if (!retries_.empty()) until = absl::Milliseconds(retries_.begin()->first - now.log_ms);
-  if (!delayed_.empty()) {
-    until = std::min(until, absl::Milliseconds(delayed_.begin()->first - now.wall_ms));
+  if (!lost_.empty()) {
+    until = UntilTime(lost_.begin()->first, RetryTime(now.log_ms));
+    if (scope == ShareScope::kNotLost && !has_unscheduled() && until == absl::ZeroDuration()) {
+      until = absl::InfiniteDuration();
+    }
   }
-  return std::max(until, absl::ZeroDuration());
+  if (!retries_.empty()) {
+    until = std::min(until, UntilTime(retries_.begin()->first, RetryTime(now.log_ms)));
+  }
+  if (!delayed_.empty()) until = std::min(until, UntilTime(delayed_.begin()->first, now.wall_ms));
+  if (delayed_ranges_.empty()) return until;
+  return std::min(until, UntilTime(delayed_ranges_.earliest_due_ms(), now.wall_ms));
 }
 
-void SharePartition::Hold(int64_t offset, ShareHolder holder, int32_t deliveries) {
-  *Take(offset) = {deliveries, Phase::kHeld, holder, 0};
+std::vector<ShareRange> SharePartition::ScheduleLost(const LogMoment& now,
+                                                     const ShareRetries& retries) {
+  std::vector<ShareRange> changes;
+  while (has_unscheduled()) {
+    const int64_t offset = lost_.begin()->second;
+    const int32_t deliveries = in_flight_.at(offset).deliveries;
+    const int64_t wait_ms = retries.WaitMs(deliveries);
+    if (wait_ms == 0) {  // it is dead-lettered next, or the policy has no backoff
+      Wait(offset, deliveries, kDueNow);
+      continue;
+    }
+    Wait(offset, deliveries, std::max(now.log_ms + wait_ms, kDueNow), /*is_lost=*/true);
+    changes.push_back(Stored(offset, in_flight_.at(offset)));
+  }
+  return changes;
 }
 
-void SharePartition::Claim(int64_t offset, ShareHolder holder, int32_t deliveries) {
-  const Record* const record = Find(offset);
+void SharePartition::Hold(int64_t offset, ShareHolder holder, int32_t deliveries,
+                          WorkerProcessId process) {
+  Record* const record = Take(offset);
+  *record = {deliveries, Phase::kHeld, record->is_lost, process, holder, 0};
+  for (auto& [its_process, count] : held_by_) {
+    if (its_process != process) continue;
+    ++count;
+    return;
+  }
+  held_by_.emplace_back(process, 1);
+}
+
+void SharePartition::Claim(int64_t offset, ShareHolder holder, int32_t deliveries,
+                           WorkerProcessId process) {
+  Record* const record = Find(offset);
   if (record == nullptr || record->phase != Phase::kWaits || record->deliveries != deliveries)
     return;
-  Hold(offset, holder, deliveries);
+  Hold(offset, holder, deliveries, process);
+  record->is_lost = false;
 }
 
-void SharePartition::Delay(int64_t offset, int64_t timestamp_ms) { Wait(offset, 0, timestamp_ms); }
+void SharePartition::Delay(int64_t offset, int64_t timestamp_ms) {
+  if (delayed_.size() < kMaxDelayed || in_flight_.contains(offset)) {
+    return Wait(offset, 0, timestamp_ms);
+  }
+  Touch(offset, offset + 1);
+  delayed_ranges_.Add(offset, timestamp_ms);
+}
 
 void SharePartition::Skip(int64_t begin, int64_t end) {
   if (begin >= end) return;
@@ -68,14 +164,17 @@ void SharePartition::Skip(int64_t begin, int64_t end) {
 }
 
 void SharePartition::UndoHold(int64_t offset) {
-  if (const Record* const record = Find(offset)) Wait(offset, record->deliveries - 1, 0);
+  if (const Record* const record = Find(offset)) {
+    const int32_t deliveries = record->deliveries - 1;
+    Wait(offset, deliveries, deliveries == 0 ? 0 : kDueNow, record->is_lost);
+  }
 }
 
 void SharePartition::Postpone(int64_t offset, const LogMoment& now, const ShareRetries& retries) {
   const Record* const record = Find(offset);
   if (record == nullptr) return;
   const int64_t now_ms = record->deliveries > 0 ? now.log_ms : now.wall_ms;
-  Wait(offset, record->deliveries, now_ms + retries.backoff_ms);
+  Wait(offset, record->deliveries, now_ms + retries.backoff_ms, record->is_lost);
 }
 
 // --- acknowledgements
@@ -102,20 +201,54 @@ void SharePartition::Unsettle(int64_t offset) {
   Record* const record = Find(offset);
   if (record == nullptr || record->phase != Phase::kSettling) return;
   record->phase = Phase::kHeld;
-  if (record->holder == 0) Wait(offset, record->deliveries, 0);
+  if (record->holder == 0) Wait(offset, record->deliveries, kDueNow);
+}
+
+SharePartition::Record* SharePartition::Abandon(int64_t offset, ShareHolder holder) {
+  Record* const record = Find(offset);
+  if (record == nullptr || record->holder != holder) return nullptr;
+  record->holder = 0;
+  // The acknowledgement is being written. If that write fails, Unsettle releases the record.
+  return record->phase == Phase::kHeld ? record : nullptr;
 }
 
 bool SharePartition::Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries) {
-  const auto found = in_flight_.find(offset);
-  if (found == in_flight_.end() || found->second.holder != holder) return false;
-  Record& record = found->second;
-  record.holder = 0;
-  // The acknowledgement is being written. If that write fails, Unsettle releases the record.
-  if (record.phase != Phase::kHeld) return false;
-  record.phase = Phase::kDropped;
-  record.due_ms = retries.WaitMs(record.deliveries);
+  const Record* const record = Abandon(offset, holder);
+  if (record == nullptr) return false;
+  const int32_t deliveries = record->deliveries;
+  *Take(offset) = {deliveries, Phase::kDropped, false, 0, 0, retries.WaitMs(deliveries)};
   dropped_.push_back(offset);
   return true;
+}
+
+void SharePartition::DropAllOf(WorkerProcessId process) {
+  if (!has_holders(process)) return;
+  for (const auto& [offset, record] : in_flight_) {
+    if (IsTaken(record) && record.process == process) {
+      Drop(offset, record.holder, {.backoff_ms = 0});
+    }
+  }
+}
+
+void SharePartition::Lose(int64_t offset, ShareHolder holder) {
+  if (const Record* const record = Abandon(offset, holder)) {
+    Wait(offset, record->deliveries, 0, /*is_lost=*/true);
+  }
+}
+
+// --- cancellation
+
+std::optional<ShareRange> SharePartition::Withdraw(int64_t offset, ShareHolder holder) {
+  const Record* const record = Find(offset);
+  if (record == nullptr ? !IsUnread(offset) : IsTaken(*record)) return std::nullopt;
+  const ShareRange previous = Stored(offset, record == nullptr ? Record() : *record);
+  Hold(offset, holder, previous.deliveries);
+  return previous;
+}
+
+void SharePartition::PutBack(const ShareRange& previous) {
+  const bool is_lost = previous.deliveries > 0 && previous.not_before_ms <= 0;
+  Wait(previous.begin, previous.deliveries, DueOf(previous), is_lost);
 }
 
 // --- the stored state
@@ -139,47 +272,76 @@ void SharePartition::ApplyDelivery(const ShareRange& delivery) {
     if (found == in_flight_.end() || found->second.phase != Phase::kWaits) return;
     const Record& known = found->second;
     if (std::pair(known.deliveries, known.due_ms) >
-        std::pair(delivery.deliveries, delivery.not_before_ms)) {
+        std::pair(delivery.deliveries, DueOf(delivery))) {
       return;
     }
   }
-  Wait(offset, delivery.deliveries, delivery.not_before_ms);
+  PutBack(delivery);
+}
+
+template <typename Visit>
+void SharePartition::VisitUnfinished(int64_t begin, int64_t end, std::size_t most,
+                                     Visit visit) const {
+  if (begin >= end) return;
+  const auto visit_ranges = [&](const auto& ranges, auto begin_of) {
+    std::size_t left = most;
+    for (auto range = ranges.upper_bound(begin);
+         left > 0 && range != ranges.end() && begin_of(range->second) < end; ++range, --left) {
+      visit(std::max(begin_of(range->second), begin), std::min(range->first, end), nullptr);
+    }
+  };
+  visit_ranges(untouched_, [](int64_t range_begin) { return range_begin; });
+  visit_ranges(delayed_ranges_.ranges(), [](const auto& range) { return range.begin; });
+  for (auto record = in_flight_.lower_bound(begin);
+       most > 0 && record != in_flight_.end() && record->first < end; ++record, --most) {
+    visit(record->first, record->first + 1, &record->second);
+  }
 }
 
 int64_t SharePartition::CountUnfinished(int64_t begin, int64_t end) const {
-  if (begin >= end) return 0;
-  int64_t count = std::distance(in_flight_.lower_bound(begin), in_flight_.lower_bound(end));
-  for (const auto& [range_end, range_begin] : untouched_) {
-    count += std::max<int64_t>(std::min(range_end, end) - std::max(range_begin, begin), 0);
-  }
+  int64_t count = 0;
+  VisitUnfinished(begin, end, SIZE_MAX,
+                  [&count](int64_t from, int64_t to, const Record*) { count += to - from; });
   return count;
+}
+
+std::vector<JobRange> SharePartition::List(int64_t begin, int64_t end, std::size_t most,
+                                           int64_t now_ms) const {
+  std::vector<JobRange> ranges;
+  VisitUnfinished(begin, end, most, [&](int64_t from, int64_t to, const Record* record) {
+    JobRange& range = ranges.emplace_back(JobRange{from, to});
+    if (record == nullptr || record->deliveries == 0) return;
+    range.deliveries = record->deliveries;
+    range.is_held = IsTaken(*record);
+    if (record->phase == Phase::kDropped) range.wait_ms = record->due_ms;
+    if (record->phase != Phase::kWaits) return;
+    const bool is_scheduled = !record->is_lost || record->due_ms != 0;
+    range.wait_ms =
+        is_scheduled ? absl::ToInt64Milliseconds(UntilTime(record->due_ms, RetryTime(now_ms))) : -1;
+  });
+  SortByBegin(&ranges);
+  ranges.resize(std::min(ranges.size(), most));
+  JoinUndelivered(&ranges);
+  return ranges;
+}
+
+// A delayed record is stored as untouched. When it is read again, its timestamp delays it again.
+ShareRange SharePartition::Stored(int64_t offset, const Record& record) {
+  int64_t not_before_ms = 0;
+  if (record.deliveries > 0 && !IsTaken(record)) {
+    const int64_t due_ms = record.phase == Phase::kWaits ? record.due_ms : 0;
+    not_before_ms = record.is_lost ? -due_ms : std::max(due_ms, kDueNow);
+  }
+  return {offset, offset + 1, record.deliveries, not_before_ms};
 }
 
 std::vector<ShareRange> SharePartition::Unfinished() const {
   std::vector<ShareRange> ranges;
-  const auto add = [&ranges](int64_t begin, int64_t end) {
-    const bool follows =
-        !ranges.empty() && ranges.back().end == begin && ranges.back().deliveries == 0;
-    if (follows) {
-      ranges.back().end = end;
-    } else {
-      ranges.push_back({begin, end, 0, 0});
-    }
-  };
-  auto range = untouched_.begin();
-  for (const auto& [offset, record] : in_flight_) {
-    for (; range != untouched_.end() && range->second < offset; ++range) {
-      add(range->second, range->first);
-    }
-    if (record.deliveries == 0) {
-      // Store a delayed record as untouched. When it is read again, its timestamp delays it again.
-      add(offset, offset + 1);
-      continue;
-    }
-    const int64_t not_before_ms = record.phase == Phase::kWaits ? record.due_ms : 0;
-    ranges.push_back({offset, offset + 1, record.deliveries, not_before_ms});
-  }
-  for (; range != untouched_.end(); ++range) add(range->second, range->first);
+  VisitUnfinished(0, kMaxOffset, SIZE_MAX, [&](int64_t from, int64_t to, const Record* record) {
+    ranges.push_back(record == nullptr ? ShareRange{from, to} : Stored(from, *record));
+  });
+  SortByBegin(&ranges);
+  JoinUndelivered(&ranges);
   return ranges;
 }
 
@@ -188,7 +350,7 @@ void SharePartition::Restore(const std::vector<ShareRange>& unfinished) {
   untouched_.clear();
   for (const ShareRange& range : unfinished) {
     if (range.deliveries > 0) {
-      Wait(range.begin, range.deliveries, range.not_before_ms);
+      PutBack(range);
     } else {
       untouched_.emplace(range.end, range.begin);
     }
@@ -213,21 +375,26 @@ bool SharePartition::CutTo(int64_t end) {
 void SharePartition::KeepHolders(const SharePartition& before) {
   for (const auto& [offset, record] : before.in_flight_) {
     if (!IsTaken(record)) continue;
-    const auto range = untouched_.upper_bound(offset);
-    const bool untouched = range != untouched_.end() && range->second <= offset;
-    if (untouched || in_flight_.contains(offset)) Hold(offset, record.holder, record.deliveries);
+    if (!IsUnread(offset) && !in_flight_.contains(offset)) continue;
+    Hold(offset, record.holder, record.deliveries, record.process);
+    in_flight_.at(offset).is_lost = record.is_lost;
   }
 }
 
 int64_t SharePartition::start() const {
   int64_t start = untouched_.empty() ? kMaxOffset : untouched_.begin()->second;
   if (!in_flight_.empty()) start = std::min(start, in_flight_.begin()->first);
-  return start;
+  if (delayed_ranges_.empty()) return start;
+  return std::min(start, delayed_ranges_.ranges().begin()->second.begin);
 }
 
-bool SharePartition::has_holders() const {
-  return std::any_of(in_flight_.begin(), in_flight_.end(),
-                     [](const auto& record) { return IsTaken(record.second); });
+bool SharePartition::untouched() const {
+  return in_flight_.empty() && delayed_ranges_.empty() && untouched_.size() == 1 && start() == 0;
+}
+
+bool SharePartition::has_holders(WorkerProcessId process) const {
+  return std::any_of(held_by_.begin(), held_by_.end(),
+                     [process](const auto& held) { return held.first == process; });
 }
 
 // --- the containers
@@ -237,7 +404,19 @@ SharePartition::Record* SharePartition::Find(int64_t offset) {
   return found == in_flight_.end() ? nullptr : &found->second;
 }
 
+bool SharePartition::IsUnread(int64_t offset) const {
+  bool is_unread = false;
+  VisitUnfinished(offset, offset + 1, 1,
+                  [&](int64_t, int64_t, const Record* record) { is_unread = record == nullptr; });
+  return is_unread;
+}
+
 bool SharePartition::Touch(int64_t begin, int64_t end) {
+  while (!delayed_ranges_.empty()) {
+    const auto delayed = delayed_ranges_.TakeOverlapping(begin, end);
+    if (!delayed.has_value()) break;
+    untouched_.emplace(delayed->second, delayed->first);
+  }
   bool any = false;
   auto range = untouched_.upper_bound(begin);  // the first range that ends after `begin`
   while (range != untouched_.end() && range->second < end) {
@@ -260,38 +439,23 @@ SharePartition::Record* SharePartition::Take(int64_t offset) {
 }
 
 void SharePartition::Leave(Records::iterator record) {
-  if (record->second.phase != Phase::kWaits) return;
-  QueueOf(record->second)->erase({record->second.due_ms, record->first});
+  const Record& state = record->second;
+  if (state.phase == Phase::kWaits) QueueOf(state)->erase({state.due_ms, record->first});
+  if (!IsTaken(state)) return;
+  const auto held = std::find_if(held_by_.begin(), held_by_.end(),
+                                 [&](const auto& each) { return each.first == state.process; });
+  if (--held->second == 0) held_by_.erase(held);
 }
 
-void SharePartition::Wait(int64_t offset, int32_t deliveries, int64_t due_ms) {
+void SharePartition::Wait(int64_t offset, int32_t deliveries, int64_t due_ms, bool is_lost) {
   Record* const record = Take(offset);
-  *record = {deliveries, Phase::kWaits, 0, due_ms};
+  *record = {deliveries, Phase::kWaits, is_lost, 0, 0, due_ms};
   QueueOf(*record)->emplace(due_ms, offset);
 }
 
 SharePartition::Records::iterator SharePartition::Erase(Records::iterator record) {
   Leave(record);
   return in_flight_.erase(record);
-}
-
-int64_t ShareRetries::WaitMs(int32_t deliveries, absl::Duration at_least) const {
-  constexpr int64_t kLongestBackoffMs = 3'600'000;
-  constexpr absl::Duration kLongest = absl::Hours(24 * 365 * 100);  // prevents overflow
-  if (deliveries >= delivery_count_limit) return 0;                 // it will be dead-lettered
-  int64_t wait_ms = backoff_ms;
-  for (int32_t i = 1; i < deliveries && wait_ms < kLongestBackoffMs; ++i) wait_ms *= 2;
-  return std::max(std::min(wait_ms, kLongestBackoffMs),
-                  absl::ToInt64Milliseconds(std::min(at_least, kLongest)));
-}
-
-std::size_t ShareRetries::MaxBatchSize(int32_t deliveries, std::size_t among) const {
-  const int32_t first = std::max(2, delivery_count_limit / 2 + delivery_count_limit % 2);
-  if (deliveries < first) return std::numeric_limits<std::size_t>::max();
-  if (deliveries >= delivery_count_limit - 1) return 1;
-  const int32_t halvings =
-      std::min(deliveries - first + 1, std::numeric_limits<std::size_t>::digits - 1);
-  return std::max<std::size_t>(among >> halvings, 1);
 }
 
 }  // namespace eventlog::inline v1::internal

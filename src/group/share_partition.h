@@ -23,6 +23,8 @@
 #include "absl/time/time.h"
 #include "base/log_time.h"
 #include "format/share_state.h"
+#include "group/delayed_ranges.h"
+#include "group/share_retries.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -30,27 +32,32 @@ namespace eventlog::inline v1::internal {
 // reused while the log is open.
 using ShareHolder = uint64_t;
 
-// The retry policy for failed records: backoff and maximum number of deliveries.
-struct ShareRetries {
-  int64_t backoff_ms = 1000;
-  int32_t delivery_count_limit = 20;
+// Identifies the process of a holder (see WorkerProcess). 0: none, as for a Kafka client.
+using WorkerProcessId = uint32_t;
 
-  // Returns the delay before the next delivery: `backoff_ms`, doubled after each further delivery
-  // up to one hour, and at least `at_least`. Returns 0 if the record will not be delivered again.
-  int64_t WaitMs(int32_t deliveries, absl::Duration at_least = absl::ZeroDuration()) const;
-  // Returns the maximum size of a batch that contains a record with this delivery count. There is
-  // no limit until the count reaches half of delivery_count_limit. The limit then starts at half of
-  // `among`, the size that the batch would otherwise have, and halves with each further delivery.
-  // The final attempt is delivered alone, as in Kafka.
-  std::size_t MaxBatchSize(int32_t deliveries, std::size_t among) const;
+// The records that a poll may deliver. A record is *lost* if its last holder's process has ended.
+enum class ShareScope : uint8_t { kAll, kNotLost, kLost };
+
+// Unfinished offsets in the same state. Only those that were never delivered form longer ranges.
+struct JobRange {
+  int64_t begin = 0;
+  int64_t end = 0;
+  int32_t deliveries = 0;
+  bool is_held = false;
+  // The time until a delivered record may be retried. -1: it is lost, and its backoff has not
+  // started.
+  int64_t wait_ms = 0;
+  friend bool operator==(const JobRange&, const JobRange&) = default;
 };
 
 // Not thread-safe.
 class SharePartition {
  public:
-  // Maximum number of held, pending and delayed records. While this limit is reached, only retried
-  // and delayed records are delivered, and no new ones. Each record uses about 150 bytes.
+  // Maximum number of held records and records awaiting a retry. While this limit is reached, no
+  // new records are delivered. Each record uses about 150 bytes.
   static constexpr std::size_t kMaxInFlight = 1'000'000;
+  // Maximum number of delayed records with an entry of their own. Others are in DelayedRanges.
+  static constexpr std::size_t kMaxDelayed = 100'000;
 
   SharePartition();  // all records are untouched
 
@@ -66,22 +73,29 @@ class SharePartition {
   };
   // Returns the next deliverable records, or nullopt. `end` is the partition's end offset. The
   // caller reads them in order and reports the outcome with Hold, Delay and Skip.
-  std::optional<Offer> Next(const LogMoment& now, int64_t end);
-  // Whether Next would return something.
-  bool HasNext(const LogMoment& now, int64_t end) const;
-  // Returns the time until a pending record becomes deliverable.
-  absl::Duration UntilDue(const LogMoment& now) const;
+  std::optional<Offer> Next(const LogMoment& now, int64_t end, ShareScope scope = ShareScope::kAll);
+  // Returns a lost record whose backoff has elapsed, or nullopt.
+  std::optional<Offer> NextLost(const LogMoment& now) const;
+  // Whether Next or ScheduleLost has something to do.
+  bool HasNext(const LogMoment& now, int64_t end, ShareScope scope = ShareScope::kAll) const;
+  // Returns the time until a pending record becomes deliverable. The scope kNotLost includes lost
+  // records until they are due, so that a worker notices them.
+  absl::Duration UntilDue(const LogMoment& now, ShareScope scope = ShareScope::kAll) const;
+  bool has_unscheduled() const { return !lost_.empty() && lost_.begin()->first == 0; }
+  // Starts the backoff of the records that were lost since the last call, and returns the changes
+  // to persist. Call it before Next.
+  std::vector<ShareRange> ScheduleLost(const LogMoment& now, const ShareRetries& retries);
   // Marks the record as held. `deliveries` includes this delivery.
-  void Hold(int64_t offset, ShareHolder holder, int32_t deliveries);
+  void Hold(int64_t offset, ShareHolder holder, int32_t deliveries, WorkerProcessId process = 0);
   // After an owner failover, marks the record as held again by the worker that held it before. Does
   // nothing if the record is finished or was delivered again.
-  void Claim(int64_t offset, ShareHolder holder, int32_t deliveries);
+  void Claim(int64_t offset, ShareHolder holder, int32_t deliveries, WorkerProcessId process);
   // Delays the record until the wall clock reaches its timestamp.
   void Delay(int64_t offset, int64_t timestamp_ms);
   // Marks a range of offsets as finished because their records no longer exist. Records in it that
   // a worker holds stay held, and can still be acknowledged.
   void Skip(int64_t begin, int64_t end);
-  // Undoes a Hold after the record could not be delivered.
+  // Undoes a Hold, including the increase of the delivery count.
   void UndoHold(int64_t offset);
   // Defers a pending or held record by one backoff interval.
   void Postpone(int64_t offset, const LogMoment& now, const ShareRetries& retries);
@@ -101,6 +115,17 @@ class SharePartition {
   // starts at the next call of Next, because this function does not know the current time. Returns
   // whether `holder` held the record.
   bool Drop(int64_t offset, ShareHolder holder, const ShareRetries& retries);
+  // Drops all records that the process holds, without a backoff.
+  void DropAllOf(WorkerProcessId process);
+  // Like Drop, but the holder's process has ended.
+  void Lose(int64_t offset, ShareHolder holder);
+
+  // --- cancellation
+  // Marks a pending or untouched record as held without counting a delivery, and returns its
+  // previous state. Returns nullopt if it is held or finished.
+  std::optional<ShareRange> Withdraw(int64_t offset, ShareHolder holder);
+  // Undoes Withdraw.
+  void PutBack(const ShareRange& previous);
 
   // --- the stored state
   // Applies the changes from one record of __share_group_state. They may be applied in any order
@@ -109,6 +134,8 @@ class SharePartition {
   void Apply(const std::vector<ShareRange>& changes);
   // Returns all unfinished ranges, in offset order.
   std::vector<ShareRange> Unfinished() const;
+  // Returns the first `most` unfinished ranges within [`begin`, `end`), in offset order.
+  std::vector<JobRange> List(int64_t begin, int64_t end, std::size_t most, int64_t now_ms) const;
   // Returns the number of unfinished offsets in [`begin`, `end`).
   int64_t CountUnfinished(int64_t begin, int64_t end) const;
   // Replaces the state with a result of Unfinished().
@@ -121,17 +148,22 @@ class SharePartition {
   void KeepHolders(const SharePartition& before);
   // The first offset that is not finished.
   int64_t start() const;
-  bool untouched() const { return in_flight_.empty() && untouched_.size() == 1 && start() == 0; }
-  bool has_holders() const;
+  bool untouched() const;
+  bool has_holders() const { return !held_by_.empty(); }
+  bool has_holders(WorkerProcessId process) const;
 
  private:
   enum class Phase : uint8_t { kWaits, kDropped, kHeld, kSettling };
   struct Record {
     int32_t deliveries = 0;
     Phase phase = Phase::kWaits;
+    bool is_lost = false;  // stays set while it is held again
+    WorkerProcessId process = 0;
     // The worker that holds the record. Reset to 0 if it abandons the record during kSettling.
     ShareHolder holder = 0;
-    int64_t due_ms = 0;  // kWaits: due time; kDropped: length of the backoff
+    // kWaits: the due time, which is 0 for a lost record until ScheduleLost. kDropped: the length
+    // of the backoff.
+    int64_t due_ms = 0;
   };
   using Records = std::map<int64_t, Record>;
   using Queue = std::set<std::pair<int64_t, int64_t>>;  // due_ms and offset
@@ -142,29 +174,43 @@ class SharePartition {
   // Returns the queue in which the record waits. Retries are scheduled in log time (see
   // log_time.h), which wall clock changes do not affect. Records that are delayed until their
   // timestamp are scheduled by the wall clock.
-  Queue* QueueOf(const Record& record) { return record.deliveries > 0 ? &retries_ : &delayed_; }
+  Queue* QueueOf(const Record& record) {
+    if (record.is_lost) return &lost_;
+    return record.deliveries > 0 ? &retries_ : &delayed_;
+  }
   bool HasUntouched(int64_t end) const {
-    return in_flight_.size() < kMaxInFlight && !untouched_.empty() &&
+    return in_flight_.size() - delayed_.size() < kMaxInFlight && !untouched_.empty() &&
            untouched_.begin()->second < end;
   }
+  bool IsUnread(int64_t offset) const;  // untouched, or in a delayed range
+  // Calls `visit` with the bounds of the unfinished parts of [`begin`, `end`), and the entry of an
+  // in-flight record or null. The order is arbitrary, but includes the first `most` parts.
+  template <typename Visit>
+  void VisitUnfinished(int64_t begin, int64_t end, std::size_t most, Visit visit) const;
+  static ShareRange Stored(int64_t offset, const Record& record);
   // Removes the range from untouched_. Returns whether any part of it was untouched.
   bool Touch(int64_t begin, int64_t end);
   // Returns the entry of an in-flight record, or null. Even a record that the caller holds may have
   // no entry, because a replicated change may have finished it.
   Record* Find(int64_t offset);
   // Returns the record's entry in in_flight_, creating it if necessary. Removes the record from
-  // untouched_, retries_ and delayed_.
+  // untouched_ and from the queue in which it waits.
   Record* Take(int64_t offset);
   void Leave(Records::iterator record);
-  void Wait(int64_t offset, int32_t deliveries, int64_t due_ms);
+  void Wait(int64_t offset, int32_t deliveries, int64_t due_ms, bool is_lost = false);
+  // Marks a held record as abandoned. Returns null if `holder` does not hold it.
+  Record* Abandon(int64_t offset, ShareHolder holder);
   Records::iterator Erase(Records::iterator record);
   void ApplyDelivery(const ShareRange& delivery);
 
   std::map<int64_t, int64_t> untouched_;  // maps the end of each range to its begin
   Records in_flight_;
   Queue retries_;
+  Queue lost_;
   Queue delayed_;
+  DelayedRanges delayed_ranges_;
   std::vector<int64_t> dropped_;
+  std::vector<std::pair<WorkerProcessId, int64_t>> held_by_;  // positive numbers of held records
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -80,6 +80,26 @@ class AdminRequestVisitor {
     return WriteDeadLetter(engine_->queues(), job, request.dead_letter_topic, request.reason,
                            receipt_);
   }
+  absl::Status operator()(const GiveBackJob& request) {
+    EVENTLOG_ASSIGN_OR_RETURN(const HeldRecord job, FindJob(request.job, engine_));
+    return engine_->queues()->GiveBack(job);
+  }
+  absl::Status operator()(const ListJobs& request) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
+                              engine_->topics().Find(request.topic.name, request.topic.id));
+    EVENTLOG_ASSIGN_OR_RETURN(response_->unfinished.emplace(),
+                              engine_->local_mutations().ListJobs(request.query, *topic));
+    return absl::OkStatus();
+  }
+  absl::Status operator()(const CancelJobs& request) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
+                              engine_->topics().Find(request.topic.name, request.topic.id));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t cancelled,
+                              engine_->local_mutations().CancelJobs(
+                                  request.group, topic, request.partition, request.jobs));
+    response_->stored = {static_cast<int32_t>(cancelled)};
+    return absl::OkStatus();
+  }
   template <typename Other>
   absl::Status operator()(const Other&) {
     return absl::InternalError("unexpected request type: not an admin request");
@@ -120,14 +140,15 @@ class AdminRequestVisitor {
 
 }  // namespace
 
-// AlterOffsets and DeleteGroup count as slow because, after a failover, they wait for the guests to
-// reconnect. They would block all group commits while they wait.
+// AlterOffsets, DeleteGroup and CancelJobs count as slow because, after a failover, they wait for
+// the guests to reconnect. They would block all group commits while they wait.
 bool IsSlow(const Request& request) {
   return std::holds_alternative<CompactTopic>(request) ||
          std::holds_alternative<RunMaintenance>(request) ||
          std::holds_alternative<ReopenLog>(request) ||
          std::holds_alternative<AlterOffsets>(request) ||
-         std::holds_alternative<DeleteGroup>(request);
+         std::holds_alternative<DeleteGroup>(request) ||
+         std::holds_alternative<CancelJobs>(request);
 }
 
 Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine* engine) {

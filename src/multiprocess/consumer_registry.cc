@@ -81,6 +81,13 @@ void ConsumerRegistry::Abandon(int64_t number) {
   monitor_->Set();
 }
 
+void ConsumerRegistry::NoteClosing() {
+  if (jobs_.empty()) return;
+  MutexLock lock(&mutex_);
+  next_.closes = true;
+  AwaitReported();
+}
+
 void ConsumerRegistry::NoteChange(int64_t id) {
   if (changed_.empty() && has_session_) monitor_->Set();
   changed_.insert(id);
@@ -153,7 +160,8 @@ std::optional<Report> ConsumerRegistry::TakeReport(bool with_polls, bool only_ch
     }
   }
   if (!changed_.empty() && !only_changed) next_.consumers = States();
-  if (!changed_.empty()) {
+  if (!only_changed) next_.closes.reset();
+  if (!changed_.empty() || next_.closes.has_value()) {
     next_.consumers.emplace();
     next_.removed.emplace();
   }

@@ -73,6 +73,8 @@ class ConsumerRegistry {
   // Tells the owner that the jobs that it returned for this TakeJobs request never reached a
   // worker.
   void Abandon(int64_t number);
+  // Tells the owner that the jobs that are still held have not crashed this process.
+  void NoteClosing();
 
   // --- For the monitor thread
   // Returns whether this guest has a consumer other than a share consumer. Such consumers read the

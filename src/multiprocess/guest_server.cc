@@ -20,7 +20,8 @@ constexpr std::size_t kMaxPageBytes = std::size_t{64} << 20;
 // Whether the request relies on the partitions or jobs that its guest holds.
 bool UsesSession(const Request& request) {
   return std::holds_alternative<WriteElements>(request) ||
-         std::holds_alternative<ReleaseJob>(request) || std::holds_alternative<RejectJob>(request);
+         std::holds_alternative<ReleaseJob>(request) ||
+         std::holds_alternative<RejectJob>(request) || std::holds_alternative<GiveBackJob>(request);
 }
 
 // Marks the line's request as begun, or returns why it must not be executed.

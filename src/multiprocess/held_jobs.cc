@@ -5,6 +5,11 @@
 
 namespace eventlog::inline v1::internal::multiprocess {
 
+bool HeldJobs::empty() const {
+  MutexLock lock(&mutex_);
+  return held_.empty();
+}
+
 int64_t HeldJobs::claims() const {
   MutexLock lock(&mutex_);
   return claims_;
@@ -62,18 +67,20 @@ std::vector<Holding> HeldJobs::ClaimFromOwner() {
 // Holds the lock throughout, so that no job is released while it moves to its queue.
 void HeldJobs::ClaimIn(Engine* engine) {
   MutexLock lock(&mutex_);
-  for (const Holding& holding : Claim()) ClaimJobs(holding, engine).IgnoreError();
+  const WorkerProcessId process = engine->queues()->own_process()->id();
+  for (const Holding& holding : Claim()) ClaimJobs(holding, process, engine).IgnoreError();
   held_.clear();
 }
 
-absl::StatusOr<std::shared_ptr<ShareQueue>> ClaimJobs(const Holding& holding, Engine* engine) {
+absl::StatusOr<std::shared_ptr<ShareQueue>> ClaimJobs(const Holding& holding,
+                                                      WorkerProcessId process, Engine* engine) {
   EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
                             engine->topics().Find(holding.topic.name, holding.topic.id));
   EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(holding.partition).status());
   auto queue = engine->shares()->Open({holding.group, topic->id(), holding.partition});
   MutexLock lock(&queue->mutex);
   for (const Holding::Job& job : holding.jobs) {
-    queue->records.Claim(job.offset, holding.holder, job.deliveries);
+    queue->records.Claim(job.offset, holding.holder, job.deliveries, process);
   }
   return queue;
 }

@@ -17,6 +17,7 @@ namespace eventlog::inline v1::internal::multiprocess {
 // Thread-safe.
 class HeldJobs {
  public:
+  bool empty() const;
   // Returns how often this guest has reclaimed its jobs from a new owner.
   int64_t claims() const;
   // Adds newly acquired jobs. `claims` is the value of claims() from before the jobs were
@@ -46,6 +47,7 @@ class HeldJobs {
 
 // Called in a new owner. Marks a guest's jobs as held by that guest again, unless they were already
 // redelivered, and returns their queue. Fails with NotFound (kUnknownTopic, kUnknownPartition).
-absl::StatusOr<std::shared_ptr<ShareQueue>> ClaimJobs(const Holding& holding, Engine* engine);
+absl::StatusOr<std::shared_ptr<ShareQueue>> ClaimJobs(const Holding& holding,
+                                                      WorkerProcessId process, Engine* engine);
 
 }  // namespace eventlog::inline v1::internal::multiprocess

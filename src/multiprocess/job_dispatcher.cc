@@ -9,6 +9,28 @@ void JobDispatcher::Dispatch(absl::Duration now) {
   for (auto& [key, pool] : pools_) due_ = std::min(due_, Dispatch(&pool, now));
 }
 
+std::vector<JobDispatcher::Worker*> JobDispatcher::FindReady(const Pool& pool,
+                                                             absl::Duration* until_due) const {
+  std::vector<Worker*> ready;
+  const IsolationWaiters& isolation = *engine_->shares()->isolation();
+  for (Worker* const worker : pool.idle) {
+    if (std::ssize(ready) == pool.burst) break;
+    // Unless a job is being isolated, the first worker stands for all.
+    if (!ready.empty() && !isolation.is_active()) {
+      ready.push_back(worker);
+      continue;
+    }
+    // Read the delay first. A job that becomes due in between is then seen by has_updates.
+    *until_due = std::min(*until_due, worker->consumer()->UntilDue());
+    if (worker->consumer()->has_updates()) {
+      ready.push_back(worker);
+    } else if (!isolation.is_active()) {
+      break;
+    }
+  }
+  return ready;
+}
+
 absl::Duration JobDispatcher::Dispatch(Pool* pool, absl::Duration now) {
   constexpr absl::Duration kBetweenBursts = absl::Milliseconds(2);
   if (pool->idle.empty()) {
@@ -19,17 +41,16 @@ absl::Duration JobDispatcher::Dispatch(Pool* pool, absl::Duration now) {
   const int64_t topics = engine_->topics().changes();
   if (std::exchange(pool->watched_topics, topics) != topics) pool->watch.reset();
   if (pool->watch == nullptr) pool->watch = consumer->Watch(wake_);
-  // Read the delay first. A job that becomes due in between is then seen by has_updates.
-  const absl::Duration until_due = consumer->UntilDue();
-  if (!consumer->has_updates()) {
+  absl::Duration until_due = absl::InfiniteDuration();
+  const std::vector<Worker*> ready = FindReady(*pool, &until_due);
+  if (ready.empty()) {
     pool->burst = 1;
     pool->next_burst = -absl::InfiniteDuration();
     return now + std::max(until_due, absl::Microseconds(100));
   }
   pool->watch.reset();  // further jobs make no difference until the next burst or take
   if (now < pool->next_burst) return pool->next_burst;
-  for (int i = 0; i < pool->burst && !pool->idle.empty(); ++i) {
-    Worker* const worker = pool->idle.front();
+  for (Worker* const worker : ready) {
     worker->SetState(Worker::State::kAsking);
     worker->notify_();
   }

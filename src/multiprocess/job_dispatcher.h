@@ -33,7 +33,8 @@ class JobDispatcher {
   void Dispatch(absl::Duration now);
 
  private:
-  // The workers of one group that subscribe to the same topics. Any of them can take any job.
+  // The workers of one group that subscribe to the same topics. Any of them can take any job,
+  // unless a lost job is being isolated.
   struct Pool {
     int workers = 0;
     // The workers to wake, in that order. The first has found no job most recently, so its memory
@@ -46,6 +47,9 @@ class JobDispatcher {
   };
   using Pools = std::map<std::pair<std::string, std::vector<std::string>>, Pool>;
 
+  // Returns up to pool.burst idle workers that can take a job. Lowers *until_due to the time after
+  // which another may be able to.
+  std::vector<Worker*> FindReady(const Pool& pool, absl::Duration* until_due) const;
   // Returns when to call it again.
   absl::Duration Dispatch(Pool* pool, absl::Duration now);
 

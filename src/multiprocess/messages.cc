@@ -43,6 +43,11 @@ auto FieldsOf(Wire, GuestJob& m) {
   return std::tie(m.topic, m.topic_id, m.partition, m.offset, m.leader_epoch, m.timestamp_ms,
                   m.holder, m.deliveries, m.record);
 }
+auto FieldsOf(Wire, JobPosition& m) { return std::tie(m.offset, m.leader_epoch); }
+auto FieldsOf(Wire, JobQuery& m) { return std::tie(m.group, m.partition, m.begin, m.end, m.most); }
+auto FieldsOf(Wire, JobRange& m) {
+  return std::tie(m.begin, m.end, m.deliveries, m.is_held, m.wait_ms);
+}
 
 auto FieldsOf(Wire, Greeting& m) { return std::tie(m.protocol, m.owner, m.refusal); }
 auto FieldsOf(Wire, TopicRef& m) { return std::tie(m.name, m.id); }
@@ -60,7 +65,7 @@ auto FieldsOf(Wire, Holding& m) {
 auto FieldsOf(Wire, Hello& m) { return std::tie(m.guest, m.generation, m.consumers, m.holdings); }
 auto FieldsOf(Wire, Welcome& m) { return std::tie(m.log_ms, m.keeps_partitions); }
 auto FieldsOf(Wire, Report& m) {
-  return std::tie(m.number, m.consumers, m.let_go, m.abandoned, m.removed);
+  return std::tie(m.number, m.consumers, m.let_go, m.abandoned, m.removed, m.closes);
 }
 auto FieldsOf(Wire, ConsumerUpdate& m) { return std::tie(m.id, m.refusal, m.change, m.has_jobs); }
 auto FieldsOf(Wire, Notification& m) {
@@ -91,8 +96,11 @@ auto FieldsOf(Wire, ReopenLog&) { return std::tie(); }
 auto FieldsOf(Wire, TakeJobs& m) { return std::tie(m.consumer, m.number); }
 auto FieldsOf(Wire, ReleaseJob& m) { return std::tie(m.job, m.retries, m.delay); }
 auto FieldsOf(Wire, RejectJob& m) { return std::tie(m.job, m.dead_letter_topic, m.reason); }
+auto FieldsOf(Wire, GiveBackJob& m) { return std::tie(m.job); }
+auto FieldsOf(Wire, ListJobs& m) { return std::tie(m.topic, m.query); }
+auto FieldsOf(Wire, CancelJobs& m) { return std::tie(m.group, m.topic, m.partition, m.jobs); }
 auto FieldsOf(Wire, Response& m) {
-  return std::tie(m.status, m.parts, m.stored, m.group, m.events, m.jobs, m.has_more);
+  return std::tie(m.status, m.parts, m.stored, m.group, m.events, m.jobs, m.has_more, m.unfinished);
 }
 
 template <typename Message>

@@ -36,8 +36,9 @@ namespace eventlog::inline v1::internal::multiprocess {
 
 inline constexpr int64_t kProtocol = 1;
 
-// The last field of a guest's message, which is encoded only if it is set. It must not be set for
-// an owner that has no ChangeTable, because that owner may predate the field.
+// A trailing field of a message, which is encoded only if it is set. A guest must not set it for an
+// owner that has no ChangeTable, because that owner may predate the field. An owner sets it only in
+// response to a request that is an extension itself.
 template <typename T>
 struct Extension : std::optional<T> {
   using std::optional<T>::optional;
@@ -114,6 +115,8 @@ struct Report {
   std::vector<ShareHolder> let_go = {};          // holders that abandoned their jobs
   std::vector<int64_t> abandoned = {};           // TakeJobs requests whose response was lost
   Extension<std::vector<int64_t>> removed = {};  // IDs of consumers
+  Extension<bool> closes =
+      {};  // the guest closes its log, so its jobs are not lost; needs `removed`
 };
 
 // An update for one consumer. It also confirms the consumer's registration.
@@ -238,20 +241,35 @@ struct RejectJob {
   std::string dead_letter_topic = {};
   std::string reason = {};
 };
-using Request =
-    std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic, DeleteTopic,
-                 DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup, DescribeGroup,
-                 RunMaintenance, ReopenLog, TakeJobs, ReleaseJob, RejectJob>;
+// The remaining requests are extensions, which an owner of an earlier release rejects.
+struct GiveBackJob {
+  JobRef job = {};
+};
+struct ListJobs {
+  TopicRef topic = {};
+  JobQuery query = {};
+};
+struct CancelJobs {
+  std::string group = {};
+  TopicRef topic = {};
+  int32_t partition = 0;
+  std::vector<JobPosition> jobs = {};
+};
+using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic,
+                             DeleteTopic, DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup,
+                             DescribeGroup, RunMaintenance, ReopenLog, TakeJobs, ReleaseJob,
+                             RejectJob, GiveBackJob, ListJobs, CancelJobs>;
 
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {
   absl::Status status = {};
   std::vector<absl::Status> parts = {};        // AppendRecords
-  std::vector<int32_t> stored = {};            // CountStored
+  std::vector<int32_t> stored = {};            // CountStored; CancelJobs: their number
   GroupDescription group = {};                 // DescribeGroup
   std::vector<EventQueue::Event> events = {};  // raised by RunMaintenance or CompactTopic
   std::vector<GuestJob> jobs = {};             // TakeJobs, together with has_more
   bool has_more = false;
+  Extension<std::vector<JobRange>> unfinished = {};  // ListJobs
 };
 
 // Instantiated for Greeting, FirstMessage, Welcome, Report, Notification, Request and Response.

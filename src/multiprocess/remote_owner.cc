@@ -72,6 +72,19 @@ bool IsDeletion(const Request& request) {
          std::holds_alternative<multiprocess::DeleteGroup>(request);
 }
 
+// Whether the owner could not decode a request. All its other errors have a reason.
+bool IsUnknownRequest(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) && ReasonOf(status) == ErrorReason::kNone;
+}
+
+absl::StatusOr<Response> ResponseOfExtension(absl::StatusOr<Reply> reply) {
+  if (reply.ok()) return *std::move(reply->response);
+  if (!IsUnknownRequest(reply.status())) return reply.status();
+  return absl::UnimplementedError(
+      "the process that owns the log runs an earlier release of eventlog, which cannot list or "
+      "cancel jobs; restart it with this release");
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<int32_t>> RemoteOwner::Count(const std::vector<ReceiptPart>& parts,
@@ -414,6 +427,37 @@ absl::Status RemoteOwner::Reject(const HeldRecord& job, const RecordView& /*reco
       Change(RejectJob{ref, std::string(dead_letter_topic), std::string(reason)}).status());
   consumers_->jobs()->Forget(ref);
   return absl::OkStatus();
+}
+
+absl::Status RemoteOwner::GiveBack(const HeldRecord& job) {
+  EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
+  const absl::Status given = Change(GiveBackJob{ref}).status();
+  // An owner of an earlier release counts every delivery.
+  if (IsUnknownRequest(given)) {
+    return Release(job, {.backoff_ms = 0}, absl::ZeroDuration());
+  }
+  EVENTLOG_RETURN_IF_ERROR(given);
+  consumers_->jobs()->Forget(ref);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& query,
+                                                            const TopicState& topic) {
+  EVENTLOG_ASSIGN_OR_RETURN(
+      Response response,
+      ResponseOfExtension(Change(multiprocess::ListJobs{RefOfTopic(topic), query})));
+  return std::move(response.unfinished).value_or(std::vector<JobRange>());
+}
+
+// If a failover interrupts the request, its retry does not count the jobs that were cancelled.
+absl::StatusOr<int64_t> RemoteOwner::CancelJobs(std::string_view group,
+                                                const std::shared_ptr<TopicState>& topic,
+                                                int32_t partition,
+                                                absl::Span<const JobPosition> jobs) {
+  const multiprocess::CancelJobs request = {
+      std::string(group), RefOfTopic(*topic), partition, {jobs.begin(), jobs.end()}};
+  EVENTLOG_ASSIGN_OR_RETURN(const Response response, ResponseOfExtension(Change(request)));
+  return response.stored.empty() ? 0 : response.stored.front();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

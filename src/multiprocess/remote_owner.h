@@ -60,6 +60,12 @@ class RemoteOwner final : public OwnerClient {
                        absl::Duration delay) override;
   absl::Status Reject(const HeldRecord& job, const RecordView& record,
                       std::string_view dead_letter_topic, std::string_view reason) override;
+  absl::Status GiveBack(const HeldRecord& job) override;
+  absl::StatusOr<std::vector<JobRange>> ListJobs(const JobQuery& query,
+                                                 const TopicState& topic) override;
+  absl::StatusOr<int64_t> CancelJobs(std::string_view group,
+                                     const std::shared_ptr<TopicState>& topic, int32_t partition,
+                                     absl::Span<const JobPosition> jobs) override;
 
  private:
   // Sends a request that the owner applies atomically, and retries it after a failover unless it

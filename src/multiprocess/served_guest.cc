@@ -38,14 +38,14 @@ GuestJob JobOf(const RecordView& view, const HeldRecord& held, int32_t deliverie
 }  // namespace
 
 ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_partitions)
-    : engine_(environment.engine), server_(std::move(environment)) {
+    : engine_(environment.engine), server_(std::move(environment)), process_(engine_->shares()) {
   SetConsumers(std::move(hello.consumers), std::nullopt);
   for (auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr && keeps_partitions)
       consumer.member->Claim(consumer.state.member->owned);
   }
   for (const Holding& holding : hello.holdings) {
-    auto queue = ClaimJobs(holding, engine_);
+    auto queue = ClaimJobs(holding, process_.id(), engine_);
     if (!queue.ok()) continue;
     Held& held = held_[holding.holder] = {*std::move(queue), holding.retries};
     for (const Holding::Job& job : holding.jobs) held.offsets.push_back(job.offset);
@@ -54,19 +54,21 @@ ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_p
 
 ServedGuest::~ServedGuest() {
   registration_.reset();
-  for (const auto& [holder, held] : held_) Free(holder, held, /*has_failed=*/false);
+  const Cause cause = is_closing_ ? Cause::kGuestClosed : Cause::kGuestEnded;
+  for (const auto& [holder, held] : held_) Free(holder, held, cause);
 }
 
 void ServedGuest::Take(Report report) {
   is_listening_ = true;
+  is_closing_ = is_closing_ || report.closes.value_or(false);
   report_ = std::max(report_, report.number);
   for (const ShareHolder holder : report.let_go) {
     const auto held = held_.extract(holder);
-    if (!held.empty()) Free(holder, held.mapped(), /*has_failed=*/true);
+    if (!held.empty()) Free(holder, held.mapped(), Cause::kAbandoned);
   }
   for (const int64_t take : report.abandoned) {
     std::erase_if(held_, [take](const auto& entry) {
-      if (entry.second.take == take) Free(entry.first, entry.second, /*has_failed=*/false);
+      if (entry.second.take == take) Free(entry.first, entry.second, Cause::kNeverReceived);
       return entry.second.take == take;
     });
   }
@@ -121,7 +123,8 @@ absl::Status ServedGuest::JoinAsWorker(Registration* consumer) {
   const ShareConsumerOptions& options = *consumer->state.worker;
   // A non-owning pointer, because the engine owns this object.
   EVENTLOG_ASSIGN_OR_RETURN(
-      auto state, ShareConsumerState::Create({std::shared_ptr<Engine>(), engine_}, options));
+      auto state,
+      ShareConsumerState::Create({std::shared_ptr<Engine>(), engine_}, options, &process_));
   consumer->worker = std::make_unique<JobDispatcher::Worker>(server_.jobs, options,
                                                              std::move(state), [this, consumer] {
                                                                consumer->has_jobs = true;
@@ -289,15 +292,26 @@ void ServedGuest::ForgetAcknowledged() {
   });
 }
 
-void ServedGuest::Free(ShareHolder holder, const Held& held, bool has_failed) {
+void ServedGuest::Free(ShareHolder holder, const Held& held, Cause cause) {
   ShareQueue* const queue = held.queue.get();
-  Wakeups wakeups;
-  MutexLock lock(&queue->mutex);
-  for (const int64_t offset : held.offsets) {
-    queue->records.Drop(offset, holder, has_failed ? held.retries : ShareRetries{.backoff_ms = 0});
-    queue->before.Drop(offset, holder, held.retries);
+  {
+    Wakeups wakeups;
+    MutexLock lock(&queue->mutex);
+    for (const int64_t offset : held.offsets) {
+      if (cause == Cause::kGuestEnded) {
+        queue->records.Lose(offset, holder);
+      } else if (cause == Cause::kGuestClosed) {
+        queue->records.Drop(offset, holder, {.backoff_ms = 0});
+      } else if (cause == Cause::kAbandoned) {
+        queue->records.Drop(offset, holder, held.retries);
+      } else if (queue->records.Held(offset, holder).has_value()) {
+        queue->records.UndoHold(offset);
+      }
+      queue->before.Drop(offset, holder, held.retries);
+    }
+    queue->waiters.NotifyLocked(&wakeups);
   }
-  queue->waiters.NotifyLocked(&wakeups);
+  queue->isolation->NoteRelease();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -78,17 +78,24 @@ class ServedGuest {
   void Listen();
   std::optional<ConsumerUpdate> UpdateFor(Registration* consumer);
   static std::optional<GroupChange> ChangeOf(Registration* consumer);
-  // Releases the jobs. With `has_failed`, the retry backoff applies; otherwise they are available
-  // immediately.
-  static void Free(ShareHolder holder, const Held& held, bool has_failed);
+  enum class Cause {
+    kNeverReceived,  // the delivery does not count
+    kAbandoned,      // the worker has failed
+    kGuestClosed,    // the jobs are available immediately
+    kGuestEnded,     // the jobs are lost
+  };
+  // Releases those of the jobs that are still held.
+  static void Free(ShareHolder holder, const Held& held, Cause cause);
   void ForgetAcknowledged();
 
   Engine* const engine_;
   const GuestEnvironment server_;
+  WorkerProcess process_;
   std::map<int64_t, Registration> consumers_;
   std::map<const Partition*, Watched> watched_;
   std::map<ShareHolder, Held> held_;
 
+  bool is_closing_ = false;
   bool is_listening_ = false;
   int64_t report_ = 0;           // number of the last numbered report
   Notification last_sent_ = {};  // the last notification, without its per-consumer updates

@@ -364,6 +364,7 @@ void SharedProcess::Stop(absl::Duration timeout) {
   link_.Hurry();
   while (engine_->sender()->guest_sends()->Close()) engine_->sender()->RunNow();
   link_.Close(timeout);
+  consumers_.NoteClosing();
   engine_->gate()->Shut(ClosedError("the log"), absl::ZeroDuration());  // aborts slow requests
   StopThread();
 }

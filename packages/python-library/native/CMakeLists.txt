@@ -14,7 +14,7 @@ function(eventlog_python_module target file headers nanobind)
     target_compile_definitions(${target}_nanobind PUBLIC NB_FREE_THREADED)
   endif()
 
-  set(sources calls.cc consumer.cc events.cc log.cc module.cc process.cc queue.cc records.cc
+  set(sources calls.cc consumer.cc events.cc jobs.cc log.cc module.cc process.cc queue.cc records.cc
     topic.cc write.cc)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/)
   add_library(${target} MODULE ${sources})

@@ -3,6 +3,7 @@
 #include "calls.h"
 #include "consumer.h"
 #include "events.h"
+#include "jobs.h"
 #include "log.h"
 #include "process.h"
 #include "queue.h"
@@ -21,5 +22,6 @@ NB_MODULE(_core, module) {
   BindTopic(module);
   BindConsumer(module);
   BindQueue(module);
+  BindJobs(module);
   BindWrite(module);
 }

@@ -11,10 +11,10 @@
 namespace eventlog::python {
 namespace {
 
-class JobQueue {
+class QueueConsumer {
  public:
-  JobQueue(OpenLog& open, const std::string& topic, const std::string& group, int32_t tries,
-           double backoff_seconds)
+  QueueConsumer(OpenLog& open, const std::string& topic, const std::string& group, int32_t tries,
+                double backoff_seconds)
       : consumer_(Run([&] {
           return open.log.NewShareConsumer({.group = group,
                                             .topics = {topic},
@@ -22,12 +22,12 @@ class JobQueue {
                                             .delivery_count_limit = tries,
                                             .wait_for_timestamp = true});
         })) {}
-  ~JobQueue() {
+  ~QueueConsumer() {
     const GilRelease release;  // closing notifies the log's owner, which may block
     consumer_ = ShareConsumer();
   }
-  JobQueue(const JobQueue&) = delete;
-  JobQueue& operator=(const JobQueue&) = delete;
+  QueueConsumer(const QueueConsumer&) = delete;
+  QueueConsumer& operator=(const QueueConsumer&) = delete;
 
   // Returns the next job without waiting, or null if there is none.
   std::unique_ptr<Hold> Take() {
@@ -73,19 +73,25 @@ void Hold::Reject(const std::string& reason) {
   MarkAcknowledged();
 }
 
+void Hold::GiveBack() {
+  Run([&] { return queue_->GiveBack(job()); });
+  MarkAcknowledged();
+}
+
 void BindQueue(nb::module_& module) {
   nb::class_<Hold>(module, "Hold")
       .def("record", RecordOf)
       .def("tries", [](const Hold& hold) { return hold.job().delivery_count(); })
       .def("accept", &Hold::Accept)
       .def("release", &Hold::Release)
-      .def("reject", &Hold::Reject);
-  nb::class_<JobQueue>(module, "Queue")
+      .def("reject", &Hold::Reject)
+      .def("give_back", &Hold::GiveBack);
+  nb::class_<QueueConsumer>(module, "Queue")
       .def(nb::init<OpenLog&, const std::string&, const std::string&, int32_t, double>(),
            nb::keep_alive<1, 2>())
-      .def("take", &JobQueue::Take, nb::keep_alive<0, 1>())
-      .def("fileno", &JobQueue::ReadyFd)
-      .def("close", &JobQueue::Close);
+      .def("take", &QueueConsumer::Take, nb::keep_alive<0, 1>())
+      .def("fileno", &QueueConsumer::ReadyFd)
+      .def("close", &QueueConsumer::Close);
 }
 
 }  // namespace eventlog::python

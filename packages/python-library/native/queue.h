@@ -24,6 +24,7 @@ class Hold {
   void Accept();
   void Release(double seconds);
   void Reject(const std::string& reason);
+  void GiveBack();
   void MarkAcknowledged() { is_acknowledged_ = true; }
 
  private:

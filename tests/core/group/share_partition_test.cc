@@ -44,6 +44,37 @@ TEST_CASE("SharePartition reports consecutive delayed jobs as a single unfinishe
   CHECK_FALSE(offer->is_untouched);
 }
 
+TEST_CASE("delayed jobs beyond the limit share entries, and each is offered when it is due",
+          "[group]") {
+  constexpr auto kFirst = static_cast<int64_t>(SharePartition::kMaxDelayed);
+  constexpr int64_t kEnd = kFirst + 3000;
+  std::mt19937 random(1);
+  std::vector<int64_t> due_ms(kFirst, 1'000'000);
+  for (int64_t i = kFirst; i < kEnd; ++i) due_ms.push_back(static_cast<int64_t>(random() % 100));
+  SharePartition partition;
+  int64_t unfinished = kEnd;
+  for (int64_t now_ms = 0; now_ms < 100; ++now_ms) {
+    while (const auto offer = partition.Next({.wall_ms = now_ms}, kEnd)) {
+      const int64_t due = due_ms[static_cast<std::size_t>(offer->begin)];
+      if (due > now_ms) {
+        partition.Delay(offer->begin, due);
+        continue;
+      }
+      REQUIRE(due == now_ms);
+      partition.Hold(offer->begin, 1, 1);
+      partition.Finish(offer->begin);
+      --unfinished;
+    }
+    if (now_ms % 20 != 0) continue;
+    CHECK(partition.UntilDue({.wall_ms = now_ms}) == absl::Milliseconds(1));
+    CHECK(partition.CountUnfinished(0, kEnd) == unfinished);
+    SharePartition restored;
+    restored.Restore(partition.Unfinished());
+    CHECK(restored.CountUnfinished(0, kEnd) == unfinished);
+  }
+  CHECK(unfinished == kFirst);
+}
+
 TEST_CASE("a job is delivered in smaller batches as its delivery count approaches the limit",
           "[group]") {
   const auto most = [](int32_t limit, std::size_t among) {

@@ -75,6 +75,7 @@ MethodResults CallEverything(Handles* handles) {
           {"ShareConsumer::ReadyFd", handles->queue.ReadyFd().status()},
           {"ShareConsumer::Accept", handles->queue.Accept(job)},
           {"ShareConsumer::Release", handles->queue.Release(job)},
+          {"ShareConsumer::GiveBack", handles->queue.GiveBack(job)},
           {"ShareConsumer::Reject", handles->queue.Reject(job, "bad")},
           {"Producer::Send", handles->producer.Send(topic, {.value = "v"})},
           {"Producer::Flush", handles->producer.Flush()}};

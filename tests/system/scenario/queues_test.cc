@@ -141,12 +141,15 @@ TEST_CASE("a job is dead-lettered if the process repeatedly exits while a worker
   Place place(World::kDirectory);
   for (int processes = 0; processes < 4; ++processes) {
     const std::string taken = ReportOfChild([&]() -> std::string {
-      static Log log = *Log::Open(place.options());  // the child ends without closing it
+      static ManualClock clock;
+      LogOptions options = place.options();
+      options.clock = &clock;
+      static Log log = *Log::Open(options);  // the child ends without closing it
       if (processes == 0 && !log.OpenTopic("jobs")->Append({.value = "0"}).ok()) return "no job";
       static ShareConsumer queue = *log.NewShareConsumer(
           {.group = "workers", .topics = {"jobs"}, .delivery_count_limit = 3});
       static ConsumerRecords job;
-      if (!queue.Poll(absl::ZeroDuration(), &job).ok()) return "Poll failed";
+      if (!queue.Poll(absl::Hours(1), &job).ok()) return "Poll failed";
       return job.empty() ? "" : std::string(job[0].value());
     });
     CHECK(taken == (processes < 3 ? "0" : ""));

@@ -428,8 +428,9 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
   const std::string dead_letter_topic = DeadLetterTopicFor(from.queue->key.group);
   const absl::Duration lock_end = engine_->clock()->Monotonic() + limits.lock_duration;
   Batches batches(from.partition(), limits);
-  const auto records = internal::ShareAcquirer(engine_, from, retries, dead_letter_topic)
-                           .Take(holder, source.max_records, &batches, room);
+  const auto records =
+      internal::ShareAcquirer(engine_, from, retries, dead_letter_topic, engine_->log_time().Now())
+          .Take({holder}, source.max_records, &batches, room);
   taken.error_code = CodeOf(records.status());
   if (!records.ok() || records->empty()) return taken;
   for (const ShareRange& record : *records) taken.locks.Lock(record.begin, lock_end);

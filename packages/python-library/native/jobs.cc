@@ -1,0 +1,77 @@
+#include "jobs.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <new>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "eventlog/job_queue.h"
+#include "queue.h"
+
+namespace eventlog::python {
+namespace {
+
+void OpenJobs(JobQueue* jobs, const Topic& topic, const std::string& group) {
+  new (jobs) JobQueue(Run([&] { return JobQueue::Open(topic, group); }));
+}
+
+std::vector<JobDescription> ListJobs(const JobQueue& jobs, const std::optional<std::string>& state,
+                                     std::size_t limit, const std::string& after) {
+  JobFilter filter = {.limit = limit, .after = after};
+  if (state.has_value()) filter.state = JobState::kFinished;  // which List rejects
+  for (const JobState each : {JobState::kDelayed, JobState::kWaiting, JobState::kRunning}) {
+    if (state == JobStateName(each)) filter.state = each;
+  }
+  return Run([&] { return jobs.List(filter); });
+}
+
+nb::tuple CountJobs(const JobQueue& jobs) {
+  const JobCounts counts = Run([&] { return jobs.Count(); });
+  return nb::make_tuple(counts.delayed, counts.waiting, counts.running);
+}
+
+void BindJobDescription(nb::module_& module) {
+  using Job = JobDescription;
+  nb::class_<Job>(module, "JobDescription")
+      .def_ro("id", &Job::id)
+      .def_ro("partition", &Job::partition)
+      .def_ro("offset", &Job::offset)
+      .def_ro("tries", &Job::delivery_count)
+      .def_prop_ro("state", [](const Job& job) { return ToText(JobStateName(job.state)); })
+      .def_prop_ro("due_millis",
+                   [](const Job& job) {
+                     return job.state == JobState::kDelayed
+                                ? std::optional(absl::ToUnixMillis(job.due))
+                                : std::nullopt;
+                   })
+      .def_prop_ro("outcome", [](const Job& job) {
+        return nb::bytes(job.outcome.data(), job.outcome.size());
+      });
+}
+
+}  // namespace
+
+void BindJobs(nb::module_& module) {
+  module.attr("OUTCOME_STATE_HEADER") = ToText(JobQueue::kStateHeader);
+  module.def("outcome_topic_of",
+             [](const std::string& group) { return JobQueue::OutcomeTopicOf(group); });
+  BindJobDescription(module);
+  nb::class_<JobQueue>(module, "Jobs")
+      .def("__init__", OpenJobs, nb::keep_alive<1, 2>())
+      .def("id_of", [](const JobQueue& jobs, const Hold& hold) { return jobs.IdOf(hold.job()); })
+      .def("id_at",
+           [](const JobQueue& jobs, int32_t partition, int64_t offset) {
+             return Run([&] { return jobs.IdAt(partition, offset); });
+           })
+      .def("describe", [](const JobQueue& jobs,
+                          const std::string& id) { return Run([&] { return jobs.Describe(id); }); })
+      .def("list", ListJobs, nb::arg().none(), nb::arg(), nb::arg())
+      .def("count", CountJobs)
+      .def("cancel", [](const JobQueue& jobs,
+                        const std::string& id) { return Run([&] { return jobs.Cancel(id); }); })
+      .def("purge", [](const JobQueue& jobs) { return Run([&] { return jobs.Purge(); }); });
+}
+
+}  // namespace eventlog::python
