@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -83,7 +84,7 @@ def read(name: str) -> str:
     return (ROOT / name).read_text("utf-8")
 
 
-@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 7)])
+@pytest.mark.parametrize(("name", "commands"), [("tutorial", 11), ("jobs", 9)])
 def test_a_page_works_as_printed(tmp_path: Path, processes: Processes, name: str, commands: int) -> None:
     assert Terminal(processes, tmp_path).follow(read(f"docs/python/{name}.md")) == commands
 
@@ -92,10 +93,19 @@ def test_documented_web_services_work_with_several_workers(tmp_path: Path, proce
     for package in ("django", "fastapi", "gunicorn", "uvicorn"):
         if importlib.util.find_spec(package) is None:
             pytest.skip(f"{package} is not installed")
-    ports = {"8000": free_port(), "8001": free_port()}
-    page = re.sub("800[01]", lambda port: ports[port[0]], read("docs/python/web.md"))
+    ports = {"8000": free_port(), "8001": free_port(), "8002": free_port()}
+    page = re.sub("800[012]", lambda port: ports[port[0]], read("docs/python/web.md"))
     terminal = Terminal(processes, tmp_path)
-    assert terminal.follow(page) == 5
+    assert terminal.follow(page) == 8
+
+    def ask(method: str, path: str) -> Any:
+        with closing(HTTPConnection("localhost", int(ports["8002"]), timeout=LONG)) as connection:
+            connection.request(method, path)
+            return json.load(connection.getresponse())
+
+    job = ask("POST", "/users/bob")["job"]
+    eventually(lambda: ask("GET", f"/jobs/{job}") == {"state": "done", "result": "welcomed bob"})
+    terminal.servers.pop(1).terminate()
 
     def place(port: str) -> int:
         with closing(HTTPConnection("localhost", int(port), timeout=LONG)) as connection:
@@ -103,7 +113,7 @@ def test_documented_web_services_work_with_several_workers(tmp_path: Path, proce
             return int(json.load(connection.getresponse())["order"])
 
     with ThreadPoolExecutor(8) as clients:
-        assert sorted(clients.map(place, [*ports.values()] * 50)) == list(range(2, 102))
+        assert sorted(clients.map(place, [ports["8000"], ports["8001"]] * 50)) == list(range(2, 102))
         terminal.servers[0].terminate()  # this server's process is the log's owner
         assert sorted(clients.map(place, [ports["8001"]] * 50)) == list(range(102, 152))
 
