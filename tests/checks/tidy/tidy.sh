@@ -30,10 +30,10 @@ tidy_folders() {
 tidy_python() {
   need_python
   local bin=build-python/bin
-  if ! $bin/python -c 'import prometheus_client, wasmtime' 2>/dev/null; then
+  if ! $bin/python -c 'import prometheus_client, wasmtime; __import__("django-stubs")' 2>/dev/null; then
     # The other packages provide type information.
     $bin/pip install -q ruff==0.17.8 confluent-kafka==2.16.2 prometheus-client==0.27.0 wasmtime \
-      types-protobuf
+      types-protobuf django-stubs==6.1.4
   fi
   $bin/ruff check --quiet
   $bin/mypy --no-error-summary

@@ -18,6 +18,9 @@ printed=$(venv/bin/python example.py)
 
 venv/bin/pip install -q 'eventlog-db[cron,django]'  # already installed, so this adds only the extras
 venv/bin/python -c '
-import eventlog, eventlog.django.management.commands.eventlog_worker
+import eventlog
+from django.conf import settings
+settings.configure()
+import eventlog.django.management.commands.eventlog_worker
 eventlog.memory().queue("jobs").task(name="nightly", cron="0 4 * * *")(lambda: None)'
 echo "pip install $1: passed"

@@ -1,0 +1,88 @@
+"""The settings of a backend, from its entry in TASKS. `eventlog` itself validates the values that are passed to it."""
+
+import os
+import sys
+from collections.abc import Mapping
+from datetime import timedelta
+from typing import Any, NamedTuple, Self
+
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+
+from eventlog import Duration
+
+_TASK_DEFAULTS = {"tries": 20, "backoff": 1.0, "time_limit": None}
+_TASK_OPTIONS = (*_TASK_DEFAULTS, "cron", "every", "zone", "missed")
+_OPTIONS = ("directory", "in_memory", "keep", "imports", "tasks", *_TASK_DEFAULTS)
+
+
+class Options(NamedTuple):
+    queues: tuple[str, ...]  # in priority order
+    directory: str
+    in_memory: bool | None  # None: under Django's test environment
+    keep: Duration | None
+    imports: tuple[str, ...]
+    defaults: dict[str, Any]  # keyword arguments of Queue.task
+    tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
+
+    @classmethod
+    def parse(cls, alias: str, params: Mapping[str, Any]) -> Self:
+        where = f"TASKS[{alias!r}]"
+        queues = _names(params.get("QUEUES", ["default"]), f"{where}['QUEUES']")
+        if not queues:
+            raise ImproperlyConfigured(f"{where}['QUEUES'] must list the queues, because workers poll them in order")
+        where += "['OPTIONS']"
+        options = _mapping(params.get("OPTIONS", {}), where, _OPTIONS)
+        directory = options.get("directory")
+        if not isinstance(directory, str | os.PathLike) or not os.path.isabs(directory):
+            raise ImproperlyConfigured(
+                f"{where}['directory'] must be an absolute path such as BASE_DIR / 'jobs', not {directory!r}"
+            )
+        if not isinstance(in_memory := options.get("in_memory"), bool | None):
+            raise ImproperlyConfigured(f"{where}['in_memory'] must be True, False or None, not {in_memory!r}")
+        defaults = _TASK_DEFAULTS | {name: options[name] for name in _TASK_DEFAULTS if options.get(name) is not None}
+        tasks = {}
+        for path, given in _mapping(options.get("tasks", {}), f"{where}['tasks']").items():
+            own = _mapping(given, f"{where}['tasks'][{path!r}]", _TASK_OPTIONS)
+            zone = {} if own.get("cron") is None else {"zone": settings.TIME_ZONE}
+            unset = [name for name in own if own[name] is None and name != "time_limit"]
+            tasks[path] = defaults | zone | {name: own[name] for name in own if name not in unset}
+        imports = _names(options.get("imports", []), f"{where}['imports']")
+        return cls(queues, os.fspath(directory), in_memory, options.get("keep"), imports, defaults, tasks)
+
+    def uses_memory(self) -> bool:
+        return _is_under_test() if self.in_memory is None else self.in_memory
+
+    def for_queue(self) -> dict[str, Any]:
+        """Returns the keyword arguments of Log.queue. A task cannot have more tries or less backoff than its queue."""
+        every = [self.defaults, *self.tasks.values()]
+        backoffs = [task["backoff"] for task in every]
+        return {
+            "tries": max(task["tries"] for task in every),
+            "backoff": min(each.total_seconds() if isinstance(each, timedelta) else each for each in backoffs),
+        }
+
+    def for_task(self, path: str, *, scheduled: bool) -> dict[str, Any]:
+        """Returns the keyword arguments of Queue.task, with the task's schedule only if `scheduled` is set."""
+        options = self.tasks.get(path, self.defaults)
+        return {name: value for name, value in options.items() if scheduled or name in _TASK_DEFAULTS}
+
+
+def _is_under_test() -> bool:
+    """Django's test runner and pytest-django call setup_test_environment, which has no public indicator."""
+    return hasattr(getattr(sys.modules.get("django.test.utils"), "_TestState", None), "saved_data")
+
+
+def _names(value: object, where: str) -> tuple[str, ...]:
+    if not isinstance(value, list | tuple) or not all(isinstance(name, str) and name for name in value):
+        raise ImproperlyConfigured(f"{where} must be a list of names, not {value!r}")
+    return tuple(dict.fromkeys(value))
+
+
+def _mapping(value: object, where: str, known: tuple[str, ...] | None = None) -> Mapping[str, Any]:
+    if not isinstance(value, Mapping):
+        raise ImproperlyConfigured(f"{where} must be a dict, not {value!r}")
+    for name in value:
+        if known is not None and name not in known:
+            raise ImproperlyConfigured(f"{where} has the unknown option {name!r}; the options are {', '.join(known)}")
+    return value

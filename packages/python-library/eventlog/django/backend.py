@@ -1,0 +1,113 @@
+"""The backend for Django's task framework."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Any, TypeVar
+
+from django.core import checks
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
+from django.utils import timezone
+
+import eventlog
+from eventlog.django._discovery import discover_tasks, import_task
+from eventlog.django._framework import BaseTaskBackend, Task, TaskResult, TaskResultStatus, task_enqueued
+from eventlog.django._options import Options
+from eventlog.django._results import new_result, update
+from eventlog.django._store import Store
+
+_T = TypeVar("_T")
+
+
+class EventlogBackend(BaseTaskBackend):
+    """Stores each Django queue in the job queue `django.<name>` of a log, which it opens on first use.
+
+    Priorities are not supported: workers poll the queues in order instead.
+    """
+
+    supports_defer = True
+    supports_async_task = True
+    supports_get_result = True
+
+    def __init__(self, alias: str, params: dict[str, Any]) -> None:
+        self._options = Options.parse(alias, params)
+        super().__init__(alias, params)
+
+    @property
+    def log(self) -> eventlog.Log:
+        """The backend's log, for example for a backup."""
+        return self._store.log
+
+    def queue(self, name: str = "default") -> eventlog.Queue:
+        """Returns the job queue of a Django queue, to count, cancel or redrive its jobs. A result's ID is a job ID."""
+        return self._store.queues[self._check_queue(name)]
+
+    def enqueue(self, task: "Task[..., _T]", args: Sequence[Any], kwargs: Mapping[str, Any]) -> "TaskResult[_T]":
+        """Stores the job durably and immediately, also inside a transaction: use `transaction.on_commit` there."""
+        self.validate_task(task)
+        result = new_result(task, args, kwargs, id="", status=TaskResultStatus.READY, enqueued_at=None)
+        at = task.run_after
+        if at is not None and timezone.is_naive(at):
+            at = timezone.make_aware(at, timezone.get_default_timezone())
+        job = self._store.declare(task, task.queue_name).options(at=at).put(*result.args, **result.kwargs)
+        update(result, id=job.id, enqueued_at=timezone.now())
+        task_enqueued.send(type(self), task_result=result)
+        return result
+
+    def get_result(self, result_id: str) -> "TaskResult[Any]":
+        return self._store.read_result(str(result_id))
+
+    def work(self, queues: Sequence[str] = (), *, burst: bool = False, **capacity: Any) -> None:
+        """Runs a worker for these queues or for all, as `manage.py eventlog_worker` does.
+
+        burst: returns when no job is due. The other arguments are those of `Log.run`. With a log in memory, the tasks
+        use the caller's database connections.
+        """
+        names = [self._check_queue(name) for name in dict.fromkeys(queues)] or self._options.queues
+        if not (tasks := discover_tasks(self._options)):
+            raise ImproperlyConfigured(
+                "there are no tasks: declare them in an application's tasks.py, or set 'imports'"
+            )
+        store = self._store
+        for name in names:
+            for task in tasks:
+                store.declare(task, name)
+        opened = [store.open_queue(name, timeout=0 if burst else None) for name in names]
+        if not self._options.uses_memory():
+            if capacity.get("processes") is not None:
+                connections.close_all()  # the children must not inherit them
+            store.log.run(*opened, **capacity)
+        elif capacity.get("processes") is not None:
+            raise ValueError("processes cannot share a log in memory: set the option 'in_memory' to False")
+        else:
+            with store.connections.sharing():
+                store.log.run(*opened, **capacity)
+
+    def clear(self, *, now: datetime | None = None) -> None:
+        """For tests: replaces the log in memory with an empty one. With `now`, only `log.advance` moves its clock."""
+        if not self._options.uses_memory():
+            raise RuntimeError(f"clear needs a log in memory, but this backend uses {self._options.directory}")
+        Store.of(self.alias, self._options, anew=True, now=now)
+
+    def check(self, **kwargs: Any) -> list[checks.CheckMessage]:
+        """Validates the settings on a temporary log, so that a check does not create the directory."""
+        subject = "OPTIONS"
+        try:
+            with eventlog.memory() as log:
+                store = Store(self.alias, self._options, log)
+                log.queue("defaults").task(name="defaults", time_limit=self._options.defaults["time_limit"])
+                for subject in self._options.tasks:
+                    task = import_task(subject)
+                    store.declare(task, self._check_queue(task.queue_name))
+        except (ImproperlyConfigured, ImportError, TypeError, ValueError) as error:
+            return [checks.Error(f"{subject}: {error}", obj=f"TASKS[{self.alias!r}]", id="eventlog.E001")]
+        return []
+
+    @property
+    def _store(self) -> Store:
+        return Store.of(self.alias, self._options)
+
+    def _check_queue(self, name: str) -> str:
+        if name not in self._options.queues:
+            raise ValueError(f"the queue {name!r} is not in QUEUES, which lists {', '.join(self._options.queues)}")
+        return name

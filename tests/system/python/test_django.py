@@ -1,0 +1,145 @@
+"""Tests of eventlog.django, with `django.tasks` and its backport, on the project in django_project/."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+from contextlib import closing
+from http.client import HTTPConnection
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import eventlog
+from processes import LONG, Process, Processes, eventually
+from test_pages import Terminal, free_port, listens, read
+
+pytestmark = pytest.mark.skipif(not find_spec("django") or not find_spec("django_tasks"), reason="needs the extra")
+
+ABORTED = "eventlog.django.TaskAborted"
+
+
+class Project:
+    def __init__(self, processes: Processes, folder: Path) -> None:
+        self._processes = processes
+        self._folder = folder
+
+    def start(self, module: str, *arguments: str) -> Process:
+        return self._processes.run(sys.executable, "-m", module, *arguments, cwd=self._folder, stderr=subprocess.STDOUT)
+
+    def manage(self, *arguments: str) -> str:
+        code, output = self.start("django", *arguments).finish()
+        assert code == 0, output
+        return output
+
+    def evaluate(self, expression: str) -> Any:
+        code = f"import json; from shop import elsewhere; from shop.tasks import *; print(json.dumps({expression}))"
+        return json.loads(self.manage("shell", "-v", "0", "-c", code))
+
+    def enqueue(self, calls: str) -> list[str]:
+        ids: list[str] = self.evaluate(f"[result.id for result in {calls}]")
+        return ids
+
+    def outcomes(self, ids: list[str]) -> Any:
+        """Returns for each job its return value or else its status, followed by the classes of its errors."""
+        value = "r.return_value if r.status == 'SUCCESSFUL' else r.status"
+        results = f"map(tasks.default_task_backend.get_result, {ids})"
+        return self.evaluate(f"[[{value}, *(e.exception_class_path for e in r.errors)] for r in {results}]")
+
+    def work_until_all_jobs_finish(self, stop: signal.Signals, *options: str) -> None:
+        """Unlike --burst, this waits for retries."""
+        worker = self.start("django", "eventlog_worker", *options)
+        with eventlog.open(self._folder / "jobs") as log:
+            queue = log.queue("django.default")
+            eventually(lambda: not any(queue.counts()))
+        worker.send_signal(stop)
+        assert worker.finish()[0] == 0
+
+
+def frameworks() -> list[str]:
+    """The first one is what a new project with this version of Django uses."""
+    return ["django.tasks", "django_tasks"] if find_spec("django") and find_spec("django.tasks") else ["django_tasks"]
+
+
+@pytest.fixture
+def project(processes: Processes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Project:
+    paths = [Path(eventlog.__file__).parents[1].absolute(), Path(__file__).with_name("django_project")]
+    monkeypatch.setenv("PYTHONPATH", os.pathsep.join(map(str, paths)))
+    monkeypatch.setenv("DJANGO_SETTINGS_MODULE", "site_settings")
+    monkeypatch.setenv("TASK_FRAMEWORK", frameworks()[0])
+    return Project(processes, tmp_path)
+
+
+@pytest.mark.parametrize("framework", frameworks())
+def test_the_tests_of_a_project_pass_without_creating_the_directory(
+    project: Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, framework: str
+) -> None:
+    monkeypatch.setenv("TASK_FRAMEWORK", framework)
+    assert re.search(r"Ran \d\d tests", project.manage("test", "shop"))
+    assert not (tmp_path / "jobs").exists()
+
+
+@pytest.mark.parametrize("options", ["--threads=1", "--processes=1", "--concurrency=2"])
+def test_a_dropped_connection_does_not_fail_later_jobs(project: Project, options: str) -> None:
+    ids = project.enqueue("[t.enqueue(f'SELECT {n}', drop=n == 0) for t in (query, query_async) for n in range(3)]")
+    project.manage("eventlog_worker", "--burst", options)
+    assert project.outcomes(ids) == [[0], [1], [2]] * 2
+
+
+def test_a_result_reports_the_death_of_its_workers(project: Project) -> None:
+    ids = project.enqueue("[die.enqueue(2)]")
+    for _ in range(2):
+        assert project.start("django", "eventlog_worker").finish()[0] == -signal.SIGKILL
+    ids += project.enqueue("[add.enqueue(1, 2)]")
+    project.work_until_all_jobs_finish(signal.SIGINT)
+    assert project.outcomes(ids) == [["FAILED", ABORTED, ABORTED], [3]]
+
+
+def test_a_process_pool_survives_crashes_and_time_limits(project: Project) -> None:
+    ids = project.enqueue("[die.enqueue(1), hang.enqueue(), elsewhere.imported.enqueue()]")
+    project.work_until_all_jobs_finish(signal.SIGTERM, "--processes=2")
+    assert project.outcomes(ids) == [["survived", ABORTED], ["FAILED", ABORTED], ["found"]]
+
+
+def test_a_preloading_server_enqueues_from_its_forked_workers(project: Project) -> None:
+    pytest.importorskip("gunicorn")
+    port = free_port()
+    options = ["--preload", "--workers=2", f"--bind=127.0.0.1:{port}"]
+    server = project.start("gunicorn", "site_wsgi:application_with_open_log()", *options)
+    eventually(lambda: server.poll() is not None or listens(port))
+
+    def enqueue(number: int) -> str:
+        with closing(HTTPConnection("localhost", int(port), timeout=LONG)) as connection:
+            connection.request("GET", f"/add/{number}")
+            return connection.getresponse().read().decode()
+
+    ids = [enqueue(number) for number in range(10)]
+    project.manage("eventlog_worker", "--burst")
+    assert project.outcomes(ids) == [[number + 1] for number in range(10)]
+
+
+def test_the_page_works_as_printed(
+    project: Project, processes: Processes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("DJANGO_SETTINGS_MODULE")
+    monkeypatch.setenv("PYTHONPATH", os.environ["PYTHONPATH"].split(os.pathsep)[0])
+    project.manage("startproject", "mysite", ".")
+    (tmp_path / "shop").mkdir()
+    (tmp_path / "shop/__init__.py").touch()
+    page = read("docs/python/django.md")
+    if frameworks()[0] == "django_tasks":
+        page = page.replace("django.tasks", "django_tasks").replace('"shop"]', '"shop", "django_tasks"]')
+    python = re.compile(r"^```python\n# (\S+)\n(.*?)^```", re.DOTALL | re.MULTILINE)
+    for name, code in python.findall(page):
+        with (tmp_path / name).open("a") as file:
+            file.write(code)
+    assert Terminal(processes, tmp_path).follow(python.sub("", page)) == 3
+
+
+def test_a_missing_framework_names_the_extra(processes: Processes) -> None:
+    code, output = processes.start("sys.modules['django'] = None; import eventlog.django.backend").finish()
+    assert code == 1 and "install the extra eventlog-db[django]" in output
