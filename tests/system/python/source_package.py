@@ -32,7 +32,8 @@ def sdist(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def configure(sdist: Path, build: Path, *options: str, **environment: str) -> subprocess.CompletedProcess[str]:
     source = sdist / "packages/python-library/from_source"
     command = ["cmake", "-G", "Ninja", "-S", str(source), "-B", str(build), f"-DPython_EXECUTABLE={sys.executable}"]
-    return subprocess.run([*command, *options], env=os.environ | environment, capture_output=True, text=True)
+    command += options
+    return subprocess.run(command, env=os.environ | environment, capture_output=True, text=True, check=False)
 
 
 def test_the_sdist_builds_the_core_and_no_optional_component(sdist: Path, tmp_path: Path) -> None:
