@@ -40,7 +40,7 @@ def test_a_crash_costs_one_try_of_one_job(directory: Path, processes: Processes)
                 time.sleep(0.01)
             print('healthy at try', eventlog.current_job().tries)
         healthy.put()
-        jobs.task(name='segfault')(lambda: os.kill(os.getpid(), signal.SIGSEGV)).put()
+        jobs.task(name='abort')(lambda: os.abort()).put()
         jobs.task(name='exit')(lambda: os._exit(0)).put()
         jobs.task(name='raise')(lambda: 1 / 0).put()
         jobs.run(processes=2, max_jobs=100)
@@ -50,11 +50,11 @@ def test_a_crash_costs_one_try_of_one_job(directory: Path, processes: Processes)
     with eventlog.open(directory) as log:
         assert sorted(dead_reasons(log)) == [
             "ChildError: the process that ran the job has exited with status 0",
-            "ChildError: the process that ran the job was ended by signal 11 (Segmentation fault)",
+            "ChildError: the process that ran the job was ended by signal 6 (Aborted)",
             "ZeroDivisionError: division by zero",
         ]
     logged = Path(f"{directory}.log").read_text()
-    assert "job 1 of jobs (segfault) has failed, try 1" in logged and "in <lambda>" in logged
+    assert "job 1 of jobs (abort) has failed, try 1" in logged and "in <lambda>" in logged
 
 
 def test_a_time_limit_kills_the_job_and_its_subprocesses(directory: Path, processes: Processes) -> None:
