@@ -7,6 +7,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,9 @@ using Action = std::function<absl::StatusOr<int>(Output*)>;
 void AddTopicCommands(CLI::App* app, Action* action);
 void AddGroupCommands(CLI::App* app, Action* action);
 void AddQueueCommands(CLI::App* app, Action* action);
+// A job ID may begin with a dash, which CLI11 would parse as an option. If `word` is such an ID,
+// returns it with a prefix that the `queue` commands remove again. Returns other words unchanged.
+std::string ProtectJobId(std::string_view word);
 void AddReplicaCommands(CLI::App* app, Action* action);
 void AddProduce(CLI::App* app, Action* action);
 void AddConsume(CLI::App* app, Action* action);
@@ -122,9 +126,9 @@ inline void AddNoProgress(CLI::App* app, bool* progress) {
 void AddConfigs(CLI::App* app, std::vector<std::string>* configs);
 
 // Adds an enum option that accepts the names in `words`. The help lists only these names; by
-// default, CLI11 would also show the numeric value of each.
-template <typename Enum>
-CLI::Option* AddWord(CLI::App* app, const std::string& name, Enum* value,
+// default, CLI11 would also show the numeric value of each. `Value` is Enum or an optional Enum.
+template <typename Value, typename Enum = Value>
+CLI::Option* AddWord(CLI::App* app, const std::string& name, Value* value,
                      const std::string& description,
                      const std::vector<std::pair<std::string, Enum>>& words) {
   std::string names;

@@ -2,6 +2,7 @@
 #include "cli/command_line.h"
 #include "cli/commands.h"
 #include "cli/offset_arg.h"
+#include "engine/job_outcomes.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -35,11 +36,91 @@ void AddRedrive(CLI::App* queue, Action* action) {
       ->type_name("T");
 }
 
+CLI::App* AddJobCommand(CLI::App* queue, const std::string& name, const std::string& description,
+                        const std::string& footer,
+                        absl::StatusOr<int> (*run)(const JobCommand&, Output*), JobCommand* command,
+                        Action* action) {
+  CLI::App* sub = AddLogCommand(queue, name, description, footer, run, command, action);
+  sub->add_option("QUEUE", command->queue, "Queue (share group) name")->required();
+  sub->add_option("--topic", command->topic,
+                  "Use only this topic (default: all topics that the queue has used)")
+      ->check(NotEmpty())
+      ->type_name("T");
+  return sub;
+}
+
+constexpr std::string_view kJobIdPrefix = "id:";  // see ProtectJobId
+
+CLI::Option* AddJobId(CLI::App* app, const std::string& name, std::string* id,
+                      const std::string& description) {
+  const auto without_prefix = [](const std::string& text) {
+    return text.starts_with(kJobIdPrefix) ? text.substr(kJobIdPrefix.size()) : text;
+  };
+  return app->add_option(name, *id, description)->transform(without_prefix)->check(NotEmpty());
+}
+
+void AddJobReports(CLI::App* queue, Action* action) {
+  static JobCommand command;
+  CLI::App* count = AddJobCommand(queue, "count", "Count a queue's unfinished jobs by state",
+                                  "Works while another process has the log open.\n"
+                                  "Columns:\n"
+                                  "  delayed  jobs that are not due yet, or wait for a retry\n"
+                                  "  waiting  jobs that the next free worker can receive\n"
+                                  "  running  jobs that a worker holds, or held when it died\n"
+                                  "Example:\n  eventlog queue count shop mailer",
+                                  RunQueueCount, &command, action);
+  AddJsonFlag(count, &command.json);
+  CLI::App* jobs = AddJobCommand(queue, "jobs", "List a queue's unfinished jobs",
+                                 "Works while another process has the log open.\n"
+                                 "Example:\n  eventlog queue jobs shop mailer --state delayed",
+                                 RunQueueJobs, &command, action);
+  AddWord<std::optional<JobState>, JobState>(jobs, "--state", &command.state,
+                                             "List only jobs in this state",
+                                             {{"delayed", JobState::kDelayed},
+                                              {"waiting", JobState::kWaiting},
+                                              {"running", JobState::kRunning}});
+  AddNumber(jobs, "--limit", &command.limit, "Maximum number of jobs per topic (default: 100)",
+            CLI::Range(1, 1'000'000))
+      ->type_name("N");
+  AddJobId(jobs, "--after", &command.after, "Continue the list after this job")->type_name("ID");
+  AddJsonFlag(jobs, &command.json);
+  CLI::App* job = AddJobCommand(queue, "job", "Show the state and the outcome of one job",
+                                "Works while another process has the log open.\n"
+                                "Example:\n  eventlog queue job shop mailer \"$id\"",
+                                RunQueueJob, &command, action);
+  AddJobId(job, "ID", &command.id, "Job ID, as `queue jobs` prints it")->required();
+  AddJsonFlag(job, &command.json);
+}
+
+void AddJobCancellation(CLI::App* queue, Action* action) {
+  static JobCommand command;
+  const std::string with_workers = "Workers may keep running if they use a shared log.\n";
+  CLI::App* cancel =
+      AddJobCommand(queue, "cancel", "Cancel a delayed or waiting job",
+                    "The exit code is 1 if the job is running or has finished.\n" + with_workers +
+                        "Example:\n  eventlog queue cancel shop mailer \"$id\"",
+                    RunQueueCancel, &command, action);
+  AddJobId(cancel, "ID", &command.id, "Job ID, as `queue jobs` prints it")->required();
+  CLI::App* purge =
+      AddJobCommand(queue, "purge", "Cancel all delayed and waiting jobs",
+                    "Running jobs continue, and other queues of the topic are not affected.\n" +
+                        with_workers + "Example:\n  eventlog queue purge shop mailer --dry-run",
+                    RunQueuePurge, &command, action);
+  purge->add_flag("--dry-run", command.dry_run, "Count the jobs without cancelling them");
+  AddJsonFlag(purge, &command.json);
+}
+
 }  // namespace
+
+std::string ProtectJobId(std::string_view word) {
+  const bool resembles_option = word.starts_with('-') && word.find('=') == std::string_view::npos &&
+                                internal::JobId::Parse(word).ok();
+  return std::string(resembles_option ? kJobIdPrefix : "").append(word);
+}
 
 void AddQueueCommands(CLI::App* app, Action* action) {
   CLI::App* queue =
-      AddCommandGroup(app, "queue", "List, describe or reset work queues, or redrive dead letters",
+      AddCommandGroup(app, "queue", "Inspect work queues, cancel jobs, or redrive dead letters",
                       "Examples:\n"
                       "  eventlog queue describe shop mailer\n"
                       "  eventlog queue redrive shop mailer\n"
@@ -55,7 +136,7 @@ void AddQueueCommands(CLI::App* app, Action* action) {
                     in_use +
                         "Columns:\n"
                         "  waiting  records that have never been delivered\n"
-                        "  held     records that a worker holds, or held when its process exited\n"
+                        "  held     records that a worker holds, or held when its process died\n"
                         "  failed   records that will be retried\n"
                         "Example:\n  eventlog queue describe shop mailer",
                     RunQueueDescribe, &command, action);
@@ -63,6 +144,8 @@ void AddQueueCommands(CLI::App* app, Action* action) {
   AddJsonFlag(describe, &command.json);
   AddQueueReset(queue, action);
   AddRedrive(queue, action);
+  AddJobReports(queue, action);
+  AddJobCancellation(queue, action);
 }
 
 }  // namespace eventlog::inline v1::cli

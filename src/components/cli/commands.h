@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/output.h"
+#include "eventlog/job_queue.h"
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/options.h"
 #include "eventlog/tls_options.h"
@@ -80,6 +81,23 @@ struct QueueRedriveCommand {
 };
 // Appends dead-lettered records to their original topics again, and deletes the dead letters.
 absl::StatusOr<int> RunQueueRedrive(const QueueRedriveCommand& command, Output* output);
+
+struct JobCommand {
+  std::string directory = {};
+  std::string queue = {};
+  std::string topic = {};              // empty: all topics in which the queue has state
+  std::string id = {};                 // for `job` and `cancel`
+  std::optional<JobState> state = {};  // this and the next two are for `jobs`; see JobFilter
+  int32_t limit = 100;                 // per topic
+  std::string after = {};
+  bool dry_run = false;  // for `purge`
+  bool json = false;
+};
+absl::StatusOr<int> RunQueueCount(const JobCommand& command, Output* output);
+absl::StatusOr<int> RunQueueJobs(const JobCommand& command, Output* output);
+absl::StatusOr<int> RunQueueJob(const JobCommand& command, Output* output);
+absl::StatusOr<int> RunQueueCancel(const JobCommand& command, Output* output);
+absl::StatusOr<int> RunQueuePurge(const JobCommand& command, Output* output);
 
 struct StatsCommand {
   std::string directory = {};

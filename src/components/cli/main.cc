@@ -46,6 +46,7 @@ std::vector<std::string> ArgumentsOf(int argc, char** argv) {
     const bool is_empty = word.starts_with("--") && word.find('=') == word.size() - 1;
     if (is_empty) arguments.emplace_back();
     arguments.emplace_back(word.substr(0, word.size() - (is_empty ? 1 : 0)));
+    if (std::string_view(argv[1]) == "queue") arguments.back() = ProtectJobId(arguments.back());
   }
   return arguments;
 }

@@ -13,7 +13,8 @@ std::string Describe(const absl::Status& status) {
   if (reason == ErrorReason::kLocked) {
     text +=
         "; stop that process, or use a read-only command: topic list, topic describe, group list, "
-        "group describe, queue list, queue describe, replica status, stats, top, console, verify, "
+        "group describe, queue list, queue describe, queue count, queue jobs, queue job, "
+        "replica status, stats, top, console, verify, "
         "dump, backup, backup-status, mirror, consume without --group, and serve --read-only";
   }
   return text;

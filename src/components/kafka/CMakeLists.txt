@@ -14,7 +14,8 @@ eventlog_component(kafka
           OpenSSL::Crypto ZLIB::ZLIB re2 snappy zstd
   SOURCES
     console/console.cc console/console_log.cc console/console_server.cc console/group_move.cc
-    console/overview.cc console/page.cc console/record_search.cc console/text_search.cc
+    console/jobs.cc console/overview.cc console/page.cc console/record_search.cc
+    console/text_search.cc
     control/baseline.cc control/control_routes.cc control/group_conditions.cc
     control/group_status.cc control/record_condition.cc control/resetter.cc control/waits.cc
     fixtures/avro_datum.cc fixtures/fixture_loader.cc fixtures/fixture_saver.cc

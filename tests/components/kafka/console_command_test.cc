@@ -114,6 +114,20 @@ TEST_CASE("eventlog console shows groups but cannot reset their offsets", "[kafk
   CHECK(log.CommittedOffsets("g")->front().offset == 1);
 }
 
+TEST_CASE("eventlog console shows jobs but cannot cancel them", "[kafka]") {
+  const TempDir directory;
+  Log log = *Log::Open({.directory = directory / "log"});
+  REQUIRE(log.OpenTopic("t")->Append({.value = "job"}).ok());
+  const RunningConsole console(directory / "log");
+  const json page = Post(console.address(), "jobs?group=q&topic=t");
+  CHECK(page["counts"]["waiting"] == 1);
+  CHECK(page["writable"] == false);
+  const std::string id = page["jobs"].at(0)["id"];
+  Post(console.address(), "cancel?group=q&topic=t&id=" + id, "", 403);
+  Post(console.address(), "purge?group=q&topic=t", "", 403);
+  CHECK(Post(console.address(), "jobs?group=q&topic=t") == page);
+}
+
 TEST_CASE("eventlog console pages and searches through all segments of a log", "[kafka]") {
   const TempDir directory;
   Log log = *Log::Open({.directory = directory / "log"});

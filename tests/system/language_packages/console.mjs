@@ -287,6 +287,40 @@ try {
     }
   });
 
+  await test('the jobs of a queue can be paged, described, cancelled and purged', async () => {
+    const jobs = [...Array(60).fill({ value: 'now' }), { value: 'later', timestamp: Date.now() + 3 * days }];
+    run(['produce', 'work', 'mails', '--json'], jobs.map((job) => JSON.stringify(job)).join('\n'));
+    const list = ['queue', 'jobs', 'work', 'mailer', '--topic', 'mails', '--json'];
+    const [{ id }] = JSON.parse(spawnSync(tool, list, { cwd: folder, encoding: 'utf8' }).stdout);
+    run(['queue', 'cancel', 'work', 'mailer', id, '--topic', 'mails']);
+    const second = spawn(tool, ['serve', 'work', '--console', '--listen', '127.0.0.1:0'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const other = new Page(chromium, `http://${String((await once(second.stdout, 'data'))[0]).trim()}/`);
+    try {
+      await other.start();
+      await other.open('#/group/mailer');
+      await other.until(has, '.counts', '1 delayed, 59 waiting, 0 running');
+      await other.click('.jobs .next');
+      await other.until(has, '.jobs tbody', 'delayed');
+      if (pictures) await other.takePicture(join(pictures, 'jobs.png'));
+      await other.click('.jobs input');
+      await other.type(id);
+      await other.until(has, 'dialog[open]', '0:0: finished');
+      await other.click('dialog[open] button');
+      await other.click('.jobs .cancel');
+      await other.click('dialog[open] .go');
+      await other.until(has, '.counts', '58 waiting');
+      await other.click('.jobs .purge');
+      await other.until(has, 'dialog[open]', 'currently 59 jobs');
+      await other.click('dialog[open] .go');
+      await other.until(has, '.counts', '0 delayed, 0 waiting');
+      assert.deepEqual(other.problems, []);
+    } finally {
+      await other.close();
+      second.kill();
+      await once(second, 'exit');
+    }
+  });
+
   await test('the console fits a phone screen', async () => {
     await page.resize(390, 800);
     for (const hash of ['#/', '#/topic/orders', '#/group/shipping']) {

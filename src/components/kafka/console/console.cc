@@ -9,6 +9,7 @@
 #include "eventlog/clock.h"
 #include "fmt/format.h"
 #include "kafka/console/group_move.h"
+#include "kafka/console/jobs.h"
 #include "kafka/console/overview.h"
 #include "kafka/console/page.h"
 #include "kafka/http/json.h"
@@ -79,12 +80,21 @@ std::vector<net::HttpRoute> Console::Routes() {
           });
     };
   };
+  // Returns a route whose request has only query parameters.
+  const auto without_body = [&](const char* path,
+                                net::HttpResponse (*respond)(ConsoleLog*, const Request::Fields&)) {
+    const auto answer = [this, respond](const Request& request, Reply reply) {
+      reply(respond(&log_, request.parameters));
+    };
+    return net::HttpRoute{"POST", path, blocking(answer), 0};
+  };
   return {
       {"GET", "/", [](const Request& /*request*/, Reply reply) { reply(ConsolePage()); }},
-      {"POST", "/console/log", blocking([this](const Request& request, Reply reply) {
-         reply(DescribeLog(&log_, request.parameters));
-       }),
-       0},
+      without_body("/console/log", DescribeLog),
+      without_body("/console/jobs", ListJobs),
+      without_body("/console/job", DescribeJob),
+      without_body("/console/cancel", CancelJob),
+      without_body("/console/purge", PurgeJobs),
       {"POST", "/console/records", blocking([this](const Request& request, Reply reply) {
          FindRecords(request, std::move(reply));
        }),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/handle_access.h"
 #include "engine/call.h"
 #include "engine/topic_state.h"
 #include "eventlog/errors.h"
@@ -59,7 +60,8 @@ absl::StatusOr<std::vector<ConsoleLog::Group>> ConsoleLog::Groups() {
     if (engine_->role().writes_files()) {
       is_active = !description->members.empty() || engine_->offsets()->IsActive(name);
     }
-    groups.push_back({*std::move(description), is_active});
+    const bool is_queue = !engine_->shares()->CheckHasOffsets(name).ok();
+    groups.push_back({*std::move(description), is_active, is_queue});
   }
   return groups;
 }
@@ -97,6 +99,22 @@ absl::Status ConsoleLog::Move(const std::string& group,
         "writing");
   }
   return engine_->groups()->Alter(group, offsets);
+}
+
+absl::StatusOr<JobQueue> ConsoleLog::Jobs(const std::string& group, const std::string& topic) {
+  eventlog::Topic handle;
+  {
+    const internal::Call call(engine_.get());
+    EVENTLOG_RETURN_IF_ERROR(call.status());
+    EVENTLOG_ASSIGN_OR_RETURN(auto state, engine_->topics().Find(topic));
+    handle = internal::HandleAccess::Make<eventlog::Topic>(
+        internal::KeepWith(engine_, std::move(state)));
+  }
+  return JobQueue::Open(handle, group);
+}
+
+bool ConsoleLog::IsWritable() const {
+  return engine_->is_guest() || engine_->role().CheckWritable().ok();
 }
 
 }  // namespace eventlog::inline v1::kafka

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "engine/engine.h"
+#include "eventlog/job_queue.h"
 #include "eventlog/log.h"
 #include "text/record_json.h"
 
@@ -35,6 +36,7 @@ class ConsoleLog {
     // Whether the group has consumers, even if `description` does not list them. It is nullopt in a
     // read-only log, because only the process that writes the log tracks consumers.
     std::optional<bool> is_active = {};
+    bool is_queue = false;  // whether it is a share group
   };
 
   explicit ConsoleLog(std::shared_ptr<internal::Engine> engine) : engine_(std::move(engine)) {}
@@ -62,6 +64,11 @@ class ConsoleLog {
   // Sets the group's committed offsets, like Log::AlterOffsets. Fails with PermissionDenied if the
   // log is read-only.
   absl::Status Move(const std::string& group, absl::Span<const TopicPartitionOffset> offsets);
+  // Opens the jobs of a share group in a topic. Fails like JobQueue::Open, or with NotFound
+  // (kUnknownTopic).
+  absl::StatusOr<JobQueue> Jobs(const std::string& group, const std::string& topic);
+  // Returns false for a read-only log and for a follower.
+  bool IsWritable() const;
 
  private:
   const std::shared_ptr<internal::Engine> engine_;

@@ -61,9 +61,9 @@ absl::StatusOr<std::vector<PartitionProgress>> LookUp(ConsoleLog* log, const Gro
     for (const ConsoleLog::Partition& has : topic.partitions) partitions.push_back({{}, has});
   }
   bool reads_topic = false;
-  for (const auto& [description, is_active] : groups) {
-    if (description.name != move.group) continue;
-    for (const auto& [committed, lag] : description.partitions) {
+  for (const ConsoleLog::Group& group : groups) {
+    if (group.description.name != move.group) continue;
+    for (const auto& [committed, lag] : group.description.partitions) {
       const auto number = static_cast<std::size_t>(committed.partition);
       if (committed.topic != move.topic || number >= partitions.size()) continue;
       partitions[number].next = committed.offset;

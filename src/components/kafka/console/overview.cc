@@ -94,7 +94,8 @@ Json DescribeTopic(const ConsoleLog::Topic& topic, const std::vector<ConsoleLog:
   Json partitions = Json::array();
   for (const auto& [start, end] : topic.partitions) partitions.push_back({start, end});
   Json readers = Json::array();
-  for (const auto& [group, is_active] : groups) {
+  for (const ConsoleLog::Group& each : groups) {
+    const GroupDescription& group = each.description;
     Json places = Json::array();
     int64_t behind = 0;
     for (const auto& partition : group.partitions) {
@@ -131,11 +132,13 @@ Json DescribeGroup(const ConsoleLog::Group& group) {
     place.update({{"topic", partition.topic}, {"partition", partition.partition}});
     partitions.push_back(std::move(place));
   }
-  return {{"name", group.description.name},
-          {"active", IsActive(group)},
-          {"consumers", group.description.members.size()},
-          {"behind", Lag(group.description)},
-          {"partitions", partitions}};
+  Json described = {{"name", group.description.name},
+                    {"active", IsActive(group)},
+                    {"consumers", group.description.members.size()},
+                    {"behind", Lag(group.description)},
+                    {"partitions", partitions}};
+  if (group.is_queue) described["queue"] = true;
+  return described;
 }
 
 }  // namespace

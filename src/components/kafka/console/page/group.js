@@ -29,7 +29,10 @@ class GroupView {
   /** @param {string} name */
   constructor(name) {
     this.name = name;
-    $('main').replaceChildren();
+    this.summary = h('div');
+    /** @type {Map<string, JobList>} by topic */
+    this.jobs = new Map();
+    $('main').replaceChildren(this.summary);
     this.refresh();
   }
 
@@ -39,10 +42,27 @@ class GroupView {
     return { group: this.name };
   }
 
+  /** Shows a job list for each topic of these partitions. @param {Place[]} partitions */
+  refreshJobs(partitions) {
+    const topics = new Set(partitions.map(({ topic }) => topic));
+    for (const [topic, list] of this.jobs) {
+      if (topics.has(topic)) continue;
+      list.node.remove();
+      this.jobs.delete(topic);
+    }
+    for (const topic of topics) {
+      const list = this.jobs.get(topic) ?? new JobList(this.name, topic);
+      if (!this.jobs.has(topic)) $('main').append(list.node);
+      this.jobs.set(topic, list);
+      list.refresh();
+    }
+  }
+
   refresh() {
     const group = log.group;
+    this.refreshJobs(group?.name === this.name && group.queue ? group.partitions : []);
     if (group?.name !== this.name) {
-      return show($('main'), h('h1', {}, visible(this.name)), h('p', { class: 'dim' }, 'This group does not exist.'));
+      return show(this.summary, h('h1', {}, visible(this.name)), h('p', { class: 'dim' }, 'This group does not exist.'));
     }
     const rows = group.partitions.map(({ topic, partition, next, behind, consumer }) => {
       const exists = behind >= 0; // false for positions in another system, which a relay stores as group offsets
@@ -60,7 +80,7 @@ class GroupView {
     const why = whyNotMoved(group);
     const isLeft = group.active === false && lateClass(group.behind);
     show(
-      $('main'),
+      this.summary,
       h(
         'div',
         { class: 'title' },

@@ -10,8 +10,9 @@
  *   `gaps`: some offsets may have no record, so counts of records are upper bounds
  * @typedef {{ topic: string, partition: number, next: number | null, behind: number, consumer: string }} Place
  *   `next`: null where the group has committed nothing
- * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[] }} Group
- *   `active`: null in a read-only log, where the consumers are unknown
+ * @typedef {{ name: string, active: boolean | null, consumers: number, behind: number | null, partitions: Place[],
+ *   queue?: boolean }} Group
+ *   `active`: null in a read-only log, where the consumers are unknown; `queue`: it is a share group
  * @typedef {{ name: string, topic?: Topic, group?: Group,
  *   topics: { all: number, found: number, records: number, end: number, gaps?: boolean,
  *     shown: { name: string, records: number, end: number, gaps?: boolean }[] },
