@@ -167,7 +167,8 @@ struct Job {
   bool is_finished = false;
 };
 
-// Simulates workers that acquire, accept, release and drop records, and process crashes.
+// Simulates workers that acquire, accept, release, drop and lose records, cancellations, and
+// process crashes.
 class Work {
  public:
   explicit Work(uint64_t seed) : dice_(seed), jobs_(100) {}
@@ -183,6 +184,7 @@ class Work {
       case 2:
         if (dice_() % 20 == 0) Snapshot();
         if (dice_() % 50 == 0) Crash();
+        if (dice_() % 4 == 0) Cancel();
         break;
       case 3:
       case 4:
@@ -211,6 +213,11 @@ class Work {
   Job& At(int64_t offset) { return jobs_[static_cast<std::size_t>(offset)]; }
 
   void Take() {
+    for (const ShareRange& lost : partition_.ScheduleLost(now_, kRetries)) {
+      At(lost.begin).not_before_ms = now_.log_ms + kRetries.WaitMs(lost.deliveries);
+      changes_.push_back(lost);
+    }
+    REQUIRE(partition_.has_holders() == !held_.empty());
     const auto offer = partition_.Next(now_, static_cast<int64_t>(jobs_.size()));
     if (!offer.has_value()) return;
     int64_t offset = offer->begin;
@@ -232,6 +239,22 @@ class Work {
     held_.push_back(offset);
   }
 
+  void Cancel() {
+    const auto offset = static_cast<int64_t>(dice_() % jobs_.size());
+    Job& job = At(offset);
+    const std::optional<ShareRange> previous = partition_.Withdraw(offset, ++last_holder_);
+    REQUIRE(previous.has_value() == (!job.is_finished && job.holder == 0));
+    if (!previous.has_value()) return;
+    if (dice_() % 2 == 0) {  // the write has failed
+      // The backoff of a dropped record has not started, and is skipped.
+      if (previous->not_before_ms == 1) job.not_before_ms = 0;
+      return partition_.PutBack(*previous);
+    }
+    partition_.Finish(offset);
+    job.is_finished = true;
+    changes_.push_back({offset, offset + 1, ShareRange::kFinished, 0});
+  }
+
   void Acknowledge() {
     if (!held_.empty()) Settle(dice_() % held_.size(), dice_() % 2 == 0);
   }
@@ -243,6 +266,7 @@ class Work {
     REQUIRE_FALSE(partition_.Held(offset, job.holder + 1).has_value());
     held_.erase(held_.begin() + static_cast<std::ptrdiff_t>(i));
     const ShareHolder holder = std::exchange(job.holder, 0);
+    if (!accept && dice_() % 4 == 0) return partition_.Lose(offset, holder);
     if (!accept && dice_() % 2 == 0) {
       partition_.Drop(offset, holder, kRetries);
       job.not_before_ms = now_.log_ms + kRetries.WaitMs(job.deliveries);
