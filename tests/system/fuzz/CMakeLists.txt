@@ -8,6 +8,7 @@ set(targets
   change.cc
   checkpoint.cc
   compressed_section.cc
+  job_id.cc
   journal.cc
   journal_list.cc
   key_index.cc

@@ -267,10 +267,15 @@ void AddShareStates(SeedMaker* seeds) {
     const std::string key = EncodeShareStateKey(internal::FixtureShareKey());
     return static_cast<char>(key.size()) + key + EncodeShareRanges(ranges);
   };
+  seeds->Of("job_id")
+      .Add("valid", "AAAAAAAAAAAAAAAAAAAAAQ.2.17.3")
+      .Add("negative", "AAAAAAAAAAAAAAAAAAAAAQ.2.-17.3")
+      .Add("truncated", "AAAAAAAAAAAAAAAAAAAAAQ.2");
   seeds->Of("share_state")
       .Add("full", input(internal::FixtureShareRanges()))
       .Add("changes", input({{7, 8, 1, 0}, {5, 9, internal::ShareRange::kFinished, 0}}))
       .Add("again", input({{7, 8, 2, 9}, {7, 8, 1, 0}, {7, 8, 2, 5}}))
+      .Add("lost", input({{7, 8, 2, -9}, {7, 8, 2, 0}, {8, 9, 1, INT64_MIN}}))
       .Add("empty", input({}))
       .Add("cut", input(internal::FixtureShareRanges()).substr(0, 60));
 }

@@ -29,7 +29,8 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
            AlterTopic{topic, {.retention = absl::Hours(1)}}, DeleteTopic{topic},
            DeleteRecords{topic, 0, 1}, CompactTopic{topic}, AlterOffsets{"g", {offset}},
            DeleteGroup{"g"}, DescribeGroup{"g"}, RunMaintenance{absl::Seconds(1)}, ReleaseJob{job},
-           RejectJob{job, "dead", "why"}}) {
+           RejectJob{job, "dead", "why"}, GiveBackJob{job}, ListJobs{topic, {"w", 0, 0, 10, 10}},
+           CancelJobs{"w", topic, 0, {{0, 0}}}}) {
     add(0, request);
   }
   const std::vector<RegistrationState> consumers = {
@@ -42,6 +43,7 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
   add(1, FirstMessage(LineHello{5, true}));
   add(2, Report{1, consumers, {7}, {1}});
   add(2, Report{1, consumers, {}, {}, std::vector<int64_t>{2}});
+  add(2, Report{1, consumers, {}, {}, std::vector<int64_t>{2}, true});
   add(3, Greeting{.owner = 5, .refusal = absl::PermissionDeniedError("no")});
   add(4, Welcome{1000});
   add(5, Notification{
