@@ -270,6 +270,8 @@ void AddShareStates(SeedMaker* seeds) {
   seeds->Of("job_id")
       .Add("valid", "AAAAAAAAAAAAAAAAAAAAAQ.2.17.3")
       .Add("negative", "AAAAAAAAAAAAAAAAAAAAAQ.2.-17.3")
+      .Add("overflow", "AAAAAAAAAAAAAAAAAAAAAQ.2.9223372036854775807.3")
+      .Add("empty", "")
       .Add("truncated", "AAAAAAAAAAAAAAAAAAAAAQ.2");
   seeds->Of("share_state")
       .Add("full", input(internal::FixtureShareRanges()))
