@@ -47,7 +47,9 @@ void Count(const internal::ShareRange& range, const StoredPartition& partition,
   if (range.deliveries == 0) {
     state->waiting += records;
   } else {
-    (range.not_before_ms == 0 ? state->held : state->failed) += records;
+    // 1 marks a job that its worker still held, or had dropped, when the log was closed.
+    const bool is_held = range.not_before_ms == 0 || range.not_before_ms == 1;
+    (is_held ? state->held : state->failed) += records;
   }
 }
 

@@ -8,9 +8,8 @@ namespace eventlog::test {
 namespace {
 
 // Creates a queue with five jobs: one accepted, one rejected, one released, one still held when the
-// log was closed, and one never delivered. Sets *while_open to the output of `queue describe` just
-// before the log is closed.
-std::string MakeQueue(const TempDir& directory, std::string* while_open = nullptr) {
+// log was closed, and one never delivered.
+std::string MakeQueue(const TempDir& directory) {
   std::string place = directory / "log";
   Log log = *Log::Open({.directory = place});
   const Topic jobs = *log.OpenTopic("jobs", {.partitions = 2});
@@ -29,18 +28,16 @@ std::string MakeQueue(const TempDir& directory, std::string* while_open = nullpt
   REQUIRE(queue.Reject(next(), "no such address").ok());
   REQUIRE(queue.Release(next(), absl::Hours(1)).ok());
   next();
-  if (while_open != nullptr) *while_open = RunTool({"queue", "describe", place, "mailer"}).out;
   REQUIRE(log.Close().ok());
   return place;
 }
 
 TEST_CASE("queue list and queue describe print the queues and their job counts", "[cli]") {
   const TempDir directory;
-  std::string while_open;
-  const std::string log = MakeQueue(directory, &while_open);
+  const std::string log = MakeQueue(directory);
   REQUIRE(RunTool({"consume", log, "jobs", "--group", "billing", "--max", "1"}).exit_code == 0);
   CHECK(RunTool({"queue", "list", log}).out == "mailer\n");
-  CHECK(while_open ==
+  CHECK(RunTool({"queue", "describe", log, "mailer"}).out ==
         "mailer\n"
         "topic  partition  waiting  held  failed\n"
         "jobs           0        0     0       0\n"
@@ -49,8 +46,7 @@ TEST_CASE("queue list and queue describe print the queues and their job counts",
   CHECK(RunTool({"queue", "list", log, "--json"}).out ==
         "[\n  {\n    \"queue\": \"mailer\"\n  }\n]\n");
   const std::string json = RunTool({"queue", "describe", log, "--json"}).out;
-  // Closing the log has released the held job.
-  CHECK(json.find("\"failed\": 2") != std::string::npos);
+  CHECK(json.find("\"failed\": 1") != std::string::npos);
   CHECK(json.find("\"dead_letters\": 1") != std::string::npos);
   for (const char* const command : {"describe", "redrive"}) {
     const ToolResult unknown = RunTool({"queue", command, log, "billing"});
