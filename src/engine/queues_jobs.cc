@@ -36,7 +36,9 @@ absl::StatusOr<std::vector<JobRange>> Queues::ListJobs(const JobQuery& query,
   EVENTLOG_RETURN_IF_ERROR(log_.topics->CheckContains(&topic));
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* const partition, topic.FindPartition(query.partition));
   const int64_t begin = std::max(query.begin, partition->log_start_offset());
-  const int64_t end = std::min(query.end, partition->high_watermark());
+  // Not limited by the high watermark: a guest can read a record just before it is visible here,
+  // and would conclude that it is finished.
+  const int64_t end = query.end;
   const auto most = static_cast<std::size_t>(std::clamp<int64_t>(query.most, 1, kMaxRanges));
   const int64_t now_ms = log_.time->NowMs();
   const auto queue = shares_.Find({query.group, topic.id(), query.partition});
@@ -55,9 +57,10 @@ absl::StatusOr<int64_t> Queues::CancelJobs(std::string_view group,
   EVENTLOG_RETURN_IF_ERROR(log_.topics->CheckContains(topic.get()));
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* const records, topic->FindPartition(partition));
   const int64_t end = records->high_watermark();
+  while (!jobs.empty() && jobs.back().offset >= end) jobs.remove_suffix(1);  // not acknowledged yet
   if (std::any_of(jobs.begin(), jobs.end(),
                   [end](const JobPosition& job) { return job.offset < 0 || job.offset >= end; })) {
-    return MakeError(ErrorReason::kUnknownJob, "cannot cancel a job beyond the high watermark");
+    return MakeError(ErrorReason::kUnknownJob, "cannot cancel a job outside of the partition");
   }
   // Join the group, so that it is not reset or deleted meanwhile.
   EVENTLOG_RETURN_IF_ERROR(shares_.JoinWhenFree(group));

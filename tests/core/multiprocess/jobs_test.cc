@@ -2,7 +2,9 @@
 #include <future>
 #include <string>
 
+#include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
+#include "engine/topic_state.h"
 
 namespace eventlog::test {
 namespace {
@@ -127,6 +129,18 @@ TEST_CASE("every process of a shared log can describe, cancel and give back jobs
   Must(worker.Reject(job[0], "bad"));
   CHECK(Must(queue.Describe(ids[0])).outcome == "bad");
   CHECK(Must(queue.List()).empty());
+}
+
+TEST_CASE("a job that a guest reads before the owner has published it counts as unfinished",
+          "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  const Topic topic = Must(owner.OpenTopic("t"));
+  const auto& state = internal::HandleAccess::State(topic);
+  const internal::LocalMutations& mutations = state->engine()->local_mutations();
+  CHECK(Must(mutations.ListJobs({"w", 0, 0, 1, 1}, *state)) ==
+        std::vector<internal::JobRange>{{0, 1}});
+  CHECK(Must(mutations.CancelJobs("w", state, 0, {{0, 0}})) == 0);
 }
 
 }  // namespace
