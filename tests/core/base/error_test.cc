@@ -45,7 +45,7 @@ TEST_CASE("every error reason has a unique name and round-trips through MakeErro
     CHECK(CodeOf(reason) != absl::StatusCode::kOk);
     CHECK(ReasonOf(MakeError(reason, "")) == reason);
   }
-  CHECK(known == 37);
+  CHECK(known == 38);
   CHECK(ErrorReasonName(ErrorReason::kCorruptData) == "CORRUPT_DATA");
   CHECK(ErrorReasonName(ErrorReason::kNone) == "NONE");
 }
