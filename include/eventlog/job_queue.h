@@ -35,10 +35,10 @@ enum class JobState : int32_t {
 
 // A job at the time of the call that returned it.
 struct JobDescription {
-  std::string id = {};
+  std::string id = {};  // see JobQueue
   int32_t partition = 0;
   int64_t offset = 0;
-  JobState state = JobState::kWaiting;
+  JobState state = JobState::kWaiting;  // it may have changed since
   // The deliveries so far, including a running one. 0 for a job that is finished.
   int32_t delivery_count = 0;
   absl::Time due = absl::InfinitePast();  // kDelayed: when it can be delivered, by the wall clock
@@ -48,9 +48,9 @@ struct JobDescription {
 
 // The number of unfinished jobs in each state.
 struct JobCounts {
-  int64_t delayed = 0;
-  int64_t waiting = 0;
-  int64_t running = 0;
+  int64_t delayed = 0;  // JobState::kDelayed
+  int64_t waiting = 0;  // JobState::kWaiting: the backlog
+  int64_t running = 0;  // JobState::kRunning
   friend bool operator==(const JobCounts&, const JobCounts&) = default;
 };
 
@@ -83,7 +83,7 @@ struct JobFilter {
 // (kCorruptData). These methods block on disk reads and, in a guest, on the owner.
 class JobQueue {
  public:
-  static constexpr std::string_view kStateHeader = "state";
+  static constexpr std::string_view kStateHeader = "state";  // the header of an outcome
   // Returns the group's name followed by ".job-outcomes".
   [[nodiscard]] static std::string OutcomeTopicOf(std::string_view group);
 

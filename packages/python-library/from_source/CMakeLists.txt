@@ -1,5 +1,5 @@
-# The project that `pip install` builds through scikit-build-core (see pyproject.toml): the module for
-# one Python, linked with this machine's libraries. It compiles no other part of eventlog.
+# The project that `pip install` builds through scikit-build-core (see pyproject.toml): the module
+# for one Python, linked with this machine's libraries. It compiles no other part of eventlog.
 cmake_minimum_required(VERSION 3.25)
 project(eventlog_from_source LANGUAGES NONE)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")

@@ -1,8 +1,9 @@
 // Options and help texts of the `queue` subcommands.
+#include <algorithm>
+
 #include "cli/command_line.h"
 #include "cli/commands.h"
 #include "cli/offset_arg.h"
-#include "engine/job_outcomes.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
@@ -113,8 +114,10 @@ void AddJobCancellation(CLI::App* queue, Action* action) {
 }  // namespace
 
 std::string ProtectJobId(std::string_view word) {
+  constexpr std::size_t kTopicIdLength = 22;
   const bool resembles_option = word.starts_with('-') && word.find('=') == std::string_view::npos &&
-                                internal::JobId::Parse(word).ok();
+                                word.find('.') == kTopicIdLength &&
+                                std::count(word.begin(), word.end(), '.') == 3;
   return std::string(resembles_option ? kJobIdPrefix : "").append(word);
 }
 

@@ -3,6 +3,7 @@
 import os
 import signal
 import textwrap
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -26,6 +27,14 @@ def start(processes: Processes, code: str, timeout: float | None = 0) -> Process
 def has_ended(pid: int) -> bool:
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+
+
+def can_be_reaped(pid: int) -> bool:
+    """The other threads of a process may outlive its main thread, and it cannot be reaped before them."""
+    try:
+        return has_ended(pid) and len(os.listdir(f"/proc/{pid}/task")) == 1
     except (FileNotFoundError, ProcessLookupError):
         return True
 
@@ -132,8 +141,7 @@ def test_a_child_that_dies_while_idle_costs_no_try(directory: Path, processes: P
             assert tries == 1
             eventually(lambda: log.lag("jobs.workers") == 0)
             os.kill(child, signal.SIGKILL)
-            # Its other threads may outlive its main thread, and it cannot be reaped before them.
-            eventually(lambda pid=child: has_ended(pid) and len(os.listdir(f"/proc/{pid}/task")) == 1)  # type: ignore[misc]
+            eventually(partial(can_be_reaped, child))
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
