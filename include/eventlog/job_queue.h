@@ -66,7 +66,7 @@ struct JobFilter {
 // with its worker as running until a worker has polled. Thread-safe. It can be copied, and may
 // outlive its Log.
 //
-//     EVENTLOG_ASSIGN_OR_RETURN(auto queue, eventlog::JobQueue::Open(topic, "senders"));
+//     EVENTLOG_ASSIGN_OR_RETURN(auto queue, eventlog::JobQueue::Open(orders, "packers"));
 //     EVENTLOG_ASSIGN_OR_RETURN(const eventlog::JobCounts counts, queue.Count());
 //
 // A job's ID is a string of at most 63 ASCII characters. It consists of the topic ID, the
