@@ -67,7 +67,7 @@ struct JobFilter {
 // outlive its Log.
 //
 //     EVENTLOG_ASSIGN_OR_RETURN(auto queue, eventlog::JobQueue::Open(orders, "packers"));
-//     EVENTLOG_ASSIGN_OR_RETURN(const eventlog::JobCounts counts, queue.Count());
+//     EVENTLOG_RETURN_IF_ERROR(queue.Purge().status());  // cancels the backlog
 //
 // A job's ID is a string of at most 63 ASCII characters. It consists of the topic ID, the
 // partition, the offset and the leader epoch. It therefore never refers to another job that reuses
