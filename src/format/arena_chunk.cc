@@ -11,7 +11,6 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-
 ArenaChunkHeader LoadChunkHeader(const char* from) {
   ArenaChunkHeader header;
   header.generation = LoadLe<uint64_t>(from + 8);
