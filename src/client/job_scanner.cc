@@ -51,7 +51,7 @@ absl::StatusOr<bool> JobScanner::Read(int64_t begin, int64_t end,
     RecordPins pins;
     fetcher_->SetPosition(next);
     const absl::StatusOr<bool> has_advanced = fetcher_->Fetch(kLimits, &records, &pins);
-    // Retention has deleted the records meanwhile.
+    // Retention has deleted the records during the read.
     if (ReasonOf(has_advanced.status()) == ErrorReason::kBelowLogStart &&
         partition.log_start_offset() > next) {
       continue;

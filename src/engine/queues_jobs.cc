@@ -62,7 +62,7 @@ absl::StatusOr<int64_t> Queues::CancelJobs(std::string_view group,
                   [end](const JobPosition& job) { return job.offset < 0 || job.offset >= end; })) {
     return MakeError(ErrorReason::kUnknownJob, "cannot cancel a job outside of the partition");
   }
-  // Join the group, so that it is not reset or deleted meanwhile.
+  // Join the group, so that it is not reset or deleted concurrently.
   EVENTLOG_RETURN_IF_ERROR(shares_.JoinWhenFree(group));
   const absl::Cleanup leave = [&] { shares_.Leave(group); };
   const auto queue = shares_.Open({std::string(group), topic->id(), partition});

@@ -1,6 +1,6 @@
 // Isolates lost jobs. When a process dies, any of the jobs that it held may be the cause. Each of
 // them is therefore retried in a process that holds no other job of the log, and that receives no
-// other job meanwhile. A busy process is never empty, so when such a job is due, one process per
+// other job until it ends. A busy process is never empty. When such a job is due, one process per
 // queue *drains*: it receives no jobs until it has finished those that it holds.
 //
 // A job may run for hours, or wait for another job. So a drain and an isolation each block other

@@ -195,7 +195,7 @@ class Log:
     ) -> AbstractAsyncContextManager[None]:
         """Runs the tasks of the queues during an `async with` block, as `run` does, but on the caller's event loop.
 
-        Leaving the block waits for the running jobs. If the worker fails meanwhile, it logs the error and restarts. It
+        Leaving the block waits for the running jobs. If the worker fails, it logs the error and restarts. It
         handles no signals, and ignores the `timeout` of the queues.
         """
         from eventlog._working import working

@@ -60,7 +60,7 @@ TEST_CASE("a guest ignores the change table of an owner that has exited", "[shar
   CHECK(Must(guest.ListTopics()) == Values{"t", "u"});
 }
 
-TEST_CASE("a reader beside a writer reports a corrupt journal instead of the records before it",
+TEST_CASE("readers of an open log report a corrupt journal instead of the records before it",
           "[shared][promise:shared-reads]") {
   const SharedLogDir place;
   Log owner = place.Open();
