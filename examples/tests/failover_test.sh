@@ -4,7 +4,7 @@
 set -euo pipefail
 program=$1
 rm -rf "$2" && mkdir -p "$2" && cd "$2"
-first_port=$((RANDOM % 20000 + 20000))
+first_port=$((RANDOM % 10000 + 20000))  # below the kernel's ephemeral range
 declare -A processes
 trap 'kill -9 "${processes[@]}" 2>/dev/null || true' EXIT
 

@@ -4,21 +4,32 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <cstdint>
+
 #include "support/catch.h"
 
 namespace eventlog::test {
 
-// Returns an unused TCP port. The kernel is unlikely to assign it again soon.
+// Returns an unused TCP port, which differs from those of earlier calls. It is below the kernel's
+// ephemeral range, in which any outgoing connection can occupy a port before the server binds it.
 inline int FreePort() {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  REQUIRE(bind(fd, reinterpret_cast<sockaddr*>(&address), size) == 0);
-  REQUIRE(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  close(fd);
-  return ntohs(address.sin_port);
+  constexpr int kFirst = 10'000;
+  constexpr int kCount = 10'000;
+  static std::atomic<int> next = getpid() % kCount * 101;  // far from that of a concurrent test
+  for (int attempt = 0; attempt < kCount; ++attempt) {
+    const int port = kFirst + next++ % kCount;
+    sockaddr_in address = {};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_port = htons(static_cast<uint16_t>(port));
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool is_free = bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+    close(fd);
+    if (is_free) return port;
+  }
+  FAIL("there is no free TCP port");
+  return 0;
 }
 
 }  // namespace eventlog::test

@@ -11,6 +11,7 @@
 #include "eventlog/zookeeper_coordinator.h"
 #include "support/catch.h"
 #include "support/certificates.h"
+#include "support/free_port.h"
 #include "support/temp_dir.h"
 
 #ifdef __SANITIZE_THREAD__
@@ -72,8 +73,8 @@ void CheckRace(const std::vector<Coordinator*>& coordinators) {
 TEST_CASE("the etcd coordinator supports compare-and-set and survives a server restart",
           "[coordination]") {
   const TempDir directory;
-  const std::string url = "http://127.0.0.1:" + std::to_string(AnyPort());
-  const std::string peers = "http://127.0.0.1:" + std::to_string(AnyPort() + 1);
+  const std::string url = "http://127.0.0.1:" + std::to_string(FreePort());
+  const std::string peers = "http://127.0.0.1:" + std::to_string(FreePort());
   Server etcd({EVENTLOG_ETCD, "--data-dir=" + directory.path(), "--listen-client-urls=" + url,
                "--advertise-client-urls=" + url, "--listen-peer-urls=" + peers,
                "--initial-advertise-peer-urls=" + peers, "--initial-cluster=default=" + peers});
@@ -92,9 +93,9 @@ TEST_CASE("the etcd coordinator supports compare-and-set and survives a server r
 TEST_CASE("the etcd coordinator authenticates with a password and renews an expired token",
           "[coordination]") {
   const TempDir directory;
-  const int port = AnyPort() + 3;
+  const int port = FreePort();
   const std::string url = "http://127.0.0.1:" + std::to_string(port);
-  const std::string peers = "http://127.0.0.1:" + std::to_string(port + 1);
+  const std::string peers = "http://127.0.0.1:" + std::to_string(FreePort());
   const Server etcd({EVENTLOG_ETCD, "--data-dir=" + directory.path(), "--listen-client-urls=" + url,
                      "--advertise-client-urls=" + url, "--listen-peer-urls=" + peers,
                      "--initial-advertise-peer-urls=" + peers, "--initial-cluster=default=" + peers,
@@ -124,8 +125,8 @@ TEST_CASE("the etcd coordinator authenticates with a password and renews an expi
 
 TEST_CASE("the etcd coordinator authenticates with mutual TLS", "[coordination]") {
   const TempDir directory;
-  const std::string url = "https://127.0.0.1:" + std::to_string(AnyPort() + 5);
-  const std::string peers = "http://127.0.0.1:" + std::to_string(AnyPort() + 6);
+  const std::string url = "https://127.0.0.1:" + std::to_string(FreePort());
+  const std::string peers = "http://127.0.0.1:" + std::to_string(FreePort());
   const bool is_for_both = GENERATE(true, false);
   const TlsOptions server =
       Certify(directory / "server", is_for_both ? "serverAuth,clientAuth" : "serverAuth");
@@ -145,6 +146,7 @@ TEST_CASE("the etcd coordinator authenticates with mutual TLS", "[coordination]"
              std::string::npos;
     };
     for (int i = 0; i < 300 && !has_server_error(); ++i) absl::SleepFor(absl::Milliseconds(100));
+    INFO((*replica)->Read().status());
     CHECK(has_server_error());
     return;
   }
@@ -159,7 +161,7 @@ TEST_CASE("the etcd coordinator authenticates with mutual TLS", "[coordination]"
 TEST_CASE("the ZooKeeper coordinator supports compare-and-set, ACLs and a server restart",
           "[coordination]") {
   const TempDir directory;
-  const std::string port = std::to_string(AnyPort() + 2);
+  const std::string port = std::to_string(FreePort());
   const std::string config = directory / "zoo.cfg";
   std::ofstream(config) << "tickTime=500\ndataDir=" << directory / "data"
                         << "\nclientPort=" << port

@@ -49,8 +49,6 @@ class Server {
   pid_t process_ = 0;
 };
 
-inline int AnyPort() { return 20'000 + static_cast<int>(getpid() * 7 % 20'000); }
-
 // A socket that listens on 127.0.0.1 and never responds.
 class Listener {
  public:

@@ -1,8 +1,6 @@
 // Tests replicas that communicate over TCP.
 #include "eventlog/tcp_transport.h"
 
-#include <unistd.h>
-
 #include <string>
 
 #include "absl/time/clock.h"
@@ -10,14 +8,11 @@
 #include "replication/own_coordinator.h"
 #include "support/catch.h"
 #include "support/certificates.h"
+#include "support/free_port.h"
 #include "support/temp_dir.h"
 
 namespace eventlog::test {
 namespace {
-
-std::string AnyAddress(const std::string& host, int number = 0) {
-  return host + ":" + std::to_string(20'000 + getpid() * 7 % 20'000 + number);
-}
 
 TEST_CASE("a follower connects to the leader at its advertised address", "[replication]") {
   const TempDir directory;
@@ -25,15 +20,16 @@ TEST_CASE("a follower connects to the leader at its advertised address", "[repli
   INFO(network.status());
   REQUIRE(network.ok());
   internal::OwnCoordinator coordinator;
+  const std::string port = std::to_string(FreePort());
   ReplicaOptions options = {.transport = network->get(),
-                            .address = AnyAddress("127.0.0.1"),
+                            .address = "127.0.0.1:" + port,
                             .coordinator = &coordinator,
-                            .advertised_address = AnyAddress("localhost")};
+                            .advertised_address = "localhost:" + port};
   auto leader = Replica::Open({.memory = true}, options);
   INFO(leader.status());
   REQUIRE(leader->AwaitLeadership(absl::Minutes(1)).ok());
   REQUIRE(leader->log().OpenTopic("t")->Append({.value = "v"}).ok());
-  options.address = options.advertised_address = AnyAddress("127.0.0.1", 1);
+  options.address = options.advertised_address = "127.0.0.1:" + std::to_string(FreePort());
   auto follower = Replica::Open({.memory = true}, options);
   REQUIRE(follower.ok());
   const auto has_record = [&] {
@@ -42,7 +38,7 @@ TEST_CASE("a follower connects to the leader at its advertised address", "[repli
   };
   for (int i = 0; i < 600 && !has_record(); ++i) absl::SleepFor(absl::Milliseconds(50));
   CHECK(has_record());
-  CHECK(follower->leader() == AnyAddress("localhost"));
+  CHECK(follower->leader() == "localhost:" + port);
 }
 
 TEST_CASE("Replica::Open rejects an address that other replicas cannot connect to",
