@@ -15,6 +15,7 @@ from eventlog._arguments import check_number
 from eventlog._attempt import Attempt, Ending, Failure, Handling
 from eventlog._dispatcher import Dispatcher
 from eventlog._errors import Closed, Error, logger
+from eventlog._exit_guard import reporting_exits
 from eventlog._gevent import has_greenlets
 from eventlog._shutdown import Shutdown, current_shutdown
 from eventlog._ticks import Ticks
@@ -126,7 +127,7 @@ class Run:
 
     def _run(self, shutdown: Shutdown, on_start: Callable[[], None], *, is_main: bool) -> None:
         watched = shutdown if is_main else None
-        with shutdown.including(self):
+        with shutdown.including(self), reporting_exits():
             try:
                 ticks = self._start()
                 on_start()

@@ -389,6 +389,27 @@ def test_a_crash_names_the_running_job(processes: Processes) -> None:
     )
 
 
+@pytest.mark.parametrize(("status", "expected"), [(0, 1), (3, 3), (256, 1)])
+def test_os_exit_names_the_job_and_fails_the_worker(processes: Processes, status: int, expected: int) -> None:
+    worker = processes.start(f"""
+        jobs, original = eventlog.open(directory).queue('jobs', timeout=0), os._exit
+        @jobs.task
+        def forking():
+            if (pid := os.fork()) == 0:
+                os._exit(0)
+            print(os.waitpid(pid, 0)[1], flush=True)
+        forking.put()
+        jobs.run()
+        assert os._exit is original
+        jobs.task(name='bad')(lambda: os._exit({status})).put()
+        jobs.run()
+        """)
+    assert worker.finish() == (
+        expected,
+        f"0\neventlog: job 1 of jobs (bad) has ended the process with os._exit({status})\n",
+    )
+
+
 @pytest.mark.parametrize("options", ["", "processes=1"])
 def test_children_of_a_task_end_at_sigterm_and_never_become_workers(processes: Processes, options: str) -> None:
     worker = processes.start(f"""
