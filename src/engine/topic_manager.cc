@@ -255,6 +255,7 @@ absl::Status TopicManager::DeleteTopic(std::string_view name, int32_t id) {
     return found.status();
   }
   const std::shared_ptr<TopicState>& topic = *found;
+  if (deletion_listener_) deletion_listener_(name);
   // Delete the committed offsets before the topic. If the process crashes in between, groups lose
   // their positions in the old topic. That is better than applying the old offsets to a new topic
   // with the same name.

@@ -82,6 +82,12 @@ class TopicManager {
   // If `id` is not 0, these fail unless the topic has that id (see OpenTopics::Find).
   absl::Status AlterTopic(std::string_view name, const TopicOptions& options, int32_t id = 0);
   absl::Status DeleteTopic(std::string_view name, int32_t id = 0);
+  // Makes DeleteTopic call `listener` with the topic's name before it deletes the topic. The
+  // listener must not call into the log.
+  void SetDeletionListener(std::function<void(std::string_view)> listener) {
+    MutexLock lock(&mutex_);
+    deletion_listener_ = std::move(listener);
+  }
   // Opens an internal topic, and creates it with `config` if necessary. Takes no lock if the topic
   // exists.
   absl::StatusOr<std::shared_ptr<TopicState>> OpenInternalTopic(std::string_view name,
@@ -144,6 +150,7 @@ class TopicManager {
 
   const TopicEnvironment log_;
   Mutex mutex_;  // held during every topic change
+  std::function<void(std::string_view)> deletion_listener_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace eventlog::inline v1::internal

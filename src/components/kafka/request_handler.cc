@@ -464,9 +464,7 @@ void RequestHandler::EvictMembers() {
 
 void RequestHandler::Reset() {
   EvictMembers();
-  former_topics_.Remember();
-  for (const std::string& name : engine_->topics().Names())
-    engine_->topic_manager()->DeleteTopic(name).IgnoreError();
+  former_topics_.DeleteAll();
   for (const std::string& group : engine_->offsets()->Groups()) {
     engine_->groups()->DeleteGroup(group).IgnoreError();
   }
@@ -479,7 +477,6 @@ void RequestHandler::Reset() {
 }
 
 void RequestHandler::Resume() {
-  former_topics_.ExcludeExisting();
   for (Exchange& join : drain_.End()) ServeInTest(std::move(join));
 }
 
@@ -538,7 +535,6 @@ void RequestHandler::DeleteTopics(Exchange exchange) {
   DeleteTopicsRequest request;
   if (!exchange.Read(&request)) return;
   Offload(std::move(exchange), [this, request = std::move(request)] {
-    if (faults_ != nullptr) former_topics_.ExcludeExisting();
     return RespondWith(admin_.DeleteTopics(request));
   });
 }

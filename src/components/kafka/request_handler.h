@@ -55,7 +55,6 @@ class RequestHandler {
   Groups* groups() { return &groups_; }
   const LiveMembers& live_members() const { return live_members_; }
   PlaceholderTopics* placeholder_topics() { return &placeholder_topics_; }
-  FormerTopics* former_topics() { return &former_topics_; }
   Drain* drain() { return &drain_; }
   // Verifies a password asynchronously, and calls `then` with the result.
   void CheckPassword(const std::string& user, const std::string& password,

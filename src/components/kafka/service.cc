@@ -211,13 +211,6 @@ absl::Status Service::Reset() {
   }
 }
 
-void Service::NoteCreatedTopic() {
-  loop_.Do([this] {
-    const internal::Call call(engine_.get());
-    if (call.status().ok()) handler_.former_topics()->ExcludeExisting();
-  });
-}
-
 void Service::AdvanceNow(absl::Duration by) {
   advance_(by);
   handler_.Expire();

@@ -52,8 +52,6 @@ class Service {
   // restores the newest baseline.
   void Advance(absl::Duration by);
   absl::Status Reset();
-  // Call it after a test has created a topic, so that no producer undoes the topic's deletion.
-  void NoteCreatedTopic();
   PlaceholderTopics* placeholder_topics() { return handler_.placeholder_topics(); }
 
  private:

@@ -86,7 +86,6 @@ void TestBroker::CreateTopic(const std::string& name, TopicOptions options) {
   if (options.partitions == 0) options.partitions = state_->num_partitions;
   state_->service->placeholder_topics()->Remove(name);
   AbortUnless(state_->log.CreateTopic(name, options).status());
-  state_->service->NoteCreatedTopic();
 }
 
 RecordMetadata TestBroker::Append(const std::string& topic, const ProducerRecord& record) {

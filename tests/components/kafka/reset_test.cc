@@ -320,10 +320,12 @@ TEST_CASE("a producer does not recreate a topic that the test has deleted", "[ka
   const auto broker = *TestBroker::Start({}, {{"declared", {}}});
   broker->CreateTopic("created");
   broker->CreateTopic("requested");
+  broker->CreateTopic("direct");
   broker->Reset();
   Client client(broker->address());
-  const std::string topic = GENERATE("declared", "created", "requested");
+  const std::string topic = GENERATE("declared", "created", "requested", "direct");
   if (topic == "created") broker->CreateTopic(topic);
+  if (topic == "direct") REQUIRE(broker->log().CreateTopic(topic).ok());
   if (topic == "requested") {
     CreateTopicsRequest create;
     create.topics.push_back({.name = topic, .num_partitions = 1});

@@ -6,35 +6,43 @@
 
 #include <array>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 
+#include "base/mutex.h"
 #include "catalog/topic_config.h"
 #include "engine/engine.h"
 #include "kafka/protocol/data_messages.h"
 
 namespace eventlog::inline v1::kafka {
 
-// Use only on the event loop thread, within a Call. Does nothing until Remember has been called.
+// Use only on the event loop thread, within a Call. Does nothing before the first DeleteAll.
 class FormerTopics {
  public:
   explicit FormerTopics(internal::Engine* engine) : engine_(engine) {}
 
-  // Remembers the existing topics. Call it before a reset deletes them.
-  void Remember();
-  // Excludes the existing topics from Recreate until the next reset, so that a test can delete
-  // them.
-  void ExcludeExisting();
-  // Recreates a former topic with its last definition, at most once after each reset.
+  // Deletes all topics, and remembers them.
+  void DeleteAll();
+  // Recreates a former topic with its last definition, unless the current test has deleted it.
   void Recreate(const std::string& name);
   // Adds the name to each topic that the request identifies by a former id, and calls Recreate.
   void Prepare(ProduceRequest* request);
 
  private:
+  // The topics that were deleted or recreated since the last reset. Any thread may delete a topic.
+  struct Excluded {
+    bool Add(std::string_view name);  // returns false if it is already excluded
+
+    internal::Mutex mutex;
+    std::set<std::string> names ABSL_GUARDED_BY(mutex);
+  };
+
   internal::Engine* const engine_;
   std::map<std::string, internal::TopicConfig> configs_;
   std::map<std::array<char, 16>, std::string> names_;  // by topic id
-  std::set<std::string> excluded_;                     // have existed since the last reset
+  std::shared_ptr<Excluded> excluded_;  // shared with the engine, which outlives this
 };
 
 }  // namespace eventlog::inline v1::kafka
