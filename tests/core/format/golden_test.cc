@@ -319,5 +319,14 @@ TEST_CASE("the golden state of a share group stays readable", "[format]") {
   CHECK((*ranges == FixtureShareRanges()));
 }
 
+TEST_CASE("the golden state of a job that was lost with its worker stays readable", "[format]") {
+  const std::vector<ShareRange> lost = {{7, 8, 2, -1'700'000'000'000}};
+  const std::string golden = Golden("share_state_lost_job", EncodeShareRanges(lost));
+  CHECK((golden == EncodeShareRanges(lost)));
+  const auto ranges = DecodeShareRanges(golden);
+  REQUIRE(ranges.ok());
+  CHECK((*ranges == lost));
+}
+
 }  // namespace
 }  // namespace eventlog::inline v1::internal
