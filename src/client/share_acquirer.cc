@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "base/error.h"
@@ -82,7 +83,7 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
 
 absl::StatusOr<bool> ShareAcquirer::TakeOffer(const SharePartition::Offer& offer, Taking* taking) {
   if (offer.deliveries >= retries_.delivery_count_limit) {
-    EVENTLOG_RETURN_IF_ERROR(DeadLetterExhausted(offer, taking->worker.holder));
+    EVENTLOG_RETURN_IF_ERROR(DeadLetterExhausted(offer, taking->worker));
     return true;
   }
   ShareBudget* const room = taking->room;
@@ -110,13 +111,15 @@ absl::StatusOr<bool> ShareAcquirer::TakeOffer(const SharePartition::Offer& offer
 }
 
 absl::Status ShareAcquirer::DeadLetterExhausted(const SharePartition::Offer& offer,
-                                                ShareHolder holder) {
+                                                const ShareWorker& worker) {
   {
     MutexLock lock(&from_.queue->mutex);
-    from_.queue->records.Hold(offer.begin, holder, offer.deliveries);
+    from_.queue->records.Hold(offer.begin, worker.holder, offer.deliveries);
   }
-  return WriteDeadLetter(engine_->queues(), {from_.topic, from_.queue, offer.begin, holder},
-                         dead_letter_topic_, "delivery count limit reached");
+  std::string reason = "delivery count limit reached";
+  if (worker.scope == ShareScope::kLost) reason += ": the worker died during the last attempt";
+  return WriteDeadLetter(engine_->queues(), {from_.topic, from_.queue, offer.begin, worker.holder},
+                         dead_letter_topic_, reason);
 }
 
 }  // namespace eventlog::inline v1::internal

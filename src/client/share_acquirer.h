@@ -106,7 +106,7 @@ class ShareAcquirer {
   // Acquires the records in the offset range `offer`. Returns whether the poll can take more
   // records.
   absl::StatusOr<bool> TakeOffer(const SharePartition::Offer& offer, Taking* taking);
-  absl::Status DeadLetterExhausted(const SharePartition::Offer& offer, ShareHolder holder);
+  absl::Status DeadLetterExhausted(const SharePartition::Offer& offer, const ShareWorker& worker);
 
   Engine* const engine_;
   const SharedPartition& from_;

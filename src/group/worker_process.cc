@@ -63,9 +63,11 @@ WorkerProcess::Admission WorkerProcess::Decide(const LostJob& due, const LogMome
     blocked_until_ms = std::max(blocked_until_ms, job.since_ms + kMaxWaitMs);
     excludes_due = excludes_due || job.is_final || due.is_final;
   }
-  const bool wants_due = due.queue != nullptr && !excludes_due;
+  const absl::Duration pause = UpdatePause(now.log_ms);
+  const bool is_paused = due.queue != nullptr && pause > absl::ZeroDuration();
+  const bool wants_due = due.queue != nullptr && !excludes_due && !is_paused;
   was_empty_ = wants_due && !groups_->HasJobs(id_);
-  absl::Duration until_change = absl::InfiniteDuration();
+  absl::Duration until_change = is_paused ? pause : absl::InfiniteDuration();
   if (wants_due && !was_empty_ && !drain_.has_value()) {
     until_change = TryDrain(due.queue, now.log_ms, /*begins=*/polls);
     if (!polls && until_change == absl::ZeroDuration()) return {ShareScope::kLost};
@@ -85,18 +87,32 @@ WorkerProcess::Admission WorkerProcess::Decide(const LostJob& due, const LogMome
 }
 
 void WorkerProcess::ForgetFinished(const LogMoment& now) {
-  std::erase_if(isolated_, [](const Isolated& job) {
+  int64_t longest_ms = 0;
+  std::erase_if(isolated_, [&](const Isolated& job) {
     const std::shared_ptr<ShareQueue> queue = job.queue.lock();
     if (queue == nullptr) return true;
     MutexLock lock(&queue->mutex);
-    return !queue->records.Held(job.offset, job.holder).has_value();
+    if (queue->records.Held(job.offset, job.holder).has_value()) return false;
+    longest_ms = std::max(longest_ms, now.log_ms - job.since_ms);
+    return true;
   });
+  streak_ms_ += longest_ms;
   if (!drain_.has_value()) return;
   if (const std::shared_ptr<ShareQueue> queue = drain_->queue.lock()) {
     MutexLock lock(&queue->mutex);
     if (queue->records.NextLost(now).has_value()) return;
   }
   EndDrain();
+}
+
+absl::Duration WorkerProcess::UpdatePause(int64_t now_ms) {
+  if (streak_ms_ >= kMaxStreakMs && isolated_.empty()) {
+    streak_ms_ = 0;
+    paused_since_ms_ = now_ms;
+    if (drain_.has_value() && now_ms < drain_->since_ms + kMaxWaitMs) EndDrain();
+  }
+  if (!paused_since_ms_.has_value()) return absl::ZeroDuration();
+  return absl::Milliseconds(std::max<int64_t>(*paused_since_ms_ + kPauseMs - now_ms, 0));
 }
 
 absl::Duration WorkerProcess::TryDrain(const std::shared_ptr<ShareQueue>& queue, int64_t now_ms,

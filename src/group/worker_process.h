@@ -6,6 +6,9 @@
 // A job may run for hours, or wait for another job. So a drain and an isolation each block other
 // jobs for at most kMaxWaitMs. One rule has no time limit: the final attempt of a lost job never
 // shares a process with another lost job, so a job that crashes its worker is dead-lettered alone.
+//
+// One crash may lose hundreds of jobs. So that a lone worker still starts other jobs while it
+// retries them, it pauses its isolations for kPauseMs whenever they have taken kMaxStreakMs.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +27,8 @@ namespace eventlog::inline v1::internal {
 class WorkerProcess {
  public:
   static constexpr int64_t kMaxWaitMs = 60'000;
+  static constexpr int64_t kMaxStreakMs = 1'000;
+  static constexpr int64_t kPauseMs = 500;
 
   // A lost job that is due in a queue of the polling consumer.
   struct LostJob {
@@ -70,6 +75,8 @@ class WorkerProcess {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Forgets the isolated jobs that are acknowledged, and a drain whose job is gone.
   void ForgetFinished(const LogMoment& now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the rest of the current pause, or zero. Begins a pause if one is due.
+  absl::Duration UpdatePause(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the time until this process may drain for the queue. If that is zero and `begins` is
   // set, begins the drain.
   absl::Duration TryDrain(const std::shared_ptr<ShareQueue>& queue, int64_t now_ms, bool begins)
@@ -82,6 +89,8 @@ class WorkerProcess {
   Mutex mutex_;  // acquired before the locks of ShareGroups and its queues
   std::vector<Isolated> isolated_ ABSL_GUARDED_BY(mutex_);
   std::optional<Drain> drain_ ABSL_GUARDED_BY(mutex_);
+  int64_t streak_ms_ ABSL_GUARDED_BY(mutex_) = 0;  // the isolations since the last pause
+  std::optional<int64_t> paused_since_ms_ ABSL_GUARDED_BY(mutex_);
   int polls_ ABSL_GUARDED_BY(mutex_) = 0;  // admitted, and not ended
   bool is_polling_lost_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_poll_awaited_ ABSL_GUARDED_BY(mutex_) = false;  // another poll waits for EndPoll

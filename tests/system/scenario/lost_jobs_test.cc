@@ -181,7 +181,33 @@ TEST_CASE("an isolation ends after a minute, except between a final attempt and 
   if (!is_final) return;
   REQUIRE(w.jobs.Accept(first[0]).ok());
   REQUIRE(w.others.Accept(other[0]).ok());
-  CHECK(Take(&w.jobs, &second) == "second");
+  REQUIRE(w.jobs.Poll(absl::Seconds(1), &second).ok());  // after the pause for other jobs
+  REQUIRE(second.size() == 1);
+  CHECK(second[0].value() == "second");
+}
+
+TEST_CASE("a process starts other jobs between the isolations of many lost jobs", "[scenario]") {
+  Workers w;
+  w.Lose({"first", "second", "third"});
+  w.MakeDue();
+  w.Put("others", "urgent");
+  w.Put("others", "backlog");
+  ConsumerRecords job;
+  ConsumerRecords other;
+  for (const char* const lost : {"first", "second"}) {
+    REQUIRE(Take(&w.jobs, &job) == lost);
+    CHECK(Take(&w.jobs, &other) == "");  // begins a drain for the next lost job
+    CHECK(Take(&w.others, &other) == "");
+    w.clock.Advance(absl::Milliseconds(600));
+    REQUIRE(w.jobs.Accept(job[0]).ok());
+  }
+  CHECK(Take(&w.jobs, &job) == "");
+  REQUIRE(Take(&w.others, &other) == "urgent");
+  w.clock.Advance(absl::Milliseconds(500));
+  CHECK(Take(&w.jobs, &job) == "");
+  CHECK(Take(&w.others, &job) == "");
+  REQUIRE(w.others.Accept(other[0]).ok());
+  CHECK(Take(&w.jobs, &job) == "third");
 }
 
 TEST_CASE("a lost job that is given back stays isolated", "[scenario]") {
