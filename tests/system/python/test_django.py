@@ -1,6 +1,7 @@
 """Tests of eventlog.django, with `django.tasks` and its backport, on the project in django_project/."""
 
 import json
+import math
 import os
 import re
 import signal
@@ -15,6 +16,7 @@ from typing import Any
 import pytest
 
 import eventlog
+from eventlog._retention import settings_of
 from processes import LONG, Process, Processes, eventually
 from test_pages import Terminal, free_port, listens, read
 
@@ -90,6 +92,24 @@ def test_a_dropped_connection_does_not_fail_later_jobs(project: Project, options
     assert project.outcomes(ids) == [[0], [1], [2]] * 2
 
 
+def test_a_leaked_transaction_fails_only_its_own_job(project: Project) -> None:
+    ids = project.enqueue("[leak_transaction.enqueue(), query.enqueue('SELECT 1')]")
+    project.work_until_all_jobs_finish(signal.SIGTERM)
+    assert project.outcomes(ids) == [["FAILED", *["django.db.transaction.TransactionManagementError"] * 2], [1]]
+
+
+def test_child_processes_do_not_inherit_a_connection_pool(project: Project) -> None:
+    ids = project.enqueue("[was_pool_closed.enqueue()]")
+    project.manage("eventlog_worker", "--burst", "--processes=1")
+    assert project.outcomes(ids) == [[True]]
+
+
+def test_a_worker_exits_although_a_stuck_task_blocks_a_thread(project: Project) -> None:
+    project.enqueue("[hang_in_thread.enqueue()]")
+    code, output = project.start("django", "eventlog_worker").finish()
+    assert code == 1 and "(shop.tasks.hang_in_thread) is still running" in output
+
+
 def test_a_result_reports_the_death_of_its_workers(project: Project) -> None:
     ids = project.enqueue("[die.enqueue(2)]")
     for _ in range(2):
@@ -103,6 +123,19 @@ def test_a_process_pool_survives_crashes_and_time_limits(project: Project) -> No
     ids = project.enqueue("[die.enqueue(1), hang.enqueue(), elsewhere.imported.enqueue()]")
     project.work_until_all_jobs_finish(signal.SIGTERM, "--processes=2")
     assert project.outcomes(ids) == [["survived", ABORTED], ["FAILED", ABORTED], ["found"]]
+
+
+def test_removing_keep_from_the_settings_keeps_results_forever(project: Project, tmp_path: Path) -> None:
+    def retentions() -> set[float]:
+        with eventlog.open(tmp_path / "jobs") as log:
+            return {settings_of(log, name).retention for name in log.topics() if name.startswith("django.default")}
+
+    project.enqueue("[add.enqueue(1, 2)]")
+    assert math.inf not in retentions()
+    settings = "from site_settings import *\ndel TASKS['default']['OPTIONS']['keep']"
+    (tmp_path / "forever.py").write_text(settings)
+    project.manage("eventlog_worker", "--burst", "--settings=forever")
+    assert retentions() == {math.inf}
 
 
 def test_a_preloading_server_enqueues_from_its_forked_workers(project: Project) -> None:

@@ -21,5 +21,5 @@ if find_spec("django") is None:
 class TaskAborted(Exception):
     """In `TaskResult.errors`: an attempt or a job has ended without an exception from the task.
 
-    For example, the worker died, the process was killed at its time limit, or the job was cancelled.
+    For example, the worker died, the attempt exceeded its time limit, or the job was cancelled.
     """

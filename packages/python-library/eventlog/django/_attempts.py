@@ -34,7 +34,7 @@ def aborted(reason: str) -> TaskError:
 
 
 class Attempts:
-    def __init__(self, log: eventlog.Log, name: str, keep: eventlog.Duration | None) -> None:
+    def __init__(self, log: eventlog.Log, name: str, keep: float) -> None:
         try:
             self._topic = log.topic(name, durability="process", key_index=True, retention=keep)
         except eventlog.Error as error:

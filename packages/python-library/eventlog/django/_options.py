@@ -1,9 +1,11 @@
 """The settings of a backend, from its entry in TASKS. `eventlog` itself validates the values that are passed to it."""
 
+import math
 import os
 import sys
 from collections.abc import Mapping
 from datetime import timedelta
+from importlib import import_module
 from typing import Any, NamedTuple, Self
 
 from django.conf import settings
@@ -20,7 +22,7 @@ class Options(NamedTuple):
     queues: tuple[str, ...]  # in priority order
     directory: str
     in_memory: bool | None  # None: under Django's test environment
-    keep: Duration | None
+    keep: Duration
     imports: tuple[str, ...]
     defaults: dict[str, Any]  # keyword arguments of Queue.task
     tasks: dict[str, dict[str, Any]]  # the same, by the path of the task
@@ -48,7 +50,19 @@ class Options(NamedTuple):
             unset = [name for name in own if own[name] is None and name != "time_limit"]
             tasks[path] = defaults | zone | {name: own[name] for name in own if name not in unset}
         imports = _names(options.get("imports", []), f"{where}['imports']")
-        return cls(queues, os.fspath(directory), in_memory, options.get("keep"), imports, defaults, tasks)
+        keep = math.inf if options.get("keep") is None else options["keep"]  # replaces a value that the log stores
+        return cls(queues, os.fspath(directory), in_memory, keep, imports, defaults, tasks)
+
+    def check_environment(self, alias: str) -> None:
+        """Raises `ImproperlyConfigured` or `ImportError` if a worker could not use the directory or the imports."""
+        if os.path.exists(self.directory) and not os.path.isdir(self.directory):
+            raise ImproperlyConfigured(f"{self.directory} is not a directory")
+        for other, params in getattr(settings, "TASKS", {}).items():
+            theirs = params.get("OPTIONS", {}).get("directory") if other != alias else None
+            if isinstance(theirs, str | os.PathLike) and os.path.realpath(theirs) == os.path.realpath(self.directory):
+                raise ImproperlyConfigured(f"the backend {other!r} has the same directory; each needs its own")
+        for name in self.imports:
+            import_module(name)
 
     def uses_memory(self) -> bool:
         return _is_under_test() if self.in_memory is None else self.in_memory
@@ -61,6 +75,11 @@ class Options(NamedTuple):
             "tries": max(task["tries"] for task in every),
             "backoff": min(each.total_seconds() if isinstance(each, timedelta) else each for each in backoffs),
         }
+
+    def attempts_retention(self) -> float:
+        """In seconds. The attempts of a job must outlast its retries, which are at most an hour apart."""
+        keep = self.keep.total_seconds() if isinstance(self.keep, timedelta) else self.keep
+        return float(keep + self.for_queue()["tries"] * 3600)
 
     def for_task(self, path: str, *, scheduled: bool) -> dict[str, Any]:
         """Returns the keyword arguments of Queue.task, with the task's schedule only if `scheduled` is set."""

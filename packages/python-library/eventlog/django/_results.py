@@ -57,7 +57,7 @@ def update(result: "TaskResult[Any]", **fields: object) -> None:
 def read_result(task: "Task[..., Any]", job: "eventlog.JobRef[Any]", stored: Attempts) -> "TaskResult[Any]":
     state = job.state  # before the attempts, so that those of a finished job are complete
     if state not in _STATUSES:
-        raise TaskResultDoesNotExist(f"job {job.id} has finished without storing a result, as scheduled jobs do")
+        raise TaskResultDoesNotExist(f"job {job.id} has no result: it was scheduled, or its result has expired")
     attempts, status = stored.of(job.id), _STATUSES[state]
     result = new_result(
         task, job.args, job.kwargs, id=job.id, status=status, enqueued_at=job.enqueued_at, attempts=attempts

@@ -1,6 +1,7 @@
 """Runs a Django task in a worker: its context, signals, database connections and recorded attempts."""
 
 import json
+from asyncio import CancelledError
 from collections.abc import Callable
 from inspect import iscoroutinefunction
 from typing import Any
@@ -9,6 +10,7 @@ from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.utils import timezone
 
 import eventlog
+from eventlog.django import TaskAborted
 from eventlog.django._attempts import Attempts, to_task_error
 from eventlog.django._connections import Connections
 from eventlog.django._framework import (
@@ -47,6 +49,7 @@ class Runner:
             result = self._start(args, kwargs)
             try:
                 value = _to_stored(self._call(result))
+                self._connections.check_no_transaction()
             except BaseException as error:
                 self._fail(result, error)
                 raise
@@ -62,6 +65,7 @@ class Runner:
                 result = await sync_to_async(self._start)(args, kwargs)
                 try:
                     value = _to_stored(await self._call(result))
+                    await sync_to_async(self._connections.check_no_transaction)()
                 except BaseException as error:
                     await sync_to_async(self._fail)(result, error)
                     raise
@@ -92,6 +96,9 @@ class Runner:
         return self.task.func(*context, *result.args, **result.kwargs)
 
     def _fail(self, result: "TaskResult[Any]", error: BaseException) -> None:
+        if isinstance(error, CancelledError | eventlog.TimeLimitExceeded):
+            cause, error = error, TaskAborted("the attempt has exceeded its time limit, or was cancelled")
+            error.__cause__ = cause
         result.errors.append(to_task_error(error))
         self._attempts.add_error(result.id, result.errors[-1])
         if isinstance(error, eventlog.Reject) or eventlog.current_job().tries >= self._tries:

@@ -33,8 +33,9 @@ class Store:
         self._options = options
         self._tasks: dict[tuple[str, str], tuple[Runner, eventlog.Task[..., Any]]] = {}  # by queue and path
         self.queues = {name: self.open_queue(name, keep=options.keep) for name in options.queues}
+        retention = options.attempts_retention()
         self._attempts = {
-            name: Attempts(log, f"{queue.name}.workers.attempts", options.keep) for name, queue in self.queues.items()
+            name: Attempts(log, f"{queue.name}.workers.attempts", retention) for name, queue in self.queues.items()
         }
 
     @staticmethod

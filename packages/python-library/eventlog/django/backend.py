@@ -6,10 +6,10 @@ from typing import Any, TypeVar
 
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
-from django.db import connections
 from django.utils import timezone
 
 import eventlog
+from eventlog.django._connections import close_before_fork
 from eventlog.django._discovery import discover_tasks, import_task
 from eventlog.django._framework import BaseTaskBackend, Task, TaskResult, TaskResultStatus, task_enqueued
 from eventlog.django._options import Options
@@ -75,7 +75,7 @@ class EventlogBackend(BaseTaskBackend):
         opened = [store.open_queue(name, timeout=0 if burst else None) for name in names]
         if not self._options.uses_memory():
             if capacity.get("processes") is not None:
-                connections.close_all()  # the children must not inherit them
+                close_before_fork()
             store.log.run(*opened, **capacity)
         elif capacity.get("processes") is not None:
             raise ValueError("processes cannot share a log in memory: set the option 'in_memory' to False")
@@ -93,6 +93,7 @@ class EventlogBackend(BaseTaskBackend):
         """Validates the settings on a temporary log, so that a check does not create the directory."""
         subject = "OPTIONS"
         try:
+            self._options.check_environment(self.alias)
             with eventlog.memory() as log:
                 store = Store(self.alias, self._options, log)
                 log.queue("defaults").task(name="defaults", time_limit=self._options.defaults["time_limit"])

@@ -21,7 +21,7 @@ TASKS = {
             "backoff": 0.001,
             "keep": 3600 * 24 * 30,
             "imports": ["shop.elsewhere"],
-            "tasks": {"shop.tasks.hang": {"time_limit": 0.05, "tries": 1}},
+            "tasks": {f"shop.tasks.{name}": {"time_limit": 0.05, "tries": 1} for name in ("hang", "hang_in_thread")},
         },
     },
 }

@@ -5,7 +5,7 @@ import threading
 from typing import Any
 
 from asgiref.sync import sync_to_async
-from django.db import connection
+from django.db import connection, transaction
 
 import eventlog
 from shop.framework import tasks
@@ -66,3 +66,18 @@ def die(context: Any, times: int) -> str:
 @tasks.task
 def hang() -> None:
     threading.Event().wait()
+
+
+@tasks.task
+async def hang_in_thread() -> None:
+    await sync_to_async(hang.func)()
+
+
+@tasks.task
+def leak_transaction() -> None:
+    transaction.atomic().__enter__()
+
+
+@tasks.task
+def was_pool_closed() -> bool:
+    return "pool closed" in calls

@@ -191,6 +191,8 @@ class BackendTest(TestCase):
         for options, message in [
             ({"tries": 0, "tasks": {}}, "OPTIONS: tries must be 1"),
             ({"time_limit": -1}, "OPTIONS: time_limit must be"),
+            ({"imports": ["missing"]}, "OPTIONS: No module named 'missing'"),
+            ({"directory": __file__}, "OPTIONS: .* is not a directory"),
             ({"keep": "1d"}, "OPTIONS: keep must be a timedelta"),
             ({"tasks": {"shop.tasks.note": {"cron": "61 * * * *"}}}, "shop.tasks.note: .*bad minute"),
             ({"tasks": {"shop.tasks.add": {"every": 60}}}, "shop.tasks.add: a scheduled task receives no arguments"),
@@ -201,6 +203,10 @@ class BackendTest(TestCase):
             with self.subTest(options), with_options(**options):
                 [error] = {error.msg for error in checks.run_checks()}  # Django 6 and the backport both report it
                 self.assertRegex(error, message)
+
+    def test_the_system_check_rejects_a_directory_of_two_backends(self) -> None:
+        with override_settings(TASKS=settings.TASKS | {"other": settings.TASKS["default"]}):
+            self.assertIn("has the same directory", checks.run_checks()[0].msg)
 
     def test_the_command_rejects_invalid_arguments(self) -> None:
         for arguments, message in [

@@ -1,5 +1,7 @@
 """`manage.py eventlog_worker`."""
 
+import os
+import threading
 from argparse import ArgumentParser
 from contextlib import suppress
 from typing import Any
@@ -9,6 +11,8 @@ from django.core.management.base import BaseCommand, CommandError
 
 from eventlog.django._framework import task_backends
 from eventlog.django.backend import EventlogBackend
+
+_EXIT_SECONDS = 3.0
 
 
 class Command(BaseCommand):
@@ -23,6 +27,16 @@ class Command(BaseCommand):
         add("--concurrency", type=int, metavar="N", help="how many async tasks run at a time, without using --threads")
         add("--max-jobs", type=int, metavar="N", help="replace a child after N jobs, or exit without --processes")
         add("--burst", action="store_true", help="exit when no job is due")
+
+    def run_from_argv(self, argv: list[str]) -> None:
+        try:
+            super().run_from_argv(argv)
+        except BaseException:
+            # Python waits for the threads of `sync_to_async` at exit, and a stuck task may be blocked in one.
+            timer = threading.Timer(_EXIT_SECONDS, os._exit, [1])
+            timer.daemon = True
+            timer.start()
+            raise
 
     def handle(self, *args: Any, **options: Any) -> None:
         alias = options["backend"]
