@@ -15,7 +15,7 @@ namespace eventlog::inline v1 {
 // A copy of a record for a dead-letter topic. Work queues, connectors and streams write dead
 // letters. Your own consumer can too, in one atomic write with its position:
 //   batch.Append(failed, DeadLetter(record, "mailer", 1, status.message()).record());
-// `eventlog queue redrive` appends them to their original topic again.
+// Redrive and `eventlog queue redrive` append them to their original topic again.
 //
 // A dead letter has the record's headers, followed by Kafka's dead-letter headers with its origin
 // and the reason. It may exceed LogOptions::max_record_bytes, so every record can be dead-lettered.
@@ -39,7 +39,7 @@ class DeadLetter {
   DeadLetter(const DeadLetter&) = delete;
   DeadLetter& operator=(const DeadLetter&) = delete;
 
-  // Adds a header. Its name must begin with "__streams.errors.", as in Kafka Streams.
+  // Adds a header. Its name must begin with "__dlq.errors." or "__streams.errors.".
   void Add(std::string_view key, std::string_view value);
   // Returns the record to append. Valid as long as this object and the original record.
   const ProducerRecord& record() const ABSL_ATTRIBUTE_LIFETIME_BOUND { return record_; }

@@ -37,9 +37,9 @@ enum class JobState : int32_t {
 struct JobDescription {
   std::string id = {};  // see JobQueue
   int32_t partition = 0;
-  int64_t offset = 0;
+  int64_t offset = 0;                   // of its newest record, which a redrive may have appended
   JobState state = JobState::kWaiting;  // it may have changed since
-  // The deliveries so far, including a running one. 0 for a job that is finished.
+  // The deliveries since it was appended, including a running one. 0 for kFinished and kCancelled.
   int32_t delivery_count = 0;
   absl::Time due = absl::InfinitePast();  // kDelayed: when it can be delivered, by the wall clock
   // The value of its outcome: the reason for kDead, and the result for kDone.
@@ -76,14 +76,17 @@ struct JobFilter {
 // A group records outcomes if the topic OutcomeTopicOf(group) exists. The write that dead-letters
 // or cancels a job then appends a record to that topic. Its key is the job's ID, its header
 // kStateHeader is the JobStateName, and its value is the reason. To store a result, append such a
-// record with the state "done" in the Write that accepts the job.
+// record with the state "done" in the Write that accepts the job. In such a group, a job keeps its
+// ID across a Redrive.
 //
 // Errors of every method that returns a Status, in addition to its own: FailedPrecondition
 // (kClosed, kForked, as for Topic); NotFound (kUnknownTopic: the topic was deleted); DataLoss
 // (kCorruptData). These methods block on disk reads and, in a guest, on the owner.
 class JobQueue {
  public:
-  static constexpr std::string_view kStateHeader = "state";  // the header of an outcome
+  static constexpr std::string_view kStateHeader = "state";  // a header of every outcome
+  // An optional header of an outcome: the job's delivery count, in decimal.
+  static constexpr std::string_view kDeliveryCountHeader = "deliveries";
   // Returns the group's name followed by ".job-outcomes".
   [[nodiscard]] static std::string OutcomeTopicOf(std::string_view group);
 

@@ -3,7 +3,9 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "client/handle_access.h"
 #include "client/job_scanner.h"
 #include "engine/call.h"
@@ -19,17 +21,11 @@ class JobQueueState {
   JobQueueState(std::shared_ptr<TopicState> topic, std::string_view group)
       : topic_(std::move(topic)), group_(group) {}
 
-  JobId IdOf(int32_t partition, JobPosition position) const {
-    return JobId::Of(*topic_, partition, position);
-  }
+  std::string IdOf(const RecordView& job) const { return JobIdOf(*topic_, group_, job); }
   JobScanner ScannerOf(int32_t partition) const { return {topic_, partition, group_}; }
-  JobDescription DescriptionOf(int32_t partition, const UnfinishedJob& job) const {
-    return {IdOf(partition, job.position).ToString(),
-            partition,
-            job.position.offset,
-            job.state,
-            job.deliveries,
-            job.due};
+  JobDescription DescriptionOf(const UnfinishedJob& job) const {
+    const RecordView& record = job.record;
+    return {IdOf(record), record.partition(), record.offset(), job.state, job.deliveries, job.due};
   }
   absl::Status UnknownJob(std::string_view job, std::string_view why) const {
     return MakeError(ErrorReason::kUnknownJob,
@@ -51,34 +47,41 @@ class JobQueueState {
   absl::StatusOr<JobId> Parse(std::string_view text) const {
     EVENTLOG_ASSIGN_OR_RETURN(JobId id, JobId::Parse(text));
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, Ends());
-    if (id.topic_id == IdOf(0, {}).topic_id && id.partition >= 0 &&
+    if (id.topic_id == JobId::Of(*topic_, 0, {}).topic_id && id.partition >= 0 &&
         id.partition < std::ssize(ends)) {
       return id;
     }
     return UnknownJob(text, "the ID belongs to another topic, or to a deleted one of this name");
   }
 
-  absl::StatusOr<JobDescription> Describe(const JobId& id) const {
-    const auto [offset, leader_epoch] = id.position;
-    JobScanner scanner = ScannerOf(id.partition);
-    std::optional<UnfinishedJob> unfinished;
-    EVENTLOG_RETURN_IF_ERROR(scanner.Scan(offset, offset + 1, [&](const UnfinishedJob& job) {
-      unfinished = job;
-      return false;
-    }));
-    if (unfinished.has_value() && unfinished->position.leader_epoch == leader_epoch) {
-      return DescriptionOf(id.partition, *unfinished);
-    }
-    // An outcome is written with the end of its job, so it exists by now or never.
-    JobDescription job = {id.ToString(), id.partition, offset, JobState::kFinished};
-    EVENTLOG_ASSIGN_OR_RETURN(const bool has_outcome, ReadOutcome(&job));
-    if (has_outcome) return job;
-    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<JobPosition> record, scanner.Find(offset));
-    if (record.has_value() && record->leader_epoch == leader_epoch) return job;
-    return UnknownJob(job.id, "retention has deleted it, or the log was truncated or restored");
+  // Returns the position of the job's newest record. `redrive` is its record in the outcome topic.
+  absl::StatusOr<JobId> Locate(const JobId& id, const Record& redrive) const {
+    if (!redrive.value.has_value()) return id;
+    EVENTLOG_ASSIGN_OR_RETURN(JobId from, Parse(*redrive.value));
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const std::optional<StoredJob> found,
+        ScannerOf(from.partition).FindRedriven(from.position.offset, id.ToString()));
+    if (!found.has_value()) return id;
+    from.position = found->position;
+    return from;
+  }
+  absl::StatusOr<Record> LatestRedrive(const JobId& id) const {
+    return LatestOutcome(RedriveKeyOf(id.ToString()));
   }
 
-  absl::StatusOr<int64_t> Cancel(int32_t partition, absl::Span<const JobPosition> jobs) const {
+  absl::StatusOr<JobDescription> Describe(const JobId& id) const {
+    EVENTLOG_ASSIGN_OR_RETURN(Record redrive, LatestRedrive(id));
+    for (;;) {
+      EVENTLOG_ASSIGN_OR_RETURN(const JobId newest, Locate(id, redrive));
+      absl::StatusOr<JobDescription> job = DescribeAt(id.ToString(), newest);
+      // A concurrent redrive removes the outcome, which would make the job appear finished.
+      const int64_t version = redrive.offset;
+      EVENTLOG_ASSIGN_OR_RETURN(redrive, LatestRedrive(id));
+      if (redrive.offset == version) return job;
+    }
+  }
+
+  absl::StatusOr<int64_t> Cancel(int32_t partition, absl::Span<const NamedJob> jobs) const {
     const Call call(topic_->engine());
     EVENTLOG_RETURN_IF_ERROR(call.status());
     return topic_->engine()->Mutate(
@@ -86,8 +89,27 @@ class JobQueueState {
   }
 
  private:
-  // Sets the job's state and outcome if the group has recorded one, and returns whether it has.
-  absl::StatusOr<bool> ReadOutcome(JobDescription* job) const {
+  absl::StatusOr<JobDescription> DescribeAt(std::string id, const JobId& newest) const {
+    const JobPosition position = newest.position;
+    JobScanner scanner = ScannerOf(newest.partition);
+    std::optional<JobDescription> unfinished;
+    EVENTLOG_RETURN_IF_ERROR(
+        scanner.Scan(position.offset, position.offset + 1, [&](const UnfinishedJob& job) {
+          if (job.record.leader_epoch() == position.leader_epoch) unfinished = DescriptionOf(job);
+          return false;
+        }));
+    if (unfinished.has_value()) return *std::move(unfinished);
+    // An outcome is written with the end of its job, so it exists by now or never.
+    JobDescription job = {std::move(id), newest.partition, position.offset, JobState::kFinished};
+    EVENTLOG_ASSIGN_OR_RETURN(Record outcome, LatestOutcome(job.id));
+    if (outcome.value.has_value()) return WithOutcome(std::move(job), std::move(outcome));
+    EVENTLOG_ASSIGN_OR_RETURN(const std::optional<StoredJob> record, scanner.Find(position.offset));
+    if (record.has_value() && record->position.leader_epoch == position.leader_epoch) return job;
+    return UnknownJob(job.id, "retention has deleted it, or the log was truncated or restored");
+  }
+
+  // The result has no value if the group records no outcomes.
+  absl::StatusOr<Record> LatestOutcome(const std::string& key) const {
     Engine* const engine = topic_->engine();
     absl::StatusOr<std::shared_ptr<TopicState>> outcomes;
     {
@@ -95,16 +117,19 @@ class JobQueueState {
       EVENTLOG_RETURN_IF_ERROR(call.status());
       outcomes = engine->topics().Find(JobQueue::OutcomeTopicOf(group_));
     }
-    if (!outcomes.ok()) return false;
-    EVENTLOG_ASSIGN_OR_RETURN(Record outcome, HandleAccess::Make<Topic>(*outcomes).Latest(job->id));
-    if (!outcome.value.has_value()) return false;
-    job->outcome = *std::move(outcome.value);
-    const std::optional<std::string_view> name =
-        outcome.headers.view().Last(JobQueue::kStateHeader);
+    if (!outcomes.ok()) return Record();
+    return HandleAccess::Make<Topic>(*outcomes).Latest(key);
+  }
+
+  static JobDescription WithOutcome(JobDescription job, Record outcome) {
+    const HeadersView headers = outcome.headers.view();
     for (const JobState state : {JobState::kDone, JobState::kDead, JobState::kCancelled}) {
-      if (name == JobStateName(state)) job->state = state;
+      if (headers.Last(JobQueue::kStateHeader) == JobStateName(state)) job.state = state;
     }
-    return true;
+    const std::string_view count = headers.Last(JobQueue::kDeliveryCountHeader).value_or("");
+    if (!absl::SimpleAtoi(ToAbsl(count), &job.delivery_count)) job.delivery_count = 0;
+    job.outcome = *std::move(outcome.value);
+    return job;
   }
 
   const std::shared_ptr<TopicState> topic_;
@@ -146,14 +171,13 @@ absl::StatusOr<JobQueue> JobQueue::Open(const Topic& topic, std::string_view gro
 }
 
 std::string JobQueue::IdOf(const RecordView& job) const {
-  if (state_ == nullptr) return {};
-  return state_->IdOf(job.partition(), {job.offset(), job.leader_epoch()}).ToString();
+  return state_ == nullptr ? std::string() : state_->IdOf(job);
 }
 
 absl::StatusOr<std::string> JobQueue::IdAt(int32_t partition, int64_t offset) const {
   if (state_ == nullptr) return ClosedJobQueue();
-  EVENTLOG_ASSIGN_OR_RETURN(const auto position, state_->ScannerOf(partition).Find(offset));
-  if (position.has_value()) return state_->IdOf(partition, *position).ToString();
+  EVENTLOG_ASSIGN_OR_RETURN(const auto job, state_->ScannerOf(partition).Find(offset));
+  if (job.has_value()) return job->id;
   return state_->UnknownJob(fmt::format("at offset {} of partition {}", offset, partition),
                             "there is no such record");
 }
@@ -173,7 +197,9 @@ absl::StatusOr<std::vector<JobDescription>> JobQueue::List(const JobFilter& filt
   }
   internal::JobId after = {.position = {.offset = -1}};
   if (!filter.after.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(after, state_->Parse(filter.after));
+    EVENTLOG_ASSIGN_OR_RETURN(const internal::JobId id, state_->Parse(filter.after));
+    EVENTLOG_ASSIGN_OR_RETURN(const Record redrive, state_->LatestRedrive(id));
+    EVENTLOG_ASSIGN_OR_RETURN(after, state_->Locate(id, redrive));
   }
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, state_->Ends());
   std::vector<JobDescription> jobs;
@@ -181,9 +207,7 @@ absl::StatusOr<std::vector<JobDescription>> JobQueue::List(const JobFilter& filt
   for (int32_t partition = after.partition;
        partition < std::ssize(ends) && jobs.size() < filter.limit; ++partition, begin = 0) {
     const auto add = [&](const internal::UnfinishedJob& job) {
-      if (job.state == filter.state.value_or(job.state)) {
-        jobs.push_back(state_->DescriptionOf(partition, job));
-      }
+      if (job.state == filter.state.value_or(job.state)) jobs.push_back(state_->DescriptionOf(job));
       return jobs.size() < filter.limit;
     };
     EVENTLOG_RETURN_IF_ERROR(
@@ -215,8 +239,9 @@ absl::StatusOr<bool> JobQueue::Cancel(std::string_view id) const {
   // This also verifies the leader epoch, so that a stale ID cancels no other job.
   EVENTLOG_ASSIGN_OR_RETURN(JobDescription described, state_->Describe(job));
   if (IsUnfinished(described.state)) {
-    EVENTLOG_ASSIGN_OR_RETURN(const int64_t cancelled,
-                              state_->Cancel(job.partition, {&job.position, 1}));
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const int64_t cancelled,
+        state_->Cancel(described.partition, {{described.offset, described.id}}));
     if (cancelled > 0) return true;
     EVENTLOG_ASSIGN_OR_RETURN(described, state_->Describe(job));
   }
@@ -230,9 +255,10 @@ absl::StatusOr<int64_t> JobQueue::Purge() const {
   int64_t purged = 0;
   for (int32_t partition = 0; partition < std::ssize(ends); ++partition) {
     internal::JobScanner scanner = state_->ScannerOf(partition);
-    std::vector<internal::JobPosition> jobs;
-    const auto add = [&jobs](const internal::UnfinishedJob& job) {
-      jobs.push_back(job.position);  // the owner skips the running ones
+    std::vector<internal::NamedJob> jobs;
+    const auto add = [&](const internal::UnfinishedJob& job) {
+      // The owner skips the running jobs.
+      jobs.push_back({job.record.offset(), state_->IdOf(job.record)});
       return jobs.size() < kJobsPerWrite;
     };
     for (int64_t begin = 0;; jobs.clear()) {

@@ -12,8 +12,7 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 UnfinishedJob UnfinishedJobOf(const JobRange& range, const RecordView& record, absl::Time now) {
-  UnfinishedJob job = {
-      {record.offset(), record.leader_epoch()}, JobState::kWaiting, range.deliveries};
+  UnfinishedJob job = {record, JobState::kWaiting, range.deliveries};
   const absl::Time due =
       range.deliveries == 0 ? record.timestamp() : now + absl::Milliseconds(range.wait_ms);
   if (range.is_held) {
@@ -93,17 +92,36 @@ absl::Status JobScanner::Scan(int64_t begin, int64_t end,
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::optional<JobPosition>> JobScanner::Find(int64_t offset) {
+absl::StatusOr<std::optional<StoredJob>> JobScanner::FindFirst(
+    int64_t begin, int64_t count, absl::FunctionRef<bool(const RecordView&)> matches) {
   const Call call(topic_->engine());
   EVENTLOG_RETURN_IF_ERROR(call.status());
   EVENTLOG_RETURN_IF_ERROR(Refresh());
-  std::optional<JobPosition> found;
-  const auto keep = [&found](const RecordView& record) {
-    found = {record.offset(), record.leader_epoch()};
-    return true;
+  std::optional<StoredJob> found;
+  const auto check = [&](const RecordView& record) {
+    if (!matches(record)) return true;
+    found = {JobIdOf(*topic_, group_, record),
+             partition_,
+             {record.offset(), record.leader_epoch()},
+             record.timestamp()};
+    return false;
   };
-  if (offset < kMaxOffset) EVENTLOG_RETURN_IF_ERROR(Read(offset, offset + 1, keep).status());
+  if (begin < kMaxOffset) EVENTLOG_RETURN_IF_ERROR(Read(begin, begin + count, check).status());
   return found;
+}
+
+absl::StatusOr<std::optional<StoredJob>> JobScanner::Find(int64_t offset) {
+  return FindFirst(offset, 1, [](const RecordView&) { return true; });
+}
+
+absl::StatusOr<std::optional<StoredJob>> JobScanner::FindRedriven(int64_t begin,
+                                                                  std::string_view id) {
+  // Only records that were appended during the redrive's write precede it. The limit ends the
+  // search for a record that retention has deleted.
+  constexpr int64_t kMaxRecords = 1'000'000;
+  const std::string header = OriginalIdHeaderOf(group_);
+  return FindFirst(begin, kMaxRecords,
+                   [&](const RecordView& record) { return record.headers().Last(header) == id; });
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -17,10 +17,18 @@
 namespace eventlog::inline v1::internal {
 
 struct UnfinishedJob {
-  JobPosition position = {};
+  const RecordView& record;
   JobState state = JobState::kWaiting;
   int32_t deliveries = 0;
   absl::Time due = absl::InfinitePast();  // set for kDelayed
+};
+
+// The record of a job, which may be finished.
+struct StoredJob {
+  std::string id = {};
+  int32_t partition = 0;
+  JobPosition position = {};
+  absl::Time timestamp = {};
 };
 
 // Not thread-safe. The caller must not hold a Call (see call.h). Methods block and fail like those
@@ -35,10 +43,14 @@ class JobScanner {
   // not call into the log.
   absl::Status Scan(int64_t begin, int64_t end,
                     absl::FunctionRef<bool(const UnfinishedJob&)> visit);
-  // Returns the position of the record at `offset`, or nullopt if there is none.
-  absl::StatusOr<std::optional<JobPosition>> Find(int64_t offset);
+  // Returns the record at `offset`, or nullopt if there is none.
+  absl::StatusOr<std::optional<StoredJob>> Find(int64_t offset);
+  // Returns the first record from `begin` on that a redrive of the job `id` has appended.
+  absl::StatusOr<std::optional<StoredJob>> FindRedriven(int64_t begin, std::string_view id);
 
  private:
+  absl::StatusOr<std::optional<StoredJob>> FindFirst(
+      int64_t begin, int64_t count, absl::FunctionRef<bool(const RecordView&)> matches);
   // Makes the partition's latest records visible in this process. The caller must hold a Call.
   absl::Status Refresh();
   // Visits the records in [`begin`, `end`) until `visit` returns false, and returns its last

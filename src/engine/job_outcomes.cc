@@ -1,6 +1,7 @@
 #include "engine/job_outcomes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "base/error.h"
@@ -63,13 +64,24 @@ std::string JobId::ToString() const {
   return fmt::format("{}.{}.{}.{}", topic_id, partition, position.offset, position.leader_epoch);
 }
 
+std::string OriginalIdHeaderOf(std::string_view group) { return fmt::format("__job.id.{}", group); }
+
+std::string JobIdOf(const TopicState& topic, std::string_view group, const RecordView& record) {
+  const JobId own = JobId::Of(topic, record.partition(), {record.offset(), record.leader_epoch()});
+  const std::string_view original = record.headers().Last(OriginalIdHeaderOf(group)).value_or("");
+  // The header may have been copied from a record of another topic.
+  return original.starts_with(own.topic_id) ? std::string(original) : own.ToString();
+}
+
 JobOutcomes::JobOutcomes(const OpenTopics& topics, std::string_view group)
     : topic_(topics.Find(JobQueue::OutcomeTopicOf(group)).value_or(nullptr)) {}
 
-absl::Status JobOutcomes::Add(const JobId& job, JobState state, std::string_view value) {
+absl::Status JobOutcomes::Add(std::string id, JobState state, int32_t deliveries,
+                              std::string_view value) {
   if (topic_ == nullptr) return absl::OkStatus();
-  Outcome& outcome = outcomes_.emplace_back(Outcome{job.ToString(), {}});
+  Outcome& outcome = outcomes_.emplace_back(Outcome{std::move(id), {}});
   outcome.headers.Add(JobQueue::kStateHeader, JobStateName(state));
+  outcome.headers.Add(JobQueue::kDeliveryCountHeader, std::to_string(deliveries));
   const ProducerRecord record = {outcome.key, value, outcome.headers.view()};
   EVENTLOG_RETURN_IF_ERROR(topic_->CheckCopy(record));
   records_[topic_->Route(record)].push_back(record);

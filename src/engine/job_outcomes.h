@@ -25,6 +25,12 @@ struct JobPosition {
   int32_t leader_epoch = 0;
 };
 
+// A job to cancel.
+struct NamedJob {
+  int64_t offset = 0;
+  std::string id = {};  // the key of its outcome
+};
+
 // Selects the unfinished jobs of a group in [`begin`, `end`) of one partition.
 struct JobQuery {
   std::string group = {};
@@ -46,6 +52,21 @@ struct JobId {
   JobPosition position = {};
 };
 
+// The header of a dead letter with its job's ID, which only a group that records outcomes adds.
+inline constexpr std::string_view kDeadJobIdHeader = "__dlq.errors.job.id";
+
+// Returns the header in which a redriven record stores its original ID. It names the group, because
+// the record is a new job for all other groups.
+std::string OriginalIdHeaderOf(std::string_view group);
+
+// Returns the ID of `record` as a job of `group`: its original ID if it was redriven.
+std::string JobIdOf(const TopicState& topic, std::string_view group, const RecordView& record);
+
+// Returns the key under which the outcome topic locates the newest record of a redriven job. The
+// value is a JobId with the offset from which to search, because the exact offset is unknown before
+// the write.
+inline std::string RedriveKeyOf(std::string_view id) { return std::string(id) + ".redriven"; }
+
 // The outcomes that one atomic write stores. Not thread-safe.
 class JobOutcomes {
  public:
@@ -53,7 +74,7 @@ class JobOutcomes {
 
   const TopicState* topic() const { return topic_.get(); }  // null if the group records none
   // Does nothing if the group records no outcomes. `value` must outlive this object.
-  absl::Status Add(const JobId& job, JobState state, std::string_view value);
+  absl::Status Add(std::string id, JobState state, int32_t deliveries, std::string_view value);
   // The added parts point into this object.
   void AddParts(std::vector<WritePart>* parts) const;
 

@@ -95,7 +95,7 @@ class LocalMutations {
   }
   absl::StatusOr<int64_t> CancelJobs(std::string_view group,
                                      const std::shared_ptr<TopicState>& topic, int32_t partition,
-                                     absl::Span<const JobPosition> jobs) const {
+                                     absl::Span<const NamedJob> jobs) const {
     EVENTLOG_RETURN_IF_ERROR(log_.role->CheckWritable());
     log_.writes.groups->AwaitGuests();  // they reclaim the jobs that they are running
     return log_.writes.queues->CancelJobs(group, topic, partition, jobs);

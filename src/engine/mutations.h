@@ -90,7 +90,7 @@ class Mutations {
   virtual absl::StatusOr<int64_t> CancelJobs(std::string_view group,
                                              const std::shared_ptr<TopicState>& topic,
                                              int32_t partition,
-                                             absl::Span<const JobPosition> jobs) = 0;
+                                             absl::Span<const NamedJob> jobs) = 0;
 };
 
 }  // namespace eventlog::inline v1::internal

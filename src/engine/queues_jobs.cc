@@ -13,12 +13,12 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 // Marks the jobs that are neither held nor finished as held, and returns their previous states.
-std::vector<ShareRange> WithdrawJobs(ShareQueue* queue, absl::Span<const JobPosition> jobs,
-                                     ShareHolder holder, std::vector<JobPosition>* withdrawn) {
+std::vector<ShareRange> WithdrawJobs(ShareQueue* queue, absl::Span<const NamedJob> jobs,
+                                     ShareHolder holder, std::vector<NamedJob>* withdrawn) {
   std::vector<ShareRange> previous;
   MutexLock reading(&queue->reading);  // a poll may be reading these records
   MutexLock lock(&queue->mutex);
-  for (const JobPosition& job : jobs) {
+  for (const NamedJob& job : jobs) {
     const std::optional<ShareRange> state = queue->records.Withdraw(job.offset, holder);
     if (!state.has_value()) continue;
     previous.push_back(*state);
@@ -53,13 +53,13 @@ absl::StatusOr<std::vector<JobRange>> Queues::ListJobs(const JobQuery& query,
 
 absl::StatusOr<int64_t> Queues::CancelJobs(std::string_view group,
                                            const std::shared_ptr<TopicState>& topic,
-                                           int32_t partition, absl::Span<const JobPosition> jobs) {
+                                           int32_t partition, absl::Span<const NamedJob> jobs) {
   EVENTLOG_RETURN_IF_ERROR(log_.topics->CheckContains(topic.get()));
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* const records, topic->FindPartition(partition));
   const int64_t end = records->high_watermark();
   while (!jobs.empty() && jobs.back().offset >= end) jobs.remove_suffix(1);  // not acknowledged yet
   if (std::any_of(jobs.begin(), jobs.end(),
-                  [end](const JobPosition& job) { return job.offset < 0 || job.offset >= end; })) {
+                  [end](const NamedJob& job) { return job.offset < 0 || job.offset >= end; })) {
     return MakeError(ErrorReason::kUnknownJob, "cannot cancel a job outside of the partition");
   }
   // Join the group, so that it is not reset or deleted concurrently.
@@ -67,7 +67,7 @@ absl::StatusOr<int64_t> Queues::CancelJobs(std::string_view group,
   const absl::Cleanup leave = [&] { shares_.Leave(group); };
   const auto queue = shares_.Open({std::string(group), topic->id(), partition});
   const ShareHolder holder = shares_.NewHolder();
-  std::vector<JobPosition> withdrawn;
+  std::vector<NamedJob> withdrawn;
   const std::vector<ShareRange> previous = WithdrawJobs(queue.get(), jobs, holder, &withdrawn);
   if (withdrawn.empty()) return 0;
   const absl::Status written = WriteCancelled({topic, queue, 0, holder}, withdrawn);
@@ -81,16 +81,13 @@ absl::StatusOr<int64_t> Queues::CancelJobs(std::string_view group,
   return written;
 }
 
-absl::Status Queues::WriteCancelled(HeldRecord held, absl::Span<const JobPosition> jobs) {
-  const ShareStateKey& key = held.queue->key;
+absl::Status Queues::WriteCancelled(HeldRecord held, absl::Span<const NamedJob> jobs) {
   Acknowledgements cancelled;
-  JobOutcomes outcomes(*log_.topics, key.group);
-  JobId id = JobId::Of(*held.topic, key.partition, {});
-  for (const JobPosition& job : jobs) {
+  JobOutcomes outcomes(*log_.topics, held.queue->key.group);
+  for (const NamedJob& job : jobs) {
     held.offset = job.offset;
-    id.position = job;
     EVENTLOG_RETURN_IF_ERROR(cancelled.Add(held).status());
-    EVENTLOG_RETURN_IF_ERROR(outcomes.Add(id, JobState::kCancelled, ""));
+    EVENTLOG_RETURN_IF_ERROR(outcomes.Add(job.id, JobState::kCancelled, 0, ""));
   }
   std::vector<WritePart> parts;
   outcomes.AddParts(&parts);

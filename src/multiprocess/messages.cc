@@ -43,7 +43,7 @@ auto FieldsOf(Wire, GuestJob& m) {
   return std::tie(m.topic, m.topic_id, m.partition, m.offset, m.leader_epoch, m.timestamp_ms,
                   m.holder, m.deliveries, m.record);
 }
-auto FieldsOf(Wire, JobPosition& m) { return std::tie(m.offset, m.leader_epoch); }
+auto FieldsOf(Wire, NamedJob& m) { return std::tie(m.offset, m.id); }
 auto FieldsOf(Wire, JobQuery& m) { return std::tie(m.group, m.partition, m.begin, m.end, m.most); }
 auto FieldsOf(Wire, JobRange& m) {
   return std::tie(m.begin, m.end, m.deliveries, m.is_held, m.wait_ms);

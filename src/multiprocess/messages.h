@@ -253,7 +253,7 @@ struct CancelJobs {
   std::string group = {};
   TopicRef topic = {};
   int32_t partition = 0;
-  std::vector<JobPosition> jobs = {};
+  std::vector<NamedJob> jobs = {};
 };
 using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic,
                              DeleteTopic, DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup,

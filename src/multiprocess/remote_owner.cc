@@ -453,7 +453,7 @@ absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& quer
 absl::StatusOr<int64_t> RemoteOwner::CancelJobs(std::string_view group,
                                                 const std::shared_ptr<TopicState>& topic,
                                                 int32_t partition,
-                                                absl::Span<const JobPosition> jobs) {
+                                                absl::Span<const NamedJob> jobs) {
   const multiprocess::CancelJobs request = {
       std::string(group), RefOfTopic(*topic), partition, {jobs.begin(), jobs.end()}};
   EVENTLOG_ASSIGN_OR_RETURN(const Response response, ResponseOfExtension(Change(request)));

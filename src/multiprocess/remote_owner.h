@@ -65,7 +65,7 @@ class RemoteOwner final : public OwnerClient {
                                                  const TopicState& topic) override;
   absl::StatusOr<int64_t> CancelJobs(std::string_view group,
                                      const std::shared_ptr<TopicState>& topic, int32_t partition,
-                                     absl::Span<const JobPosition> jobs) override;
+                                     absl::Span<const NamedJob> jobs) override;
 
  private:
   // Sends a request that the owner applies atomically, and retries it after a failover unless it

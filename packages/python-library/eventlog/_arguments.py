@@ -28,7 +28,8 @@ def check_number(value: int, name: str, least: int, most: int = _MAX_INT64) -> i
     if isinstance(value, bool) or not isinstance(value, int):
         raise TypeError(f"{name} must be an int, not {type(value).__name__}")
     if not least <= value <= most:
-        raise ValueError(f"{name} must be {least} {'or more' if most == _MAX_INT64 else f'to {most}'}, not {value}")
+        upper = "or more" if value < least and most == _MAX_INT64 else f"to {most}"
+        raise ValueError(f"{name} must be {least} {upper}, not {value}")
     return value
 
 

@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext, suppress
+from contextvars import copy_context
 from functools import partial
 from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
@@ -42,6 +43,8 @@ class Failure(NamedTuple):
 
     @staticmethod
     def of(error: BaseException) -> Failure:
+        while isinstance(error, BaseExceptionGroup) and (rejects := error.subgroup(Reject)) is not None:
+            error = rejects.exceptions[0]  # from a TaskGroup
         try:
             text = str(error)
         except Exception:
@@ -68,12 +71,15 @@ class Attempt:
         self._task = task = handling.function or (
             None if self._task_name is None else queue._find_task(self._task_name)
         )
-        self._tries = (task and task.tries) or queue._tries
+        self._tries = (task and task.tries) or queue._retries.tries
         self.is_async = task is not None and task.is_async
         self.time_limit = None if task is None else task.time_limit
 
     def run(self) -> Ending:
         """Calls the function, and waits for the event loop if that is needed."""
+        return copy_context().run(self._run)  # so that the next job does not see the context variables of this one
+
+    def _run(self) -> Ending:
         if self.is_async:
             import asyncio
             from concurrent.futures import CancelledError
@@ -82,7 +88,8 @@ class Attempt:
                 return asyncio.run_coroutine_threadsafe(self.run_async(), self._handling.loop()).result()
             except CancelledError as error:
                 return Failure.of(error)
-        pid, token, value = os.getpid(), running_job.set(self.job), None
+        running_job.set(self.job)
+        pid, value = os.getpid(), None
         try:
             if self._handling.around is None:
                 value = self._call_within_limit()
@@ -92,7 +99,6 @@ class Attempt:
             ending: Ending = to_result(value) if self._is_tracked else None
         except BaseException as error:
             ending = Failure.of(error)
-        running_job.reset(token)
         if os.getpid() != pid:
             _exit_forked_child(ending)
         return ending

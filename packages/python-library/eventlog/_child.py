@@ -30,7 +30,7 @@ _fork_lock = PerProcess(threading.Lock)  # keeps the child's end of a channel ou
 
 
 class Child:
-    """The kernel kills the process when the thread that started it ends, so use it on one thread, except for `kill`."""
+    """The process kills its group when the thread that started it ends, so use it on one thread, except for `kill`."""
 
     def __init__(self, queues: Sequence[Queue], handling: Handling, max_jobs: int | None) -> None:
         self._queues = queues

@@ -101,8 +101,8 @@ class _RemoteJob(Job):
 def serve(channel: Channel, parent: int, queues: Sequence[Queue], handling: Handling) -> NoReturn:
     status = 1
     try:
-        _core.die_with_parent()  # otherwise the job would continue here while another worker retries it
         os.setpgid(0, 0)  # Ctrl-C then reaches only the parent, which can kill this process with its descendants
+        _core.die_with_parent()  # otherwise the job would continue here while another worker retries it
         # A supervisor may send SIGTERM to all processes of the service, and the job must still finish.
         signal.signal(signal.SIGTERM, Handler(None, signal.getsignal(signal.SIGTERM) or signal.SIG_DFL))
         signal.set_wakeup_fd(-1)

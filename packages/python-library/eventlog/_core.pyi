@@ -142,7 +142,9 @@ class Hold:
     def give_back(self) -> None: ...
 
 OUTCOME_STATE_HEADER: str
+OUTCOME_TRIES_HEADER: str
 
+def redrive(log: Log, group: str, topic: str, /) -> int: ...
 def outcome_topic_of(group: str, /) -> str: ...
 
 class JobDescription:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from eventlog import _core
 from eventlog._errors import Closed, Error, logger
-from eventlog._outcomes import ENQUEUED_HEADER, ID_HEADER, NO_RESULT, Result
+from eventlog._outcomes import ENQUEUED_HEADER, NO_RESULT, Result
 from eventlog._time import Duration, to_seconds
 
 if TYPE_CHECKING:
@@ -32,7 +32,8 @@ class Job(_core.Record):
     @property
     def id(self) -> str:
         """Identifies the job for `Queue.job`. It is the same in every try, and after `Queue.redrive`."""
-        return self.headers.get(ID_HEADER, b"").decode(errors="replace") or self._stored_id()
+        jobs, hold = self._outcomes.jobs, self._hold
+        return jobs.id_at(self.partition, self.offset) if hold is None else jobs.id_of(hold)
 
     @property
     def tries(self) -> int:
@@ -68,11 +69,6 @@ class Job(_core.Record):
         """Returns a job that has not been started, without using a try."""
         self._held().give_back()
         self._hold = None
-
-    def _stored_id(self) -> str:
-        """The ID of this record, which differs from `id` after a redrive."""
-        jobs, hold = self._outcomes.jobs, self._hold
-        return jobs.id_at(self.partition, self.offset) if hold is None else jobs.id_of(hold)
 
     def _held(self) -> _core.Hold:
         if (hold := self._hold) is None:

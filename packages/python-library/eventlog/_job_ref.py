@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator
 from datetime import datetime
 from typing import Any, Generic, Literal, NamedTuple, TypeAlias, TypeVar, cast
 
 from eventlog import _core
 from eventlog._codec import decode_call, decode_value
 from eventlog._core import Record
-from eventlog._dead_letters import COUNT_HEADER, letters_of, position_of
 from eventlog._errors import Error, NoResult
 from eventlog._job import task_of
-from eventlog._outcomes import ENQUEUED_HEADER, ID_HEADER, TRIES_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
+from eventlog._outcomes import ENQUEUED_HEADER, TYPES_HEADER, UNSTORED_HEADER, Outcomes
 from eventlog._time import Duration, from_millis, to_timeout
-from eventlog._waiting import monotonic
+from eventlog._waiting import in_thread, monotonic
 
 _R = TypeVar("_R", covariant=True)
 
@@ -23,6 +20,9 @@ JobState: TypeAlias = Literal["delayed", "waiting", "running", "done", "dead", "
 """A job is "finished" if it is never delivered again and has no stored outcome, as after a plain `put`."""
 
 UNFINISHED = ("delayed", "waiting", "running")
+
+_FIRST_POLL_SECONDS = 0.002
+_LAST_POLL_SECONDS = 0.25
 
 
 class JobCounts(NamedTuple):
@@ -45,11 +45,6 @@ class JobRef(Generic[_R]):
         self._id = id
         self._record = record
 
-    @staticmethod
-    def at(outcomes: Outcomes, record: Record) -> JobRef[Any]:
-        original = record.headers.get(ID_HEADER, b"").decode(errors="replace")
-        return JobRef(outcomes, original or outcomes.jobs.id_at(record.partition, record.offset), record)
-
     def __repr__(self) -> str:
         return f"<JobRef {self._id}>"
 
@@ -70,16 +65,7 @@ class JobRef(Generic[_R]):
     @property
     def tries(self) -> int:
         """The deliveries so far, including a running one. 0 if the job is "cancelled" or "finished"."""
-        job = self._describe()
-        if job.state == "done":
-            return int(self._outcome(job).headers.get(TRIES_HEADER, 0))
-        if job.state != "dead":
-            return job.tries
-        position, tries = (self._outcomes.job_topic.name, job.partition, job.offset), 0
-        for letter in letters_of(self._outcomes):
-            if position_of(letter) == position:
-                tries = int(letter.headers.get(COUNT_HEADER, 0))
-        return tries
+        return self._describe().tries
 
     @property
     def due(self) -> datetime | None:
@@ -138,16 +124,27 @@ class JobRef(Generic[_R]):
         if job.state != "done":
             reason = job.outcome.decode(errors="replace")
             text = {"dead": f"is dead: {reason}", "cancelled": "was cancelled"}
-            raise NoResult(f"job {self._id} {text.get(job.state, 'has finished without storing its outcome')}")
+            why = text.get(job.state, "has finished without storing its outcome, or the outcome has expired")
+            raise NoResult(f"job {self._id} {why}")
         outcome = self._outcome(job)
-        if (why := outcome.headers.get(UNSTORED_HEADER)) is not None:
-            raise NoResult(f"job {self._id} is done, but its result was not stored: {why.decode(errors='replace')}")
+        if (cause := outcome.headers.get(UNSTORED_HEADER)) is not None:
+            raise NoResult(f"job {self._id} is done, but its result was not stored: {cause.decode(errors='replace')}")
         return cast(_R, decode_value(outcome.value, outcome.headers.get(TYPES_HEADER)))
+
+    async def wait(self, timeout: Duration | None = None) -> _R:
+        """`result` for asyncio. It polls the job's state, so it occupies no thread while it waits."""
+        import asyncio
+
+        deadline, pause = monotonic() + to_timeout(timeout), _FIRST_POLL_SECONDS
+        while (left := deadline - monotonic()) > 0 and (await in_thread(self._describe)).state in UNFINISHED:
+            await asyncio.sleep(min(pause, left))
+            pause = min(1.5 * pause, _LAST_POLL_SECONDS)
+        return await in_thread(self.result, 0)
 
     def cancel(self) -> bool:
         """Cancels a delayed or waiting job. Returns False if it is running, or has finished in another way."""
         self._outcomes.open()
-        return self._outcomes.jobs.cancel(self._describe().id)
+        return self._outcomes.jobs.cancel(self._id)
 
     def _await_end(self, deadline: float) -> _core.JobDescription:
         with self._outcomes.log.read(self._outcomes.open().name, start="end", until=None) as outcomes:
@@ -161,23 +158,15 @@ class JobRef(Generic[_R]):
         return job
 
     def _describe(self) -> _core.JobDescription:
-        """Describes the job's newest record, which a redrive has appended if there was one."""
-        jobs = self._outcomes.jobs
         try:
-            job = jobs.describe(self._id)
+            return self._outcomes.jobs.describe(self._id)
         except ValueError as error:
             raise Error(str(error), "UNKNOWN_JOB") from None
-        if job.state != "finished" or not job.outcome:
-            return job
-        for record in self._read(*json.loads(job.outcome)):  # see _redrive.py
-            if record.headers.get(ID_HEADER) == self._id.encode():
-                return jobs.describe(jobs.id_at(record.partition, record.offset))
-        raise self._deleted("record")
 
     def _stored(self) -> Record:
         if self._record is None:
             job = self._describe()
-            record = next(self._read(job.partition, job.offset, batch=1), None)
+            record = next(self._outcomes.job_topic._read(job.partition, job.offset, 1), None)
             if record is None or self._outcomes.jobs.id_at(record.partition, record.offset) != job.id:
                 raise self._deleted("record")
             self._record = record
@@ -188,9 +177,6 @@ class JobRef(Generic[_R]):
         if topic is None or (outcome := topic.latest(job.id)) is None:
             raise self._deleted("outcome")
         return outcome
-
-    def _read(self, partition: int, offset: int, batch: int = 100) -> Iterator[Record]:
-        return self._outcomes.job_topic._read(partition, offset, batch)
 
     def _deleted(self, what: str) -> Error:
         return Error(f"the {what} of job {self._id} has been deleted", "UNKNOWN_JOB")

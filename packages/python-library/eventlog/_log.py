@@ -133,21 +133,23 @@ class Log:
         topic: str,
         *,
         group: str | None = None,
-        tries: int = 20,
-        backoff: Duration = 1.0,
+        tries: int | None = None,
+        backoff: Duration | None = None,
         timeout: Duration | None = None,
         keep: Duration | None = None,
     ) -> Queue:
         """Opens a job queue, creating its topic if necessary. `group` defaults to the topic's name plus ".workers".
 
         A failed job is retried after `backoff`, which doubles with each failure, up to an hour. After `tries` attempts
-        it goes to the topic `<group>.dead-letters`. timeout: as for `consumer`. keep: finished jobs and their outcomes
+        it goes to the topic `<group>.dead-letters`. Both default to the values that this process has last passed for
+        this queue, or else to one second and 20. timeout: as for `consumer`. keep: finished jobs and their outcomes
         are deleted after at least this time, and unfinished jobs never. The log stores it; None changes nothing.
         """
         check_name(topic, "topic")
         group = f"{topic}.workers" if group is None else check_name(group, "group")
-        check_number(tries, "tries", 1, _MAX_TRIES)
-        pause, idle_timeout = to_backoff(backoff), to_timeout(timeout)
+        if tries is not None:
+            check_number(tries, "tries", 1, _MAX_TRIES)
+        pause, idle_timeout = None if backoff is None else to_backoff(backoff), to_timeout(timeout)
         retention = None if keep is None else to_seconds(keep, "keep")
         if retention is not None and retention < 0.001:
             raise ValueError(f"keep must be at least a millisecond, not {keep!r}")
@@ -160,6 +162,7 @@ class Log:
             Outcomes(jobs, group).keep(retention)
         warn_if_jobs_expire(self, topic, group)
         registry = self._queues[topic, group] = Registry.of(self._identity, topic, group)
+        registry.tries, registry.backoff = tries or registry.tries, pause or registry.backoff
         return Queue(jobs, group, registry, tries=tries, backoff=pause, timeout=idle_timeout)
 
     def run(
@@ -195,13 +198,13 @@ class Log:
     ) -> AbstractAsyncContextManager[None]:
         """Runs the tasks of the queues during an `async with` block, as `run` does, but on the caller's event loop.
 
-        Leaving the block waits for the running jobs. If the worker fails, it logs the error and restarts. It
-        handles no signals, and ignores the `timeout` of the queues.
+        Leaving the block waits for the running jobs. If the worker fails, it logs the error and restarts. A thread
+        whose task ignores its time limit is replaced. It handles no signals, and ignores the `timeout` of the queues.
         """
         from eventlog._working import working
 
         self._check_queues(queues)
-        capacity = Capacity(threads, concurrency=concurrency)
+        capacity = Capacity(threads, concurrency=concurrency, replaces_stuck_threads=True)
         return working(lambda loop: Run(queues, Handling(None, around, lambda: loop), capacity, math.inf))
 
     def write(self) -> Write:

@@ -4,15 +4,16 @@ import threading
 
 from eventlog import _core
 from eventlog._errors import closed
+from eventlog._registry import Retries
 from eventlog._retention import warn_if_jobs_expire
 from eventlog._topic import Topic
 
 
 class Membership:
-    def __init__(self, topic: Topic, group: str, tries: int, backoff: float) -> None:
+    def __init__(self, topic: Topic, group: str, retries: Retries) -> None:
         self._topic = topic
         self._group = group
-        self._retries = (tries, backoff)
+        self._retries = retries
         self._native: _core.Queue | None = None
         self._is_closed = False
         self._lock = threading.RLock()
@@ -26,7 +27,7 @@ class Membership:
                 log, topic = self._topic._log, self._topic.name
                 log._session.add_reader(self)
                 warn_if_jobs_expire(log, topic, self._group)
-                self._native = _core.Queue(log._native, topic, self._group, *self._retries)
+                self._native = _core.Queue(log._native, topic, self._group, self._retries.tries, self._retries.backoff)
             native = self._native
         if native is None or self._is_closed:
             self.close()  # it may have been closed while it joined

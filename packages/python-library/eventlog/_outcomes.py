@@ -1,6 +1,6 @@
 """The outcomes of a queue's jobs: a compacted topic with one record for each finished job, keyed by the job's ID.
 
-The library writes the outcomes of dead and cancelled jobs, and this package writes those of done and redriven jobs.
+The library writes the outcomes of dead and cancelled jobs, and this package writes those of done jobs.
 The topic does not exist until the application needs an outcome.
 """
 
@@ -19,12 +19,10 @@ from eventlog._topic import Topic
 if TYPE_CHECKING:
     from eventlog._job import Job
 
-# Headers of a job.
-ENQUEUED_HEADER = "__job.enqueued"  # in Unix milliseconds; only a job with this header stores its result
-ID_HEADER = "__job.id"  # the original ID of a redriven job
+# A header of a job, in Unix milliseconds. Only a job with this header stores its result.
+ENQUEUED_HEADER = "__job.enqueued"
 
 # Headers of the outcome "done".
-TRIES_HEADER = "tries"
 TYPES_HEADER = "types"  # see _codec.py
 UNSTORED_HEADER = "unstored"  # why the result is missing
 
@@ -92,17 +90,15 @@ class Outcomes:
         if topic is not None and not is_same_retention(settings_of(self.log, topic.name).retention, seconds):
             self.log.alter_topic(topic.name, retention=seconds, configs=_cleanup(seconds))
 
-    def appends_for(self, job: Job, result: Result) -> list[tuple[_core.Topic, _core.Draft]]:
-        """Returns the records that the write that accepts the job must append."""
-        topic = self.open()._native
-        headers = {_core.OUTCOME_STATE_HEADER: "done", TRIES_HEADER: str(job.tries), **result.headers}
-        keys = {job.id, job._stored_id()}
-        return [(topic, _core.Draft(result.value, key, headers, None, None, None)) for key in keys]
+    def append_for(self, job: Job, result: Result) -> tuple[_core.Topic, _core.Draft]:
+        """Returns the record that the write that accepts the job must append."""
+        headers = {_core.OUTCOME_STATE_HEADER: "done", _core.OUTCOME_TRIES_HEADER: str(job.tries), **result.headers}
+        return self.open()._native, _core.Draft(result.value, job.id, headers, None, None, None)
 
     def accept(self, job: Job, result: Result) -> None:
         """Accepts the job and stores its result, atomically."""
         try:
-            _core.write(self.log._native, self.appends_for(job, result), [], [], [job._held()])
+            _core.write(self.log._native, [self.append_for(job, result)], [], [], [job._held()])
         except Error as error:
             if error.reason != "RECORD_TOO_LARGE" or UNSTORED_HEADER in result.headers:
                 raise

@@ -18,8 +18,7 @@ from eventlog._membership import Membership
 from eventlog._outcomes import Outcomes
 from eventlog._per_process import PerProcess
 from eventlog._reader import Reader
-from eventlog._redrive import redrive
-from eventlog._registry import Definition, Registry
+from eventlog._registry import Definition, Registry, Retries
 from eventlog._schedule import parse_schedule
 from eventlog._task import Task
 from eventlog._time import Duration, from_millis, to_backoff, to_delay, to_seconds, to_timeout
@@ -40,17 +39,16 @@ class Queue(Reader):
     """
 
     def __init__(
-        self, topic: Topic, group: str, registry: Registry, *, tries: int, backoff: float, timeout: float
+        self, topic: Topic, group: str, registry: Registry, *, tries: int | None, backoff: float | None, timeout: float
     ) -> None:
         self._topic = topic
         self._group = group
-        self._tries = tries
-        self._backoff = backoff
+        self._retries = retries = Retries(registry, tries, backoff)
         self._timeout = timeout
         self._registry = registry
         self._own_tasks: dict[str, Definition] = {}
         self._outcomes = Outcomes(topic, group)
-        self._new_membership = partial(Membership, topic, group, tries, backoff)
+        self._new_membership = partial(Membership, topic, group, retries)
         self._membership = PerProcess(self._new_membership)  # for loops and `take`
         self._runs: set[Membership] = set()
         self._is_closed = False
@@ -180,10 +178,10 @@ class Queue(Reader):
         check_choice(state, "state", *UNFINISHED, None)
         check_number(limit, "limit", 1)
         last = after if after is None or isinstance(after, JobRef) else self.job(after)
-        found = self._outcomes.jobs.list(state, limit, "" if last is None else last._describe().id)
+        found = self._outcomes.jobs.list(state, limit, "" if last is None else last.id)
         records = (next(self._topic._read(job.partition, job.offset, 1), None) for job in found)
         return [
-            JobRef.at(self._outcomes, record)
+            JobRef(self._outcomes, job.id, record)
             for job, record in zip(found, records, strict=True)
             if record is not None and record.offset == job.offset  # unless retention has just deleted it
         ]
@@ -202,7 +200,10 @@ class Queue(Reader):
         Their tries start again. A job that fails again during the call stays a dead letter. Raises `Error`
         ("GROUP_ACTIVE") while another redrive is running.
         """
-        return redrive(self._outcomes)
+        outcomes = self._outcomes
+        if f"{outcomes.group}.dead-letters" in outcomes.log.topics():
+            outcomes.open()  # only a group that records outcomes keeps its IDs
+        return _core.redrive(outcomes.log._native, outcomes.group, self._topic.name)
 
     def __iter__(self) -> Iterator[Job]:
         try:
@@ -264,15 +265,15 @@ class Queue(Reader):
 
     def _check_settings(self, task: Definition) -> None:
         """The library enforces the queue's settings, also after a crash. A task can only be stricter."""
-        if task.tries is not None and task.tries > self._tries:
+        if task.tries is not None and task.tries > self._retries.tries:
             raise ValueError(
-                f"the task {task.name} has tries={task.tries}, but its queue allows only {self._tries}: "
+                f"the task {task.name} has tries={task.tries}, but its queue allows only {self._retries.tries}: "
                 "pass the largest number to Log.queue"
             )
-        if task.backoff is not None and task.backoff < self._backoff:
+        if task.backoff is not None and task.backoff < self._retries.backoff:
             raise ValueError(
-                f"the task {task.name} has backoff={task.backoff:g}, but its queue waits at least {self._backoff:g} s: "
-                "pass the shortest backoff to Log.queue"
+                f"the task {task.name} has backoff={task.backoff:g}, but its queue waits at least "
+                f"{self._retries.backoff:g} s: pass the shortest backoff to Log.queue"
             )
 
 

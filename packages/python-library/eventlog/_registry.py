@@ -1,4 +1,4 @@
-"""The tasks of a queue. All `Queue` objects of a process with the same log, topic and group share them."""
+"""The tasks and retry settings of a queue, shared by a process's `Queue` objects with one log, topic and group."""
 
 from __future__ import annotations
 
@@ -29,6 +29,8 @@ class Definition(NamedTuple):
 
 class Registry:
     def __init__(self) -> None:
+        self.tries = 20  # these two are the last values that a call of `Log.queue` has passed
+        self.backoff = 1.0
         self._tasks: dict[str, tuple[Definition, Sessions]] = {}
 
     @staticmethod
@@ -58,6 +60,23 @@ class Registry:
 
     def all(self) -> dict[str, Definition]:
         return {name: task for name, (task, log) in self._tasks.copy().items() if not log.is_closed}
+
+
+class Retries:
+    """The retry settings of one `Queue` object. Those that it lacks follow the registry, in any import order."""
+
+    def __init__(self, registry: Registry, tries: int | None, backoff: float | None) -> None:
+        self._registry = registry
+        self._tries = tries
+        self._backoff = backoff
+
+    @property
+    def tries(self) -> int:
+        return self._tries or self._registry.tries
+
+    @property
+    def backoff(self) -> float:
+        return self._backoff or self._registry.backoff
 
 
 _registries: WeakValueDictionary[tuple[Hashable, str, str], Registry] = WeakValueDictionary()

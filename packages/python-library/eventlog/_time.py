@@ -10,6 +10,7 @@ MAX_BACKOFF = 3600.0
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
+_MAX_MILLIS = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _MILLISECOND
 
 
 def to_seconds(duration: Duration, name: str) -> float:
@@ -40,7 +41,7 @@ def to_delay(duration: Duration) -> float:
 def to_due_time(time: datetime) -> datetime:
     """Rounds up to the log's precision, so that a job is never early. Any time in the past is due immediately."""
     millis = to_millis(time)
-    return from_millis(max(millis + (time.microsecond % 1000 > 0), 0))
+    return from_millis(min(max(millis + (time.microsecond % 1000 > 0), 0), _MAX_MILLIS))
 
 
 def to_millis(time: datetime) -> int:

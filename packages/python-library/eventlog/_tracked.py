@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 from itertools import count
 from typing import TYPE_CHECKING, Any
 
 from eventlog._core import Draft, Record
 from eventlog._errors import Conflict, Error
-from eventlog._job import TASK_HEADER
+from eventlog._job import TASK_HEADER, Job
 from eventlog._job_ref import UNFINISHED, JobRef
 from eventlog._outcomes import ENQUEUED_HEADER
 from eventlog._retention import settings_of
@@ -42,15 +43,15 @@ class TrackedJob:
                 continue
         return draft
 
-    def prepare(self) -> Draft | JobRef[Any]:
-        """Returns the record to append, or the unfinished job with the same key."""
+    def prepare(self, finishing: Sequence[Job] = ()) -> Draft | JobRef[Any]:
+        """Returns the record to append, or the unfinished job with the same key. The write finishes `finishing`."""
         outcomes, version = self._queue._outcomes, None
         outcomes.open()
         if self._key is None:
             self._partition = next(_next_partition) % self.topic.partitions
         elif (last := self._latest(self._key)) is None:
             version = NEW
-        elif (ref := self._unfinished(last)) is not None:
+        elif (ref := self._unfinished(last)) is not None and not any(self._is_same(ref, job) for job in finishing):
             return ref
         else:
             version = last.offset
@@ -64,9 +65,13 @@ class TrackedJob:
         outcomes = self._queue._outcomes
         return JobRef(outcomes, outcomes.jobs.id_at(self._partition or 0, offset))
 
+    def _is_same(self, ref: JobRef[Any], job: Job) -> bool:
+        return job._outcomes.group == self._queue._outcomes.group and job.id == ref.id
+
     def _unfinished(self, record: Record) -> JobRef[Any] | None:
         try:
-            ref = JobRef.at(self._queue._outcomes, record)
+            outcomes = self._queue._outcomes
+            ref: JobRef[Any] = JobRef(outcomes, outcomes.jobs.id_at(record.partition, record.offset), record)
             return ref if ref.state in UNFINISHED else None
         except Error as error:
             if error.reason != "UNKNOWN_JOB":  # retention has just deleted it

@@ -14,12 +14,18 @@ from contextlib import suppress
 from contextvars import ContextVar
 from functools import partial
 from types import BuiltinFunctionType
-from typing import ParamSpec, TypeVar
+from typing import TYPE_CHECKING, ParamSpec, TypeVar
 
 from eventlog._errors import logger
+from eventlog._per_process import PerProcess
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+
+_MAX_THREADS = 32  # of `in_thread`; concurrent writes share an fsync
 
 monotonic: Callable[[], float] = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
 """The clock of all timeouts. Unlike `time.monotonic`, it continues while freezegun has stopped the time."""
@@ -87,12 +93,22 @@ async def wait_async(fd: int, deadline: float) -> None:
         os.close(own)
 
 
+def _new_executor() -> "Executor":
+    """Not the event loop's default executor, whose few threads the application may occupy with long waits."""
+    from concurrent.futures import ThreadPoolExecutor
+
+    return ThreadPoolExecutor(_MAX_THREADS, thread_name_prefix="eventlog-call")
+
+
+_executor = PerProcess(_new_executor).get
+
+
 async def in_thread(function: Callable[_P, _R], *args: _P.args, **kwargs: _P.kwargs) -> _R:
     """Runs a call on a thread. A cancelled task still waits for it, or it would not know what was done."""
     import asyncio
 
     limit = WaitLimit()
-    call = asyncio.get_running_loop().run_in_executor(None, limit.run, partial(function, *args, **kwargs))
+    call = asyncio.get_running_loop().run_in_executor(_executor(), limit.run, partial(function, *args, **kwargs))
     try:
         await asyncio.wait([call])
     except asyncio.CancelledError:

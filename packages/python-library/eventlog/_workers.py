@@ -38,6 +38,7 @@ class Capacity(NamedTuple):
     processes: int | None = None
     concurrency: int | None = None
     max_jobs: int | None = None
+    replaces_stuck_threads: bool = False  # otherwise a task that ignores its time limit ends the run
 
     def check(self) -> None:
         check_number(self.threads, "threads", 1, 10_000)
@@ -79,6 +80,8 @@ class Run:
         self._async_jobs: AsyncJobs | None = None
         self._children: list[Child] = []
         self._running: dict[Attempt, int | None] = {}  # with its crash note
+        self._stuck: set[Attempt] = set()  # with `replaces_stuck_threads`: the running jobs that have been reported
+        self._stuck_lock = threading.Lock()
         self._users = 1  # the worker threads, and the calling thread until it has started them
         self._users_lock = threading.Lock()
         self._has_ended = threading.Event()
@@ -172,15 +175,17 @@ class Run:
                 Child(self._queues, self._handling, self._capacity.max_jobs) for _ in range(self._threads)
             ]
         for number in range(self._threads):
-            child = self._children[number] if self._children else None
-            thread = threading.Thread(target=self._work, args=[child], name=f"eventlog-worker-{number}", daemon=True)
-            with self._users_lock:
-                self._users += 1
-            try:
-                thread.start()
-            except RuntimeError:  # too many threads
-                self._leave()
-                raise
+            self._start_thread(str(number), self._children[number] if self._children else None)
+
+    def _start_thread(self, name: str, child: Child | None) -> None:
+        thread = threading.Thread(target=self._work, args=[child], name=f"eventlog-worker-{name}", daemon=True)
+        with self._users_lock:
+            self._users += 1
+        try:
+            thread.start()
+        except RuntimeError:  # too many threads
+            self._leave()
+            raise
 
     def _supervise(self, ticks: Ticks | None, shutdown: Shutdown | None) -> None:
         until_tick = 0.0
@@ -203,17 +208,26 @@ class Run:
         return True
 
     def _are_all_jobs_stuck(self) -> bool:
-        """Enforces time limits. A thread cannot be killed, so a job that ignores its limit ends the run."""
+        """Enforces time limits. Returns whether the run is stopping, and waits only for jobs that ignore theirs."""
         running = self._running.copy()
         stuck = [attempt for attempt in running if (limit := attempt.limit) is not None and limit.enforce()]
-        if stuck and self._failure is None:
-            message = (
-                f"{', '.join(attempt.name for attempt in stuck)} is still running {GRACE_SECONDS:g} s after "
-                "its time limit and cannot be interrupted; with processes=, the worker would kill it and continue"
-            )
+        if self._capacity.replaces_stuck_threads:
+            for attempt in stuck:
+                self._replace_thread(attempt)
+        elif stuck and self._failure is None:
+            message = f"{_describe_stuck(stuck)}; with processes=, the worker would kill it and continue"
             logger.error("%s", message)
             self._fail(Error(message, "TIMED_OUT"))
-        return bool(stuck) and len(stuck) == len(running)
+        return self._is_stopping and bool(stuck) and len(stuck) == len(running)
+
+    def _replace_thread(self, attempt: Attempt) -> None:
+        with self._stuck_lock:
+            if attempt in self._stuck or attempt not in self._running:
+                return
+            self._stuck.add(attempt)
+            if not (attempt.is_async and self._async_jobs is not None):
+                self._start_thread("replacement", None)
+        logger.error("%s; it is retried when it returns", _describe_stuck([attempt]))
 
     # --- the other threads
 
@@ -256,7 +270,16 @@ class Run:
         self._finish(attempt, ending)
         if isinstance(ending, Failure) and isinstance(ending.error, KeyboardInterrupt):
             raise ending.error  # under gevent, Ctrl-C interrupts whichever greenlet is running
-        return True
+        return not self._forget_stuck(attempt)  # its thread has been replaced
+
+    def _forget_stuck(self, attempt: Attempt) -> bool:
+        """Call it after `_finish`. Returns whether the job was stuck."""
+        if attempt.time_limit is None:
+            return False
+        with self._stuck_lock:
+            was_stuck = attempt in self._stuck
+            self._stuck.discard(attempt)
+        return was_stuck
 
     def _finish(self, attempt: Attempt, ending: Ending) -> None:
         attempt.limit = None
@@ -272,6 +295,7 @@ class Run:
         except BaseException as failure:
             self._fail(failure)
         finally:
+            self._forget_stuck(attempt)
             self._dispatcher.end_async()
 
     def _fail(self, failure: BaseException) -> None:
@@ -293,3 +317,8 @@ class Run:
         self._dispatcher.await_async_jobs()
         async_jobs.close()
         self._has_ended.set()
+
+
+def _describe_stuck(attempts: Sequence[Attempt]) -> str:
+    names = ", ".join(attempt.name for attempt in attempts)
+    return f"{names} is still running {GRACE_SECONDS:g} s after its time limit and cannot be interrupted"

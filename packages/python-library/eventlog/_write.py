@@ -125,11 +125,11 @@ class Write:
             await in_thread(self._write)
 
     def _write(self) -> None:
-        appends = [(topic, _to_draft(record)) for topic, record in self._appends]
+        appends = [(topic, _to_draft(record, self._jobs)) for topic, record in self._appends]
         for job in self._jobs:
             job._held()  # raises unless this process holds it
             if is_tracked(job):
-                appends += job._outcomes.appends_for(job, NO_RESULT)
+                appends.append(job._outcomes.append_for(job, NO_RESULT))
         # No variable refers to the holds, because an exception's traceback would then keep the jobs from being retried.
         offsets = _core.write(
             self._log._native, appends, self._expectations, self._records, [job._held() for job in self._jobs]
@@ -150,8 +150,8 @@ class Write:
         return topic._native
 
 
-def _to_draft(record: _core.Draft | TrackedJob) -> _core.Draft:
-    draft = record.prepare() if isinstance(record, TrackedJob) else record
+def _to_draft(record: _core.Draft | TrackedJob, finishing: list[Job]) -> _core.Draft:
+    draft = record.prepare(finishing) if isinstance(record, TrackedJob) else record
     if isinstance(draft, JobRef):
         raise Conflict(f"the unfinished job {draft.id} has the same unique string", "CONFLICT")
     return draft

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "eventlog/job_queue.h"
+#include "eventlog/redrive.h"
+#include "log.h"
 #include "queue.h"
 
 namespace eventlog::python {
@@ -30,6 +32,10 @@ std::vector<JobDescription> ListJobs(const JobQueue& jobs, const std::optional<s
 nb::tuple CountJobs(const JobQueue& jobs) {
   const JobCounts counts = Run([&] { return jobs.Count(); });
   return nb::make_tuple(counts.delayed, counts.waiting, counts.running);
+}
+
+int64_t RedriveJobs(OpenLog& open, const std::string& group, const std::string& topic) {
+  return Run([&] { return Redrive(&open.log, {.group = group, .topic = topic}); }).moved;
 }
 
 void BindJobDescription(nb::module_& module) {
@@ -55,6 +61,8 @@ void BindJobDescription(nb::module_& module) {
 
 void BindJobs(nb::module_& module) {
   module.attr("OUTCOME_STATE_HEADER") = ToText(JobQueue::kStateHeader);
+  module.attr("OUTCOME_TRIES_HEADER") = ToText(JobQueue::kDeliveryCountHeader);
+  module.def("redrive", RedriveJobs);
   module.def("outcome_topic_of",
              [](const std::string& group) { return JobQueue::OutcomeTopicOf(group); });
   BindJobDescription(module);

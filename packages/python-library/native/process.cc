@@ -66,9 +66,20 @@ void ReportCrashes() {
   }
 }
 
-// The kernel kills this process when the thread that forked it ends.
+void KillProcessGroup(int /*signal*/) { std::ignore = kill(-getpid(), SIGKILL); }
+
+// Kills the process group that this process leads, when the thread that forked it ends. With
+// SIGKILL as the parent-death signal, the subprocesses of a task would survive.
 void DieWithParent() {
-  if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0) return;
+  const int number = SIGRTMAX - 2;  // applications use the lowest real-time signals
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, number);
+  if (std::signal(number, KillProcessGroup) != SIG_ERR &&
+      pthread_sigmask(SIG_UNBLOCK, &signals, nullptr) == 0 &&
+      prctl(PR_SET_PDEATHSIG, number) == 0) {
+    return;
+  }
   PyErr_SetFromErrno(PyExc_OSError);
   throw nb::python_error();
 }

@@ -59,9 +59,9 @@ def options() -> str:
 This page lists every options struct, generated from the headers. [options.md](../options.md) covers the most common
 options and explains how to set them.
 """
-    # Match a struct's comment, name and body, and a field's comment, type, name and initializer.
+    # Match a struct's comment, name and body, and a field's comment, type, name, initializer and trailing comment.
     struct = r"((?:^//.*\n)+)struct (\w+(?:Options|Tuning)) {\n((?:  .*\n)+)"
-    field = r"((?:^  //.*\n)+)  (.+) (\w+) = (.+);"
+    field = r"((?:^  //.*\n)*)^  (\w.*?) (\w+) = (.+?);(?: +// (.+))?$"
     # What a comment may end with: "Default 1 s; 1 ms to 1 h.", "Default false."
     default_and_limits = r" Default ([^:;.]+)(?:; ([^.]+))?\.$"
     enums = enumerators()
@@ -69,8 +69,8 @@ options and explains how to set them.
         for about, name, body in re.findall(struct, path.read_text(), re.MULTILINE):
             page += f"\n## {name}\n\n{prose(about)} Declared in [{path.name}](../../{path.relative_to(ROOT)}).\n"
             page += "\n| option | default | values | description |\n|---|---|---|---|\n"
-            for comment, kind, option, initializer in re.findall(field, body, re.MULTILINE):
-                what = prose(comment)
+            for comment, kind, option, initializer, trailing in re.findall(field, body, re.MULTILINE):
+                what = prose(comment) if comment else f"{trailing[0].upper()}{trailing[1:]}."
                 stated = re.search(default_and_limits, what)
                 default, limits = stated.groups() if stated else (default_of(kind, initializer), None)
                 values = limits or enums.get(kind, "")

@@ -140,7 +140,7 @@ TEST_CASE("a job that a guest reads before the owner has published it counts as 
   const internal::LocalMutations& mutations = state->engine()->local_mutations();
   CHECK(Must(mutations.ListJobs({"w", 0, 0, 1, 1}, *state)) ==
         std::vector<internal::JobRange>{{0, 1}});
-  CHECK(Must(mutations.CancelJobs("w", state, 0, {{0, 0}})) == 0);
+  CHECK(Must(mutations.CancelJobs("w", state, 0, {{0, "id"}})) == 0);
 }
 
 }  // namespace

@@ -152,6 +152,34 @@ def test_a_unique_job_is_stored_once_until_it_is_finished(log: Log) -> None:
     assert second.args == [5] and second.cancel() and task.options(unique="ann").put(6).args == [6]
 
 
+def test_a_unique_job_can_enqueue_its_successor_in_the_write_that_finishes_it(log: Log) -> None:
+    jobs = log.queue("jobs", tries=1, timeout=0)
+
+    @jobs.task
+    def poll() -> None:
+        with log.write() as write:
+            write.put(poll.options(unique="feed", at=datetime.max.replace(tzinfo=UTC))).done(eventlog.current_job())
+
+    first = poll.options(unique="feed").put()
+    jobs.run()
+    assert (first.state, poll.options(unique="feed").put().state, jobs.counts()) == ("done", "delayed", (1, 0, 0))
+
+
+def test_asyncio_calls_do_not_need_the_default_executor(log: Log) -> None:
+    jobs = log.queue("jobs")
+    double = jobs.task(name="f")(lambda number: 2 * number)
+
+    async def main() -> None:
+        await asyncio.get_running_loop().shutdown_default_executor()
+        ref = await double.options().send(21)
+        with pytest.raises(TimeoutError, match="still waiting"):
+            await ref.wait(0.01)
+        async with log.working(jobs):
+            assert await ref.wait() == 42
+
+    asyncio.run(asyncio.wait_for(main(), LONG))
+
+
 def test_unique_jobs_in_several_partitions_need_a_key_index(log: Log) -> None:
     log.topic("plain", partitions=4)
     with pytest.raises(ValueError, match="key_index=True"):

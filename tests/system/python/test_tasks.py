@@ -120,7 +120,15 @@ def test_tries_of_a_task_include_deliveries_that_were_lost(log: Log) -> None:
 def test_run_rejects_a_task_that_needs_more_tries_than_the_running_queue_has(log: Log) -> None:
     log.queue("jobs", tries=50).task(name="f", tries=30)(print)
     with pytest.raises(ValueError, match="tries=30, but its queue allows only 20"):
-        log.queue("jobs").run()
+        log.queue("jobs", tries=20).run()
+
+
+@pytest.mark.parametrize("is_opened_first", [True, False])
+def test_a_queue_object_without_retry_settings_uses_those_of_the_others(log: Log, is_opened_first: bool) -> None:
+    worker = log.queue("jobs", timeout=0) if is_opened_first else None
+    log.queue("jobs", tries=1).task(name="f")(lambda: 1 / 0).put()
+    (worker or log.queue("jobs", timeout=0)).run()
+    assert dead_reasons(log) == ["ZeroDivisionError: division by zero"]
 
 
 def test_a_queue_joins_its_group_at_the_first_take(log: Log) -> None:

@@ -168,9 +168,18 @@ def test_a_signal_to_the_whole_service_lets_the_job_finish(directory: Path, proc
         assert (log.lag("jobs.workers"), has_ended(child)) == (0, True)
 
 
-def test_children_die_with_their_worker(processes: Processes) -> None:
-    code = "jobs.put('x'); jobs.run(lambda job: (print(os.getpid()), time.sleep(1000)), processes=1)"
-    worker = start(processes, code)
-    child = int(worker.line())
+def test_children_and_their_subprocesses_die_with_their_worker(processes: Processes) -> None:
+    worker = start(
+        processes,
+        """
+        import subprocess
+        def work(job):
+            print(os.getpid(), subprocess.Popen(['sleep', '1000']).pid)
+            time.sleep(1000)
+        jobs.put('x')
+        jobs.run(work, processes=1)
+        """,
+    )
+    pids = [int(pid) for pid in worker.line().split()]
     worker.kill()
-    eventually(lambda: has_ended(child))
+    eventually(lambda: all(map(has_ended, pids)))

@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import AsyncIterator, Generator, Iterator
 from contextlib import asynccontextmanager, contextmanager
+from contextvars import ContextVar
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -240,6 +241,62 @@ def test_working_runs_tasks_on_the_callers_loop_and_waits_for_them(log: Log) -> 
         assert loops == [asyncio.get_running_loop()] * 3 and log.lag("jobs.workers") == 0
 
     asyncio.run(asyncio.wait_for(main(), LONG))
+
+
+def test_working_replaces_the_thread_of_a_stuck_task(
+    log: Log, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr("eventlog._time_limit.GRACE_SECONDS", 0.01)
+    jobs, lock = log.queue("jobs", tries=1), threading.Lock()
+    stuck = jobs.task(name="stuck", time_limit=0.5)(lambda: lock.acquire(timeout=LONG))
+    thread_name = jobs.task(name="next")(lambda: threading.current_thread().name)
+
+    async def main() -> None:
+        async with log.working(jobs):
+            with lock:
+                ref = await stuck.options().send()
+                assert await (await thread_name.options().send()).wait() == "eventlog-worker-replacement"
+                assert ref.state == "running"
+            with pytest.raises(eventlog.NoResult, match="TimeLimitExceeded"):
+                await ref.wait()
+
+    asyncio.run(asyncio.wait_for(main(), LONG))
+    assert caplog.text.count("(stuck) is still running") == 1 and "the worker has failed" not in caplog.text
+
+
+def test_a_job_does_not_see_the_context_variables_of_an_earlier_one(log: Log) -> None:
+    jobs, user, seen = log.queue("jobs", timeout=0), ContextVar[object]("user", default=None), list[object]()
+
+    @jobs.task
+    def log_in(name: str) -> None:
+        seen.append(user.get())
+        user.set(name)
+
+    @jobs.task
+    async def check() -> None:
+        seen.append(user.get())
+
+    log_in.put("ann")
+    log_in.put("bob")
+    check.put()
+    jobs.run()
+    assert seen == [None] * 3
+
+
+def test_a_rejection_in_a_task_group_is_not_retried(log: Log) -> None:
+    jobs = log.queue("jobs", timeout=0)
+
+    async def reject() -> None:
+        raise eventlog.Reject("never")
+
+    @jobs.task
+    async def in_group() -> None:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(reject())
+
+    in_group.put()
+    jobs.run()
+    assert dead_reasons(log) == ["never"]
 
 
 def test_working_raises_at_the_start_but_restarts_later(

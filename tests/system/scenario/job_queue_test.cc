@@ -1,4 +1,5 @@
-// Tests of JobQueue, of giving jobs back, and of jobs that are delayed or deleted by retention.
+// Tests of JobQueue, of redrives, of giving jobs back, and of jobs that are delayed or deleted by
+// retention.
 #include <set>
 #include <string>
 #include <thread>
@@ -47,6 +48,10 @@ struct Jobs {
     REQUIRE(worker.Poll(absl::ZeroDuration(), job).ToString() == "OK");
     return job->empty() ? "" : std::string((*job)[0].value());
   }
+  void RejectAll() {
+    for (ConsumerRecords job; !Take(&job).empty();) REQUIRE(worker.Reject(job[0], "bad").ok());
+  }
+  int64_t RedriveAll() { return Redrive(&log, {.group = "w"}).value().moved; }
   std::string_view StateOf(const std::string& id) const {
     return JobStateName(queue.Describe(id).value().state);
   }
@@ -90,6 +95,7 @@ TEST_CASE("Describe follows a job from its append to its outcome", "[scenario]")
     REQUIRE(jobs.worker.Reject(job[0], "bad").ok());
     CHECK(jobs.StateOf(id) == "dead");
     CHECK(jobs.queue.Describe(id)->outcome == "bad");
+    CHECK(jobs.queue.Describe(id)->delivery_count == 2);
   }
   SECTION("done") {
     jobs.RecordOutcomes();
@@ -250,6 +256,85 @@ TEST_CASE("a read-only log counts jobs, and cannot cancel them", "[scenario]") {
   const JobQueue queue = JobQueue::Open(reader.OpenTopic("jobs").value(), "w").value();
   CHECK(queue.Count().value() == JobCounts{.waiting = 1, .running = 1});
   CHECK(ReasonOf(queue.Cancel(id).status()) == ErrorReason::kReadOnly);
+}
+
+TEST_CASE("a job keeps its ID across redrives and restarts", "[scenario]") {
+  Jobs jobs(World::kMemoryFileSystem, {.partitions = 2});
+  const bool dies_without_outcomes = GENERATE(false, true);
+  if (!dies_without_outcomes) jobs.RecordOutcomes();
+  std::set<std::string> ids;
+  for (int i = 0; i < 5; ++i) ids.insert(jobs.Put("job"));
+  for (int round = 0; round < 2; ++round) {
+    jobs.StartWorker();
+    jobs.RejectAll();
+    jobs.RecordOutcomes();
+    CHECK(jobs.RedriveAll() == 5);
+    jobs.Open();
+    std::set<std::string> listed;
+    for (JobFilter page = {.limit = 1}; !jobs.queue.List(page)->empty();) {
+      page.after = jobs.queue.List(page)->front().id;
+      REQUIRE(listed.insert(page.after).second);
+      CHECK(jobs.StateOf(page.after) == "waiting");
+    }
+    CHECK(listed == ids);
+  }
+  const std::string cancelled = ids.extract(ids.begin()).value();
+  CHECK(jobs.queue.Cancel(cancelled).value());
+  CHECK(jobs.StateOf(cancelled) == "cancelled");
+  jobs.StartWorker();
+  ConsumerRecords job;
+  REQUIRE(jobs.Take(&job) == "job");
+  const std::string accepted = ids.extract(jobs.queue.IdOf(job[0])).value();
+  CHECK(jobs.StateOf(accepted) == "running");
+  REQUIRE(jobs.worker.Accept(job[0]).ok());
+  CHECK(jobs.StateOf(accepted) == "finished");
+  jobs.RejectAll();
+  for (const std::string& id : ids) CHECK(jobs.StateOf(id) == "dead");
+}
+
+TEST_CASE("a redriven record is a new job for other groups and in a recreated topic",
+          "[scenario]") {
+  Jobs jobs(AnyWorld());
+  jobs.RecordOutcomes();
+  const std::string id = jobs.Put("job");
+  jobs.StartWorker();
+  jobs.RejectAll();
+  SECTION("another group") {
+    REQUIRE(jobs.RedriveAll() == 1);
+    const JobQueue other = JobQueue::Open(jobs.topic, "other").value();
+    CHECK(other.IdAt(0, 1).value() != id);
+    CHECK(other.Describe(id)->offset == 0);
+    CHECK(jobs.queue.Describe(id)->offset == 1);
+  }
+  SECTION("a recreated topic") {
+    REQUIRE(jobs.log.DeleteTopic("jobs").ok());
+    const JobQueue queue = JobQueue::Open(jobs.log.OpenTopic("jobs").value(), "w").value();
+    REQUIRE(jobs.RedriveAll() == 1);
+    const std::string redriven = queue.IdAt(0, 0).value();
+    CHECK(redriven != id);
+    CHECK(queue.Describe(redriven)->state == JobState::kWaiting);
+  }
+}
+
+TEST_CASE("a redrive without outcomes adds no header, and can select one topic", "[scenario]") {
+  Jobs jobs(AnyWorld());
+  CHECK(jobs.RedriveAll() == 0);
+  CHECK(ReasonOf(Redrive(&jobs.log, {}).status()) == ErrorReason::kInvalidOption);
+  CHECK(ReasonOf(Redrive(&jobs.log, {.group = "w", .dead_letter_topic = "typo"}).status()) ==
+        ErrorReason::kUnknownTopic);
+  jobs.Put("job");
+  jobs.StartWorker();
+  jobs.RejectAll();
+  std::vector<int64_t> kept;
+  const auto note = [&kept](const TopicPartitionOffset& letter, const absl::Status&) {
+    kept.push_back(letter.offset);
+  };
+  CHECK(Redrive(&jobs.log, {.group = "w", .topic = "other", .on_kept = note})->kept == 1);
+  CHECK(kept == std::vector<int64_t>{1});
+  CHECK(Redrive(&jobs.log, {.group = "w", .topic = "jobs"})->moved == 1);
+  ConsumerRecords job;
+  REQUIRE(jobs.Take(&job) == "job");
+  CHECK(job[0].headers().empty());
 }
 
 TEST_CASE("GiveBack uses no attempt, also across a restart", "[scenario]") {

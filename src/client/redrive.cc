@@ -1,0 +1,211 @@
+#include "eventlog/redrive.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "client/handle_access.h"
+#include "client/redriven_jobs.h"
+#include "engine/topic_state.h"
+#include "eventlog/dead_letter.h"
+#include "eventlog/job_queue.h"
+#include "eventlog/status_macros.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1 {
+namespace {
+
+// Unlike Log::OpenTopic, never creates the topic.
+absl::StatusOr<Topic> OpenExistingTopic(Log* log, std::string_view name) {
+  EVENTLOG_RETURN_IF_ERROR(log->DescribeTopic(name).status());
+  return log->OpenTopic(name);
+}
+
+// Checks that the topic `letters` is a dead-letter topic, and contains no dead letters of groups
+// other than `group`. The check is needed because several queues may use the same dead-letter
+// topic, and because the user may have named an ordinary topic by mistake.
+absl::Status CheckDeadLetterTopic(const std::string& group, const std::string& letters, Log* log) {
+  EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
+                            log->NewConsumer({.topics = {letters}, .until = OffsetSpec::Latest()}));
+  ConsumerRecords records;
+  bool has_letters = false;
+  bool has_records = false;
+  do {
+    EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
+    has_records = has_records || !records.empty();
+    for (const RecordView& letter : records) {
+      has_letters = has_letters || letter.headers().Last(DeadLetter::kTopic).has_value();
+      const auto other = letter.headers().Last(DeadLetter::kGroup);
+      if (!other.has_value() || *other == group) continue;
+      return internal::MakeError(
+          absl::StatusCode::kFailedPrecondition,
+          fmt::format("{}-{}: the record at offset {} is a dead letter of another queue, {}; "
+                      "nothing was redriven",
+                      letter.topic(), letter.partition(), letter.offset(), std::string(*other)));
+    }
+  } while (!records.caught_up());
+  if (has_letters || !has_records) return absl::OkStatus();
+  return internal::MakeError(absl::StatusCode::kFailedPrecondition,
+                             letters + " has no dead letters; nothing was changed");
+}
+
+// Moves the dead letters that exist when it starts back to their original topics. A dead letter
+// that cannot be moved is appended to the dead-letter topic again, so that all old records of that
+// topic can be deleted at the end. Every append is atomic with a commit of the read position, so a
+// redrive that is killed resumes where it stopped.
+class Redriver {
+ public:
+  Redriver(Log* log, const RedriveOptions& options, Topic letters)
+      : log_(log),
+        options_(options),
+        letters_(std::move(letters)),
+        position_{.group = std::string(letters_.name()) + ".redrive"} {}
+
+  absl::StatusOr<RedriveCounts> Run() {
+    const ConsumerOptions options = {.group = position_.group,
+                                     .topics = {std::string(letters_.name())}};
+    EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_->NewConsumer(options));
+    EVENTLOG_ASSIGN_OR_RETURN(ends_, consumer.ListOffsets(OffsetSpec::Latest()));
+    absl::StatusOr<Topic> outcomes =
+        OpenExistingTopic(log_, JobQueue::OutcomeTopicOf(options_.group));
+    const bool is_local = internal::ClusterOf(internal::HandleAccess::State(letters_)) == nullptr;
+    if (outcomes.ok() && is_local) outcomes_ = *std::move(outcomes);
+    ConsumerRecords records;
+    do {
+      EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
+      EVENTLOG_RETURN_IF_ERROR(Move(records));
+    } while (!records.caught_up());
+    for (const TopicPartitionOffset& end : ends_) {
+      EVENTLOG_RETURN_IF_ERROR(letters_.DeleteRecords(end.partition, end.offset));
+    }
+    EVENTLOG_RETURN_IF_ERROR(consumer.Close());
+    const absl::Status deleted = log_->DeleteGroup(position_.group);
+    // The group has no offsets if the topic was empty, and is active if another redrive has begun.
+    if (!absl::IsNotFound(deleted) && ReasonOf(deleted) != ErrorReason::kGroupActive) {
+      EVENTLOG_RETURN_IF_ERROR(deleted);
+    }
+    return counts_;
+  }
+
+ private:
+  const TopicPartitionOffset& EndOf(int32_t partition) const {
+    return ends_[static_cast<std::size_t>(partition)];
+  }
+
+  absl::Status Move(const ConsumerRecords& records) {
+    std::vector<RecordView> letters;
+    // Skip the dead letters that were appended after the start, including those that were kept.
+    for (const RecordView& letter : records) {
+      if (letter.offset() < EndOf(letter.partition()).offset) letters.push_back(letter);
+    }
+    std::vector<TopicPartitionOffset> next = records.NextOffsets();
+    for (TopicPartitionOffset& offset : next) {
+      const TopicPartitionOffset& end = EndOf(offset.partition);
+      if (offset.offset > end.offset) offset = end;
+    }
+    // For each dead letter: OK, or the error that prevents it from being redriven.
+    std::vector<absl::Status> results(letters.size());
+    std::vector<RecordMetadata> positions;
+    for (bool moved = false; !moved;) {
+      EVENTLOG_ASSIGN_OR_RETURN(moved, TryMove(letters, next, &results, &positions));
+    }
+    for (std::size_t i = 0; i < letters.size(); ++i) {
+      ++(results[i].ok() ? counts_.moved : counts_.kept);
+      if (results[i].ok() || !options_.on_kept) continue;
+      options_.on_kept({std::string(letters_.name()), positions[i].partition, positions[i].offset},
+                       results[i]);
+    }
+    return absl::OkStatus();
+  }
+
+  // Tries to redrive `letters` in one atomic write. If the log rejects one of them, stores the
+  // error in its entry of *results, writes nothing and returns false, so that the caller can retry.
+  absl::StatusOr<bool> TryMove(const std::vector<RecordView>& letters,
+                               const std::vector<TopicPartitionOffset>& next,
+                               std::vector<absl::Status>* results,
+                               std::vector<RecordMetadata>* positions) {
+    WriteBatch batch;
+    internal::RedrivenJobs jobs(options_.group, outcomes_.value_or(Topic()));
+    for (std::size_t i = 0; i < letters.size(); ++i) {
+      absl::Status* const result = &(*results)[i];
+      if (result->ok()) *result = AddOriginalRecord(letters[i], &jobs, &batch);
+      if (result->ok()) continue;
+      ProducerRecord same(letters[i]);
+      same.partition = letters[i].partition();
+      batch.Append(letters_, same);
+    }
+    jobs.AppendTo(&batch);
+    batch.CommitOffsets(position_, next);
+    absl::Status written = log_->Write(batch, positions);
+    if (written.ok()) return true;
+    const std::size_t rejected = FailedIndex(written).value_or(letters.size());
+    const bool is_caused_by_record = absl::IsInvalidArgument(written) || absl::IsNotFound(written);
+    if (rejected >= letters.size() || !is_caused_by_record || !(*results)[rejected].ok()) {
+      return written;
+    }
+    (*results)[rejected] = std::move(written);
+    return false;
+  }
+
+  // Restores the original record from the dead letter `letter`, and adds it to *batch for its
+  // original topic and partition. If that is impossible, returns the error and adds nothing.
+  absl::Status AddOriginalRecord(const RecordView& letter, internal::RedrivenJobs* jobs,
+                                 WriteBatch* batch) const {
+    const auto name = letter.headers().Last(DeadLetter::kTopic);
+    const auto partition = letter.headers().Last(DeadLetter::kPartition);
+    ProducerRecord record(letter);
+    if (!name.has_value() || !partition.has_value() ||
+        !absl::SimpleAtoi(internal::ToAbsl(*partition), &record.partition)) {
+      return internal::MakeError(absl::StatusCode::kInvalidArgument,
+                                 "the record is not a dead letter: the header with its original "
+                                 "topic or partition is missing or invalid");
+    }
+    if (!options_.topic.empty() && *name != options_.topic) {
+      return internal::MakeError(absl::StatusCode::kInvalidArgument,
+                                 fmt::format("the dead letter belongs to topic {}", *name));
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const TopicDescription known, log_->DescribeTopic(*name));
+    EVENTLOG_ASSIGN_OR_RETURN(const Topic target, log_->OpenTopic(known.name));
+    if (known.options.key_index == true && !record.key.is_null()) {
+      // The topic may have been recreated with a different number of partitions.
+      record.partition = PartitionForKey(letter.key(), target.partitions());
+    }
+    std::vector<Header> headers = DeadLetter::HeadersBefore(letter.headers());
+    if (outcomes_.has_value()) {
+      EVENTLOG_RETURN_IF_ERROR(jobs->Add(letter, target, record.partition, &headers));
+    }
+    record.headers = headers;
+    batch->Append(target, record);
+    return absl::OkStatus();
+  }
+
+  Log* const log_;
+  const RedriveOptions& options_;
+  const Topic letters_;
+  const ConsumerGroupMetadata position_;
+  std::optional<Topic> outcomes_;  // if the group records outcomes
+  // The end offset of each partition of the dead-letter topic when the redrive started.
+  std::vector<TopicPartitionOffset> ends_;
+  RedriveCounts counts_;
+};
+
+}  // namespace
+
+absl::StatusOr<RedriveCounts> Redrive(Log* log, const RedriveOptions& options) {
+  if (options.group.empty()) {
+    return internal::MakeError(ErrorReason::kInvalidOption, "RedriveOptions: 'group' must be set");
+  }
+  const bool is_default = options.dead_letter_topic.empty();
+  const std::string name =
+      is_default ? DeadLetter::TopicOf(options.group) : options.dead_letter_topic;
+  absl::StatusOr<Topic> letters = OpenExistingTopic(log, name);
+  if (is_default && absl::IsNotFound(letters.status())) return RedriveCounts();
+  EVENTLOG_RETURN_IF_ERROR(letters.status());
+  EVENTLOG_RETURN_IF_ERROR(CheckDeadLetterTopic(options.group, name, log));
+  return Redriver(log, options, *std::move(letters)).Run();
+}
+
+}  // namespace eventlog::inline v1
