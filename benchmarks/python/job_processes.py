@@ -114,13 +114,22 @@ class Run(contextlib.ExitStack):
 
 
 def enqueue_rate(run: Run, producers: int) -> float:
-    """The worker processes the jobs concurrently."""
-    run.start_worker(1)
+    """No worker runs, because the systems would complete different shares of the jobs while they are enqueued."""
+    run.start_producer()  # stays idle
     started = [run.start_producer() for _ in range(producers)]
-    run.await_jobs(producers)
     for producer in started:
         producer.send("timed")
     return sum(float(producer.line()) for producer in started)
+
+
+def end_to_end_rate(run: Run) -> float:
+    """One producer and one worker run concurrently. The time ends when the last job starts."""
+    run.start_worker(1)
+    producer = run.start_producer()
+    run.await_jobs(1)
+    producer.send("backlog").line()
+    times = run.await_jobs(1 + BACKLOG)[1:]
+    return BACKLOG / (max(started for _, started in times) - min(enqueued for enqueued, _ in times))
 
 
 def completion_rate(run: Run, concurrency: int) -> float:
@@ -146,6 +155,7 @@ ROWS: dict[str, Callable[[Run], float]] = {
     "processes: jobs enqueued a second, 4 producers": lambda run: enqueue_rate(run, 4),
     "processes: jobs completed a second, 1 at a time": lambda run: completion_rate(run, 1),
     "processes: jobs completed a second, 4 at a time": lambda run: completion_rate(run, 4),
+    "processes: jobs enqueued and completed a second": end_to_end_rate,
     "processes: enqueue to start, median µs": lambda run: latency_us(run, 50),
     "processes: enqueue to start, p99 µs": lambda run: latency_us(run, 99),
 }
