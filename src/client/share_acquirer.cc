@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "base/error.h"
@@ -116,10 +115,8 @@ absl::Status ShareAcquirer::DeadLetterExhausted(const SharePartition::Offer& off
     MutexLock lock(&from_.queue->mutex);
     from_.queue->records.Hold(offer.begin, worker.holder, offer.deliveries);
   }
-  std::string reason = "delivery count limit reached";
-  if (worker.scope == ShareScope::kLost) reason += ": the worker died during the last attempt";
   return WriteDeadLetter(engine_->queues(), {from_.topic, from_.queue, offer.begin, worker.holder},
-                         dead_letter_topic_, reason);
+                         dead_letter_topic_, "delivery count limit reached");
 }
 
 }  // namespace eventlog::inline v1::internal
