@@ -449,6 +449,8 @@ def test_a_crash_names_the_running_job(processes: Processes) -> None:
 @pytest.mark.parametrize(("status", "expected"), [(0, 1), (3, 3), (256, 1)])
 def test_os_exit_names_the_job_and_fails_the_worker(processes: Processes, status: int, expected: int) -> None:
     worker = processes.start(f"""
+        import warnings
+        warnings.simplefilter('ignore', DeprecationWarning)  # about forking with threads
         jobs, original = eventlog.open(directory).queue('jobs', timeout=0), os._exit
         @jobs.task
         def forking():
