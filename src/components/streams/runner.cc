@@ -139,7 +139,10 @@ absl::Status Runner::Serve() {
   }
   if (!worker_.is_serving()) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(const bool has_caught_up, manager_->HasCaughtUp());
-  if (has_caught_up) worker_.FinishServing();
+  if (!has_caught_up) return absl::OkStatus();
+  // Update the description first, because the caller of CatchUp may read it immediately.
+  RecordResult(absl::OkStatus());
+  worker_.FinishServing();
   return absl::OkStatus();
 }
 
