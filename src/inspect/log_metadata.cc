@@ -53,6 +53,11 @@ absl::Status LogMetadata::Refresh() {
   return absl::OkStatus();
 }
 
+absl::Status LogMetadata::RefreshFromFiles() {
+  read_version_.reset();
+  return Refresh();
+}
+
 // Whether the log directory was replaced by a copy of the same log. The original's checkpoint never
 // moves backward, and its leader epoch never enters the range of epochs that its backups use.
 bool LogMetadata::IsReplacedByCopy() const {

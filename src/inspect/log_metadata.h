@@ -32,6 +32,8 @@ class LogMetadata {
   // Also fails if the log was deleted, or was replaced by another log or by a copy such as a
   // backup. Call Open again to read the replacement.
   absl::Status Refresh();
+  // Like Refresh, but checks the files even if the change table announces no change.
+  absl::Status RefreshFromFiles();
   // Lets Refresh skip the files while the writer announces no change in this table, which may be
   // null.
   void UseChangeTable(std::shared_ptr<const internal::ChangeTable> changes);

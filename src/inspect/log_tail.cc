@@ -65,7 +65,8 @@ absl::Status LogTail::Refresh() {
     if (checkpoint_version_ != metadata_->checkpoint_version()) StartAgain();
     absl::Status read = ReadOnce();
     if (read.ok()) read = CheckJournal();
-    EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());
+    // A failure may mean that the directory was moved or deleted, which no writer announces.
+    EVENTLOG_RETURN_IF_ERROR(read.ok() ? metadata_->Refresh() : metadata_->RefreshFromFiles());
     // If the checkpoint was replaced, the writer may have reused journal files during the read.
     if (checkpoint_version_ != metadata_->checkpoint_version()) continue;
     if (!read.ok() && ++losses < kDataLossAttempts) continue;

@@ -93,6 +93,46 @@ TEST_CASE("after the directory is renamed, a guest's calls all fail and the owne
   CHECK(ReadTopic(&later, "u") == Values{"after"});
 }
 
+TEST_CASE("a guest that reads before it has noticed a rename reports the missing directory",
+          "[shared]") {
+  const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  const std::string unread = GENERATE("journal", "topic", "segment");
+  const std::string call = GENERATE("Poll", "Latest");
+  CAPTURE(durability, unread, call);
+  const Times no_checks = {.check_interval = absl::Hours(1)};
+  const SharedLogDir place;
+  Log owner = place.Open({}, no_checks);
+  Must(Must(owner.OpenTopic("t", {.durability = durability, .key_index = true}))
+           .Append({.key = "k", .value = "before"}));
+  Must(owner.Close());  // moves the record into a segment
+  owner = place.Open({}, no_checks);
+  const Topic owners = Must(owner.OpenTopic("t"));
+  Log guest = place.Open({}, no_checks);
+  const Topic topic = Must(guest.OpenTopic("t"));
+  if (unread != "topic") Must(topic.GetWatermarks(0));
+  Consumer consumer;
+  if (unread == "segment") consumer = Must(guest.NewConsumer({.topics = {"t"}}));
+  std::filesystem::rename(place.directory(), place.directory() + ".moved");
+  if (unread == "journal") Must(owners.Append({.key = "k", .value = "after"}));
+
+  const auto read = [&]() -> absl::StatusOr<std::string> {
+    if (call == "Latest") {
+      EVENTLOG_ASSIGN_OR_RETURN(const Record latest, topic.Latest("k"));
+      return latest.value.value_or("nothing");
+    }
+    if (unread != "segment") {
+      EVENTLOG_ASSIGN_OR_RETURN(consumer, guest.NewConsumer({.topics = {"t"}}));
+    }
+    ConsumerRecords records;
+    EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
+    return records.empty() ? "nothing" : ValuesOf(records).back();
+  };
+  // The read succeeds if it needs only the files that the guest has already opened.
+  const absl::StatusOr<std::string> value = read();
+  if (!value.ok()) return CheckError(value.status(), ErrorReason::kDirectoryNotFound);
+  CHECK(*value == (unread == "journal" ? "after" : "before"));
+}
+
 TEST_CASE("a process cannot change a shared log through a read-only mount", "[shared]") {
   const bool is_open_before = GENERATE(false, true);
   const SharedLogDir place;
