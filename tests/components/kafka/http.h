@@ -15,8 +15,8 @@ inline std::string HttpText(const std::string& address, const std::string& what,
   test::Socket client(address);
   client.Write(what + " HTTP/1.0\r\nHost: " + address + "\r\n" + header +
                "content-length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
-  // Each read times out after 10 s. A debug build on a busy machine needs longer for a large body.
-  constexpr int kMaxReads = 6;
+  // Each read times out after 10 s. With ThreadSanitizer, parsing 17 MiB takes over a minute.
+  constexpr int kMaxReads = 24;
   std::string answer;
   for (int i = 0; i < kMaxReads && answer.empty(); ++i) answer = client.Read(std::size_t{8} << 20);
   *status = std::stoi(answer.substr(9));

@@ -9,6 +9,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 
@@ -20,6 +21,7 @@ inline constexpr std::size_t kMaxPoolProcesses = 512;
 struct PoolSlot {
   std::atomic<int64_t> steps;
   std::atomic<bool> leaves;
+  std::atomic<bool> pauses;  // the child starts no step while this is set
   std::array<char, 1024> error;
 };
 
@@ -34,7 +36,10 @@ inline absl::Status RunPoolProcess(LogOptions options, PoolSlot* slot,
   EVENTLOG_ASSIGN_OR_RETURN(Log log, Log::Open(std::move(options)));
   {
     EVENTLOG_ASSIGN_OR_RETURN(const PoolStep step, begin(&log));
-    for (; !slot->leaves.load(); ++slot->steps) EVENTLOG_RETURN_IF_ERROR(step());
+    for (; !slot->leaves.load(); ++slot->steps) {
+      EVENTLOG_RETURN_IF_ERROR(step());
+      while (slot->pauses.load()) absl::SleepFor(absl::Milliseconds(1));
+    }
   }
   return log.Close();
 }

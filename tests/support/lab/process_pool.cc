@@ -100,20 +100,32 @@ void ProcessPool::LetClose(std::size_t slot) {
 
 void ProcessPool::AwaitSteps() {
   constexpr int64_t kSteps = 2;  // the first step may already have been in progress
-  const absl::Time end = absl::Now() + absl::Minutes(2);
   for (std::size_t slot = 0; slot < kSize; ++slot) {
-    const std::atomic<int64_t>& steps = (*slots_)[slot].steps;
-    const int64_t enough = steps.load() + kSteps;
-    while (wrong_.empty() && children_[slot] != 0 && steps.load() < enough) {
-      absl::SleepFor(absl::Microseconds(200));
-      if (absl::Now() > end)
-        wrong_ = fmt::format("process {} is making no progress", children_[slot]);
-      int status = 0;
-      if (waitpid(children_[slot], &status, WNOHANG) <= 0) continue;
-      children_[slot] = 0;
-      NoteEnd(slot, status);
-    }
+    AwaitStep(slot, (*slots_)[slot].steps.load() + kSteps);
   }
+}
+
+// A step may read the log to its end. In a slow build, the other processes append faster than that,
+// so they are paused once this one has fallen behind.
+void ProcessPool::AwaitStep(std::size_t slot, int64_t step) {
+  const absl::Time start = absl::Now();
+  while (wrong_.empty() && children_[slot] != 0 && (*slots_)[slot].steps.load() < step) {
+    absl::SleepFor(absl::Microseconds(200));
+    const absl::Duration waited = absl::Now() - start;
+    if (waited > absl::Milliseconds(500)) PauseAllBut(slot);
+    if (waited > absl::Minutes(2)) {
+      wrong_ = fmt::format("process {} is making no progress", children_[slot]);
+    }
+    int status = 0;
+    if (waitpid(children_[slot], &status, WNOHANG) <= 0) continue;
+    children_[slot] = 0;
+    NoteEnd(slot, status);
+  }
+  for (PoolSlot& each : *slots_) each.pauses.store(false);
+}
+
+void ProcessPool::PauseAllBut(std::size_t running) {
+  for (std::size_t slot = 0; slot < kSize; ++slot) (*slots_)[slot].pauses.store(slot != running);
 }
 
 void ProcessPool::NoteEnd(std::size_t slot, int status) {

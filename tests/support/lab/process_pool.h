@@ -50,7 +50,10 @@ class ProcessPool {
   std::vector<std::size_t> Disturb();
   void Kill(std::size_t slot);
   void LetClose(std::size_t slot);
+  // Waits until every process has completed a whole step.
   void AwaitSteps();
+  void AwaitStep(std::size_t slot, int64_t step);
+  void PauseAllBut(std::size_t running);
   void NoteEnd(std::size_t slot, int status);
 
   const std::string directory_;
