@@ -34,6 +34,7 @@ class Handling(NamedTuple):
     function: Definition | None  # receives the job; None: the job names a task
     around: Hook | None
     loop: Callable[[], AbstractEventLoop]
+    only_own_tasks: bool = False  # ignores the tasks of other `Queue` objects of the same queue
 
 
 class Failure(NamedTuple):
@@ -69,7 +70,7 @@ class Attempt:
         self._task_name = None if (name := headers.get(TASK_HEADER)) is None else name.decode(errors="replace")
         self.name = name_of(job, self._task_name)
         self._task = task = handling.function or (
-            None if self._task_name is None else queue._find_task(self._task_name)
+            None if self._task_name is None else queue._find_task(self._task_name, handling.only_own_tasks)
         )
         self._tries = (task and task.tries) or queue._retries.tries
         self.is_async = task is not None and task.is_async

@@ -176,6 +176,8 @@ class Log:
     ) -> None:
         """Runs the tasks of the queues until Ctrl-C or SIGTERM, or until all queues are closed or have timed out.
 
+        A queue has the tasks that were declared on any of its `Queue` objects in this process.
+
         A job is taken from a queue only if the earlier queues have none. It is done when its task returns, and is
         retried after any exception except `Reject`. A job whose task this process lacks is also retried, because
         during a deployment another process may have it. If the log fails, this raises its `Error`.

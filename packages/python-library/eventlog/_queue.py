@@ -142,12 +142,16 @@ class Queue(Reader):
         max_jobs: int | None = None,
         around: Hook | None = None,
     ) -> None:
-        """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks."""
+        """`Log.run` for this queue. With `function`, calls it with each job instead of running tasks.
+
+        If tasks were declared on this object, it runs only those, and not the tasks of other objects of the queue.
+        """
         if function is not None and not callable(function):
             raise TypeError(f"run takes a function, not {type(function).__name__}; for a thread count, use threads=")
         handler = None if function is None else Definition("", function, _is_async(function))
         capacity = Capacity(threads, processes, concurrency, max_jobs)
-        Run([self], Handling(handler, around, shared_loop), capacity, self._timeout).run()
+        handling = Handling(handler, around, shared_loop, only_own_tasks=bool(self._own_tasks))
+        Run([self], handling, capacity, self._timeout).run()
 
     def take(self, timeout: Duration | None = 0) -> Job | None:
         """Returns the next job, or None after `timeout`. With None it waits indefinitely. Raises `Closed`.
@@ -251,14 +255,14 @@ class Queue(Reader):
             return when
         return from_millis(self._topic._log._native.now_millis() + round(when * 1000)) if when else None
 
-    def _find_task(self, name: str) -> Definition | None:
-        return self._own_tasks.get(name) or self._registry.find(name)
+    def _find_task(self, name: str, only_own: bool) -> Definition | None:
+        return self._own_tasks.get(name) or (None if only_own else self._registry.find(name))
 
-    def _all_tasks(self) -> list[Definition]:
-        return list((self._registry.all() | self._own_tasks).values())
+    def _tasks(self, only_own: bool) -> list[Definition]:
+        return list((self._own_tasks if only_own else self._registry.all() | self._own_tasks).values())
 
-    def _check_tasks(self) -> None:
-        if not (tasks := self._all_tasks()):
+    def _check_tasks(self, only_own: bool) -> None:
+        if not (tasks := self._tasks(only_own)):
             raise ValueError(f"the queue {self.name} has no task yet: import its tasks, or pass a function to its run")
         for task in tasks:
             self._check_settings(task)

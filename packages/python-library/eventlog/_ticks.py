@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 
 class Ticks:
-    def __init__(self, queues: Sequence[Queue]) -> None:
+    def __init__(self, queues: Sequence[Queue], only_own_tasks: bool) -> None:
         entries = [
             ScheduledTask(queue._topic, task.name, task.schedule, encode_call((), {}), {TASK_HEADER: task.name})
             for queue in queues
-            for task in queue._all_tasks()
+            for task in queue._tasks(only_own_tasks)
             if task.schedule is not None
         ]
         logs = {entry.topic._log for entry in entries}  # an application may open its directory several times

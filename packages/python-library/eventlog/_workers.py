@@ -64,7 +64,7 @@ class Run:
             raise TypeError(f"around must be a function of the job, not {type(handling.around).__name__}")
         if handling.function is None:
             for queue in queues:
-                queue._check_tasks()
+                queue._check_tasks(handling.only_own_tasks)
         self._queues = queues
         self._handling = handling
         self._capacity = capacity
@@ -153,7 +153,7 @@ class Run:
         try:
             if not self._dispatcher.join():
                 return None
-            ticks = Ticks(self._queues if self._handling.function is None else [])
+            ticks = Ticks(self._queues if self._handling.function is None else [], self._handling.only_own_tasks)
             ticks.enqueue_due()
             self._start_threads()
             return ticks

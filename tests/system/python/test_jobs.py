@@ -176,9 +176,8 @@ def test_run_executes_functions_and_coroutines_but_rejects_generators(log: Log) 
 def test_unregistered_task_is_retried_until_a_worker_has_it(log: Log) -> None:
     old, new = log.queue("jobs", backoff=0.2, timeout=0), log.queue("jobs")
     old.task(name="other")(lambda: None)
-    new.put("[[], {}]", headers={"task": "added"})
+    new.task(name="added")(new.close).put()
     old.run()
-    new.task(name="added")(new.close)
     assert log.lag("jobs.workers") == 1
     in_thread(new.run).result(LONG)
     assert (log.lag("jobs.workers"), dead_reasons(log)) == (0, [])

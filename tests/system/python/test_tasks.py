@@ -34,6 +34,15 @@ def test_queue_objects_of_one_directory_share_their_tasks(directory: Path) -> No
         log.queue("default").task(name="delete")(print)
 
 
+def test_log_run_has_the_tasks_of_all_objects_of_a_queue(log: Log) -> None:
+    ran = []
+    orders, users = log.queue("default", tries=1, timeout=0), log.queue("default", timeout=0)
+    orders.task(name="ship")(lambda: ran.append("ship")).put()
+    users.task(name="greet")(lambda: ran.append("greet")).put()
+    log.run(users)
+    assert ran == ["ship", "greet"]
+
+
 def test_a_name_can_be_declared_again_only_by_the_same_definition(directory: Path) -> None:
     def declare(log: Log, table: str) -> None:
         @log.queue("default").task
