@@ -1,0 +1,103 @@
+// Serialization of keys, values, events and snapshots. Numbers and strings are encoded as by
+// Kafka's own Serdes, so Java applications can read the same topics. All functions are thread-safe
+// and do not block. Deserialize returns InvalidArgument for malformed bytes.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "eventlog/internal/standard_serdes.h"
+
+namespace eventlog::inline v1 {
+
+// Specialize this for your own types if MembersSerde does not fit:
+//   static void Serialize(const T& value, std::string* out);  // appends to `out`
+//   static absl::StatusOr<T> Deserialize(std::string_view bytes);
+// Serdes are provided for std::string, numbers, enums, protobuf messages, the times and durations
+// of Abseil and std::chrono, and for optionals, variants, pairs, tuples, arrays, sequences, sets
+// and maps of types that have one. docs/serialization.md specifies the encodings.
+template <typename T>
+struct Serde : serde_internal::Standard<T> {};
+
+// A type that has a Serde.
+template <typename T>
+concept Serializable = serde_internal::HasSerde<T>;
+
+// Serializes a value, for example to append it to an application's input topic.
+template <Serializable T>
+[[nodiscard]] std::string ToBytes(const T& value) {
+  std::string bytes;
+  Serde<T>::Serialize(value, &bytes);
+  return bytes;
+}
+
+template <>
+struct Serde<std::string> {
+  static void Serialize(const std::string& value, std::string* out) { out->append(value); }
+  static absl::StatusOr<std::string> Deserialize(std::string_view bytes) {
+    return std::string(bytes);
+  }
+};
+
+// Numbers are big-endian and fixed-width.
+template <typename T>
+requires std::same_as<T, bool> || std::same_as<T, int32_t> || std::same_as<T, int64_t> ||
+    std::same_as<T, float> || std::same_as<T, double>
+struct Serde<T> : serde_internal::Number<T> {
+};
+
+// Protobuf messages.
+template <typename T>
+requires requires(const T& message, T* parsed, std::string* out) {
+  message.AppendToString(out);
+  parsed->ParseFromArray(out->data(), 0);
+}
+struct Serde<T> {
+  static void Serialize(const T& value, std::string* out) { value.AppendToString(out); }
+  static absl::StatusOr<T> Deserialize(std::string_view bytes) {
+    T message;
+    if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+      return absl::InvalidArgumentError(
+          "cannot parse the bytes as a protobuf message of the expected type");
+    }
+    return message;
+  }
+};
+
+// Defines the Serde of a struct from its members, in one line:
+//   template <>
+//   struct eventlog::Serde<Order> : eventlog::MembersSerde<&Order::customer, &Order::cents> {};
+// or inside the struct, after its members:
+//   using Serde = eventlog::MembersSerde<&Order::customer, &Order::cents>;
+// Add new members at the end. In records that lack them they keep their default values, and
+// applications that do not know them skip them, so both versions can use the same topic.
+template <auto kFirst, auto... kRest>
+struct MembersSerde {
+  using T = typename serde_internal::MemberPointer<decltype(kFirst)>::Class;  // the struct
+
+  // As in Serde.
+  static void Serialize(const T& value, std::string* out) {
+    serde_internal::AppendValue(value.*kFirst, out);
+    (serde_internal::AppendValue(value.*kRest, out), ...);
+  }
+  // As in Serde.
+  static absl::StatusOr<T> Deserialize(std::string_view bytes) {
+    T value{};
+    absl::Status status;
+    const auto take = [&](auto* field) {
+      if (status.ok() && !bytes.empty()) status = serde_internal::TakeValue(&bytes, field);
+    };
+    take(&(value.*kFirst));
+    (take(&(value.*kRest)), ...);
+    if (!status.ok()) return status;
+    return value;
+  }
+};
+
+}  // namespace eventlog::inline v1
