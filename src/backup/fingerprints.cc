@@ -2,6 +2,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "format/indexed_headers.h"
 #include "format/record.h"
 #include "segment/segment_scan.h"
 
@@ -11,6 +12,18 @@ void Fingerprints::Add(const RecordFingerprint& record) {
   if (record.offset < next_offset_ || record.offset >= end_offset_) return;
   all_.push_back(record);
   next_offset_ = record.offset + 1;
+}
+
+void Fingerprints::AddTerms(int64_t offset, const ProducerRecord& record) {
+  if (offset < next_offset_ || offset >= end_offset_) return;
+  const auto add = [&](const Header& term) { terms_.emplace_back(offset, HashTerm(term, 0).hash); };
+  if (!record.key.is_null()) add({.value = record.key});
+  ForEachIndexedHeader(record.headers, add);
+  ForEachHeader(record.headers, [&](Header header) {
+    if (!header.key.starts_with(kErasedHeaderPrefix)) return;
+    header.key.remove_prefix(kErasedHeaderPrefix.size());
+    erased_terms_.emplace_back(offset, HashTerm(header, 0).hash);
+  });
 }
 
 void Fingerprints::AddRecords(std::string_view records, int64_t base_offset,
@@ -25,6 +38,7 @@ void Fingerprints::AddRecords(std::string_view records, int64_t base_offset,
     hash = Hash64({record.key, record.key_size}, hash);
     hash = Hash64({record.value, record.value_size}, hash);
     hash = Hash64({headers, static_cast<std::size_t>(record.headers_end - headers)}, hash);
+    if (is_managed_) AddTerms(base_offset + record.offset_delta, ToProducerRecord(record));
     Add({.offset = base_offset + record.offset_delta,
          .hash = hash,
          .key_hash = record.key == nullptr ? 0 : Hash64({record.key, record.key_size}, 0),

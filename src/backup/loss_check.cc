@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/announced_erasures.h"
 #include "backup/fingerprints.h"
 #include "base/error.h"
 #include "catalog/topic_config.h"
@@ -49,12 +50,13 @@ class PartitionComparison {
   // key may be missing legitimately: since the previous backup, the key may have been deleted and
   // compaction may have removed its tombstone.
   PartitionComparison(const BackupPair& backups, PartitionKey key, const PartitionCut& previous,
-                      const PartitionCut& next, bool keys_may_vanish)
+                      const PartitionCut& next, bool keys_may_vanish, bool is_managed)
       : backups_(backups),
         key_(std::move(key)),
         previous_(previous),
         next_(next),
-        keys_may_vanish_(keys_may_vanish),
+        keys_may_vanish_(keys_may_vanish && !is_managed),
+        is_managed_(is_managed),
         log_start_(
             std::max(previous.checkpoint.log_start_offset, next.checkpoint.log_start_offset)) {}
 
@@ -78,6 +80,7 @@ class PartitionComparison {
   const PartitionCut& previous_;
   const PartitionCut& next_;
   const bool keys_may_vanish_;
+  const bool is_managed_;
   const int64_t log_start_;
   std::vector<SegmentName> previous_segments_;
   std::vector<SegmentName> next_segments_;
@@ -87,6 +90,7 @@ class PartitionComparison {
   // Keys that have a value in the previous backup but no record in the new one. Maps the key hash
   // to the offset of that value.
   std::unordered_map<uint64_t, int64_t> vanished_;
+  std::optional<AnnouncedErasures> erasures_;  // of the new backup; created on first use
 };
 
 bool PartitionComparison::IsCompactedSince(int64_t offset) const {
@@ -170,6 +174,12 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLostAmong(
     if (has_offset ? kept->hash != record.hash : !IsCompactedSince(record.offset)) {
       return record.offset;
     }
+    if (!has_offset && is_managed_) {
+      if (!erasures_.has_value()) erasures_.emplace(backups_.file_system, next_, next_segments_);
+      EVENTLOG_ASSIGN_OR_RETURN(const bool is_erased, erasures_->Includes(previous, record.offset));
+      if (is_erased) continue;
+      return record.offset;
+    }
     if (!has_offset) EVENTLOG_RETURN_IF_ERROR(NoteCompacted(record));
   }
   return std::nullopt;
@@ -196,13 +206,13 @@ absl::StatusOr<std::optional<int64_t>> PartitionComparison::FindLost() {
         !is_last && (previous_segments_[i + 1].base_offset <= log_start_ ||
                      (keys_may_vanish_ && IsCompactedSince(segment.base_offset)));
     if (is_removed) continue;
-    Fingerprints records(log_start_, kAllOffsets);
+    Fingerprints records(log_start_, kAllOffsets, is_managed_);
     EVENTLOG_RETURN_IF_ERROR(records.AddSegment(
         file_system, SegmentPath(previous_.directory, segment), previous_.identity.Seed()));
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, FindLostAmong(records));
     if (lost.has_value()) return lost;
   }
-  Fingerprints journaled(log_start_, kAllOffsets);
+  Fingerprints journaled(log_start_, kAllOffsets, is_managed_);
   for (const JournalFrame& frame : previous_.frames) journaled.AddFrame(frame);
   EVENTLOG_ASSIGN_OR_RETURN(std::optional<int64_t> lost, FindLostAmong(journaled));
   for (const auto& [key_hash, offset] : vanished_) lost = std::min(lost.value_or(offset), offset);
@@ -279,7 +289,8 @@ absl::StatusOr<std::vector<std::string>> CompareBackups(const BackupPair& backup
     const bool exists =
         found != next.partitions.end() && found->second.identity == partition.identity;
     PartitionComparison comparison(backups, key, partition, exists ? found->second : missing,
-                                   MayKeysVanish(topic.id, *previous, next));
+                                   MayKeysVanish(topic.id, *previous, next),
+                                   IsManaged(topic.configs));
     EVENTLOG_ASSIGN_OR_RETURN(const std::optional<int64_t> lost, comparison.FindLost());
     if (lost.has_value()) {
       return MakeError(

@@ -18,6 +18,7 @@ namespace eventlog::inline v1::internal {
 inline constexpr int32_t kMaxPartitions = 10'000;
 inline constexpr int64_t kUnlimited = -1;  // Kafka's value for unlimited retention
 inline constexpr std::string_view kKafkaPrefix = "kafka.";
+inline constexpr std::string_view kManagedKey = "managed";
 
 using ConfigPairs = std::vector<std::pair<std::string, std::string>>;
 
@@ -38,6 +39,7 @@ struct TopicConfig {
   int64_t max_compaction_lag_ms = kUnlimited;
   int64_t min_cleanable_dirty_permille = 500;
   int64_t retain_for_groups_bytes = kUnlimited;
+  bool managed = false;                             // see eventlog/managed_topic.h; never changes
   std::vector<std::string> retain_for_groups = {};  // sorted
   // Configs that only matter to Kafka clients, in the order in which they were set. Each key has
   // the prefix "kafka.", and each value is any non-empty text.
@@ -75,8 +77,11 @@ ConfigPairs ToConfigPairs(const TopicConfig& config);
 // duplicated, or `partitions` is out of range.
 absl::StatusOr<TopicConfig> FromConfigPairs(int32_t partitions, const ConfigPairs& pairs);
 
-// Returns each config with its valid values, for help texts: {"durability", "disk, process or
-// replicated"}.
+// Returns TopicConfig::managed of stored configs.
+bool IsManaged(const ConfigPairs& pairs);
+
+// Returns each config that users set, with its valid values, for help texts: {"durability", "disk,
+// process or replicated"}.
 ConfigPairs ConfigRanges();
 
 // Checks Kafka's rule for topic names: 1 to 249 characters from a-z, A-Z, 0-9, '.', '_' and '-',

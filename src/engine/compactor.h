@@ -6,6 +6,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "base/gate.h"
 #include "base/health.h"
 #include "base/log_time.h"
@@ -47,6 +48,9 @@ class Compactor {
   // calls are serialized. Errors: DataLoss (kCorruptData), ResourceExhausted, FailedPrecondition
   // (kPoisoned).
   absl::StatusOr<CompactionReport> Compact(const std::shared_ptr<Partition>& partition);
+  // Removes the records at these ascending, visible offsets from the segments of a managed topic.
+  // Blocks and fails like Compact.
+  absl::Status RemoveRecords(const TopicState& topic, absl::Span<const int64_t> offsets);
   // Cancels the running compaction. Call it before other code changes the segments. Segments that
   // are already compacted are kept.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);

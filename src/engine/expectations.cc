@@ -68,7 +68,29 @@ absl::StatusOr<std::vector<AppendCondition>> Expectations::Conditions() const {
   for (const End& end : ends_) {
     EVENTLOG_ASSIGN_OR_RETURN(conditions.emplace_back(), Check(end));
   }
+  if (managed_.topic != nullptr) EVENTLOG_RETURN_IF_ERROR(AddManaged(&conditions));
   return conditions;
+}
+
+absl::Status Expectations::AddManaged(std::vector<AppendCondition>* conditions) const {
+  Partition* const partition = managed_.topic->partition(0).get();
+  EVENTLOG_RETURN_IF_ERROR(partition->FindKeyInMemory(0, kMaxOffset));  // loads the key table
+  const int64_t from = std::max<int64_t>(managed_.condition->from, 0);
+  for (const absl::Span<const uint64_t> hashes : managed_.condition->selectors) {
+    conditions->push_back(hashes.empty() ? AppendCondition{.partition = partition, .log_end = from}
+                                         : AppendCondition{.partition = partition,
+                                                           .unchanged_from = from,
+                                                           .key_hash = hashes.front(),
+                                                           .other_hashes = hashes.subspan(1)});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Expectations::ManagedConflict() const {
+  const std::shared_ptr<Partition>& partition = managed_.topic->partition(0);
+  EVENTLOG_RETURN_IF_ERROR(AwaitPendingAppends(journal_, partition));
+  return Conflict(*partition, "a selected record may have been appended concurrently",
+                  partition->high_watermark(), managed_.element);
 }
 
 absl::Status Expectations::AppendAsExpected(
@@ -77,6 +99,7 @@ absl::Status Expectations::AppendAsExpected(
     EVENTLOG_ASSIGN_OR_RETURN(const std::vector<AppendCondition> conditions, Conditions());
     absl::Status appended = append(conditions);
     if (!absl::IsAborted(appended)) return appended;
+    if (managed_.topic != nullptr) return ManagedConflict();
   }
 }
 

@@ -1,5 +1,6 @@
 // The preconditions of a conditional append (optimistic concurrency control):
-// ProducerRecord::expected_version and expected_offset, and WriteBatch::ExpectVersion.
+// ProducerRecord::expected_version and expected_offset, WriteBatch::ExpectVersion, and
+// ManagedWrite::unless.
 //
 // Key versions are looked up without holding the partition locks, because a lookup may read the
 // disk. The lookup yields AppendConditions, which the append checks under the lock to detect a
@@ -15,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "engine/managed_condition.h"
 #include "engine/record_check.h"
 #include "eventlog/record.h"
 #include "journal/journal.h"
@@ -32,7 +34,7 @@ class Expectations {
  public:
   explicit Expectations(Journal* journal) : journal_(journal) {}
 
-  bool empty() const { return versions_.empty() && ends_.empty(); }
+  bool empty() const { return versions_.empty() && ends_.empty() && managed_.topic == nullptr; }
   // Adds the preconditions of records[position], if any. `records` are all that the call appends to
   // this partition, and `element` is the record's index in the whole call.
   void Add(const TopicState& topic, int32_t partition, absl::Span<const ProducerRecord> records,
@@ -45,6 +47,11 @@ class Expectations {
                   const std::vector<WritePart>* parts) {
     versions_.push_back(
         {.topic = &topic, .key = key, .expected = version, .element = element, .parts = parts});
+  }
+  // Sets the condition of a ManagedTopic::Write. Only the append itself checks it, so Append does
+  // not retry but fails with kConflict.
+  void SetManaged(const TopicState& topic, const ManagedCondition* condition, std::size_t element) {
+    if (!condition->selectors.empty()) managed_ = {&topic, condition, element};
   }
 
   // Checks the preconditions, then calls `append` with AppendConditions that detect any conflicting
@@ -78,6 +85,11 @@ class Expectations {
     int64_t expected = 0;  // the expected log end offset before the append
     std::size_t element = 0;
   };
+  struct Managed {
+    const TopicState* topic = nullptr;
+    const ManagedCondition* condition = nullptr;
+    std::size_t element = 0;
+  };
 
   absl::Status AppendAsExpected(
       absl::FunctionRef<absl::Status(absl::Span<const AppendCondition>)> append) const;
@@ -94,10 +106,13 @@ class Expectations {
   static absl::Status Check(const Version& version, const KeySearch& search,
                             std::vector<AppendCondition>* conditions);
   absl::StatusOr<AppendCondition> Check(const End& end) const;
+  absl::Status AddManaged(std::vector<AppendCondition>* conditions) const;
+  absl::Status ManagedConflict() const;
 
   Journal* const journal_;
   std::vector<Version> versions_;
   std::vector<End> ends_;
+  Managed managed_;
 };
 
 }  // namespace eventlog::inline v1::internal

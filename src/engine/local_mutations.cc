@@ -1,6 +1,8 @@
 #include "engine/local_mutations.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <functional>
 
 #include "base/error.h"
 #include "engine/expectations.h"
@@ -52,6 +54,10 @@ absl::Status LocalMutations::Write(const WriteBatchState& batch,
 absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t partition,
                                            int64_t offset) const {
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* found, topic.FindPartition(partition));
+  if (topic.is_managed()) {
+    return MakeError(ErrorReason::kReservedTopic,
+                     "cannot delete records of an event store: use EventStore::Erase");
+  }
   const int64_t high_watermark = found->high_watermark();
   if (offset < 0 || offset > high_watermark) {
     return WithActualOffset(
@@ -68,6 +74,9 @@ absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t part
 
 absl::Status LocalMutations::Compact(const TopicState& topic) const {
   if (!log_.role->writes_files()) return ReadOnlyError();
+  if (topic.is_managed()) {
+    return MakeError(ErrorReason::kInvalidOption, "an event store cannot be compacted");
+  }
   if (topic.config().cleanup_policy == CleanupPolicy::kDelete) {
     return MakeError(
         ErrorReason::kInvalidOption,
@@ -78,6 +87,20 @@ absl::Status LocalMutations::Compact(const TopicState& topic) const {
   }
   EVENTLOG_RETURN_IF_ERROR(log_.eraser->Erase());
   return topic.CheckNotDeleted();  // the topic may have been deleted concurrently
+}
+
+absl::Status LocalMutations::EraseRecords(const TopicState& topic,
+                                          absl::Span<const int64_t> offsets) const {
+  const bool are_visible =
+      offsets.empty() ||
+      (offsets.front() >= 0 && offsets.back() < topic.partition(0)->high_watermark());
+  if (!topic.is_managed() || !are_visible ||
+      std::adjacent_find(offsets.begin(), offsets.end(), std::greater_equal()) != offsets.end()) {
+    return MakeError(ErrorReason::kInvalidOption,
+                     "the offsets to erase must be ascending and exist in a managed topic");
+  }
+  EVENTLOG_RETURN_IF_ERROR(log_.compactor->RemoveRecords(topic, offsets));
+  return log_.eraser->Erase();
 }
 
 absl::Status LocalMutations::RunMaintenance(absl::Duration budget) const {

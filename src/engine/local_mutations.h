@@ -62,6 +62,7 @@ class LocalMutations {
   }
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) const;
   absl::Status Compact(const TopicState& topic) const;
+  absl::Status EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) const;
   absl::Status RunMaintenance(absl::Duration budget) const;
 
   absl::Status Commit(const ConsumerGroupMetadata& member,

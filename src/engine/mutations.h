@@ -65,6 +65,8 @@ class Mutations {
   virtual absl::Status DeleteRecords(const TopicState& topic, int32_t partition,
                                      int64_t offset) = 0;
   virtual absl::Status Compact(const TopicState& topic) = 0;
+  // ManagedTopic::Erase.
+  virtual absl::Status EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) = 0;
   virtual absl::Status RunMaintenance(absl::Duration budget) = 0;
 
   // Commits offsets for a consumer, which has checked that it owns their partitions.

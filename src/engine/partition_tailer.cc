@@ -142,8 +142,13 @@ absl::Status PartitionTailer::Refresh(Followed* followed) {
     const bool is_as_before = followed->damaged_at == metadata_->checkpoint_version();
     return is_as_before ? absl::OkStatus() : Open(followed);
   }
+  // An erasure replaces segments and then makes a checkpoint. Open descriptors and cached batches
+  // would still return the erased records, so list the segments again.
+  const bool may_be_erased =
+      followed->shown->name().is_managed && followed->checkpoint != metadata_->checkpoint_version();
+  if (may_be_erased) followed->sealed_end = -1;
   followed->checkpoint = metadata_->checkpoint_version();
-  const absl::Status refreshed = std::exchange(followed->has_failed, false)
+  const absl::Status refreshed = std::exchange(followed->has_failed, false) || may_be_erased
                                      ? followed->stored->Reload()
                                      : followed->stored->Refresh(followed->files_changed);
   followed->files_changed = !is_watching_;

@@ -18,10 +18,12 @@ using KeyRules = uint8_t;
 inline constexpr KeyRules kHasKeyIndex = 1;  // expected_version is allowed
 inline constexpr KeyRules kNeedsKey = 2;     // the topic is compacted
 inline constexpr KeyRules kKeyDecides = 4;   // the key determines the partition
+inline constexpr KeyRules kManaged = 8;      // only ManagedTopic may append
 inline KeyRules KeyRulesOf(const TopicConfig& config) {
   KeyRules rules = config.HasKeys() ? kHasKeyIndex : 0;
   if (config.cleanup_policy != CleanupPolicy::kDelete) rules |= kNeedsKey;
   if (config.key_index) rules |= kKeyDecides;
+  if (config.managed) rules |= kManaged;
   return rules;
 }
 
@@ -78,7 +80,8 @@ inline bool IsPlainRecord(const ProducerRecord& record, const RecordLimits& limi
 
 // Validates a record. On success its encoded size is at most max_record_bytes, regardless of its
 // position in a batch. Errors: InvalidArgument (kRecordTooLarge; kInvalidOption for a bad
-// timestamp, key or precondition), NotFound (kUnknownPartition), FailedPrecondition (kNoKeyIndex).
+// timestamp, key or precondition), NotFound (kUnknownPartition), FailedPrecondition (kNoKeyIndex),
+// PermissionDenied (kReservedTopic).
 inline absl::Status CheckRecord(const ProducerRecord& record, const RecordLimits& limits) {
   if (IsPlainRecord(record, limits)) [[likely]]
     return absl::OkStatus();

@@ -8,11 +8,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "engine/acknowledgements.h"
+#include "engine/managed_condition.h"
 #include "eventlog/consumer.h"
 #include "eventlog/record.h"
 
@@ -39,12 +41,18 @@ class WriteBatchState {
     int32_t partition = kAnyPartition;
     int64_t expected_version = kAnyOffset;
     int64_t expected_offset = kAnyOffset;
+    bool is_managed = false;  // it belongs to a ManagedTopic::Write
   };
   struct VersionEntry {
     std::size_t element = 0;
     std::shared_ptr<TopicState> topic;  // null for an empty Topic handle
     ArenaBytes key;
     int64_t version = kNoValue;
+  };
+  struct ManagedEntry {
+    std::size_t element = 0;
+    std::shared_ptr<TopicState> topic;
+    ManagedCondition condition;
   };
   struct CommitEntry {
     std::size_t element = 0;
@@ -61,17 +69,23 @@ class WriteBatchState {
                      absl::Span<const TopicPartitionOffset> offsets);
   void ExpectVersion(std::shared_ptr<TopicState> topic, BytesView key, int64_t version);
   void Accept(HeldRecord record);
+  // Adds the condition of a ManagedTopic::Write, and permits the topic's records that follow it.
+  void BeginManaged(std::shared_ptr<TopicState> topic, ManagedCondition condition) {
+    managed_ = ManagedEntry{size(), std::move(topic), std::move(condition)};
+  }
   void Clear();
 
   const std::vector<RecordEntry>& records() const { return records_; }
   const std::vector<CommitEntry>& commits() const { return commits_; }
   const std::vector<VersionEntry>& versions() const { return versions_; }
   const std::vector<AcceptEntry>& accepts() const { return accepts_; }
+  const std::optional<ManagedEntry>& managed() const { return managed_; }
   // Returns the record of one of this batch's entries. Valid until the next Append or Clear.
   ProducerRecord View(const RecordEntry& entry) const;
   BytesView KeyOf(const VersionEntry& entry) const { return At(entry.key); }
   std::size_t size() const {
-    return records_.size() + commits_.size() + versions_.size() + accepts_.size();
+    return records_.size() + commits_.size() + versions_.size() + accepts_.size() +
+           (managed_.has_value() ? 1 : 0);
   }
   // Upper bound of the encoded size of all elements.
   std::size_t bytes() const { return bytes_; }
@@ -87,6 +101,7 @@ class WriteBatchState {
   std::vector<CommitEntry> commits_;
   std::vector<VersionEntry> versions_;
   std::vector<AcceptEntry> accepts_;
+  std::optional<ManagedEntry> managed_ = std::nullopt;
   std::size_t bytes_ = 0;
 };
 

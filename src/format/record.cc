@@ -5,28 +5,13 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "format/records_access.h"
+#include "format/short_record.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr int32_t kMinBodyBytes = static_cast<int32_t>(kMinRecordBytes) - 1;
 constexpr std::size_t kMinHeaderBytes = 2;  // a header with an empty key and value
-
-// Calls `visit` for each header. A HeadersView refers either to an array of Header or to encoded
-// bytes. Its public iterators handle both forms in the same way.
-template <typename Visit>
-void ForEachHeader(const HeadersView& headers, Visit visit) {
-  const char* at = RecordsAccess::Encoded(headers);
-  for (std::size_t i = 0; i < headers.size(); ++i) {
-    Header header;
-    if (at == nullptr) {
-      header = RecordsAccess::List(headers)[i];
-    } else {
-      at = DecodeHeader(at, &header);
-    }
-    visit(header);
-  }
-}
 
 std::size_t BytesBytes(BytesView bytes) {
   if (bytes.is_null()) return 1;
@@ -147,6 +132,7 @@ char* EncodeRecord(char* to, const ProducerRecord& record, int64_t timestamp_del
 }
 
 absl::Status DecodeAnyRecord(std::string_view* bytes, EncodedRecord* record) {
+  if (DecodeShortRecord(bytes, record)) return absl::OkStatus();
   ByteReader outer(*bytes);
   const int32_t body_bytes = outer.ReadVarint32();
   if (!outer.ok() || body_bytes < kMinBodyBytes)

@@ -1,10 +1,36 @@
 #include "format/record_views.h"
 
+#include <utility>
+
 #include "base/assert.h"
 #include "format/record.h"
 #include "format/records_access.h"
+#include "format/short_record.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+// Like ViewRecords, as long as the records have headers and are in `range`. Returns the end of the
+// stored views. It is a separate loop, so that the loop for plain records keeps its registers.
+[[gnu::flatten, gnu::noinline]] RecordView* ViewRecordsWithHeaders(const ViewedBatch& batch,
+                                                                   const OffsetRange& range,
+                                                                   std::string_view* left,
+                                                                   RecordView* to,
+                                                                   RecordView* to_end) {
+  EncodedRecord record;
+  for (std::string_view rest = *left; to != to_end && DecodeShortRecord(&rest, &record);
+       *left = rest) {
+    const int64_t offset = batch.base_offset + record.offset_delta;
+    if (record.headers_with_count == nullptr || offset >= range.end) break;
+    if (offset < range.begin) continue;
+    *to++ =
+        RecordsAccess::MakeView(batch.source, record, offset,
+                                TimestampAt(batch.base_timestamp_ms, record.timestamp_delta_ms));
+  }
+  return to;
+}
+
+}  // namespace
 
 absl::Status ViewRecords(const ViewedBatch& batch, const OffsetRange& range, std::string_view* left,
                          RecordView* to, RecordView** to_end) {
@@ -19,6 +45,8 @@ absl::Status ViewRecords(const ViewedBatch& batch, const OffsetRange& range, std
       // Pass copies of `at` and `record` to the slow path. Taking their addresses would prevent the
       // compiler from keeping them in registers in the fast path.
       std::string_view rest(at, static_cast<std::size_t>(end - at));
+      to = ViewRecordsWithHeaders(batch, range, &rest, to, full);
+      if (std::exchange(at, rest.data()) != rest.data()) continue;
       EncodedRecord any;
       status = DecodeAnyRecord(&rest, &any);
       if (!status.ok()) break;

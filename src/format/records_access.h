@@ -42,4 +42,20 @@ struct RecordsAccess {
   static int64_t TimestampMs(const RecordView& view) { return view.timestamp_ms_; }
 };
 
+// Calls `visit` for each header. A HeadersView refers either to an array of Header or to encoded
+// bytes. Its public iterators handle both forms in the same way.
+template <typename Visit>
+void ForEachHeader(const HeadersView& headers, Visit visit) {
+  const char* at = RecordsAccess::Encoded(headers);
+  for (std::size_t i = 0; i < headers.size(); ++i) {
+    Header header;
+    if (at == nullptr) {
+      header = RecordsAccess::List(headers)[i];
+    } else {
+      at = DecodeHeader(at, &header);
+    }
+    visit(header);
+  }
+}
+
 }  // namespace eventlog::inline v1::internal

@@ -54,6 +54,11 @@ class AdminRequestVisitor {
     const EventQueue::Tap tap(&response_->events);
     return topic.Compact();
   }
+  absl::Status operator()(const EraseRecords& request) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto topic,
+                              engine_->topics().Find(request.topic.name, request.topic.id));
+    return engine_->local_mutations().EraseRecords(*topic, request.offsets);
+  }
   absl::Status operator()(const AlterOffsets& request) {
     return engine_->groups()->Alter(request.group, request.offsets, receipt_);
   }
@@ -144,6 +149,7 @@ class AdminRequestVisitor {
 // the guests to reconnect. They would block all group commits while they wait.
 bool IsSlow(const Request& request) {
   return std::holds_alternative<CompactTopic>(request) ||
+         std::holds_alternative<EraseRecords>(request) ||
          std::holds_alternative<RunMaintenance>(request) ||
          std::holds_alternative<ReopenLog>(request) ||
          std::holds_alternative<AlterOffsets>(request) ||

@@ -122,6 +122,10 @@ absl::Status CommitBatch::AddElement(const WriteElements::Element& element,
   } else if (const auto* const version = std::get_if<WriteElements::Version>(&element)) {
     EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(version->topic));
     batch->ExpectVersion(std::move(topic), version->key, version->version);
+  } else if (const auto* const managed = std::get_if<WriteElements::Managed>(&element)) {
+    EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(managed->topic));
+    if (!topic->is_managed()) return absl::InvalidArgumentError("the topic is not managed");
+    batch->BeginManaged(std::move(topic), managed->condition);
   } else {
     EVENTLOG_ASSIGN_OR_RETURN(HeldRecord job, FindJob(std::get<JobRef>(element), engine_));
     batch->Accept(std::move(job));

@@ -81,6 +81,8 @@ auto FieldsOf(Wire, JobRef& m) {
 auto FieldsOf(Wire, WriteElements::Record& m) { return std::tie(m.topic, m.record); }
 auto FieldsOf(Wire, WriteElements::Commit& m) { return std::tie(m.group, m.offset); }
 auto FieldsOf(Wire, WriteElements::Version& m) { return std::tie(m.topic, m.key, m.version); }
+auto FieldsOf(Wire, ManagedCondition& m) { return std::tie(m.from, m.selectors); }
+auto FieldsOf(Wire, WriteElements::Managed& m) { return std::tie(m.topic, m.condition); }
 auto FieldsOf(Wire, WriteElements& m) { return std::tie(m.wall_ms, m.elements); }
 auto FieldsOf(Wire, CountStored& m) { return std::tie(m.parts); }
 auto FieldsOf(Wire, OpenTopic& m) { return std::tie(m.name, m.options, m.must_be_new, m.uuid); }
@@ -99,6 +101,7 @@ auto FieldsOf(Wire, RejectJob& m) { return std::tie(m.job, m.dead_letter_topic, 
 auto FieldsOf(Wire, GiveBackJob& m) { return std::tie(m.job); }
 auto FieldsOf(Wire, ListJobs& m) { return std::tie(m.topic, m.query); }
 auto FieldsOf(Wire, CancelJobs& m) { return std::tie(m.group, m.topic, m.partition, m.jobs); }
+auto FieldsOf(Wire, EraseRecords& m) { return std::tie(m.topic, m.offsets); }
 auto FieldsOf(Wire, Response& m) {
   return std::tie(m.status, m.parts, m.stored, m.group, m.events, m.jobs, m.has_more, m.unfinished);
 }

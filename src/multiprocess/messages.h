@@ -27,6 +27,7 @@
 #include "absl/time/time.h"
 #include "base/event_queue.h"
 #include "base/uuid.h"
+#include "engine/managed_condition.h"
 #include "engine/sharing.h"
 #include "eventlog/log.h"
 #include "group/memberships.h"
@@ -180,7 +181,12 @@ struct WriteElements {
     BytesView key = {};
     int64_t version = 0;
   };
-  using Element = std::variant<Record, Commit, Version, JobRef>;
+  // See WriteBatchState::BeginManaged. Every owner that can open a managed topic knows it.
+  struct Managed {
+    TopicRef topic = {};
+    ManagedCondition condition = {};
+  };
+  using Element = std::variant<Record, Commit, Version, JobRef, Managed>;
   int64_t wall_ms = 0;
   std::vector<Element> elements = {};
 };
@@ -255,10 +261,14 @@ struct CancelJobs {
   int32_t partition = 0;
   std::vector<NamedJob> jobs = {};
 };
+struct EraseRecords {
+  TopicRef topic = {};
+  std::vector<int64_t> offsets = {};
+};
 using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopic, AlterTopic,
                              DeleteTopic, DeleteRecords, CompactTopic, AlterOffsets, DeleteGroup,
                              DescribeGroup, RunMaintenance, ReopenLog, TakeJobs, ReleaseJob,
-                             RejectJob, GiveBackJob, ListJobs, CancelJobs>;
+                             RejectJob, GiveBackJob, ListJobs, CancelJobs, EraseRecords>;
 
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {

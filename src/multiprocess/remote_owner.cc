@@ -222,7 +222,10 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
   for (const auto& entry : batch.records()) {
     const ProducerRecord record = batch.View(entry);
     absl::Status refused = engine_->topics().CheckContains(entry.topic.get());
-    if (refused.ok()) refused = entry.topic->CheckLatest(record);
+    if (refused.ok()) {
+      refused =
+          entry.is_managed ? entry.topic->CheckManaged(record) : entry.topic->CheckLatest(record);
+    }
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
     write.SetRecord(entry.element, *entry.topic, record, entry.topic->Route(record));
   }
@@ -239,6 +242,10 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
     absl::StatusOr<JobRef> job = RefOf(entry.record);
     if (!job.ok()) return WithFailedIndex(job.status(), entry.element);
     write.Set(entry.element, *std::move(job));
+  }
+  if (const auto& managed = batch.managed()) {
+    write.Set(managed->element,
+              WriteElements::Managed{RefOfTopic(*managed->topic), managed->condition});
   }
   return write;
 }
@@ -340,6 +347,11 @@ absl::Status RemoteOwner::ReportEvents(const absl::StatusOr<Reply>& reply) {
 
 absl::Status RemoteOwner::Compact(const TopicState& topic) {
   return ReportEvents(Change(CompactTopic{RefOfTopic(topic)}));
+}
+
+absl::Status RemoteOwner::EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) {
+  return Change(multiprocess::EraseRecords{RefOfTopic(topic), {offsets.begin(), offsets.end()}})
+      .status();
 }
 
 absl::Status RemoteOwner::RunMaintenance(absl::Duration budget) {

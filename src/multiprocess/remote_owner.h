@@ -40,6 +40,7 @@ class RemoteOwner final : public OwnerClient {
   absl::Status DeleteTopic(std::string_view name) override;
   absl::Status DeleteRecords(const TopicState& topic, int32_t partition, int64_t offset) override;
   absl::Status Compact(const TopicState& topic) override;
+  absl::Status EraseRecords(const TopicState& topic, absl::Span<const int64_t> offsets) override;
   absl::Status RunMaintenance(absl::Duration budget) override;
   absl::Status Reopen() override;
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "absl/types/span.h"
 #include "base/growing_list.h"
 
 namespace eventlog::inline v1::internal {
@@ -20,6 +21,8 @@ struct AppendCondition {
   // the check.
   int64_t unchanged_from = -1;
   uint64_t key_hash = 0;
+  // Limits that check to the records that have all of these hashes too.
+  absl::Span<const uint64_t> other_hashes = {};
   // Requires that the topic still has partition_count partitions, because the key could be in a
   // newly added one. Null disables the check.
   const GrowingList<std::shared_ptr<Partition>>* topic_partitions = nullptr;

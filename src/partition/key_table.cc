@@ -33,6 +33,14 @@ int64_t KeyTable::FirstFrom(int64_t offset) const {
   return low;
 }
 
+int64_t KeyTable::EntryOf(int64_t offset, uint64_t hash) const {
+  for (int64_t number = FirstFrom(offset); IsHeld(number) && At(number).offset == offset;
+       ++number) {
+    if (At(number).hash == hash) return number;
+  }
+  return -1;
+}
+
 void KeyTable::Add(uint64_t hash, int64_t offset, std::size_t position) {
   if (4 * (used_slots_ + 1) > 3 * newest_.size() || next_number_ - slot_base_ > UINT32_MAX) {
     Rehash();
@@ -94,12 +102,25 @@ KeyTable::Found KeyTable::FindBelow(uint64_t hash, int64_t before) const {
   return {};
 }
 
+bool KeyTable::HasRecordFrom(int64_t from, uint64_t hash, absl::Span<const uint64_t> others) const {
+  for (int64_t number = Newest(hash); IsHeld(number) && At(number).offset >= from;
+       number = Previous(number)) {
+    const auto has = [&](uint64_t other) { return EntryOf(At(number).offset, other) >= 0; };
+    if (std::all_of(others.begin(), others.end(), has)) return true;
+  }
+  return false;
+}
+
 bool KeyTable::FindAll(uint64_t hash, int64_t from, int64_t before, std::size_t max_records,
                        std::vector<int64_t>* offsets) const {
+  if (before <= begin_) return false;
   int64_t number = Newest(hash);
   if (IsHeld(number) && At(number).offset > before) {
-    const int64_t resumed = FirstFrom(before);
-    if (At(resumed).hash == hash) number = resumed;
+    // Approach the hash's first entry at or after `before` from both sides. Following the chain is
+    // faster if the hash is rare, and scanning is faster if it is frequent.
+    int64_t scanned = FirstFrom(before);
+    for (; number > scanned && At(scanned).hash != hash; ++scanned) number = Previous(number);
+    number = std::min(number, scanned);
   }
   for (; IsHeld(number) && At(number).offset >= from; number = Previous(number)) {
     if (At(number).offset >= before) continue;

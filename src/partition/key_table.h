@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/types/span.h"
+
 namespace eventlog::inline v1::internal {
 
 // Guarded by the partition's lock.
@@ -18,8 +20,9 @@ class KeyTable {
   explicit KeyTable(int64_t begin) : begin_(begin) {}
 
   int64_t begin() const { return begin_; }
-  // Adds a record whose key has this hash. Offsets must increase. `position` is the record's byte
-  // position in its tail batch, or 0 if it is the first record or the position is unknown.
+  // Adds a record whose key has this hash. A record may be added under several hashes, but offsets
+  // must not decrease. `position` is the record's byte position in its tail batch, or 0 if it is
+  // the first record or the position is unknown.
   void Add(uint64_t hash, int64_t offset, std::size_t position);
   // Adds the records of a table that begins where this one ends.
   void AddAll(const KeyTable& newer);
@@ -33,6 +36,8 @@ class KeyTable {
   };
   // Returns the newest record below `before` whose key has this hash.
   Found FindBelow(uint64_t hash, int64_t before) const;
+  // Returns whether a record at or after `from` has `hash` and all of `others`.
+  bool HasRecordFrom(int64_t from, uint64_t hash, absl::Span<const uint64_t> others) const;
   // Appends to *offsets the offsets in [from, before) whose keys have this hash, newest first, up
   // to `max_records` of them. Returns whether more remain. To continue, call again with `before`
   // set to the last offset found; newer entries are then not scanned again.
@@ -60,6 +65,8 @@ class KeyTable {
   // Returns the number of the first entry whose offset is at least `offset`, or next_number_ if
   // there is none.
   int64_t FirstFrom(int64_t offset) const;
+  // Returns the number of the entry with this offset and hash, or -1.
+  int64_t EntryOf(int64_t offset, uint64_t hash) const;
   // Returns the number of the previous entry with the same hash, or -1.
   int64_t Previous(int64_t number) const {
     return At(number).back == 0 ? -1 : number - At(number).back;

@@ -422,14 +422,15 @@ absl::Status Recovery::MakeLastFilePlain() {
 }
 
 absl::Status Recovery::WriteReplayed() {
-  SegmentSet segments(input_.files, {input_.name.directory, input_.name.identity});
+  const SegmentSet::Place place = {input_.name.directory, input_.name.identity,
+                                   input_.name.is_managed};
+  SegmentSet segments(input_.files, place);
   std::vector<std::shared_ptr<Segment>> kept;
   for (std::size_t i = 0; i < found_.size(); ++i) {
     const FoundSegment& found = found_[i];
     const bool last = i + 1 == found_.size();
-    kept.push_back(
-        Segment::Adopt(input_.files, {input_.name.directory, input_.name.identity, found.name},
-                       found.end_position, last ? segment_end_ : found.next_offset, !last));
+    kept.push_back(Segment::Adopt(input_.files, place.Of(found.name), found.end_position,
+                                  last ? segment_end_ : found.next_offset, !last));
     if (changed_ && found.scanned) {
       EVENTLOG_ASSIGN_OR_RETURN(auto file, input_.files->Open(PathOf(found)));
       EVENTLOG_RETURN_IF_ERROR(file->SyncData());

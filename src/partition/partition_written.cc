@@ -1,12 +1,29 @@
 // Makes the records that another process has written visible in a read-only log or a guest. As in
 // the writing process, records that are not in a segment yet are held in the tail.
 #include <algorithm>
+#include <optional>
 
 #include "base/assert.h"
 #include "format/record.h"
 #include "partition/partition.h"
+#include "partition/record_keys.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+// Returns the keys from offset `begin` on, if the active segment has all those records. They were
+// sealed before this process saw them in the journal. Without their keys, the next lookup would
+// have to read the whole segment again.
+std::optional<KeyTable> ReadSealedKeys(const Partition& partition, int64_t begin) {
+  const std::shared_ptr<Segment> active = partition.HolderOf(kMaxOffset).segment;
+  if (active == nullptr || active->base_offset() > begin) return std::nullopt;
+  KeyTable keys(begin);
+  if (!RecordKeys(partition.name(), &keys).AddSegment(active.get(), begin).ok())
+    return std::nullopt;
+  return keys;
+}
+
+}  // namespace
 
 void Partition::PublishWritten(const WrittenPartition& written) {
   MutexLock segment_lock(&segment_mutex_);
@@ -32,6 +49,12 @@ void Partition::PublishWritten(const WrittenPartition& written) {
   // Segment reads return only whole batches. If a sealed batch extends past written.end_offset, its
   // visible records must therefore stay in the tail.
   const bool publishes_all_sealed = written.end_offset >= sealed_end;
+  const auto has_key_table = [this] {
+    MutexLock lock(&mutex_);
+    return keys_ != nullptr;
+  };
+  const bool extends_keys = publishes_all_sealed && cut < sealed_end && has_key_table();
+  const auto sealed_keys = extends_keys ? ReadSealedKeys(*this, cut) : std::nullopt;
   Wakeups wakeups;
   {
     MutexLock lock(&mutex_);
@@ -49,6 +72,10 @@ void Partition::PublishWritten(const WrittenPartition& written) {
       keys_.reset();  // the key table does not cover the skipped records
       next = offset;
     };
+    if (keys_ != nullptr && sealed_keys.has_value() && sealed_keys->begin() == next) {
+      keys_->table.AddAll(*sealed_keys);
+      next = sealed_end;
+    }
     if (publishes_all_sealed) skip_to(sealed_end);
     for (const JournalFrame& frame : written.frames) {
       if (frame.end_offset() <= next) continue;

@@ -17,6 +17,7 @@ struct KeyIndexPlace {
   uint64_t identity_seed = 0;
   int64_t base_offset = 0;
   int64_t segment_bytes = 0;
+  bool indexes_headers = false;
 };
 
 // Durably writes the index, replacing any older one. Holds at most `max_entries` in memory, and

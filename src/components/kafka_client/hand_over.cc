@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "catalog/topic_config.h"
 #include "eventlog/file_system.h"
 #include "eventlog/kafka_mirror.h"
 #include "fmt/format.h"
@@ -36,6 +37,21 @@ absl::Status CheckTimes(const std::string& directory, const KafkaMirrorOptions& 
   return all.empty() ? absl::OkStatus() : absl::FailedPreconditionError(all);
 }
 
+// An event store could no longer be written, neither in the log nor in the cluster.
+absl::Status CheckNoEventStore(const std::string& directory) {
+  EVENTLOG_ASSIGN_OR_RETURN(Log log,
+                            Log::Open({.directory = directory, .open_mode = OpenMode::kReadOnly}));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka_client::TopicsOf(log, {"*"}));
+  for (const TopicDescription& topic : topics) {
+    if (!internal::IsManaged(topic.options.configs)) continue;
+    return absl::FailedPreconditionError(
+        fmt::format("cannot hand over the log: topic {} is an event store, which does not work on "
+                    "Kafka; keep mirroring it, or delete it first",
+                    topic.name));
+  }
+  return absl::OkStatus();
+}
+
 // Mirrors the log until the cluster has all records and group offsets.
 absl::Status Finish(const std::string& directory, const KafkaMirrorOptions& options,
                     absl::Duration timeout) {
@@ -62,6 +78,7 @@ absl::Status KafkaMirror::HandOver(std::string_view directory, const KafkaMirror
   const std::string path = internal::RealPath(std::string(directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto before, internal::ReadHandOver(files, path));
   if (before == HandOver::kDone) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(CheckNoEventStore(path));
   EVENTLOG_RETURN_IF_ERROR(CheckTimes(path, options));
   if (before == HandOver::kNone) {
     EVENTLOG_RETURN_IF_ERROR(internal::SetHandOver(files, path, HandOver::kBegun));

@@ -37,6 +37,10 @@ absl::Status UnknownTopic(std::string_view name) {
 
 absl::Status CheckKafkaSupports(const TopicOptions& options) {
   EVENTLOG_ASSIGN_OR_RETURN(const TopicConfig config, internal::ConfigFromOptions(options));
+  if (config.managed) {
+    return absl::UnimplementedError(
+        "an event store needs a local log: Kafka has no conditional appends and no indexes");
+  }
   if (config.key_index) {
     return absl::UnimplementedError("key_index: Kafka does not index keys");
   }

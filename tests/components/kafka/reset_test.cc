@@ -10,6 +10,7 @@
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
 #include "eventlog/clock.h"
+#include "eventlog/managed_topic.h"
 #include "eventlog/testing/test_broker.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
@@ -457,6 +458,14 @@ TEST_CASE("a wait for a group rejects invalid fields", "[kafka]") {
         R"({"group": "g", "timeout_ms": -1})", R"({"group": "g", "topic": "t"})"}) {
     Ask(broker, "POST /wait/assignment", wrong, 400);
     Ask(broker, "POST /wait/commits", wrong, 400);
+  }
+}
+
+TEST_CASE("an event store cannot be saved in a baseline or a fixture", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"declared", {}}});
+  REQUIRE(ManagedTopic::Open(broker->log(), "events").ok());
+  for (const char* const request : {"POST /baselines", "GET /records.jsonl"}) {
+    CHECK_THAT(Ask(*broker, request, "", 400).dump(), Catch::Contains("is an event store"));
   }
 }
 

@@ -1,6 +1,7 @@
 // Errors of invalid requests: names, options, records and groups.
 #include <limits>
 
+#include "eventlog/managed_topic.h"
 #include "support/catch.h"
 #include "support/worlds.h"
 #include "system/errors/handles.h"
@@ -35,6 +36,12 @@ void ExpectOfNames(ObservedErrors* errors) {
     errors->Expect("Log::CreateTopic", Reason::kTopicExists, log.CreateTopic("t").status());
     errors->Expect("Log::NewConsumer", Reason::kUnknownPartition,
                    log.NewConsumer({.assignment = {{"t", 1}}}).status());
+    REQUIRE(ManagedTopic::Open(log, "managed").ok());
+    const Topic managed = *log.OpenTopic("managed");
+    errors->Expect("Topic::Append", Reason::kReservedTopic, managed.Append({}).status());
+    errors->Expect("Topic::AppendAll", Reason::kReservedTopic, managed.AppendAll({{.value = ""}}));
+    errors->Expect("Topic::DeleteRecords", Reason::kReservedTopic, managed.DeleteRecords(0, 0));
+    errors->Expect("Producer::Send", Reason::kReservedTopic, log.NewProducer()->Send(managed, {}));
   }
 }
 

@@ -30,7 +30,8 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
            DeleteRecords{topic, 0, 1}, CompactTopic{topic}, AlterOffsets{"g", {offset}},
            DeleteGroup{"g"}, DescribeGroup{"g"}, RunMaintenance{absl::Seconds(1)}, ReleaseJob{job},
            RejectJob{job, "dead", "why"}, GiveBackJob{job}, ListJobs{topic, {"w", 0, 0, 10, 10}},
-           CancelJobs{"w", topic, 0, {{0, "id"}}}}) {
+           CancelJobs{"w", topic, 0, {{0, "id"}}}, EraseRecords{topic, {0}},
+           WriteElements{1000, {WriteElements::Managed{topic, {0, {{1, 2}}}}}}}) {
     add(0, request);
   }
   const std::vector<RegistrationState> consumers = {

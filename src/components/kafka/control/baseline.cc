@@ -34,6 +34,10 @@ absl::StatusOr<Baseline> Baseline::Save(const std::shared_ptr<internal::Engine>&
     EVENTLOG_ASSIGN_OR_RETURN(const auto topic, engine->topics().Find(name));
     SavedTopic& saved = baseline.topics_[name];
     saved.config = topic->config();
+    if (saved.config.managed) {
+      return absl::InvalidArgumentError("cannot save a baseline: topic " + name +
+                                        " is an event store, which only EventStore can write");
+    }
     EVENTLOG_RETURN_IF_ERROR(VisitCommitted(engine, name, [&saved](const RecordView& record) {
       saved.records.push_back(record.ToOwned());
       return true;

@@ -85,7 +85,7 @@ absl::Status ClientRules::Check(const ClientRecord& client_record) const {
   internal::RecordLimits limits = limits_;
   if (force) {
     limits.max_record_bytes = kMaxClientRecordBytes;
-    limits.key_rules &= internal::kHasKeyIndex;
+    limits.key_rules &= internal::kHasKeyIndex | internal::kManaged;
   }
   absl::Status checked = internal::CheckRecord(record, limits);
   if (ReasonOf(checked) != ErrorReason::kRecordTooLarge) return checked;

@@ -391,7 +391,7 @@ ErrorCode TransactionCoordinator::WriteMarker(const TopicPartition& partition,
                                               const WriterIdentity& writer, bool commits) {
   const auto topic = FindTopicOf(partition);
   if (topic == nullptr) return ErrorCode::kUnknownTopicOrPartition;
-  if (TopicFinder::IsInternal(*topic)) return ErrorCode::kInvalidTopic;
+  if (TopicFinder::IsInternal(*topic) || topic->is_managed()) return ErrorCode::kInvalidTopic;
   const bool is_good = writer.producer_id >= 0 && writer.producer_epoch >= 0;
   if (!is_good || producers_->IsFenced(topic, partition.partition, writer)) {
     return ErrorCode::kInvalidProducerEpoch;
