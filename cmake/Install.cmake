@@ -10,7 +10,7 @@ install(TARGETS eventlog eventlog_testing eventlog_replication eventlog_connect 
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/eventlog
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT eventlog_library FILES_MATCHING PATTERN "*.h")
-foreach(name streams text net)  # text and net are shared by several components
+foreach(name event_store streams text net)  # text and net are shared by several components
   if(TARGET eventlog_${name})
     install(TARGETS eventlog_${name} EXPORT eventlog
       ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
@@ -93,7 +93,7 @@ get_target_property(pc_absl eventlog INTERFACE_LINK_LIBRARIES)
 string(REGEX MATCHALL "absl::[a-z_]+" pc_absl "${pc_absl}")
 string(REPLACE "::" "_" pc_absl "${pc_absl}")
 list(JOIN pc_absl " " pc_absl)
-foreach(name eventlog eventlog_testing eventlog_streams)
+foreach(name eventlog eventlog_testing eventlog_event_store eventlog_streams)
   if(NOT TARGET ${name})
     continue()
   endif()

@@ -23,6 +23,6 @@ function(eventlog_component name)
 endfunction()
 
 foreach(folder testing replication net text coordination kafka connect kafka_client streams pipeline
-               cli)
+               event_store cli)
   add_subdirectory(${folder})
 endforeach()

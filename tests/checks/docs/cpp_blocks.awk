@@ -1,7 +1,7 @@
 # Builds one translation unit from the cpp blocks of Markdown pages and from the header comments
 # that are indented by four spaces. A block with an #include is a whole file: it goes into its own
 # namespace, after its includes. Any other block is a function body, in which `log`, `orders`,
-# `consumer`, `producer` and `records` are in scope.
+# `consumer`, `producer`, `records` and `store` are in scope.
 function begin(line) {
   inside = 1
   block = "\n#line " line " \"" FILENAME "\"\n"
@@ -15,7 +15,8 @@ function end() {
   } else {
     units = units "\n[[maybe_unused]] absl::Status Piece" count "(eventlog::Log& log," \
       " eventlog::Topic& orders, eventlog::Consumer& consumer, eventlog::Producer& producer," \
-      " eventlog::ConsumerRecords& records) {" block "return absl::OkStatus();\n}\n"
+      " eventlog::ConsumerRecords& records, eventlog::EventStore& store) {{" \
+      block "}\nreturn absl::OkStatus();\n}\n"
   }
 }
 FILENAME ~ /[.]h$/ {
@@ -48,6 +49,7 @@ inside {
 END {
   if (count == 0) exit 1
   print "// " count " blocks"
+  print "#include \"eventlog/event_store.h\""
   print "#include \"eventlog/eventlog.h\""
   print "#include \"eventlog/status_macros.h\""
   for (include in includes) print include

@@ -15,6 +15,7 @@
 #include "catalog/topic_config.h"
 #include "checks/docs/options_page.h"
 #include "checks/tidy/source.h"
+#include "eventlog/aggregates.h"
 #include "eventlog/errors.h"
 #include "eventlog/eventlog.h"
 #include "eventlog/kafka_mirror.h"
@@ -150,6 +151,25 @@ absl::Status Use(StreamsOptions options) {
   builder.Stream<std::string, std::string>("t");
   return Streams::Start(log, builder, options).status();
 }
+absl::Status Use(const EventStoreOptions& options) {
+  Log log = NewLog();
+  return EventStore::Open(log, "events", options).status();
+}
+absl::Status Use(const SubscriptionOptions& options) {
+  Log log = NewLog();
+  return EventStore::Open(log, "events")->Subscribe(options).status();
+}
+struct Ticked {
+  static constexpr std::string_view kType = "Ticked";
+};
+struct Ticks {
+  using Event = std::variant<Ticked>;
+  void Apply(Ticked /*event*/) {}
+};
+absl::Status Use(const AggregateOptions& options) {
+  Log log = NewLog();
+  return Aggregates<Ticks>(*EventStore::Open(log, "events"), options).Load("a").status();
+}
 absl::Status Use(const PostgresOutboxOptions& options) {
   return PostgresOutbox(options)->CheckOptions();
 }
@@ -250,6 +270,10 @@ std::vector<NumericOption> NumericOptions() {
                         &ShareConsumerOptions::delivery_count_limit),
       MakeNumericOption("ConnectorOptions::retry_backoff", &ConnectorOptions::retry_backoff),
       MakeNumericOption("ConnectorOptions::max_poll_records", &ConnectorOptions::max_poll_records),
+      MakeNumericOption("EventStoreOptions::retry_timeout", &EventStoreOptions::retry_timeout),
+      MakeNumericOption("SubscriptionOptions::max_poll_events",
+                        &SubscriptionOptions::max_poll_events),
+      MakeNumericOption("AggregateOptions::snapshot_every", &AggregateOptions::snapshot_every),
       MakeNumericOption("StateStoreOptions::retention", &StateStoreOptions::retention),
       MakeNumericOption("StreamsOptions::num_stream_threads", &StreamsOptions::num_stream_threads),
       MakeNumericOption("StreamsOptions::commit_interval", &StreamsOptions::commit_interval),

@@ -40,6 +40,7 @@ constexpr Layer kLayers[] = {
     {"connect/sqlite", 11, "base io connect text"},
     {"connect/http", 11, "base curl io text"},
     {"streams", 10, "base"},
+    {"event_store", 10, "base"},
     {"kafka_client", 11, "base io format catalog group engine client connect"},
     {"pipeline", 11, ""},
     {"connect/mqtt", 12, "base io net"},

@@ -8,6 +8,7 @@ set(targets
   change.cc
   checkpoint.cc
   compressed_section.cc
+  event_headers.cc
   job_id.cc
   journal.cc
   journal_list.cc
@@ -19,17 +20,19 @@ set(targets
   record.cc
   replica_message.cc
   segment.cc
+  serde.cc
   share_state.cc
   shared_message.cc
   time_index.cc)
 set(shared allocations.cc index.cc log_model.cc log_session.cc log_session_readers.cc target.cc)
 set(corpus corpus.cc seeds.cc shared_seeds.cc)
+set(components eventlog_event_store)
 if(EVENTLOG_BUILD_KAFKA)
   list(APPEND targets avro_schema.cc http_request.cc json_schema.cc kafka_batch.cc kafka_session.cc
     kafka_state.cc protobuf_schema.cc record_lines.cc)
   list(APPEND corpus kafka_seeds.cc)
   set_property(SOURCE corpus.cc APPEND PROPERTY COMPILE_DEFINITIONS EVENTLOG_FUZZ_KAFKA)
-  set(components eventlog_kafka eventlog_net)
+  list(APPEND components eventlog_kafka eventlog_net)
 endif()
 if(TARGET eventlog_mqtt)
   list(APPEND targets mqtt_packet.cc)

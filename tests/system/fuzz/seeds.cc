@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "core/format/fixtures.h"
+#include "eventlog/serde.h"
 #include "format/change.h"
 #include "format/compression.h"
 #include "format/journal_list.h"
@@ -267,6 +268,16 @@ void AddShareStates(SeedMaker* seeds) {
     const std::string key = EncodeShareStateKey(internal::FixtureShareKey());
     return static_cast<char>(key.size()) + key + EncodeShareRanges(ranges);
   };
+  seeds->Of("event_headers")
+      .Add("erasure",
+           "@type=A @tag=t el.commit=1/2\n@type=B el.schema=2 el.commit=2/2 @command=id\n"
+           "@erasure=started el.erased@tag=t\n@erasure=finished el.position=2\n"
+           "@erasure=started el.erased=a")
+      .Add("overflow", "@type=A el.commit=1/9223372036854775807 el.schema=4294967295")
+      .Add("repeated", "@type=A @tag=t @tag=t");
+  seeds->Of("serde")
+      .Add("valid", ToBytes(std::map<std::string, std::vector<std::string>>{{"a", {"\1\1xy"}}}))
+      .Add("truncated", "\x7f\xff\xff\xff");
   seeds->Of("job_id")
       .Add("valid", "AAAAAAAAAAAAAAAAAAAAAQ.2.17.3")
       .Add("negative", "AAAAAAAAAAAAAAAAAAAAAQ.2.-17.3")

@@ -1,0 +1,107 @@
+// An event store: streams and tags in one global order, conditional and idempotent appends,
+// subscriptions and erasure. aggregates.h adds typed events. Link with eventlog::event_store.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "eventlog/errors.h"
+#include "eventlog/event_store/command.h"
+#include "eventlog/event_store/event.h"
+#include "eventlog/event_store/subscription.h"
+#include "eventlog/log.h"
+
+namespace eventlog::inline v1 {
+
+// Options of EventStore::Open.
+struct EventStoreOptions {
+  // The durability, compression and sizes of the store's topic. It cannot have several partitions,
+  // retention, compaction or `process` durability.
+  TopicOptions topic = {};
+  // How long Execute retries a command that conflicts with others. Default 30 s; 0 or more.
+  absl::Duration retry_timeout = absl::Seconds(30);
+};
+
+// The current state of an event store.
+struct EventStoreDescription {
+  int64_t head = kStartPosition;  // the position of the last commit
+  // Erasures that are running or were interrupted. Their events are hidden, but may be on disk.
+  std::vector<Erasure> unfinished_erasures = {};
+  // The last error with which this handle or a copy has failed to save a snapshot.
+  absl::Status snapshot_error = {};
+};
+
+// A handle to an event store, which is one topic with one partition. Thread-safe and cheap to copy.
+// It may outlive its Log. In a shared log, every process can use all of its methods.
+//
+// Every method may block on disk reads. Errors of every method, in addition to its own: those that
+// all methods of Topic have; InvalidArgument (kInvalidOption: the message names the argument and
+// its limit); DataLoss (kCorruptData); FailedPrecondition (kInCallback: called by a handler of
+// Execute, which must use its Command instead). Methods that write also fail and block like
+// Log::Write, and wait for commands that they would otherwise starve.
+class EventStore {
+ public:
+  // Opens the store, and creates its topics `name` and `name`.snapshots if they do not exist. If
+  // the log is writable, finishes interrupted erasures, which blocks like Erase. If a full disk or
+  // a corrupt segment prevents that, the store still opens, and Describe lists them.
+  // FailedPrecondition (kConfigMismatch: `name` is an ordinary topic, or has other options);
+  // NotFound (kUnknownTopic) in a read-only log; Unimplemented with OpenKafka; also the errors of
+  // Log::OpenTopic.
+  [[nodiscard]] static absl::StatusOr<EventStore> Open(Log& log, std::string_view name,
+                                                       const EventStoreOptions& options = {});
+
+  // Appends the events as one commit: atomically, and at consecutive positions. They are durable
+  // when this returns. Without events, it still checks the conditions and stores the rest.
+  //
+  // Aborted (kConflict): ActualOffset is the stream's version, or the position that violates a
+  // condition. OutOfRange (kBeyondHighWatermark): a condition's `after` is beyond the head.
+  // FailedIndex counts the events, then the conditions, then the elements of `with`.
+  [[nodiscard]] absl::StatusOr<CommitResult> Append(const std::vector<NewEvent>& events,
+                                                    const EventAppendOptions& options = {}) const;
+  // Calls `handler`, which reads events and adds new ones, and appends those if nothing that it has
+  // read has changed. Otherwise calls it again, so it must have no other effects. It runs on this
+  // thread with no lock held. If it returns an error, nothing is stored and that error is returned.
+  // `command_id` is as in EventAppendOptions. Errors as Append; Aborted (kConflict) also after
+  // retry_timeout. A conflict with the handler's own expected versions is not retried.
+  [[nodiscard]] absl::StatusOr<CommitResult> Execute(
+      std::string_view command_id, absl::FunctionRef<absl::Status(Command&)> handler) const;
+
+  // Refills `page` with the events in `range` that match `query`. It sees every commit that has
+  // returned, except that a read-only log and a follower lag behind. A page may end inside a
+  // commit. After an error the page is empty.
+  [[nodiscard]] absl::Status Read(const EventQuery& query, EventRange range, EventPage* page) const;
+  // Returns the position of the stream's last event, or kNoStream.
+  [[nodiscard]] absl::StatusOr<int64_t> Version(std::string_view stream) const;
+  // Returns the head and the unfinished work.
+  [[nodiscard]] absl::StatusOr<EventStoreDescription> Describe() const;
+
+  // Creates a subscription. OutOfRange (kBeyondHighWatermark): its checkpoint is beyond the head,
+  // for example after a restore. Also errors and blocking as Log::NewConsumer.
+  [[nodiscard]] absl::StatusOr<EventSubscription> Subscribe(SubscriptionOptions options) const;
+  // Waits until the subscription with this name, in any process, has committed a checkpoint of at
+  // least `position`. DeadlineExceeded (kTimedOut); ActualOffset is its checkpoint.
+  [[nodiscard]] absl::Status WaitFor(std::string_view subscription, int64_t position,
+                                     absl::Duration timeout) const;
+
+  // Erases the current events of a stream or a tag, and returns the position of the notice that
+  // subscriptions receive. The events become invisible atomically. After OK, no file of the log
+  // contains them or a snapshot of them. The erased name and their command IDs remain. Blocks until
+  // the segments that have the events are rewritten; other calls continue. After an error or a
+  // crash, the next Erase or Open finishes the work. Unimplemented in a replicated log.
+  [[nodiscard]] absl::StatusOr<int64_t> Erase(const Erasure& erasure) const;
+  // Like Erase for each, but rewrites each segment only once. Returns the position of the last
+  // notice, or kStartPosition if the list is empty.
+  [[nodiscard]] absl::StatusOr<int64_t> EraseAll(const std::vector<Erasure>& erasures) const;
+
+ private:
+  friend struct event_store_internal::StateFolder;
+  std::shared_ptr<event_store_internal::Store> state_;
+};
+
+}  // namespace eventlog::inline v1

@@ -1,0 +1,132 @@
+#include "event_store/command_attempt.h"
+
+#include "absl/cleanup/cleanup.h"
+#include "base/error.h"
+#include "event_store/commit_writer.h"
+#include "event_store/event_format.h"
+#include "event_store/page_reader.h"
+#include "event_store/validation.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1 {
+namespace event_store_internal {
+namespace {
+
+// Until then, retrying is cheaper than a reservation.
+constexpr absl::Duration kReserveAfter = absl::Milliseconds(20);
+// A command renews its reservation, because others may have skipped it, or its reads may differ.
+constexpr int64_t kAttemptsPerReservation = 4;
+
+thread_local const Store* store_of_handler = nullptr;
+
+}  // namespace
+
+absl::Status CheckNotInHandler(const Store* store) {
+  if (store != store_of_handler) return absl::OkStatus();
+  return internal::MakeError(
+      ErrorReason::kInCallback,
+      "a command handler cannot use the store directly, because conflicts would not be detected; "
+      "use Command::Read, Command::Append or Aggregates::Load(command, stream)");
+}
+
+absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
+                                            CommandHandler handler) {
+  EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the command ID", id));
+  const absl::Duration deadline = store->clock()->Monotonic() + store->retry_timeout();
+  const absl::Duration reserve_at = Clock::System()->Monotonic() + kReserveAfter;
+  Ticket ticket = kNoTicket;
+  int64_t next_reservation = 2;
+  const absl::Cleanup release = [&] { store->reservations().Release(ticket); };
+  for (int64_t attempts = 1;; ++attempts) {
+    EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store->View());
+    // Look up the ID after taking the view, so that the handler never sees its own earlier events.
+    EVENTLOG_ASSIGN_OR_RETURN(const auto earlier, FindCommand(*store, id));
+    if (earlier.has_value()) return *earlier;
+    CommandAttempt attempt(store, std::move(view), id, /*is_first=*/attempts == 1);
+    absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
+    if (!attempt.is_stale()) return result;
+    if (store->clock()->Monotonic() >= deadline) {
+      return internal::Annotate(
+          result.status(), fmt::format("the command conflicted {} times within retry_timeout ({})",
+                                       attempts, absl::FormatDuration(store->retry_timeout())));
+    }
+    if (attempts < next_reservation || Clock::System()->Monotonic() < reserve_at) continue;
+    next_reservation = attempts + kAttemptsPerReservation;
+    store->reservations().Release(ticket);
+    ticket = attempt.Reserve();
+  }
+}
+
+Ticket CommandAttempt::Reserve() const {
+  Reservations& reservations = store_->reservations();
+  // Appends cannot interrupt a read, so they need not wait for one.
+  const Ticket ticket = reservations.Reserve(
+      read_error_.ok() ? options_.conditions : std::vector<EventCondition>(), handler_time_);
+  reservations.AwaitTurn(ticket, events_);
+  return ticket;
+}
+
+absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket* ticket) {
+  Command command(this);
+  const absl::Duration start = Clock::System()->Monotonic();
+  absl::Cleanup leave = [outer = std::exchange(store_of_handler, store_)] {
+    store_of_handler = outer;
+  };
+  const absl::Status handled = handler(command);
+  std::move(leave).Invoke();
+  handler_time_ = Clock::System()->Monotonic() - start;
+  if (!is_stale_) EVENTLOG_RETURN_IF_ERROR(handled);
+  EVENTLOG_RETURN_IF_ERROR(read_error_);
+  if (events_.empty() && batch_.size() == 0 && options_.command_id.empty()) {
+    return CommitResult{view_.head};
+  }
+  store_->reservations().AwaitTurn(*ticket, events_);
+  store_->reservations().ReleaseIn(&batch_, *ticket);
+  options_.with = &batch_;
+  CommitWriter writer(store_, events_, options_);
+  absl::StatusOr<CommitResult> result = writer.Write(view_);
+  if (result.ok() && !result->is_duplicate) *ticket = kNoTicket;
+  is_stale_ = !result.ok() && writer.IsConditionConflict(result.status());
+  return result;
+}
+
+absl::Status CommandAttempt::Read(const EventQuery& query, int64_t after, EventVisitor visit) {
+  read_error_.Update(CheckQuery(query));
+  EVENTLOG_RETURN_IF_ERROR(read_error_);
+  options_.conditions.push_back({query, view_.head, /*fail_if_erased=*/true});
+  const std::vector<RecordSelector> any = SelectorsOf(query);
+  EventPage page;
+  for (EventRange range = {.after = after}; !page.caught_up(); range = page.next()) {
+    read_error_.Update(ReadPage(any, range, &page));
+    EVENTLOG_RETURN_IF_ERROR(read_error_);
+    for (const EventView& event : page) EVENTLOG_RETURN_IF_ERROR(visit(event));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommandAttempt::ReadPage(absl::Span<const RecordSelector> any, const EventRange& range,
+                                      EventPage* page) {
+  EVENTLOG_RETURN_IF_ERROR(PageReader(store_, any, page).ReadAt(view_, range));
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreView now, store_->View());
+  if (now.last_erasure == view_.last_erasure) return absl::OkStatus();
+  return Restart("an erasure began during the read");
+}
+
+absl::Status CommandAttempt::Restart(std::string_view why) {
+  is_stale_ = true;
+  read_error_ = internal::MakeError(ErrorReason::kConflict, why);
+  return read_error_;
+}
+
+}  // namespace event_store_internal
+
+absl::Status Command::Read(const EventQuery& query,
+                           absl::FunctionRef<absl::Status(const EventView&)> visit) {
+  return attempt_->Read(query, kStartPosition, visit);
+}
+
+void Command::Append(NewEvent event) { attempt_->Append(std::move(event)); }
+
+WriteBatch& Command::batch() { return attempt_->batch(); }
+
+}  // namespace eventlog::inline v1

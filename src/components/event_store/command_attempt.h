@@ -1,0 +1,62 @@
+// Implements EventStore::Execute. An attempt reads through one view, and turns each of its queries
+// into a condition of its commit.
+#pragma once
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "event_store/store.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+using CommandHandler = absl::FunctionRef<absl::Status(Command&)>;
+using EventVisitor = absl::FunctionRef<absl::Status(const EventView&)>;
+
+// Fails with kInCallback if this thread is running a handler of the store.
+absl::Status CheckNotInHandler(const Store* store);
+
+absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
+                                            CommandHandler handler);
+
+class CommandAttempt {
+ public:
+  CommandAttempt(Store* store, StoreView view, std::string_view id, bool is_first)
+      : store_(store),
+        view_(std::move(view)),
+        is_first_(is_first),
+        options_{.command_id = std::string(id)} {}
+
+  // If it stores a commit, that also releases the ticket, which becomes kNoTicket.
+  absl::StatusOr<CommitResult> Run(CommandHandler handler, Ticket* ticket);
+  // Whether Run has failed only because the store has changed since the view.
+  bool is_stale() const { return is_stale_; }
+  // Reserves what this stale attempt has read, and waits for the earlier reservations.
+  Ticket Reserve() const;
+
+  Store* store() const { return store_; }
+  const StoreView& view() const { return view_; }
+  bool is_first() const { return is_first_; }
+  // Command::Read for the events after a position.
+  absl::Status Read(const EventQuery& query, int64_t after, EventVisitor visit);
+  // Ends this attempt, and returns the error for the handler.
+  absl::Status Restart(std::string_view why);
+  void Append(NewEvent event) { events_.push_back(std::move(event)); }
+  WriteBatch& batch() { return batch_; }
+
+ private:
+  absl::Status ReadPage(absl::Span<const RecordSelector> any, const EventRange& range,
+                        EventPage* page);
+
+  Store* const store_;
+  const StoreView view_;
+  const bool is_first_;
+  EventAppendOptions options_;
+  std::vector<NewEvent> events_;
+  WriteBatch batch_;
+  absl::Status read_error_;
+  absl::Duration handler_time_;
+  bool is_stale_ = false;
+};
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,147 @@
+#include "event_store/erasure.h"
+
+#include <algorithm>
+#include <string>
+#include <unordered_set>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "base/error.h"
+#include "event_store/event_format.h"
+#include "event_store/validation.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::event_store_internal {
+namespace {
+
+// Limits memory, and the size of a guest's request.
+constexpr std::size_t kEventsPerRemoval = 1 << 20;
+// Below the minimum of max_write_bytes, because the owner's limit may differ from a guest's.
+constexpr std::size_t kBytesPerWrite = 60 << 10;
+constexpr std::size_t kCommandOverheadBytes = 96;
+
+// Performs steps 2 and 3.
+class EventRemover {
+ public:
+  explicit EventRemover(Store* store) : store_(store) {}
+
+  absl::Status DeleteSnapshot(std::string_view stream) {
+    if (stream.empty() || !streams_.emplace(stream).second) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(store_->snapshots().DeleteIn(&tombstones_, stream));
+    return WriteIfAbove(kBytesPerWrite);
+  }
+
+  absl::Status Add(const RecordView& event) {
+    EVENTLOG_RETURN_IF_ERROR(DeleteSnapshot(event.key()));
+    if (const auto id = event.headers().Last(kCommandHeader)) {
+      commands_.emplace_back().headers =
+          Headers({{kCommandHeader, *id}, {kPositionHeader, std::to_string(event.offset())}});
+      command_bytes_ += id->size() + kCommandOverheadBytes;
+    }
+    positions_.push_back(event.offset());
+    return positions_.size() < kEventsPerRemoval ? WriteIfAbove(kBytesPerWrite) : Flush();
+  }
+
+  absl::Status Flush() {
+    streams_.clear();
+    std::sort(positions_.begin(), positions_.end());
+    positions_.erase(std::unique(positions_.begin(), positions_.end()), positions_.end());
+    EVENTLOG_RETURN_IF_ERROR(WriteIfAbove(0));
+    EVENTLOG_RETURN_IF_ERROR(store_->snapshots().EraseDeleted());
+    return store_->topic().Erase(std::exchange(positions_, {}));
+  }
+
+ private:
+  absl::Status WriteIfAbove(std::size_t bytes) {
+    if (command_bytes_ + tombstones_.bytes() <= bytes) return absl::OkStatus();
+    const std::vector<ProducerRecord> views(commands_.begin(), commands_.end());
+    EVENTLOG_RETURN_IF_ERROR(store_->topic().Write({.records = views, .with = &tombstones_}));
+    tombstones_.Clear();
+    commands_.clear();
+    command_bytes_ = 0;
+    return absl::OkStatus();
+  }
+
+  Store* const store_;
+  std::unordered_set<std::string> streams_;  // whose snapshots are deleted
+  WriteBatch tombstones_;
+  std::vector<Record> commands_;
+  std::size_t command_bytes_ = 0;
+  std::vector<int64_t> positions_;
+};
+
+absl::Status FinishErasures(Store* store) {
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
+  if (view.unfinished == nullptr) return absl::OkStatus();
+  EventRemover remover(store);
+  const auto remove = [&](const RecordSelector& selector, int64_t notice) {
+    return ForEachRecord(store->topic(), {{&selector, 1}, 0, notice},
+                         [&](const RecordView& event) { return remover.Add(event); });
+  };
+  for (const auto& [stream, notice] : view.unfinished->streams) {
+    // A repair may have removed all events of the stream, and left its snapshot.
+    EVENTLOG_RETURN_IF_ERROR(remover.DeleteSnapshot(stream));
+    EVENTLOG_RETURN_IF_ERROR(remove(SelectorOfStream(stream), notice));
+  }
+  for (const auto& [tag, notice] : view.unfinished->tags) {
+    EVENTLOG_RETURN_IF_ERROR(remove({Header{kTagHeader, tag}}, notice));
+  }
+  EVENTLOG_RETURN_IF_ERROR(remover.Flush());
+  const Record finished = {
+      .headers = Headers({kErasureFinished, {kPositionHeader, std::to_string(view.last_erasure)}})};
+  return store->topic().Write({.records = {finished}}).status();
+}
+
+// Returns a lock that only avoids duplicate work. It is the membership of an exclusive group, which
+// ends when its process exits. Fails with kGroupActive after `timeout`.
+absl::StatusOr<Consumer> LockErasures(Store* store, absl::Duration timeout) {
+  constexpr absl::Duration kPause = absl::Milliseconds(10);
+  for (;; timeout -= kPause) {
+    auto lock = store->log().NewConsumer({.group = store->name() + ".erasure"});
+    if (ReasonOf(lock.status()) != ErrorReason::kGroupActive || timeout < kPause) return lock;
+    absl::SleepFor(kPause);
+  }
+}
+
+absl::StatusOr<Record> NoticeOf(const Erasure& erasure) {
+  if (erasure.stream.empty() == erasure.tag.empty()) {
+    return Invalid("an erasure needs either a stream or a tag");
+  }
+  const Header target = erasure.tag.empty() ? Header{kErasedStreamHeader, erasure.stream}
+                                            : Header{kErasedTagHeader, erasure.tag};
+  EVENTLOG_RETURN_IF_ERROR(CheckName("the name to erase", target.value.view()));
+  return Record{.headers = Headers({kErasureStarted, target})};
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& erasures) {
+  std::vector<Record> notices;
+  for (const Erasure& erasure : erasures) {
+    absl::StatusOr<Record> notice = NoticeOf(erasure);
+    if (!notice.ok()) return internal::WithFailedIndex(notice.status(), notices.size());
+    notices.push_back(*std::move(notice));
+  }
+  EVENTLOG_RETURN_IF_ERROR(store->topic().CheckErasable());
+  store->reservations().AwaitAll();
+  const std::vector<ProducerRecord> views(notices.begin(), notices.end());
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, store->topic().Write({.records = views}));
+  // Continue without the lock eventually, because its holder may be suspended.
+  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Minutes(1));
+  const absl::Status finished = FinishErasures(store);
+  if (finished.ok()) return position;
+  return internal::Annotate(
+      finished, fmt::format("the erased events of {} are hidden, but may remain on disk until the "
+                            "next Erase or EventStore::Open",
+                            store->name()));
+}
+
+absl::Status ResumeErasures(Store* store) {
+  // The owner may need a moment to notice that the previous holder was killed.
+  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Milliseconds(250));
+  if (ReasonOf(lock.status()) == ErrorReason::kGroupActive) return absl::OkStatus();
+  return FinishErasures(store);
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

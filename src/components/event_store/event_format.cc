@@ -1,0 +1,99 @@
+#include "event_store/event_format.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "eventlog/status_macros.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::event_store_internal {
+namespace {
+
+std::optional<int64_t> ParseDecimal(std::string_view text) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size() || number < 0) return std::nullopt;
+  return number;
+}
+
+Headers HeadersOf(const NewEvent& event) {
+  Headers headers;
+  headers.Add(kTypeHeader, event.type);
+  for (auto tag = event.tags.begin(); tag != event.tags.end(); ++tag) {
+    if (std::find(event.tags.begin(), tag, *tag) == tag) headers.Add(kTagHeader, *tag);
+  }
+  if (event.schema_version != 1) headers.Add(kSchemaHeader, std::to_string(event.schema_version));
+  for (const Header& header : event.metadata.view()) headers.Add(header.key, header.value);
+  return headers;
+}
+
+}  // namespace
+
+EncodedCommit::EncodedCommit(const std::vector<NewEvent>& events, std::string_view command_id)
+    : headers_(std::max<std::size_t>(events.size(), command_id.empty() ? 0 : 1)),
+      records_(headers_.size()) {
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const NewEvent& event = events[i];
+    headers_[i] = HeadersOf(event);
+    if (events.size() > 1)
+      headers_[i].Add(kCommitHeader, fmt::format("{}/{}", i + 1, events.size()));
+    records_[i] = {.value = event.data, .timestamp = event.timestamp};
+    if (!event.stream.empty()) records_[i].key = event.stream;
+  }
+  if (!command_id.empty()) headers_.back().Add(kCommandHeader, command_id);
+  for (std::size_t i = 0; i < records_.size(); ++i) records_[i].headers = headers_[i].view();
+}
+
+std::optional<int64_t> NumberIn(const HeadersView& headers, std::string_view name) {
+  const std::optional<std::string_view> text = headers.Last(name);
+  return text.has_value() ? ParseDecimal(*text) : std::nullopt;
+}
+
+CommitBounds CommitOf(const RecordView& record) {
+  const int64_t position = record.offset();
+  const std::string_view text = record.headers().Last(kCommitHeader).value_or("");
+  const std::size_t slash = text.find('/');
+  if (slash == std::string_view::npos) return {position, position};
+  const int64_t number = ParseDecimal(text.substr(0, slash)).value_or(0);
+  const int64_t count = ParseDecimal(text.substr(slash + 1)).value_or(0);
+  if (number < 1 || number > std::min(count, position + 1) || count > INT32_MAX) {
+    return {position, position};
+  }
+  return {position - (number - 1), position + (count - number)};
+}
+
+std::optional<Erasure> ErasureIn(const RecordView& record) {
+  if (IsEvent(record)) return std::nullopt;
+  Erasure erasure = {std::string(record.headers().Last(kErasedStreamHeader).value_or("")),
+                     std::string(record.headers().Last(kErasedTagHeader).value_or(""))};
+  if (erasure.stream.empty() == erasure.tag.empty()) return std::nullopt;
+  return erasure;
+}
+
+RecordSelector SelectorOfStream(std::string_view stream) { return {Header{.value = stream}}; }
+
+// The terms are in the order of their usual selectivity, in which the search tries them.
+std::vector<RecordSelector> SelectorsOf(const EventQuery& query) {
+  std::vector<RecordSelector> selectors(query.empty() ? 1 : 0);
+  for (const EventFilter& filter : query) {
+    RecordSelector terms;
+    if (!filter.stream.empty()) terms = SelectorOfStream(filter.stream);
+    for (const std::string& tag : filter.tags) terms.push_back({kTagHeader, tag});
+    for (const std::string& type : filter.types) {
+      selectors.emplace_back(terms).push_back({kTypeHeader, type});
+    }
+    if (filter.types.empty()) selectors.push_back(std::move(terms));
+  }
+  return selectors;
+}
+
+absl::Status ForEachRecord(const ManagedTopic& topic, ManagedRead read,
+                           absl::FunctionRef<absl::Status(const RecordView&)> visit) {
+  for (ConsumerRecords records; read.begin < read.end;) {
+    EVENTLOG_RETURN_IF_ERROR(topic.Read(&read, &records));
+    for (const RecordView& record : records) EVENTLOG_RETURN_IF_ERROR(visit(record));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

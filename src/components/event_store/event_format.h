@@ -1,0 +1,70 @@
+// How events are stored as records. docs/format.md specifies it under "Event stores". An event
+// always has a value, and the store's own records never have one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "eventlog/event_store/event.h"
+#include "eventlog/managed_topic.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+inline constexpr std::string_view kTypeHeader = "@type";  // the first header of an event
+inline constexpr std::string_view kTagHeader = "@tag";
+inline constexpr std::string_view kCommandHeader = "@command";
+inline constexpr std::string_view kCommitHeader = "el.commit";
+inline constexpr std::string_view kSchemaHeader = "el.schema";
+inline constexpr std::string_view kPositionHeader = "el.position";
+inline constexpr std::string_view kErasedStreamHeader = kErasedHeaderPrefix;
+inline constexpr std::string_view kErasedTagHeader = "el.erased@tag";
+inline constexpr Header kErasureStarted = {"@erasure", "started"};
+inline constexpr Header kErasureFinished = {"@erasure", "finished"};
+
+inline bool IsEvent(const RecordView& record) { return !record.is_tombstone(); }
+inline bool IsReservedHeader(std::string_view name) {
+  return name.starts_with(kIndexedHeaderPrefix) || name.starts_with("el.");
+}
+
+// The records of one commit. They point into this object and into the events.
+class EncodedCommit {
+ public:
+  // The events must be valid. A command without events is stored as a record of its own.
+  EncodedCommit(const std::vector<NewEvent>& events, std::string_view command_id);
+  EncodedCommit(const EncodedCommit&) = delete;
+  EncodedCommit& operator=(const EncodedCommit&) = delete;
+
+  absl::Span<const ProducerRecord> records() const { return records_; }
+
+ private:
+  std::vector<Headers> headers_;
+  std::vector<ProducerRecord> records_;
+};
+
+// The decoders below treat a malformed header as absent.
+
+// Returns the header's decimal value, which is never negative.
+std::optional<int64_t> NumberIn(const HeadersView& headers, std::string_view name);
+
+struct CommitBounds {
+  int64_t first = 0;
+  int64_t last = 0;
+};
+// Returns the positions of the commit that contains the record.
+CommitBounds CommitOf(const RecordView& record);
+// Returns what the record erases, if it is an erasure notice.
+std::optional<Erasure> ErasureIn(const RecordView& record);
+
+// The results point into the arguments.
+RecordSelector SelectorOfStream(std::string_view stream);
+std::vector<RecordSelector> SelectorsOf(const EventQuery& query);
+
+// Calls `visit` for all records of a forward read, and stops at its first error.
+absl::Status ForEachRecord(const ManagedTopic& topic, ManagedRead read,
+                           absl::FunctionRef<absl::Status(const RecordView&)> visit);
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,61 @@
+#include "base/error.h"
+#include "base/text.h"
+#include "event_store/event_format.h"
+#include "event_store/validation.h"
+#include "eventlog/internal/typed_events.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1 {
+
+std::string_view EventView::type() const {
+  const HeadersView headers = record_->headers();
+  if (headers.empty()) return {};
+  const Header first = *headers.begin();
+  return first.key == event_store_internal::kTypeHeader ? first.value.view() : std::string_view();
+}
+
+std::vector<std::string_view> EventView::tags() const {
+  std::vector<std::string_view> tags;
+  for (const Header& header : record_->headers()) {
+    if (header.key == event_store_internal::kTagHeader) tags.push_back(header.value.view());
+  }
+  return tags;
+}
+
+int32_t EventView::schema_version() const {
+  const int64_t version =
+      event_store_internal::NumberIn(record_->headers(), event_store_internal::kSchemaHeader)
+          .value_or(1);
+  return static_cast<int32_t>(std::min<int64_t>(version, INT32_MAX));
+}
+
+Headers EventView::metadata() const {
+  Headers metadata;
+  for (const Header& header : record_->headers()) {
+    if (!event_store_internal::IsReservedHeader(header.key)) metadata.Add(header.key, header.value);
+  }
+  return metadata;
+}
+
+int64_t EventView::commit_position() const { return event_store_internal::CommitOf(*record_).last; }
+
+std::optional<Erasure> EventView::erasure() const {
+  return event_store_internal::ErasureIn(*record_);
+}
+
+absl::Status event_store_internal::DecodeError(const EventView& event, const absl::Status& why) {
+  const std::string cause =
+      event.erasure().has_value()
+          ? "it is an erasure notice; check EventView::erasure first"
+          : fmt::format("stream {}, type {}, version {}: {}", Quoted(event.stream()),
+                        Quoted(event.type()), event.schema_version(),
+                        why.ok() ? "this type and version is unknown; add it to the variant, or "
+                                   "name it as the Previous of an event"
+                                 : internal::ToStd(why.message()));
+  return internal::WithActualOffset(
+      absl::InvalidArgumentError(
+          fmt::format("cannot decode the event at position {}: {}", event.position(), cause)),
+      event.position());
+}
+
+}  // namespace eventlog::inline v1

@@ -1,0 +1,110 @@
+#include "event_store/page_reader.h"
+
+#include <algorithm>
+
+#include "event_store/event_format.h"
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::event_store_internal {
+namespace {
+
+constexpr std::size_t kPageBytes = 16 << 20;
+constexpr int64_t kMaxChunkRecords = 4096;
+
+}  // namespace
+
+void PageReader::Clear(EventPage* page) {
+  page->events_.clear();
+  page->records_.resize(1);
+  page->records_.front().Clear();
+  page->caught_up_ = false;
+}
+
+absl::Status PageReader::Read(const EventRange& range) {
+  absl::Status status = ReadCurrent(range);
+  if (status.ok()) return status;
+  Clear(page_);
+  page_->checkpoint_ = range.after;
+  page_->next_ = range;
+  return status;
+}
+
+absl::Status PageReader::ReadCurrent(const EventRange& range) {
+  EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store_->View());
+  for (;;) {
+    EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
+    const int64_t last_erasure = view.last_erasure;
+    EVENTLOG_ASSIGN_OR_RETURN(view, store_->View());
+    if (view.last_erasure == last_erasure) return absl::OkStatus();
+  }
+}
+
+absl::Status PageReader::ReadAt(const StoreView& view, const EventRange& range) {
+  Clear(page_);
+  chunks_ = bytes_ = 0;
+  std::vector<EventView>& events = page_->events_;
+  const int64_t end = std::min(range.before, view.head + 1);
+  ManagedRead read = {.any = any_,
+                      .begin = std::min(range.after, end - 1) + 1,
+                      .end = end,
+                      .max_records = std::min(range.limit, kMaxChunkRecords),
+                      .backwards = range.backwards};
+  while (read.begin < read.end && std::ssize(events) < range.limit && bytes_ < kPageBytes) {
+    EVENTLOG_RETURN_IF_ERROR(ReadChunk(view, &read));
+    // Doubling bounds the number of searches if few of the candidates match.
+    read.max_records = std::min(2 * read.max_records, kMaxChunkRecords);
+  }
+  if (std::ssize(events) > range.limit) {
+    events.erase(events.begin() + range.limit, events.end());
+    if (range.backwards) {
+      read.end = events.back().position();
+    } else {
+      read.begin = events.back().position() + 1;
+    }
+  }
+  while (mode_ == Mode::kPoll && !events.empty()) {
+    ManagedRead rest = {any_, read.begin, std::min(events.back().commit_position() + 1, read.end)};
+    if (rest.begin >= rest.end) break;
+    EVENTLOG_RETURN_IF_ERROR(ReadChunk(view, &rest));
+    if (std::exchange(read.begin, rest.begin) == rest.begin) break;  // a repair has truncated it
+  }
+  page_->caught_up_ = read.begin >= read.end;
+  page_->checkpoint_ = std::max(range.after, (range.backwards ? end : read.begin) - 1);
+  page_->next_ = range;
+  if (range.backwards) {
+    page_->next_.before = read.end;
+  } else {
+    page_->next_.after = page_->checkpoint_;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PageReader::ReadChunk(const StoreView& view, ManagedRead* read) {
+  if (chunks_ == page_->records_.size()) page_->records_.emplace_back();
+  ConsumerRecords& records = page_->records_[chunks_];
+  EVENTLOG_RETURN_IF_ERROR(store_->topic().Read(read, &records));
+  std::vector<EventView>& events = page_->events_;
+  const std::ptrdiff_t before = std::ssize(events);
+  const UnfinishedErasures* const hidden = view.unfinished.get();
+  for (const RecordView& record : records) {
+    const bool is_returned = IsEvent(record)
+                                 ? hidden == nullptr || !hidden->Include(record)
+                                 : mode_ == Mode::kPoll && ErasureIn(record).has_value();
+    if (!is_returned) continue;
+    events.push_back(EventView(&record));
+    bytes_ += record.value().size();
+  }
+  if (read->backwards) std::reverse(events.begin() + before, events.end());
+  if (std::ssize(events) > before) ++chunks_;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<int64_t> LastPosition(Store* store, const StoreView& view,
+                                     absl::Span<const RecordSelector> any, int64_t after) {
+  EventPage page;
+  EVENTLOG_RETURN_IF_ERROR(
+      PageReader(store, any, &page).ReadAt(view, {.after = after, .limit = 1, .backwards = true}));
+  return page.empty() ? -1 : page[0].position();
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,57 @@
+// Prevents starvation. With optimistic concurrency alone, the fastest writer wins every conflict,
+// so a slow handler or a guest might never commit. A command that keeps losing therefore publishes
+// a reservation of its queries. Writers in all processes wait for the earlier reservations that
+// their events match, and erasures wait for all of them.
+//
+// Reservations affect only the timing of commits, never their conditions. So errors are ignored,
+// and a reservation that is not released in time, as after a kill, is skipped.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "event_store/cache_topic.h"
+#include "eventlog/event_store.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+// The offset of a reservation's record. A writer without one comes after all that exist.
+using Ticket = int64_t;
+inline constexpr Ticket kNoTicket = INT64_MAX;
+
+// Thread-safe. Uses the system clock, because it waits for real threads.
+class Reservations {
+ public:
+  // `cache` must outlive this object.
+  explicit Reservations(CacheTopic* cache) : cache_(cache) {}
+
+  // Reads the new reservations. The first call skips the existing ones, which may be abandoned.
+  void Refresh();
+  // `attempt` is how long the command's last attempt took. Blocks for an fsync.
+  Ticket Reserve(const std::vector<EventCondition>& conditions, absl::Duration attempt);
+  // These accept kNoTicket.
+  void Release(Ticket ticket);
+  void ReleaseIn(WriteBatch* batch, Ticket ticket);
+  void AwaitTurn(Ticket ticket, const std::vector<NewEvent>& events);
+  void AwaitAll();
+
+ private:
+  using Terms = std::vector<uint64_t>;  // sorted hashes
+  struct Reservation {
+    absl::Duration timeout;
+    std::vector<Terms> selectors;
+  };
+
+  void Await(Ticket ticket, absl::FunctionRef<bool(const Reservation&)> blocks);
+  // Polls less often the more reservations are `waiting` ahead of the caller.
+  void AwaitRelease(Ticket other, absl::Duration timeout, std::size_t waiting);
+
+  CacheTopic* const cache_;
+  internal::Mutex mutex_;
+  int64_t read_upto_ ABSL_GUARDED_BY(mutex_) = -1;  // -1: nothing was read yet
+  std::map<Ticket, Reservation> active_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace eventlog::inline v1::event_store_internal

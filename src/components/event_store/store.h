@@ -1,0 +1,51 @@
+// The state that the handles of one open event store share.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "event_store/reservations.h"
+#include "event_store/snapshots.h"
+#include "event_store/store_view.h"
+#include "eventlog/clock.h"
+#include "eventlog/event_store.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+// Thread-safe.
+class Store {
+ public:
+  Store(const Log& log, const TopicDescription& description, ManagedTopic topic,
+        absl::Duration retry_timeout)
+      : log_(log.NewHandle()),
+        name_(description.name),
+        id_(description.topic_id),
+        topic_(std::move(topic)),
+        retry_timeout_(retry_timeout) {}
+
+  Log& log() { return log_; }
+  Clock* clock() const { return log_.options().clock; }
+  const std::string& name() const { return name_; }
+  const std::string& id() const { return id_; }
+  const ManagedTopic& topic() const { return topic_; }
+  absl::Duration retry_timeout() const { return retry_timeout_; }
+  Snapshots& snapshots() { return snapshots_; }
+  CacheTopic& cache() { return cache_; }
+  Reservations& reservations() { return reservations_; }
+  // See ViewTracker::Current.
+  absl::StatusOr<StoreView> View(int64_t commit_end = 0) { return views_.Current(commit_end); }
+
+ private:
+  Log log_;
+  const std::string name_;
+  const std::string id_;
+  const ManagedTopic topic_;
+  const absl::Duration retry_timeout_;
+  CacheTopic cache_{&log_, name_};
+  Snapshots snapshots_{topic_, &cache_, id_};
+  Reservations reservations_{&cache_};
+  ViewTracker views_{log_, topic_};
+};
+
+}  // namespace eventlog::inline v1::event_store_internal

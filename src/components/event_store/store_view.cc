@@ -1,0 +1,89 @@
+#include "event_store/store_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "event_store/event_format.h"
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+bool UnfinishedErasures::Include(const RecordView& event) const {
+  const auto erases = [&event](const Notices& notices, std::string_view name) {
+    const auto notice = notices.find(name);
+    return notice != notices.end() && notice->second > event.offset();
+  };
+  bool includes = erases(streams, event.key());
+  for (const Header& header : event.headers()) {
+    includes = includes || (header.key == kTagHeader && erases(tags, header.value.view()));
+  }
+  return includes;
+}
+
+std::vector<Erasure> UnfinishedErasures::List() const {
+  std::vector<Erasure> list;
+  list.reserve(streams.size() + tags.size());
+  for (const auto& [stream, notice] : streams) list.push_back({.stream = stream});
+  for (const auto& [tag, notice] : tags) list.push_back({.tag = tag});
+  return list;
+}
+
+absl::StatusOr<StoreView> ViewTracker::Current(int64_t commit_end) {
+  StoreView view;
+  {
+    const internal::MutexLock lock(&mutex_);
+    view = newest_;
+  }
+  // The writer publishes a commit as a whole. Other processes can find its first records in a
+  // segment before they find the rest in the journal.
+  const bool sees_whole_commits = log_.is_owner();
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, topic_.EndOffset());
+  int64_t head = end - 1;
+  if (head == view.head) return view;
+  const bool is_truncated = head < view.head;  // by a repair in another process
+  if (is_truncated) view = {};
+  if (!sees_whole_commits && end > commit_end) {
+    EVENTLOG_ASSIGN_OR_RETURN(head, LastCompleteCommit(head));
+    head = std::max({head, view.head, commit_end - 1});
+  }
+  EVENTLOG_RETURN_IF_ERROR(Advance(head, &view));
+  const internal::MutexLock lock(&mutex_);
+  if (is_truncated || view.head > newest_.head) newest_ = view;
+  return view;
+}
+
+absl::StatusOr<int64_t> ViewTracker::LastCompleteCommit(int64_t position) const {
+  const RecordSelector all;
+  ManagedRead read = {.any = {&all, 1}, .begin = position, .end = position + 1};
+  ConsumerRecords last;
+  EVENTLOG_RETURN_IF_ERROR(topic_.Read(&read, &last));
+  if (last.empty()) return position;
+  const CommitBounds commit = CommitOf(last[0]);
+  return commit.last == position ? position : commit.first - 1;
+}
+
+absl::Status ViewTracker::Advance(int64_t head, StoreView* view) const {
+  const RecordSelector erasures[] = {{kErasureStarted}, {kErasureFinished}};
+  const int64_t known = std::exchange(view->head, head);
+  std::shared_ptr<UnfinishedErasures> changed;
+  const auto apply = [&](const RecordView& record) {
+    if (changed == nullptr) {
+      changed = std::make_shared<UnfinishedErasures>();
+      if (view->unfinished != nullptr) *changed = *view->unfinished;
+    }
+    if (const std::optional<Erasure> erasure = ErasureIn(record)) {
+      view->last_erasure = record.offset();
+      (erasure->tag.empty() ? changed->streams[erasure->stream] : changed->tags[erasure->tag]) =
+          record.offset();
+    } else if (const auto finished = NumberIn(record.headers(), kPositionHeader)) {
+      for (auto* const notices : {&changed->streams, &changed->tags}) {
+        std::erase_if(*notices, [&](const auto& notice) { return notice.second <= *finished; });
+      }
+    }
+    view->unfinished = changed->streams.empty() && changed->tags.empty() ? nullptr : changed;
+    return absl::OkStatus();
+  };
+  return ForEachRecord(topic_, {erasures, known + 1, head + 1}, apply);
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,147 @@
+#include "event_store/subscriber.h"
+
+#include <algorithm>
+
+#include "absl/time/clock.h"
+#include "base/error.h"
+#include "event_store/event_format.h"
+#include "event_store/page_reader.h"
+#include "event_store/validation.h"
+#include "fmt/format.h"
+
+namespace eventlog::inline v1::event_store_internal {
+namespace {
+
+absl::StatusOr<int64_t> CommittedCheckpoint(Store* store, std::string_view name) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto offsets, store->log().CommittedOffsets(name));
+  for (const TopicPartitionOffset& committed : offsets) {
+    if (committed.topic == store->name() && committed.partition == 0) return committed.offset - 1;
+  }
+  return kStartPosition;
+}
+
+}  // namespace
+
+// Polls, because no notification of a commit reaches all kinds of processes. Each pause is an
+// eighth of the time so far, which bounds both the added latency and the number of checks.
+absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
+                             absl::Duration timeout) {
+  constexpr absl::Duration kMinPause = absl::Microseconds(50);
+  constexpr absl::Duration kMaxPause = absl::Milliseconds(20);
+  EVENTLOG_RETURN_IF_ERROR(CheckName("the name of the subscription", name));
+  Clock* const clock = store->clock();
+  for (const absl::Duration start = clock->Monotonic();;) {
+    const absl::Duration waited = clock->Monotonic() - start;
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t checkpoint, CommittedCheckpoint(store, name));
+    if (checkpoint >= position) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(store->topic().EndOffset());  // fails if the store was deleted
+    if (waited >= timeout) {
+      const std::string message = fmt::format(
+          "subscription {} has not reached position {} of {}: {}", Quoted(name), position,
+          store->name(),
+          checkpoint < 0 ? "it has committed nothing; check its name, and that it calls Commit"
+                         : fmt::format("its checkpoint is {}", checkpoint));
+      return internal::WithActualOffset(internal::MakeError(ErrorReason::kTimedOut, message),
+                                        checkpoint);
+    }
+    if (clock->IsManual() && timeout != absl::InfiniteDuration()) {
+      clock->AdvanceTo(start + timeout);
+    } else {
+      absl::SleepFor(std::min(std::clamp(waited / 8, kMinPause, kMaxPause), timeout - waited));
+    }
+    // Without a background thread, a read-only log sees new commits only through this call.
+    if (store->log().options().open_mode == OpenMode::kReadOnly) {
+      EVENTLOG_RETURN_IF_ERROR(store->log().RunMaintenance());
+    }
+  }
+}
+
+absl::Status Subscriber::Start() {
+  EVENTLOG_RETURN_IF_ERROR(CheckOptionalName("the name of the subscription", options_.name));
+  EVENTLOG_RETURN_IF_ERROR(CheckQuery(options_.query));
+  EVENTLOG_RETURN_IF_ERROR(CheckAtLeast("max_poll_events", options_.max_poll_events, 1));
+  selectors_ = SelectorsOf(options_.query);
+  selectors_.push_back({kErasureStarted});
+  auto consumer = store_->log().NewConsumer({.group = options_.name,
+                                             .assignment = {TopicPartition{store_->name(), 0}},
+                                             .max_poll_records = 1});
+  if (ReasonOf(consumer.status()) == ErrorReason::kGroupActive) {
+    return internal::MakeError(
+        ErrorReason::kGroupActive,
+        fmt::format("a subscription or consumer group named {} is already open",
+                    Quoted(options_.name)));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(consumer_, std::move(consumer));
+  if (!options_.name.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(committed_, CommittedCheckpoint(store_.get(), options_.name));
+  }
+  checkpoint_ = options_.after.value_or(committed_);
+  if (store_->log().options().open_mode == OpenMode::kReadOnly) {
+    EVENTLOG_RETURN_IF_ERROR(store_->log().RunMaintenance());
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store_->View());
+  EVENTLOG_RETURN_IF_ERROR(CheckPosition("the checkpoint", checkpoint_, view.head));
+  return options_.name.empty() ? absl::OkStatus() : Commit();
+}
+
+absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page) {
+  const absl::Duration deadline = store_->clock()->Monotonic() + timeout;
+  PageReader reader(store_.get(), selectors_, page, PageReader::Mode::kPoll);
+  for (;;) {
+    if (is_woken_.exchange(false)) {
+      return internal::MakeError(ErrorReason::kWokenUp, "the subscription was woken up");
+    }
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, store_->topic().EndOffset());
+    EVENTLOG_RETURN_IF_ERROR(CheckPosition("the checkpoint", checkpoint_, end - 1));
+    EVENTLOG_RETURN_IF_ERROR(
+        reader.Read({.after = checkpoint_, .limit = options_.max_poll_events}));
+    if (std::exchange(checkpoint_, page->checkpoint()) != page->checkpoint())
+      return absl::OkStatus();
+    const absl::Duration left = deadline - store_->clock()->Monotonic();
+    if (left <= absl::ZeroDuration()) return absl::OkStatus();
+    EVENTLOG_RETURN_IF_ERROR(AwaitRecord(end, left));
+  }
+}
+
+absl::Status Subscriber::AwaitRecord(int64_t offset, absl::Duration timeout) {
+  EVENTLOG_RETURN_IF_ERROR(consumer_.Seek(OffsetSpec::At(offset)));
+  ConsumerRecords ignored;
+  const absl::Status polled = consumer_.Poll(timeout, &ignored);
+  return ReasonOf(polled) == ErrorReason::kWokenUp ? absl::OkStatus() : polled;
+}
+
+void Subscriber::Wakeup() {
+  is_woken_.store(true);
+  consumer_.Wakeup();
+}
+
+absl::StatusOr<TopicPartitionOffset> Subscriber::OffsetToCommit() const {
+  if (options_.name.empty()) {
+    return internal::MakeError(ErrorReason::kNoGroup,
+                               "cannot commit the checkpoint: set SubscriptionOptions::name");
+  }
+  return TopicPartitionOffset{store_->name(), 0, checkpoint_ + 1};
+}
+
+absl::Status Subscriber::Commit() {
+  EVENTLOG_ASSIGN_OR_RETURN(const TopicPartitionOffset offset, OffsetToCommit());
+  if (checkpoint_ == committed_) return absl::OkStatus();
+  // The offset names the topic, and must not reach a new store that has the same name.
+  EVENTLOG_RETURN_IF_ERROR(store_->topic().EndOffset());
+  EVENTLOG_RETURN_IF_ERROR(consumer_.Commit({&offset, 1}));
+  committed_ = checkpoint_;
+  return absl::OkStatus();
+}
+
+absl::Status Subscriber::CommitIn(WriteBatch* batch) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const TopicPartitionOffset offset, OffsetToCommit());
+  batch->CommitOffsets(consumer_.GroupMetadata(), {&offset, 1});
+  return absl::OkStatus();
+}
+
+absl::Status Subscriber::Close() {
+  is_closed_ = true;
+  return consumer_.Close();
+}
+
+}  // namespace eventlog::inline v1::event_store_internal

@@ -1,0 +1,46 @@
+// Implements EventSubscription. It reads through a PageReader. Its Consumer only holds the group,
+// commits, and waits for new records.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "event_store/store.h"
+
+namespace eventlog::inline v1::event_store_internal {
+
+// Implements EventStore::WaitFor.
+absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t position,
+                             absl::Duration timeout);
+
+class Subscriber {
+ public:
+  Subscriber(std::shared_ptr<Store> store, SubscriptionOptions options)
+      : store_(std::move(store)), options_(std::move(options)) {}
+
+  absl::Status Start();
+  absl::Status Poll(absl::Duration timeout, EventPage* page);
+  void Wakeup();
+  int64_t checkpoint() const { return checkpoint_; }
+  absl::Status Commit();
+  absl::Status CommitIn(WriteBatch* batch) const;
+  absl::Status Close();
+  bool is_closed() const { return is_closed_; }
+
+ private:
+  absl::Status AwaitRecord(int64_t offset, absl::Duration timeout);
+  absl::StatusOr<TopicPartitionOffset> OffsetToCommit() const;
+
+  const std::shared_ptr<Store> store_;
+  const SubscriptionOptions options_;
+  std::vector<RecordSelector> selectors_;  // point into options_
+  Consumer consumer_;
+  int64_t checkpoint_ = kStartPosition;
+  int64_t committed_ = kStartPosition;
+  bool is_closed_ = false;
+  std::atomic<bool> is_woken_{false};
+};
+
+}  // namespace eventlog::inline v1::event_store_internal
