@@ -33,7 +33,7 @@ add_executable(bench
   workloads/jobs.cc workloads/kafka.cc workloads/keys.cc workloads/open.cc workloads/outbox.cc
   workloads/poll.cc workloads/process.cc workloads/benchmarks.cc workloads/replicas.cc
   workloads/scale.cc workloads/shared.cc workloads/streams.cc workloads/topics.cc
-  workloads/wake_up.cc workloads/workload.cc)
+  workloads/wake_up.cc workloads/workload.cc workloads/event_store.cc peers/sqlite_event_store.cc)
 add_dependencies(bench eventlog_tool static_example)
 target_include_directories(bench PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}
@@ -46,6 +46,6 @@ target_compile_definitions(bench PRIVATE
   EVENTLOG_BENCH_TOOL="$<TARGET_FILE:eventlog_tool>")
 target_link_libraries(bench PRIVATE
   eventlog::eventlog eventlog::kafka eventlog::replication_tcp eventlog::streams eventlog_compile
-  eventlog::postgres CLI11::CLI11
+  eventlog::event_store eventlog::postgres CLI11::CLI11
   nlohmann_json::nlohmann_json LZ4::lz4
   xxHash::xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})

@@ -15,6 +15,7 @@ Benchmarks PollBenchmarks(const Settings& settings);
 Benchmarks WakeUpBenchmarks(const Settings& settings);
 Benchmarks OpenBenchmarks(const Settings& settings);
 Benchmarks KeyBenchmarks(const Settings& settings);
+Benchmarks EventStoreBenchmarks(const Settings& settings);
 Benchmarks GroupBenchmarks(const Settings& settings);
 Benchmarks JobBenchmarks(const Settings& settings);
 Benchmarks ReplicaBenchmarks(const Settings& settings);

@@ -1,0 +1,238 @@
+// The event store against SQLite, and against itself with ten times the events. An event has 100
+// bytes of data and one tag. Each stored aggregate has 100 events, which are spread evenly over the
+// whole history. Every command has an ID, loads an aggregate and appends one event.
+#include <atomic>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <thread>
+
+#include "eventlog/aggregates.h"
+#include "harness/measure.h"
+#include "peers/sqlite_event_store.h"
+#include "workloads/benchmarks.h"
+#include "workloads/workload.h"
+
+namespace eventlog::bench {
+namespace {
+
+constexpr int64_t kEventsPerAggregate = 100;
+constexpr int kCommandThreads = 16;
+
+struct Changed {
+  static constexpr std::string_view kType = "Changed";
+  std::string text;
+  using Serde = MembersSerde<&Changed::text>;
+};
+struct Entity {
+  using Event = std::variant<Changed>;
+  int64_t events = 0;
+  void Apply(const Changed& changed) { events += changed.text.empty() ? 0 : 1; }
+};
+
+std::string StreamOf(int64_t number) { return "entity-" + std::to_string(number); }
+std::string IdOf(int64_t number) {
+  return std::to_string(static_cast<uint64_t>(number) * 0x9e3779b97f4a7c15);
+}
+NewEvent EventOf(int64_t entity) {
+  NewEvent event = EncodeEvent(StreamOf(entity), Changed{kValue.substr(sizeof(int32_t))});
+  event.tags = {"owner:" + std::to_string(entity / 4)};
+  return event;
+}
+
+void OnThreads(int count, const std::function<void(int thread)>& work) {
+  std::vector<std::jthread> threads;
+  for (int i = 0; i < count; ++i) threads.emplace_back(work, i);
+}
+
+// A filled store, and the workloads. The initial events are in commits of ten.
+class Contender {
+ public:
+  virtual ~Contender() = default;
+
+  // Each thread creates aggregates, and sends ten commands to each.
+  double CommandsPerSecond(int64_t count) {
+    const int64_t end = next_entity_ + count / 10;
+    const auto work = [&](int thread) {
+      for (int64_t entity = next_entity_++; entity < end; entity = next_entity_++) {
+        for (int i = 0; i < 10; ++i) Execute(thread, IdOf(-10 * entity - i), EventOf(entity));
+      }
+    };
+    return static_cast<double>(count) / SecondsOf([&] { OnThreads(kCommandThreads, work); });
+  }
+  void LoadNext() {
+    loaded_ = (loaded_ + 7919) % entities();
+    Check(Load(StreamOf(loaded_)).events == kEventsPerAggregate, "an aggregate is incomplete");
+  }
+  double CatchUpMillions() {
+    int64_t count = 0;
+    const double seconds = SecondsOf([&] {
+      CatchUp([&](int64_t, std::string_view stream, std::string_view type, std::string_view data) {
+        count += stream.front() == 'e' && type == Changed::kType && data.back() == 'v' ? 1 : 0;
+      });
+    });
+    Check(count >= events_, "the subscription has missed events");
+    return Millions(count, seconds);
+  }
+
+ protected:
+  Contender(const std::string& parent, int64_t events) : scratch_(parent), events_(events) {}
+  int64_t entities() const { return events_ / kEventsPerAggregate; }
+  const std::string& directory() const { return scratch_.path(); }
+
+ private:
+  virtual void Execute(int thread, const std::string& id, const NewEvent& event) = 0;
+  virtual Entity Load(const std::string& stream) = 0;
+  virtual void CatchUp(SqliteEventStore::Visit visit) = 0;
+
+  const Scratch scratch_;
+  const int64_t events_;
+  std::atomic<int64_t> next_entity_{entities()};
+  int64_t loaded_ = 0;
+};
+
+class OurStore final : public Contender {
+ public:
+  OurStore(const std::string& parent, int64_t events) : Contender(parent, events) {
+    std::atomic<int64_t> next = 0;
+    OnThreads(64, [&](int) {
+      for (int64_t first = next.fetch_add(10); first < events; first = next.fetch_add(10)) {
+        std::vector<NewEvent> commit;
+        for (int64_t i = first; i < first + 10; ++i) commit.push_back(EventOf(i % entities()));
+        Value(store_.Append(commit, {IdOf(first + 9)}));
+      }
+    });
+    Check(log_.RunMaintenance());
+  }
+
+ private:
+  void Execute(int /*thread*/, const std::string& id, const NewEvent& event) override {
+    const auto handler = [&](Command& command) {
+      command.Append(event);
+      return aggregates_.Load(command, event.stream).status();
+    };
+    Check(!Value(store_.Execute(id, handler)).is_duplicate, "a command ID was repeated");
+  }
+  Entity Load(const std::string& stream) override { return Value(aggregates_.Load(stream)); }
+  void CatchUp(SqliteEventStore::Visit visit) override {
+    EventSubscription subscription = Value(store_.Subscribe({}));
+    for (EventPage page; !page.caught_up();) {
+      Check(subscription.Poll(absl::ZeroDuration(), &page));
+      for (const EventView& e : page) visit(e.position(), e.stream(), e.type(), e.data());
+    }
+  }
+
+  Log log_ = Value(Log::Open({.directory = directory()}));
+  const EventStore store_ = Value(EventStore::Open(log_, "events"));
+  const Aggregates<Entity> aggregates_{store_};
+};
+
+// Each thread has a connection. Writers queue on a mutex instead of sleeping in the busy handler.
+class SqliteStore final : public Contender {
+ public:
+  SqliteStore(const std::string& parent, int64_t events) : Contender(parent, events) {
+    SqliteEventStore loader(directory());
+    loader.Run("PRAGMA cache_size=-1000000; BEGIN");
+    for (int64_t i = 0; i < events; ++i) {
+      loader.Insert(EventOf(i % entities()), i / entities(), i % 10 == 9 ? IdOf(i) : "");
+    }
+    loader.Run("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+    for (int i = 0; i < kCommandThreads; ++i) connections_.emplace_back(directory());
+  }
+
+ private:
+  static Entity LoadFrom(SqliteEventStore* db, const std::string& stream) {
+    Entity entity;
+    db->ReadStream(stream, [&](int64_t, std::string_view, std::string_view type, auto data) {
+      if (type == Changed::kType) entity.Apply(Value(Serde<Changed>::Deserialize(data)));
+    });
+    return entity;
+  }
+  void Execute(int thread, const std::string& id, const NewEvent& event) override {
+    SqliteEventStore& db = connections_[static_cast<std::size_t>(thread)];
+    Check(!db.HasCommand(id), "a command ID was repeated");
+    const int64_t version = LoadFrom(&db, event.stream).events;
+    const std::lock_guard lock(writing_);
+    db.Run("BEGIN IMMEDIATE");
+    db.Insert(event, version, id);
+    db.Run("COMMIT");
+  }
+  Entity Load(const std::string& stream) override { return LoadFrom(&connections_[0], stream); }
+  void CatchUp(SqliteEventStore::Visit visit) override {
+    for (int64_t after = 0, rows = 1; rows > 0; after += rows) {
+      rows = connections_[0].ReadPage(after, visit);
+    }
+  }
+
+  std::deque<SqliteEventStore> connections_;
+  std::mutex writing_;
+};
+
+// Returns a function that fills the store on its first call.
+template <typename Store>
+std::function<Contender&()> Lazily(const Settings& settings, int64_t events) {
+  return [store = std::make_shared<std::optional<Store>>(), parent = settings.directory,
+          count = settings.Amount(events)]() -> Contender& {
+    return store->has_value() ? **store : store->emplace(parent, count);
+  };
+}
+
+Measurement LoadMicros(Contender& ours, Contender& theirs) {
+  const auto seconds = SecondsInTurn(1000, {[&] { ours.LoadNext(); }, [&] { theirs.LoadNext(); }});
+  return {1e6 * Median(seconds[0]), 1e6 * Median(seconds[1])};
+}
+
+}  // namespace
+
+Benchmarks EventStoreBenchmarks(const Settings& settings) {
+  const auto ours = Lazily<OurStore>(settings, 1'000'000);
+  const auto large = Lazily<OurStore>(settings, 10'000'000);
+  const auto sqlite = Lazily<SqliteStore>(settings, 1'000'000);
+  const int64_t commands = settings.Amount(20'000);
+  const std::string table = "SQLite, an indexed event table, WAL, synchronous=FULL";
+  const std::string small = "a store with a tenth of the events";
+  return {
+      {.name = "event_store_catch_up_vs_sqlite",
+       .unit = "million events/s",
+       .versus = table,
+       .bar = AtLeast(5, 10),
+       .measure =
+           [=] {
+             return Measurement{ours().CatchUpMillions(), sqlite().CatchUpMillions()};
+           },
+       .remark = "position, stream, type and data, in pages of 1,000, from the page cache"},
+      {.name = "event_store_load_vs_sqlite",
+       .unit = "microseconds",
+       .versus = table,
+       .bar = AtMost(1, 0.5),
+       .measure = [=] { return LoadMicros(ours(), sqlite()); },
+       .remark = "100 events, without a snapshot"},
+      {.name = "event_store_commands_vs_sqlite",
+       .unit = "commands/s",
+       .versus = table,
+       .bar = AtLeast(5, 10),
+       .measure =
+           [=] {
+             return Measurement{ours().CommandsPerSecond(commands),
+                                sqlite().CommandsPerSecond(commands / 10)};
+           },
+       .remark = "16 threads; one transaction per command"},
+      {.name = "event_store_load_10M_vs_1M",
+       .unit = "microseconds",
+       .versus = small,
+       .bar = AtMost(2, 1.2),
+       .measure = [=] { return LoadMicros(large(), ours()); }},
+      {.name = "event_store_commands_10M_vs_1M",
+       .unit = "commands/s",
+       .versus = small,
+       .bar = AtLeast(0.5, 0.9),
+       .measure =
+           [=] {
+             return Measurement{large().CommandsPerSecond(commands),
+                                ours().CommandsPerSecond(commands)};
+           }},
+  };
+}
+
+}  // namespace eventlog::bench
