@@ -1,10 +1,10 @@
 target_sources(eventlog PRIVATE
-  append_wait.cc atomic_write.cc carry_over.cc key_lookup.cc key_record_cache.cc key_summaries.cc
+  append_wait.cc atomic_write.cc carry_over.cc key_lookup.cc key_record_cache.cc
   key_table.cc open_batch.cc partition.cc partition_append.cc partition_arena.cc partition_bulk.cc
   partition_copy.cc partition_journal.cc partition_keys.cc partition_read.cc partition_seal.cc
   partition_written.cc receipt.cc record_keys.cc segment_rewriter.cc segment_set.cc superseded.cc
   tail.cc)
 target_sources(eventlog_cold PRIVATE
   compaction.cc encoded_batch.cc partition_recovery.cc partition_replace.cc partition_retention.cc
-  record_removal.cc segment_repair.cc)
+  key_summaries.cc record_removal.cc segment_repair.cc)
 eventlog_optional_sources(key_candidates.cc selector_search.cc)
