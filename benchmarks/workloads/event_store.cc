@@ -19,6 +19,9 @@ namespace {
 
 constexpr int64_t kEventsPerAggregate = 100;
 constexpr int kCommandThreads = 16;
+// Every repetition loads the same aggregates, so the warm-up puts them into the page cache. Their
+// data exceeds the own caches of both systems.
+constexpr int64_t kLoadedAggregates = 1000;
 
 struct Changed {
   static constexpr std::string_view kType = "Changed";
@@ -62,8 +65,8 @@ class Contender {
     return static_cast<double>(count) / SecondsOf([&] { OnThreads(kCommandThreads, work); });
   }
   void LoadNext() {
-    loaded_ = (loaded_ + 7919) % entities();
-    Check(Load(StreamOf(loaded_)).events == kEventsPerAggregate, "an aggregate is incomplete");
+    const int64_t entity = loads_++ % kLoadedAggregates * 7919 % entities();
+    Check(Load(StreamOf(entity)).events == kEventsPerAggregate, "an aggregate is incomplete");
   }
   double CatchUpMillions() {
     int64_t count = 0;
@@ -89,7 +92,7 @@ class Contender {
   const Scratch scratch_;
   const int64_t events_;
   std::atomic<int64_t> next_entity_{entities()};
-  int64_t loaded_ = 0;
+  int64_t loads_ = 0;
 };
 
 class OurStore final : public Contender {
@@ -179,7 +182,8 @@ std::function<Contender&()> Lazily(const Settings& settings, int64_t events) {
 }
 
 Measurement LoadMicros(Contender& ours, Contender& theirs) {
-  const auto seconds = SecondsInTurn(1000, {[&] { ours.LoadNext(); }, [&] { theirs.LoadNext(); }});
+  const auto seconds =
+      SecondsInTurn(kLoadedAggregates, {[&] { ours.LoadNext(); }, [&] { theirs.LoadNext(); }});
   return {1e6 * Median(seconds[0]), 1e6 * Median(seconds[1])};
 }
 
