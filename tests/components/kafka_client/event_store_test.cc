@@ -36,7 +36,7 @@ TEST_CASE("an event store is mirrored, but neither handed over nor opened on a c
   CHECK_THAT(KafkaMirror::HandOver(directory.path(), options, absl::Minutes(1)).ToString(),
              Catch::Contains("topic events is an event store"));
   CHECK(Log::Open({.directory = directory.path()}).ok());
-  Log remote = *OpenKafka(cluster.kafka);
+  Log remote = *OpenKafka(cluster.kafka, "shop");
   CHECK(absl::IsUnimplemented(EventStore::Open(remote, "events").status()));
 }
 
@@ -45,7 +45,7 @@ TEST_CASE("a Kafka client reads an event store, but cannot change it") {
   const EventStore store = *EventStore::Open(cluster.log, "events");
   REQUIRE(store.Append({{"a", "T", "erased"}, {"b", "T", "kept"}}).ok());
   REQUIRE(store.Erase({.stream = "a"}).ok());
-  Log remote = *OpenKafka(cluster.kafka);
+  Log remote = *OpenKafka(cluster.kafka, "shop");
   const Topic topic = *remote.OpenTopic("events");
   CHECK(absl::IsInvalidArgument(topic.Append({.key = "a", .value = "forged"}).status()));
   CHECK_FALSE(topic.DeleteRecords(0, 2).ok());
