@@ -274,9 +274,17 @@ void AddShareStates(SeedMaker* seeds) {
            "@erasure=started el.erased@tag=t\n@erasure=finished el.position=2\n"
            "@erasure=started el.erased=a")
       .Add("overflow", "@type=A el.commit=1/9223372036854775807 el.schema=4294967295")
+      .Add("unfinished-commit", "@type=A el.commit=1/3\n@type=B el.commit=1/2")
+      .Add("moved-command", "@command=id el.position=x\n@erasure=finished el.position=9")
       .Add("repeated", "@type=A @tag=t @tag=t");
+  const auto nested = [](const std::string& leaf) {
+    return ToBytes(std::map<std::string, std::vector<std::string>>{{"a", {leaf}}});
+  };
   seeds->Of("serde")
-      .Add("valid", ToBytes(std::map<std::string, std::vector<std::string>>{{"a", {"\1\1xy"}}}))
+      .Add("number", nested("\1\1xy"))
+      .Add("time", nested("\1\2" + ToBytes(absl::InfinitePast())))
+      .Add("array", nested("\1\6" + ToBytes(std::array{true, false})))
+      .Add("unknown-index", nested("\1\7"))
       .Add("truncated", "\x7f\xff\xff\xff");
   seeds->Of("job_id")
       .Add("valid", "AAAAAAAAAAAAAAAAAAAAAQ.2.17.3")
