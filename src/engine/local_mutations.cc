@@ -56,7 +56,7 @@ absl::Status LocalMutations::DeleteRecords(const TopicState& topic, int32_t part
   EVENTLOG_ASSIGN_OR_RETURN(const Partition* found, topic.FindPartition(partition));
   if (topic.is_managed()) {
     return MakeError(ErrorReason::kReservedTopic,
-                     "cannot delete records of an event store: use EventStore::Erase");
+                     "cannot delete records of an event store: erase a stream or a tag instead");
   }
   const int64_t high_watermark = found->high_watermark();
   if (offset < 0 || offset > high_watermark) {
