@@ -53,7 +53,10 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     MutexLock lock(&mutex_);
     return keys_ != nullptr;
   };
-  const bool extends_keys = publishes_all_sealed && cut < sealed_end && has_key_table();
+  // The read keeps the file open. In other topics, a reader notices a compaction only when it fails
+  // to open a replaced file.
+  const bool extends_keys =
+      name_.is_managed && publishes_all_sealed && cut < sealed_end && has_key_table();
   const auto sealed_keys = extends_keys ? ReadSealedKeys(*this, cut) : std::nullopt;
   Wakeups wakeups;
   {
