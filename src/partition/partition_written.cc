@@ -15,6 +15,9 @@ namespace {
 // sealed before this process saw them in the journal. Without their keys, the next lookup would
 // have to read the whole segment again.
 std::optional<KeyTable> ReadSealedKeys(const Partition& partition, int64_t begin) {
+  // The read keeps the file open. In other topics, a reader notices a compaction only when it fails
+  // to open a replaced file.
+  if (!partition.name().is_managed) return std::nullopt;
   const std::shared_ptr<Segment> active = partition.HolderOf(kMaxOffset).segment;
   if (active == nullptr || active->base_offset() > begin) return std::nullopt;
   KeyTable keys(begin);
@@ -53,10 +56,7 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     MutexLock lock(&mutex_);
     return keys_ != nullptr;
   };
-  // The read keeps the file open. In other topics, a reader notices a compaction only when it fails
-  // to open a replaced file.
-  const bool extends_keys =
-      name_.is_managed && publishes_all_sealed && cut < sealed_end && has_key_table();
+  const bool extends_keys = publishes_all_sealed && cut < sealed_end && has_key_table();
   const auto sealed_keys = extends_keys ? ReadSealedKeys(*this, cut) : std::nullopt;
   Wakeups wakeups;
   {
