@@ -17,6 +17,7 @@ from eventlog._dispatcher import Dispatcher
 from eventlog._errors import Closed, Error, logger
 from eventlog._exit_guard import reporting_exits
 from eventlog._gevent import has_greenlets
+from eventlog._interrupts import Latch, deferring_interrupts
 from eventlog._shutdown import Shutdown, current_shutdown
 from eventlog._ticks import Ticks
 from eventlog._time_limit import GRACE_SECONDS, TimeLimit
@@ -84,7 +85,8 @@ class Run:
         self._stuck_lock = threading.Lock()
         self._users = 1  # the worker threads, and the calling thread until it has started them
         self._users_lock = threading.Lock()
-        self._has_ended = threading.Event()
+        self._has_ended = Latch()
+        self._is_starting = True
         self._is_stopping = False
         self._failure: BaseException | None = None
 
@@ -107,7 +109,7 @@ class Run:
     def abandon(self) -> None:
         """Ends `run` without waiting for the running jobs."""
         self.stop()
-        if not self._has_ended.is_set():
+        if not self._has_ended.is_set:
             for attempt in self._running.copy():
                 logger.error("the worker ends without waiting for %s, which will be retried", attempt.name)
             for child in self._children:
@@ -133,6 +135,7 @@ class Run:
         with shutdown.including(self), reporting_exits():
             try:
                 ticks = self._start()
+                self._end_start()
                 on_start()
                 self._supervise(ticks, watched)
             except BaseException as error:
@@ -140,6 +143,7 @@ class Run:
                     if is_main and isinstance(error, KeyboardInterrupt):
                         shutdown.request()
                     self.stop()
+                    self._end_start()
                     self._supervise(None, watched)
                 except BaseException:  # a second Ctrl-C
                     self.abandon()
@@ -155,12 +159,17 @@ class Run:
                 return None
             ticks = Ticks(self._queues if self._handling.function is None else [], self._handling.only_own_tasks)
             ticks.enqueue_due()
-            self._start_threads()
+            with deferring_interrupts():
+                self._start_threads()
             return ticks
         except Closed:
             return None
-        finally:
-            self._leave()
+
+    def _end_start(self) -> None:
+        with deferring_interrupts():
+            if self._is_starting:
+                self._is_starting = False
+                self._leave()
 
     def _start_threads(self) -> None:
         _core.report_crashes()
@@ -179,13 +188,14 @@ class Run:
 
     def _start_thread(self, name: str, child: Child | None) -> None:
         thread = threading.Thread(target=self._work, args=[child], name=f"eventlog-worker-{name}", daemon=True)
-        with self._users_lock:
-            self._users += 1
-        try:
-            thread.start()
-        except RuntimeError:  # too many threads
-            self._leave()
-            raise
+        with deferring_interrupts():
+            with self._users_lock:
+                self._users += 1
+            try:
+                thread.start()
+            except RuntimeError:  # too many threads
+                self._leave()
+                raise
 
     def _supervise(self, ticks: Ticks | None, shutdown: Shutdown | None) -> None:
         until_tick = 0.0

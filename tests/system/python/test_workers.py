@@ -410,6 +410,32 @@ def test_sigterm_ends_the_runs_of_all_threads_after_their_jobs(directory: Path, 
         assert log.lag("main.workers") == log.lag("other.workers") == 0
 
 
+def test_ctrl_c_inside_any_call_of_threading_raises_keyboard_interrupt(processes: Processes) -> None:
+    worker = processes.start("""
+        import itertools
+        jobs = eventlog.open(directory).queue('jobs')
+        def interrupt(frame, event, argument):
+            global calls_left
+            if event == 'call' and frame.f_code.co_filename == threading.__file__:
+                calls_left -= 1
+                if calls_left == 0:
+                    signal.raise_signal(signal.SIGINT)
+        for calls in itertools.count(1):
+            jobs.put('x')
+            calls_left = calls
+            sys.setprofile(interrupt)
+            try:
+                jobs.run(lambda job: time.sleep(0.01), threads=2, max_jobs=1)
+                break
+            except KeyboardInterrupt:
+                pass
+            finally:
+                sys.setprofile(None)
+        print(calls > 10, calls_left > 0, signal.getsignal(signal.SIGINT) is signal.default_int_handler)
+        """)
+    assert worker.finish() == (0, "True True True\n")
+
+
 @pytest.mark.parametrize("options", ["", "processes=1"])
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGINT, -signal.SIGINT)])
 def test_repeated_signals_end_a_stuck_worker(processes: Processes, options: str, number: int, code: int) -> None:
