@@ -20,10 +20,12 @@ std::optional<std::string_view> GuestLine::Send(const Request& request) {
   // Above this latency, a wakeup adds little, and spinning would waste much.
   constexpr int64_t kMaxLatencyNs = 200'000;
   page_.Prepare();
+  type_ = request.index();
+  auto& [backoff, latency_ns] = histories_[type_];
   // Never spin on the owner's CPU, because the owner could not run during the spin.
   const bool is_awaited =
-      mailboxes_ != nullptr && mailboxes_->requests.IsOpenOnOtherCpu() && backoff_.ShouldSpin();
-  const bool spins = is_awaited && latency_ns_ < kMaxLatencyNs;
+      mailboxes_ != nullptr && mailboxes_->requests.IsOpenOnOtherCpu() && backoff.ShouldSpin();
+  const bool spins = is_awaited && latency_ns < kMaxLatencyNs;
   if (spins) mailboxes_->responses.Open();
   const bool is_posted =
       channel_->PostOrSend(request, is_awaited ? &mailboxes_->requests : nullptr);
@@ -36,18 +38,19 @@ std::optional<std::string_view> GuestLine::Send(const Request& request) {
 
 void GuestLine::SpinForResponse() {
   constexpr int kChecksPerClockRead = 8;
-  const int64_t limit_ns = std::max(kSpinNs, latency_ns_ + latency_ns_ / 2);
-  latency_ns_ = 0;
-  for (int checks = 1; !mailboxes_->responses.is_full() && latency_ns_ < limit_ns; ++checks) {
+  auto& [backoff, latency_ns] = histories_[type_];
+  const int64_t limit_ns = std::max(kSpinNs, latency_ns + latency_ns / 2);
+  latency_ns = 0;
+  for (int checks = 1; !mailboxes_->responses.is_full() && latency_ns < limit_ns; ++checks) {
     SpinPause();
-    if (checks % kChecksPerClockRead == 0) latency_ns_ = MonotonicNs() - last_used_ns_;
+    if (checks % kChecksPerClockRead == 0) latency_ns = MonotonicNs() - last_used_ns_;
   }
-  backoff_.NoteSpin(/*got_message=*/latency_ns_ < limit_ns);
+  backoff.NoteSpin(/*got_message=*/latency_ns < limit_ns);
   // A spin through an fsync uses much CPU time for a small gain, so it requires an idle CPU.
   constexpr int64_t kPreemptedNs = 1'000'000;
-  if (limit_ns > kSpinNs && MonotonicNs() - last_used_ns_ > kPreemptedNs) backoff_.NotePreempted();
+  if (limit_ns > kSpinNs && MonotonicNs() - last_used_ns_ > kPreemptedNs) backoff.NotePreempted();
 }
 
-void GuestLine::NoteResponse() { latency_ns_ = MonotonicNs() - last_used_ns_; }
+void GuestLine::NoteResponse() { histories_[type_].latency_ns = MonotonicNs() - last_used_ns_; }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

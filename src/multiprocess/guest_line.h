@@ -1,11 +1,13 @@
 // A guest's end of a request line.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "multiprocess/channel.h"
 #include "multiprocess/mailbox.h"
@@ -33,6 +35,13 @@ class GuestLine {
   void NoteResponse();
 
  private:
+  // What predicts the next response to one type of request. A worker alternates between fast
+  // requests for jobs and slow, durable acknowledgements.
+  struct History {
+    SpinBackoff backoff;
+    int64_t latency_ns = 0;  // of the last response
+  };
+
   void SpinForResponse();
 
   const std::unique_ptr<Channel> channel_;
@@ -40,9 +49,9 @@ class GuestLine {
   ReceiptPage page_;
   const int64_t owner_;
   std::string mail_;
-  SpinBackoff backoff_;
+  std::array<History, std::variant_size_v<Request>> histories_;
+  std::size_t type_ = 0;  // of the last request
   int64_t last_used_ns_;
-  int64_t latency_ns_ = 0;  // of the last response
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -24,6 +24,12 @@ bool UsesSession(const Request& request) {
          std::holds_alternative<RejectJob>(request) || std::holds_alternative<GiveBackJob>(request);
 }
 
+// Returns how long to spin for the request after this one. A worker has to wake up from the fsync
+// of its last acknowledgement, or to run a job, before it can send it.
+int64_t SpinNsAfter(const Request& request) {
+  return std::holds_alternative<TakeJobs>(request) || UsesSession(request) ? 4 * kSpinNs : kSpinNs;
+}
+
 // Marks the line's request as begun, or returns why it must not be executed.
 absl::Status BeginRequest(ServedLine* line, const Call& call) {
   if (!call.status().ok() && !std::holds_alternative<ReopenLog>(*line->request())) {
@@ -322,7 +328,7 @@ void GuestServer::StartSlowRequest(const Line& line) {
 }
 
 void GuestServer::Respond(const Line& line, const Response& response, MailboxSpinner* spinner) {
-  if (spinner != nullptr) spinner->Add(line);
+  if (spinner != nullptr) spinner->Add(line, SpinNsAfter(*line->request()));
   line->Respond(response);
   lines_.DropIfEnded(*line);
 }

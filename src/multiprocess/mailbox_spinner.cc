@@ -16,19 +16,21 @@ int MailboxSpinner::MaxMailboxes() {
   return std::max(CPU_COUNT(&cpus) - 1, 1);
 }
 
-void MailboxSpinner::Add(const std::shared_ptr<ServedLine>& line) {
+void MailboxSpinner::Add(const std::shared_ptr<ServedLine>& line, int64_t spin_ns) {
   if (*room_ == 0 || !line->OpenMailbox()) return;
   --*room_;
-  open_.push_back({line});
+  open_.push_back({line, spin_ns});
 }
 
 int64_t MailboxSpinner::Spin() {
   constexpr int kChecksPerClockRead = 8;
   now_ns_ = MonotonicNs();
+  int64_t until_ns = INT64_MAX;
   for (OpenMailbox& each : open_) {
-    if (each.until_ns == 0) each.until_ns = now_ns_ + kSpinNs;
+    if (each.until_ns == 0) each.until_ns = now_ns_ + each.spin_ns;
+    until_ns = std::min(until_ns, each.until_ns);
   }
-  for (; now_ns_ < open_.front().until_ns; now_ns_ = MonotonicNs()) {
+  for (; now_ns_ < until_ns; now_ns_ = MonotonicNs()) {
     for (int check = 0; check < kChecksPerClockRead; ++check) {
       for (const OpenMailbox& each : open_) {
         if (each.line->has_mail()) return now_ns_;

@@ -20,8 +20,8 @@ class MailboxSpinner {
   explicit MailboxSpinner(int* room) : room_(room) {}
 
   bool empty() const { return open_.empty(); }
-  // Opens the line's mailbox for a short time, if there is room and the line agrees.
-  void Add(const std::shared_ptr<ServedLine>& line);
+  // Opens the line's mailbox for `spin_ns`, if there is room and the line agrees.
+  void Add(const std::shared_ptr<ServedLine>& line, int64_t spin_ns);
   // Returns when a mailbox is full or its time has expired. Returns the monotonic time.
   int64_t Spin();
   // Closes the mailboxes that made Spin return, or all. Calls `on_closed` for each, with whether
@@ -32,12 +32,13 @@ class MailboxSpinner {
  private:
   struct OpenMailbox {
     std::shared_ptr<ServedLine> line;
+    int64_t spin_ns = 0;
     int64_t until_ns = 0;
   };
 
   int* const room_;
-  std::vector<OpenMailbox> open_;  // ordered by until_ns
-  int64_t now_ns_ = 0;             // when Spin last returned
+  std::vector<OpenMailbox> open_;
+  int64_t now_ns_ = 0;  // when Spin last returned
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess
