@@ -148,7 +148,7 @@ class SqliteStore final : public Contender {
   static Entity LoadFrom(SqliteEventStore* db, const std::string& stream) {
     Entity entity;
     db->ReadStream(stream, [&](int64_t, std::string_view, std::string_view type, auto data) {
-      if (type == Changed::kType) entity.Apply(Value(Serde<Changed>::Deserialize(data)));
+      if (type == Changed::kType) entity.Apply(Value(SerdeFor<Changed>::Deserialize(data)));
     });
     return entity;
   }

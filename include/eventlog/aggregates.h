@@ -104,13 +104,13 @@ class Aggregates {
       folder.serialize = [&state]() -> std::optional<std::string> {
         std::string bytes = ToBytes(state);
         if constexpr (std::equality_comparable<State>) {
-          const absl::StatusOr<State> restored = Serde<State>::Deserialize(bytes);
+          const absl::StatusOr<State> restored = SerdeFor<State>::Deserialize(bytes);
           if (!restored.ok() || *restored != state) return std::nullopt;
         }
         return bytes;
       };
       folder.deserialize = [&state](std::string_view bytes) {
-        absl::StatusOr<State> restored = Serde<State>::Deserialize(bytes);
+        absl::StatusOr<State> restored = SerdeFor<State>::Deserialize(bytes);
         if (restored.ok()) state = std::move(*restored);
         return restored.ok();
       };

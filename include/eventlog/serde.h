@@ -19,11 +19,16 @@ namespace eventlog::inline v1 {
 // Specialize this for your own types if MembersSerde does not fit:
 //   static void Serialize(const T& value, std::string* out);  // appends to `out`
 //   static absl::StatusOr<T> Deserialize(std::string_view bytes);
-// Serdes are provided for std::string, numbers, enums, protobuf messages, the times and durations
-// of Abseil and std::chrono, and for optionals, variants, pairs, tuples, arrays, sequences, sets
-// and maps of types that have one. docs/serialization.md specifies the encodings.
+// It is defined for std::string, bool, int32_t, int64_t, float, double and protobuf messages.
 template <typename T>
-struct Serde : serde_internal::Standard<T> {};
+struct Serde;
+
+// The Serde that the library uses for T: Serde<T> if that is defined, and otherwise T::Serde or a
+// default. There are defaults for integers, enums, the times and durations of Abseil and
+// std::chrono, and for optionals, variants, pairs, tuples, arrays, sequences, sets and maps of
+// serializable types. docs/serialization.md specifies the encodings.
+template <typename T>
+using SerdeFor = serde_internal::Chosen<T>;
 
 // A type that has a Serde.
 template <typename T>
@@ -33,7 +38,7 @@ concept Serializable = serde_internal::HasSerde<T>;
 template <Serializable T>
 [[nodiscard]] std::string ToBytes(const T& value) {
   std::string bytes;
-  Serde<T>::Serialize(value, &bytes);
+  SerdeFor<T>::Serialize(value, &bytes);
   return bytes;
 }
 

@@ -1,5 +1,5 @@
-// The encodings of standard types. They are base classes of the primary template of Serde, so that
-// an application's own specialization for such a type takes precedence.
+// The encodings of standard types. They are not specializations of Serde, because applications may
+// have their own for the same types, or may define the primary template.
 #pragma once
 
 #include <array>
@@ -28,9 +28,19 @@ struct Serde;
 namespace serde_internal {
 
 template <typename T>
+struct Standard {};
+
+template <typename T>
+concept IsDefined = requires {
+  sizeof(Serde<T>);
+};
+template <typename T>
+using Chosen = std::conditional_t<IsDefined<T>, Serde<T>, Standard<T>>;
+
+template <typename T>
 concept HasSerde = requires(const T& value, std::string* out, std::string_view bytes) {
-  { Serde<T>::Serialize(value, out) } -> std::same_as<void>;
-  { Serde<T>::Deserialize(bytes) } -> std::same_as<absl::StatusOr<T>>;
+  { Chosen<T>::Serialize(value, out) } -> std::same_as<void>;
+  { Chosen<T>::Deserialize(bytes) } -> std::same_as<absl::StatusOr<T>>;
 };
 
 template <typename T>
@@ -50,7 +60,7 @@ absl::StatusOr<std::optional<std::string_view>> TakeMember(std::string_view* byt
 template <typename T>
 void AppendValue(const T& value, std::string* out) {
   std::string member;
-  Serde<T>::Serialize(value, &member);
+  Chosen<T>::Serialize(value, &member);
   AppendMember(member, out);
 }
 
@@ -60,7 +70,7 @@ absl::Status TakeValue(std::string_view* bytes, T* value) {
   auto member = TakeMember(bytes);
   if (!member.ok()) return std::move(member).status();
   if (!member->has_value()) return Malformed("a tuple", "an element is missing");
-  auto parsed = Serde<T>::Deserialize(**member);
+  auto parsed = Chosen<T>::Deserialize(**member);
   if (!parsed.ok()) return std::move(parsed).status();
   *value = *std::move(parsed);
   return absl::OkStatus();
@@ -69,7 +79,7 @@ absl::Status TakeValue(std::string_view* bytes, T* value) {
 // Deserializes a From, and returns the T that `convert` makes of it.
 template <typename T, typename From, typename Convert>
 absl::StatusOr<T> DeserializeAs(std::string_view bytes, Convert convert) {
-  absl::StatusOr<From> from = Serde<From>::Deserialize(bytes);
+  absl::StatusOr<From> from = Chosen<From>::Deserialize(bytes);
   if (!from.ok()) return std::move(from).status();
   return absl::StatusOr<T>(absl::in_place, convert(*std::move(from)));
 }
@@ -102,9 +112,6 @@ struct Number {
 };
 
 template <typename T>
-struct Standard {};
-
-template <typename T>
 concept NamesSerde = requires {
   typename T::Serde;
   requires std::same_as<typename T::Serde::T, T>;  // not inherited from a base class
@@ -133,7 +140,7 @@ template <HasSerde Rep, typename Period>
 struct Standard<std::chrono::duration<Rep, Period>> {
   using T = std::chrono::duration<Rep, Period>;
   static void Serialize(const T& value, std::string* out) {
-    Serde<Rep>::Serialize(value.count(), out);
+    Chosen<Rep>::Serialize(value.count(), out);
   }
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {
     return DeserializeAs<T, Rep>(bytes, [](Rep count) { return T(count); });
@@ -144,7 +151,7 @@ template <HasSerde Duration>
 struct Standard<std::chrono::sys_time<Duration>> {
   using T = std::chrono::sys_time<Duration>;
   static void Serialize(const T& value, std::string* out) {
-    Serde<Duration>::Serialize(value.time_since_epoch(), out);
+    Chosen<Duration>::Serialize(value.time_since_epoch(), out);
   }
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {
     return DeserializeAs<T, Duration>(bytes, [](Duration since_epoch) { return T(since_epoch); });
@@ -156,7 +163,7 @@ struct Standard<std::optional<V>> {
   using T = std::optional<V>;
   static void Serialize(const T& value, std::string* out) {
     out->push_back(value.has_value() ? '\1' : '\0');
-    if (value.has_value()) Serde<V>::Serialize(*value, out);
+    if (value.has_value()) Chosen<V>::Serialize(*value, out);
   }
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {
     if (bytes.size() == 1 && bytes[0] == '\0') return T();
@@ -179,7 +186,7 @@ struct Standard<std::variant<Vs...>> {
   using T = std::variant<Vs...>;
   static void Serialize(const T& value, std::string* out) {
     out->push_back(static_cast<char>(value.index()));
-    std::visit([out]<typename V>(const V& held) { Serde<V>::Serialize(held, out); }, value);
+    std::visit([out]<typename V>(const V& held) { Chosen<V>::Serialize(held, out); }, value);
   }
   template <std::size_t kIndex = 0>
   static absl::StatusOr<T> Deserialize(std::string_view bytes) {

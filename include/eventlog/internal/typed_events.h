@@ -59,7 +59,7 @@ absl::StatusOr<E> DecodeSchema(std::string_view type, int32_t version, std::stri
     }
   }
   if constexpr (Serializable<E>) {
-    return Serde<E>::Deserialize(data);
+    return SerdeFor<E>::Deserialize(data);
   } else {
     static_assert(std::is_empty_v<E>, "the event has no Serde");
     return E();

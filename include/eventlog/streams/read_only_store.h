@@ -65,8 +65,8 @@ class ReadOnlyKeyValueStore {
       absl::FunctionRef<bool(const K& key, const V& value)> visit) const {
     absl::Status status;
     view_->All([&](std::string_view key_bytes, std::string_view value_bytes) {
-      auto key = Serde<K>::Deserialize(key_bytes);
-      auto value = Serde<V>::Deserialize(value_bytes);
+      auto key = SerdeFor<K>::Deserialize(key_bytes);
+      auto value = SerdeFor<V>::Deserialize(value_bytes);
       status = !key.ok() ? key.status() : value.status();
       return status.ok() && visit(*key, *value);
     });
@@ -112,9 +112,9 @@ class ReadOnlyKeyValueStore {
   absl::StatusOr<Entries> Scan(const streams_internal::KeyRange& range, std::size_t limit) const {
     Entries entries;
     for (const auto& [key_bytes, value_bytes] : view_->Scan(range, limit)) {
-      auto key = Serde<K>::Deserialize(key_bytes);
+      auto key = SerdeFor<K>::Deserialize(key_bytes);
       if (!key.ok()) return std::move(key).status();
-      auto value = Serde<V>::Deserialize(value_bytes);
+      auto value = SerdeFor<V>::Deserialize(value_bytes);
       if (!value.ok()) return std::move(value).status();
       entries.emplace_back(*std::move(key), *std::move(value));
     }

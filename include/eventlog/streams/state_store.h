@@ -70,8 +70,8 @@ class KeyValueStore {
   absl::Status Scan(const streams_internal::KeyRange& range, Visitor visit) const {
     absl::Status status;
     store_->Scan(range, [&](std::string_view bytes, const streams_internal::StoredValue& stored) {
-      auto key = Serde<K>::Deserialize(bytes);
-      auto value = Serde<V>::Deserialize(stored.bytes);
+      auto key = SerdeFor<K>::Deserialize(bytes);
+      auto value = SerdeFor<V>::Deserialize(stored.bytes);
       status = !key.ok() ? key.status() : value.status();
       return status.ok() && visit(*key, *value, absl::FromUnixMillis(stored.timestamp));
     });
@@ -132,8 +132,8 @@ class WindowStore {
     absl::Status status;
     store_->Scan(WindowsBetween(std::move(key_bytes), from, to, kStartBytes),
                  [&](std::string_view bytes, const StoredValue& stored) {
-                   auto key = Serde<K>::Deserialize(bytes.substr(kStartBytes));
-                   auto value = Serde<V>::Deserialize(stored.bytes);
+                   auto key = SerdeFor<K>::Deserialize(bytes.substr(kStartBytes));
+                   auto value = SerdeFor<V>::Deserialize(stored.bytes);
                    status = !key.ok() ? key.status() : value.status();
                    return status.ok() &&
                           visit(*key, absl::FromUnixMillis(FromOrdered(bytes)), *value);

@@ -115,13 +115,13 @@ inline constexpr std::size_t kWindowBytes<Session<K>> = 16;
 template <Serializable K>
 struct Serde<Windowed<K>> {
   static void Serialize(const Windowed<K>& value, std::string* out) {
-    Serde<K>::Serialize(value.key, out);
+    SerdeFor<K>::Serialize(value.key, out);
     Serde<int64_t>::Serialize(absl::ToUnixMillis(value.start), out);
   }
   static absl::StatusOr<Windowed<K>> Deserialize(std::string_view bytes) {
     const auto start = streams_internal::TakeTime(&bytes);
     if (!start.ok()) return start.status();
-    auto key = Serde<K>::Deserialize(bytes);
+    auto key = SerdeFor<K>::Deserialize(bytes);
     if (!key.ok()) return std::move(key).status();
     return Windowed<K>{*std::move(key), *start, absl::InfiniteFuture()};
   }
@@ -131,7 +131,7 @@ struct Serde<Windowed<K>> {
 template <Serializable K>
 struct Serde<Session<K>> {
   static void Serialize(const Session<K>& value, std::string* out) {
-    Serde<K>::Serialize(value.key, out);
+    SerdeFor<K>::Serialize(value.key, out);
     Serde<int64_t>::Serialize(absl::ToUnixMillis(value.end), out);
     Serde<int64_t>::Serialize(absl::ToUnixMillis(value.start), out);
   }
@@ -140,7 +140,7 @@ struct Serde<Session<K>> {
     if (!start.ok()) return start.status();
     const auto end = streams_internal::TakeTime(&bytes);
     if (!end.ok()) return end.status();
-    auto key = Serde<K>::Deserialize(bytes);
+    auto key = SerdeFor<K>::Deserialize(bytes);
     if (!key.ok()) return std::move(key).status();
     return Session<K>{*std::move(key), *start, *end};
   }

@@ -59,11 +59,11 @@ class TopologyTestDriver {
     if (!records.ok()) return records.status();
     std::vector<TestRecord<K, V>> parsed;
     for (const Record& record : *records) {
-      auto key = Serde<K>::Deserialize(record.key.value_or(""));
+      auto key = SerdeFor<K>::Deserialize(record.key.value_or(""));
       if (!key.ok()) return std::move(key).status();
       TestRecord<K, V> result{*std::move(key), std::nullopt, record.timestamp};
       if (record.value.has_value()) {
-        auto value = Serde<V>::Deserialize(*record.value);
+        auto value = SerdeFor<V>::Deserialize(*record.value);
         if (!value.ok()) return std::move(value).status();
         result.value = *std::move(value);
       }

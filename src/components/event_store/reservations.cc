@@ -92,7 +92,7 @@ void Reservations::Refresh() {
   }
   for (const RecordView& stored : records) {
     if (stored.offset() < read_upto_ || stored.offset() >= end) continue;
-    auto record = Serde<ReservationRecord>::Deserialize(stored.value());
+    auto record = SerdeFor<ReservationRecord>::Deserialize(stored.value());
     if (!record.ok()) continue;
     if (auto* const added = std::get_if<0>(&*record)) {
       active_[stored.offset()] = {std::min(added->first, kMaxTurn), std::move(added->second)};

@@ -65,7 +65,7 @@ Image WriteGoldenStore() {
 TEST_CASE("the golden event store opens with its index, snapshot and command IDs") {
   MemoryFileSystem disk;
   for (auto [path, file] :
-       Must(Serde<Image>::Deserialize(Golden("event_store", ToBytes(WriteGoldenStore()))))) {
+       Must(SerdeFor<Image>::Deserialize(Golden("event_store", ToBytes(WriteGoldenStore()))))) {
     for (std::size_t slash = 0; (slash = path.find('/', slash + 1)) != std::string::npos;) {
       disk.CreateDirectory(path.substr(0, slash)).IgnoreError();  // it may exist
     }

@@ -30,14 +30,14 @@ static_assert(!Serializable<std::string_view> && !Serializable<int*>);
 // Returns the encoding in hexadecimal, after checking that it decodes to the value.
 template <typename T>
 std::string RoundTrip(const T& value) {
-  const absl::StatusOr<T> decoded = Serde<T>::Deserialize(ToBytes(value));
+  const absl::StatusOr<T> decoded = SerdeFor<T>::Deserialize(ToBytes(value));
   CHECK((decoded.ok() && *decoded == value));
   return absl::BytesToHexString(ToBytes(value));
 }
 
 template <typename T>
 bool Rejects(std::string_view bytes) {
-  return absl::IsInvalidArgument(Serde<T>::Deserialize(bytes).status());
+  return absl::IsInvalidArgument(SerdeFor<T>::Deserialize(bytes).status());
 }
 
 TEST_CASE("standard types have the documented encodings") {

@@ -12,8 +12,8 @@ FUZZ_TARGET(serde) {
   using Leaf = std::variant<std::string, uint16_t, absl::Time, std::vector<uint8_t>, std::monostate,
                             std::chrono::sys_seconds, std::array<bool, 2>>;
   using Value = std::map<std::string, std::vector<std::optional<Leaf>>>;
-  const absl::StatusOr<Value> value = Serde<Value>::Deserialize(input);
-  EVENTLOG_ASSERT(value.ok() ? Serde<Value>::Deserialize(ToBytes(*value)).ok()
+  const absl::StatusOr<Value> value = SerdeFor<Value>::Deserialize(input);
+  EVENTLOG_ASSERT(value.ok() ? SerdeFor<Value>::Deserialize(ToBytes(*value)).ok()
                              : absl::IsInvalidArgument(value.status()));
   return value.ok() ? Outcome::kDecoded : Outcome::kRejected;
 }

@@ -27,7 +27,7 @@ std::optional<std::string> BytesOf(const void* value) {
 template <typename T>
 absl::StatusOr<std::optional<T>> Parse(std::optional<std::string_view> bytes) {
   if (!bytes.has_value()) return std::optional<T>();
-  auto value = Serde<T>::Deserialize(*bytes);
+  auto value = SerdeFor<T>::Deserialize(*bytes);
   if (!value.ok()) return std::move(value).status();
   return std::optional<T>(*std::move(value));
 }
@@ -43,7 +43,7 @@ struct Loaded {
 template <typename V>
 absl::StatusOr<Loaded<V>> Load(const StoredValue* stored) {
   if (stored == nullptr) return Loaded<V>();
-  auto value = Serde<V>::Deserialize(stored->bytes);
+  auto value = SerdeFor<V>::Deserialize(stored->bytes);
   if (!value.ok()) return std::move(value).status();
   return Loaded<V>{*std::move(value), stored->timestamp};
 }

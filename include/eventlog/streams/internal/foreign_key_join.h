@@ -86,16 +86,16 @@ auto KTable<K, V>::JoinByForeignKey(const KTable<KOther, VOther>& other, const s
   };
   join.look_up = [lookup = other.lookup_](StreamTask& task, std::string_view key_bytes,
                                           ForeignKeyJoin::UseValue use) -> absl::Status {
-    const auto key = Serde<KOther>::Deserialize(key_bytes);
+    const auto key = SerdeFor<KOther>::Deserialize(key_bytes);
     if (!key.ok()) return key.status();
     const auto found = lookup(task, *key, kNewest);
     return found.ok() ? use(found->pointer(), found->timestamp) : found.status();
   };
   join.join = [joiner](std::string_view key_bytes, std::string_view left_bytes,
                        const void* right) -> absl::StatusOr<Bytes> {
-    const auto key = Serde<K>::Deserialize(key_bytes);
+    const auto key = SerdeFor<K>::Deserialize(key_bytes);
     if (!key.ok()) return key.status();
-    const auto left = Serde<V>::Deserialize(left_bytes);
+    const auto left = SerdeFor<V>::Deserialize(left_bytes);
     if (!left.ok()) return left.status();
     const auto result = joiner(&*key, &*left, right);
     if (!result.ok()) return result.status();

@@ -49,7 +49,7 @@ Held ToHeld(const Item& item) {
 
 template <typename K, typename V>
 absl::Status TellHeld(const Held& held, Next next) {
-  auto key = Serde<K>::Deserialize(held.key);
+  auto key = SerdeFor<K>::Deserialize(held.key);
   if (!key.ok()) return std::move(key).status();
   if constexpr (kWindowBytes<K> == kWindowBytes<Windowed<K>>) {
     if (held.window_end < kLatestTime) key->end = absl::FromUnixMillis(held.window_end);

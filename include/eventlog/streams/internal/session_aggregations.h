@@ -50,8 +50,8 @@ absl::Status TellClosedSessions(StreamTask& task, const WindowPlan& plan, int64_
                  });
   SortByTime(&closed);
   for (const StoredSession& stored : closed) {
-    auto key = Serde<K>::Deserialize(stored.key());
-    const auto value = Serde<A>::Deserialize(stored.value);
+    auto key = SerdeFor<K>::Deserialize(stored.key());
+    const auto value = SerdeFor<A>::Deserialize(stored.value);
     if (!key.ok() || !value.ok()) {
       return task.OfHeldResults(plan.store, key.ok() ? value.status() : key.status());
     }
@@ -101,7 +101,7 @@ Aggregated<A> MergeSessions(StreamTask& task, const WindowPlan& plan,
                             const std::vector<StoredSession>& found, const K& key, bool replaces,
                             const M& merge, std::optional<A> so_far, Next next) {
   for (const StoredSession& session : found) {
-    auto value = Serde<A>::Deserialize(session.value);
+    auto value = SerdeFor<A>::Deserialize(session.value);
     if (!value.ok()) return std::move(value).status();
     if (replaces) {
       task.store(plan.store).Put(session.store_key, std::nullopt, session.end);

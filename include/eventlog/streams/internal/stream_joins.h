@@ -71,7 +71,7 @@ template <typename K, typename V, typename VOther, typename Joiner>
 absl::Status TellUnjoined(StreamTask& task, const JoinStores& stores, const Joiner& joiner,
                           int64_t time, Next next) {
   return stores.TellUnjoined(task, time, [&](const JoinStores::Record& record) -> absl::Status {
-    const auto key = Serde<K>::Deserialize(record.key);
+    const auto key = SerdeFor<K>::Deserialize(record.key);
     if (!key.ok()) return key.status();
     const auto left = record.is_left ? Parse<V>(record.value) : std::optional<V>();
     if (!left.ok()) return left.status();
@@ -106,7 +106,7 @@ Step JoinStep(const JoinStores& stores, Joiner joiner) {
       if constexpr (Joiner::kKind != JoinKind::kInner) {
         stores.EndWait(task, {.is_left = !kIsLeft, .key = key, .timestamp = stored.timestamp});
       }
-      const auto partner = Serde<Partner>::Deserialize(stored.bytes);
+      const auto partner = SerdeFor<Partner>::Deserialize(stored.bytes);
       if (!partner.ok()) return partner.status();
       absl::Status told = tell(&*partner, std::max(item.timestamp, stored.timestamp));
       if (!told.ok()) return told;

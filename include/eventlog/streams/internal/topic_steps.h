@@ -26,12 +26,12 @@ absl::Status ParseRecord(const RecordView& record, int64_t timestamp, Next next)
   std::optional<K> key;
   std::optional<V> value;
   if (record.has_key()) {
-    auto parsed = Serde<K>::Deserialize(record.key());
+    auto parsed = SerdeFor<K>::Deserialize(record.key());
     if (!parsed.ok()) return std::move(parsed).status();
     key = *std::move(parsed);
   }
   if (!record.is_tombstone()) {
-    auto parsed = Serde<V>::Deserialize(record.value());
+    auto parsed = SerdeFor<V>::Deserialize(record.value());
     if (!parsed.ok()) return std::move(parsed).status();
     value = *std::move(parsed);
   }
@@ -75,9 +75,9 @@ absl::Status AddResult(StreamTask& task, int topic, const Item& item) {
                    .has_key = item.key != nullptr,
                    .has_value = item.value != nullptr,
                    .window_bytes = kWindowBytes<K>};
-  if (result.has_key) Serde<K>::Serialize(*static_cast<const K*>(item.key), bytes);
+  if (result.has_key) SerdeFor<K>::Serialize(*static_cast<const K*>(item.key), bytes);
   result.value_begin = bytes->size();
-  if (result.has_value) Serde<V>::Serialize(*static_cast<const V*>(item.value), bytes);
+  if (result.has_value) SerdeFor<V>::Serialize(*static_cast<const V*>(item.value), bytes);
   result.end = bytes->size();
   return task.AddResult(result);
 }

@@ -39,9 +39,9 @@ absl::Status CloseWindows(StreamTask& task, const WindowPlan& plan, int64_t time
   const int64_t open = plan.First(time - plan.grace);
   if (first == open) return absl::OkStatus();
   const auto tell = [&](std::string_view store_key, const StoredValue& stored) -> absl::Status {
-    auto key = Serde<K>::Deserialize(store_key.substr(kWindowBytes<Windowed<K>>));
+    auto key = SerdeFor<K>::Deserialize(store_key.substr(kWindowBytes<Windowed<K>>));
     if (!key.ok()) return std::move(key).status();
-    const auto value = Serde<A>::Deserialize(stored.bytes);
+    const auto value = SerdeFor<A>::Deserialize(stored.bytes);
     if (!value.ok()) return value.status();
     const Windowed<K> window = WindowOf(*std::move(key), plan, FromOrdered(store_key));
     return next({.key = &window, .value = &*value, .timestamp = stored.timestamp});
