@@ -16,6 +16,8 @@ namespace {
 constexpr absl::Duration kReserveAfter = absl::Milliseconds(20);
 // A command renews its reservation, because others may have skipped it, or its reads may differ.
 constexpr int64_t kAttemptsPerReservation = 4;
+// A reservation normally holds off erasures before that, but a read-only log cannot make one.
+constexpr int64_t kInterruptionsBeforeTracking = 3;
 
 thread_local const Store* store_of_handler = nullptr;
 
@@ -36,6 +38,7 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
   const absl::Duration reserve_at = Clock::System()->Monotonic() + kReserveAfter;
   Ticket ticket = kNoTicket;
   int64_t next_reservation = 2;
+  int64_t interruptions = 0;
   const absl::Cleanup release = [&] { store->reservations().Release(ticket); };
   for (int64_t attempts = 1;; ++attempts) {
     EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store->View());
@@ -43,8 +46,10 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
     EVENTLOG_ASSIGN_OR_RETURN(const auto earlier, FindCommand(*store, id));
     if (earlier.has_value()) return *earlier;
     CommandAttempt attempt(store, std::move(view), id, /*is_first=*/attempts == 1);
+    if (interruptions >= kInterruptionsBeforeTracking) attempt.TrackReads();
     absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
     if (!attempt.is_stale()) return result;
+    if (attempt.was_interrupted()) ++interruptions;
     if (store->clock()->Monotonic() >= deadline) {
       return internal::Annotate(
           result.status(), fmt::format("the command conflicted {} times within retry_timeout ({})",
@@ -61,7 +66,7 @@ Ticket CommandAttempt::Reserve() const {
   Reservations& reservations = store_->reservations();
   // Appends cannot interrupt a read, so they need not wait for one.
   const Ticket ticket = reservations.Reserve(
-      read_error_.ok() ? options_.conditions : std::vector<EventCondition>(), handler_time_);
+      was_interrupted() ? std::vector<EventCondition>() : options_.conditions, handler_time_);
   reservations.AwaitTurn(ticket, events_);
   return ticket;
 }
@@ -108,8 +113,11 @@ absl::Status CommandAttempt::ReadPage(absl::Span<const RecordSelector> any, cons
                                       EventPage* page) {
   EVENTLOG_RETURN_IF_ERROR(PageReader(store_, any, page).ReadAt(view_, range));
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView now, store_->View());
-  if (now.last_erasure == view_.last_erasure) return absl::OkStatus();
-  return Restart("an erasure began during the read");
+  bool is_valid = now.last_erasure == view_.last_erasure;
+  if (tracks_reads()) {
+    EVENTLOG_ASSIGN_OR_RETURN(is_valid, erasure_check_->AddPage(*page, now));
+  }
+  return is_valid ? absl::OkStatus() : Restart("an erasure began during the read");
 }
 
 absl::Status CommandAttempt::Restart(std::string_view why) {

@@ -2,10 +2,12 @@
 // into a condition of its commit.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "event_store/erasure_check.h"
 #include "event_store/store.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -27,10 +29,16 @@ class CommandAttempt {
         is_first_(is_first),
         options_{.command_id = std::string(id)} {}
 
+  // Makes reads continue after erasures of other events. That is slower, and excludes snapshots,
+  // whose tags are unknown. Call it before Run.
+  void TrackReads() { erasure_check_.emplace(store_, view_); }
+  bool tracks_reads() const { return erasure_check_.has_value(); }
   // If it stores a commit, that also releases the ticket, which becomes kNoTicket.
   absl::StatusOr<CommitResult> Run(CommandHandler handler, Ticket* ticket);
   // Whether Run has failed only because the store has changed since the view.
   bool is_stale() const { return is_stale_; }
+  // Whether this stale attempt has ended in a read, rather than in its commit.
+  bool was_interrupted() const { return !read_error_.ok(); }
   // Reserves what this stale attempt has read, and waits for the earlier reservations.
   Ticket Reserve() const;
 
@@ -54,6 +62,7 @@ class CommandAttempt {
   EventAppendOptions options_;
   std::vector<NewEvent> events_;
   WriteBatch batch_;
+  std::optional<ErasureCheck> erasure_check_;
   absl::Status read_error_;
   absl::Duration handler_time_;
   bool is_stale_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "event_store/erasure_check.h"
 #include "event_store/event_format.h"
 #include "eventlog/status_macros.h"
 
@@ -33,9 +34,11 @@ absl::Status PageReader::ReadCurrent(const EventRange& range) {
   EVENTLOG_ASSIGN_OR_RETURN(StoreView view, store_->View());
   for (;;) {
     EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
-    const int64_t last_erasure = view.last_erasure;
-    EVENTLOG_ASSIGN_OR_RETURN(view, store_->View());
-    if (view.last_erasure == last_erasure) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(StoreView now, store_->View());
+    if (now.last_erasure == view.last_erasure) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, ErasureCheck(store_, view).AddPage(*page_, now));
+    if (is_valid) return absl::OkStatus();
+    view = std::move(now);
   }
 }
 
@@ -85,7 +88,7 @@ absl::Status PageReader::ReadChunk(const StoreView& view, ManagedRead* read) {
   EVENTLOG_RETURN_IF_ERROR(store_->topic().Read(read, &records));
   std::vector<EventView>& events = page_->events_;
   const std::ptrdiff_t before = std::ssize(events);
-  const UnfinishedErasures* const hidden = view.unfinished.get();
+  const ErasureNotices* const hidden = view.unfinished.get();
   for (const RecordView& record : records) {
     const bool is_returned = IsEvent(record)
                                  ? hidden == nullptr || !hidden->Include(record)

@@ -8,7 +8,11 @@
 
 namespace eventlog::inline v1::event_store_internal {
 
-bool UnfinishedErasures::Include(const RecordView& event) const {
+void ErasureNotices::Add(const Erasure& erasure, int64_t position) {
+  (erasure.tag.empty() ? streams[erasure.stream] : tags[erasure.tag]) = position;
+}
+
+bool ErasureNotices::Include(const RecordView& event) const {
   const auto erases = [&event](const Notices& notices, std::string_view name) {
     const auto notice = notices.find(name);
     return notice != notices.end() && notice->second > event.offset();
@@ -20,12 +24,23 @@ bool UnfinishedErasures::Include(const RecordView& event) const {
   return includes;
 }
 
-std::vector<Erasure> UnfinishedErasures::List() const {
+std::vector<Erasure> ErasureNotices::List() const {
   std::vector<Erasure> list;
   list.reserve(streams.size() + tags.size());
   for (const auto& [stream, notice] : streams) list.push_back({.stream = stream});
   for (const auto& [tag, notice] : tags) list.push_back({.tag = tag});
   return list;
+}
+
+absl::Status FindErasures(const ManagedTopic& topic, int64_t after, const StoreView& view,
+                          ErasureNotices* found) {
+  const RecordSelector started = {kErasureStarted};
+  return ForEachRecord(topic, {{&started, 1}, after + 1, view.last_erasure + 1},
+                       [found](const RecordView& notice) {
+                         if (const auto erasure = ErasureIn(notice))
+                           found->Add(*erasure, notice.offset());
+                         return absl::OkStatus();
+                       });
 }
 
 absl::StatusOr<StoreView> ViewTracker::Current(int64_t commit_end) {
@@ -65,16 +80,15 @@ absl::StatusOr<int64_t> ViewTracker::LastCompleteCommit(int64_t position) const 
 absl::Status ViewTracker::Advance(int64_t head, StoreView* view) const {
   const RecordSelector erasures[] = {{kErasureStarted}, {kErasureFinished}};
   const int64_t known = std::exchange(view->head, head);
-  std::shared_ptr<UnfinishedErasures> changed;
+  std::shared_ptr<ErasureNotices> changed;
   const auto apply = [&](const RecordView& record) {
     if (changed == nullptr) {
-      changed = std::make_shared<UnfinishedErasures>();
+      changed = std::make_shared<ErasureNotices>();
       if (view->unfinished != nullptr) *changed = *view->unfinished;
     }
     if (const std::optional<Erasure> erasure = ErasureIn(record)) {
       view->last_erasure = record.offset();
-      (erasure->tag.empty() ? changed->streams[erasure->stream] : changed->tags[erasure->tag]) =
-          record.offset();
+      changed->Add(*erasure, record.offset());
     } else if (const auto finished = NumberIn(record.headers(), kPositionHeader)) {
       for (auto* const notices : {&changed->streams, &changed->tags}) {
         std::erase_if(*notices, [&](const auto& notice) { return notice.second <= *finished; });

@@ -15,24 +15,29 @@
 
 namespace eventlog::inline v1::event_store_internal {
 
-// The erasures that have started but not finished.
-struct UnfinishedErasures {
+// A set of erasures.
+struct ErasureNotices {
   using Notices = std::map<std::string, int64_t, std::less<>>;  // the last notice of each name
   Notices streams;
   Notices tags;
 
+  void Add(const Erasure& erasure, int64_t position);
   // Whether one of them includes this event.
   bool Include(const RecordView& event) const;
   std::vector<Erasure> List() const;
 };
 
-// The store as of one position. What was read through it is valid only if a view from after the
-// read has the same last_erasure, because a later erasure may have removed some of its events.
+// The store as of one position. What was read through it is valid only if no erasure that began
+// before the end of the read includes one of its events, because it may have removed others.
 struct StoreView {
-  int64_t head = kStartPosition;          // the last position of a commit
-  int64_t last_erasure = kStartPosition;  // the position of the last erasure notice
-  std::shared_ptr<const UnfinishedErasures> unfinished = {};  // null if there are none
+  int64_t head = kStartPosition;                          // the last position of a commit
+  int64_t last_erasure = kStartPosition;                  // the position of the last erasure notice
+  std::shared_ptr<const ErasureNotices> unfinished = {};  // null if there are none
 };
+
+// Adds the erasures whose notices are after `after`, and known to `view`. May block on disk reads.
+absl::Status FindErasures(const ManagedTopic& topic, int64_t after, const StoreView& view,
+                          ErasureNotices* found);
 
 // Thread-safe.
 class ViewTracker {

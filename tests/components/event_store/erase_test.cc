@@ -288,5 +288,33 @@ TEST_CASE("guests and read-only logs drop their cached copies of erased events")
   }
 }
 
+TEST_CASE("a read in a read-only log outlasts erasures of other events, but not of its own") {
+  const TempDir directory;
+  const OpenStore writer({.directory = directory.path()});
+  writer.Add("a", "kept");
+  writer.Add("b", "early", {"t"});
+  writer.Add("b", "late", {"t", "late"});
+  OpenStore reader({.directory = directory.path(), .open_mode = OpenMode::kReadOnly});
+  const auto erase = [&](const Erasure& erasure) {
+    const int64_t notice = Must(writer.store.Erase(erasure));
+    while (Must(reader.Other().Describe()).head <= notice) Must(reader.log.RunMaintenance());
+  };
+  const Erasure last =
+      GENERATE(Erasure{.tag = "other"}, Erasure{.tag = "t"}, Erasure{.stream = "b"});
+  Texts seen;
+  const auto see = [&](const EventView& event) {
+    seen.emplace_back(event.data());
+    return absl::OkStatus();
+  };
+  Must(reader.store.Execute("", [&](Command& command) {
+    seen.clear();
+    erase({.stream = "other"});
+    EVENTLOG_RETURN_IF_ERROR(command.Read({}, see));
+    erase(last);
+    return command.Read({{.tags = {"late"}}}, see);
+  }));
+  CHECK(seen == (last.tag == "other" ? Texts{"kept", "early", "late", "late"} : Texts{"kept"}));
+}
+
 }  // namespace
 }  // namespace eventlog::test
