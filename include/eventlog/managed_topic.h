@@ -58,7 +58,8 @@ class ManagedTopic {
                                                          TopicOptions options = {});
 
   // Returns the high watermark. In a process that does not write the log's files, it can briefly
-  // lie inside a Write. Blocks like Topic::GetWatermarks.
+  // lie inside a Write. If a Read has seen an effect of Erase, it covers the writes before that
+  // Erase. In a guest or a read-only log, it may block on the disk.
   [[nodiscard]] absl::StatusOr<int64_t> EndOffset() const;
   // Refills `records` with selected records, in ascending order, and removes the offsets that it
   // has searched from `read`. Lowers `read->end` to the high watermark. It may return few records

@@ -139,6 +139,12 @@ absl::StatusOr<ManagedTopic> ManagedTopic::Open(Log& log, std::string_view name,
 }
 
 absl::StatusOr<int64_t> ManagedTopic::EndOffset() const {
+  // A read-only log otherwise lags. It may already have read a segment that Erase has rewritten.
+  if (state_ != nullptr && state_->engine()->options().open_mode == OpenMode::kReadOnly) {
+    const internal::Call call(state_->engine());
+    EVENTLOG_RETURN_IF_ERROR(call.status());
+    EVENTLOG_RETURN_IF_ERROR(state_->engine()->role().tailer()->RefreshPartition(*state_, 0));
+  }
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks watermarks,
                             internal::HandleAccess::Make<Topic>(state_).GetWatermarks(0));
   return watermarks.high_watermark;

@@ -42,11 +42,11 @@ absl::StatusOr<std::unique_ptr<PartitionTailer>> PartitionTailer::Open(
 
 absl::Status PartitionTailer::Refresh() {
   constexpr int32_t kMax = std::numeric_limits<int32_t>::max();
-  return RefreshRange({0, 0}, {kMax, kMax});
+  return RefreshRange({0, 0}, {kMax, kMax}, /*may_skip=*/tail_->waits_for_writer());
 }
 
 absl::Status PartitionTailer::Refresh(int32_t topic_id, int32_t first, int32_t last) {
-  return RefreshRange({topic_id, first}, {topic_id, last});
+  return RefreshRange({topic_id, first}, {topic_id, last}, /*may_skip=*/false);
 }
 
 void PartitionTailer::UseChangeTable(std::shared_ptr<const ChangeTable> changes) {
@@ -54,14 +54,14 @@ void PartitionTailer::UseChangeTable(std::shared_ptr<const ChangeTable> changes)
   metadata_->UseChangeTable(std::move(changes));
 }
 
-absl::Status PartitionTailer::RefreshRange(const Key& first, const Key& last) {
+absl::Status PartitionTailer::RefreshRange(const Key& first, const Key& last, bool may_skip) {
   MutexLock lock(&mutex_);
   for (int attempts = 1;; ++attempts) {
     missed_ = absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(RefreshOnce(first, last));
     // A guest must see every acknowledged record, so it retries a skipped partition now or returns
-    // the error. A read-only log leaves the partition to the next refresh.
-    if (missed_.ok() || tail_->waits_for_writer()) return absl::OkStatus();
+    // the error. The periodic refresh of a read-only log leaves the partition to the next one.
+    if (missed_.ok() || may_skip) return absl::OkStatus();
     if (attempts == kMaxReadAttempts || !absl::IsUnavailable(missed_)) return OwnCopy(missed_);
   }
 }

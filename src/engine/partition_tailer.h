@@ -91,7 +91,8 @@ class PartitionTailer final : public ExternalWriterView {
                   inspect::SyncedByWriter synced);
   // These refresh the partitions from `first` to `last`.
   using Key = inspect::PartitionKey;
-  absl::Status RefreshRange(const Key& first, const Key& last) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status RefreshRange(const Key& first, const Key& last, bool may_skip)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status RefreshOnce(const Key& first, const Key& last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the partition's end offset from the owner's change table, provided that nothing but new
   // records can have changed in its files.

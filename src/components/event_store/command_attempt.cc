@@ -17,7 +17,7 @@ constexpr absl::Duration kReserveAfter = absl::Milliseconds(20);
 // A command renews its reservation, because others may have skipped it, or its reads may differ.
 constexpr int64_t kAttemptsPerReservation = 4;
 // A reservation normally holds off erasures before that, but a read-only log cannot make one.
-constexpr int64_t kInterruptionsBeforeTracking = 3;
+constexpr int64_t kInterruptionsBeforeBuffering = 3;
 
 thread_local const Store* store_of_handler = nullptr;
 
@@ -46,7 +46,7 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
     EVENTLOG_ASSIGN_OR_RETURN(const auto earlier, FindCommand(*store, id));
     if (earlier.has_value()) return *earlier;
     CommandAttempt attempt(store, std::move(view), id, /*is_first=*/attempts == 1);
-    if (interruptions >= kInterruptionsBeforeTracking) attempt.TrackReads();
+    if (interruptions >= kInterruptionsBeforeBuffering) attempt.BufferReads();
     absl::StatusOr<CommitResult> result = attempt.Run(handler, &ticket);
     if (!attempt.is_stale()) return result;
     if (attempt.was_interrupted()) ++interruptions;
@@ -55,6 +55,7 @@ absl::StatusOr<CommitResult> ExecuteCommand(Store* store, std::string_view id,
           result.status(), fmt::format("the command conflicted {} times within retry_timeout ({})",
                                        attempts, absl::FormatDuration(store->retry_timeout())));
     }
+    if (attempts == 1 && attempt.handler_time() >= kReserveAfter) next_reservation = 1;
     if (attempts < next_reservation || Clock::System()->Monotonic() < reserve_at) continue;
     next_reservation = attempts + kAttemptsPerReservation;
     store->reservations().Release(ticket);
@@ -86,12 +87,18 @@ absl::StatusOr<CommitResult> CommandAttempt::Run(CommandHandler handler, Ticket*
     return CommitResult{view_.head};
   }
   store_->reservations().AwaitTurn(*ticket, events_);
+  const std::size_t release_index = events_.size() + options_.conditions.size() + batch_.size();
   store_->reservations().ReleaseIn(&batch_, *ticket);
   options_.with = &batch_;
   CommitWriter writer(store_, events_, options_);
   absl::StatusOr<CommitResult> result = writer.Write(view_);
   if (result.ok() && !result->is_duplicate) *ticket = kNoTicket;
-  is_stale_ = !result.ok() && writer.IsConditionConflict(result.status());
+  // The release fails if the cache topic was deleted concurrently.
+  const bool has_lost_cache = *ticket != kNoTicket &&
+                              FailedIndex(result.status()) == release_index &&
+                              ReasonOf(result.status()) == ErrorReason::kUnknownTopic;
+  if (has_lost_cache) *ticket = kNoTicket;
+  is_stale_ = has_lost_cache || (!result.ok() && writer.IsConditionConflict(result.status()));
   return result;
 }
 
@@ -100,6 +107,13 @@ absl::Status CommandAttempt::Read(const EventQuery& query, int64_t after, EventV
   EVENTLOG_RETURN_IF_ERROR(read_error_);
   options_.conditions.push_back({query, view_.head, /*fail_if_erased=*/true});
   const std::vector<RecordSelector> any = SelectorsOf(query);
+  if (buffers_reads()) {
+    BufferedReader::Events events;
+    read_error_.Update(ReadBuffered(any, after, &events));
+    EVENTLOG_RETURN_IF_ERROR(read_error_);
+    for (const EventView& event : events.visible) EVENTLOG_RETURN_IF_ERROR(visit(event));
+    return absl::OkStatus();
+  }
   EventPage page;
   for (EventRange range = {.after = after}; !page.caught_up(); range = page.next()) {
     read_error_.Update(ReadPage(any, range, &page));
@@ -113,11 +127,23 @@ absl::Status CommandAttempt::ReadPage(absl::Span<const RecordSelector> any, cons
                                       EventPage* page) {
   EVENTLOG_RETURN_IF_ERROR(PageReader(store_, any, page).ReadAt(view_, range));
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView now, store_->View());
-  bool is_valid = now.last_erasure == view_.last_erasure;
-  if (tracks_reads()) {
-    EVENTLOG_ASSIGN_OR_RETURN(is_valid, erasure_check_->AddPage(*page, now));
+  if (now.last_erasure == view_.last_erasure) return absl::OkStatus();
+  return Restart("an erasure began during the read");
+}
+
+absl::Status CommandAttempt::ReadBuffered(absl::Span<const RecordSelector> any, int64_t after,
+                                          BufferedReader::Events* events) {
+  std::vector<RecordSelector> earlier;
+  for (std::size_t i = 0; i + 1 < options_.conditions.size(); ++i) {
+    for (RecordSelector& selector : SelectorsOf(options_.conditions[i].fail_if_events_match)) {
+      earlier.push_back(std::move(selector));
+    }
   }
-  return is_valid ? absl::OkStatus() : Restart("an erasure began during the read");
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid,
+                            buffered_reader_->Read(any, after, earlier, &view_, events));
+  if (!is_valid) return Restart("an erasure began, and the result of an earlier read has changed");
+  for (EventCondition& condition : options_.conditions) condition.after = view_.head;
+  return absl::OkStatus();
 }
 
 absl::Status CommandAttempt::Restart(std::string_view why) {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "event_store/erasure_check.h"
+#include "event_store/buffered_reader.h"
 #include "event_store/store.h"
 
 namespace eventlog::inline v1::event_store_internal {
@@ -29,10 +29,10 @@ class CommandAttempt {
         is_first_(is_first),
         options_{.command_id = std::string(id)} {}
 
-  // Makes reads continue after erasures of other events. That is slower, and excludes snapshots,
-  // whose tags are unknown. Call it before Run.
-  void TrackReads() { erasure_check_.emplace(store_, view_); }
-  bool tracks_reads() const { return erasure_check_.has_value(); }
+  // Makes reads continue during erasures. That needs more memory, and excludes snapshots, whose
+  // tags are unknown. Call it before Run.
+  void BufferReads() { buffered_reader_.emplace(store_); }
+  bool buffers_reads() const { return buffered_reader_.has_value(); }
   // If it stores a commit, that also releases the ticket, which becomes kNoTicket.
   absl::StatusOr<CommitResult> Run(CommandHandler handler, Ticket* ticket);
   // Whether Run has failed only because the store has changed since the view.
@@ -45,6 +45,7 @@ class CommandAttempt {
   Store* store() const { return store_; }
   const StoreView& view() const { return view_; }
   bool is_first() const { return is_first_; }
+  absl::Duration handler_time() const { return handler_time_; }
   // Command::Read for the events after a position.
   absl::Status Read(const EventQuery& query, int64_t after, EventVisitor visit);
   // Ends this attempt, and returns the error for the handler.
@@ -53,16 +54,18 @@ class CommandAttempt {
   WriteBatch& batch() { return batch_; }
 
  private:
+  absl::Status ReadBuffered(absl::Span<const RecordSelector> any, int64_t after,
+                            BufferedReader::Events* events);
   absl::Status ReadPage(absl::Span<const RecordSelector> any, const EventRange& range,
                         EventPage* page);
 
   Store* const store_;
-  const StoreView view_;
+  StoreView view_;
   const bool is_first_;
   EventAppendOptions options_;
   std::vector<NewEvent> events_;
   WriteBatch batch_;
-  std::optional<ErasureCheck> erasure_check_;
+  std::optional<BufferedReader> buffered_reader_;
   absl::Status read_error_;
   absl::Duration handler_time_;
   bool is_stale_ = false;

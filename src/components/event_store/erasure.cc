@@ -71,7 +71,7 @@ class EventRemover {
   std::vector<int64_t> positions_;
 };
 
-absl::Status FinishErasures(Store* store) {
+absl::Status TryFinishErasures(Store* store) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
   if (view.unfinished == nullptr) return absl::OkStatus();
   EventRemover remover(store);
@@ -88,9 +88,21 @@ absl::Status FinishErasures(Store* store) {
     EVENTLOG_RETURN_IF_ERROR(remove({Header{kTagHeader, tag}}, notice));
   }
   EVENTLOG_RETURN_IF_ERROR(remover.Flush());
-  const Record finished = {
-      .headers = Headers({kErasureFinished, {kPositionHeader, std::to_string(view.last_erasure)}})};
+  EVENTLOG_ASSIGN_OR_RETURN(const int64_t tombstones_end, store->snapshots().EndOffset());
+  const Record finished = {.headers =
+                               Headers({kErasureFinished,
+                                        {kPositionHeader, std::to_string(view.last_erasure)},
+                                        {kTombstonesHeader, std::to_string(tombstones_end)}})};
   return store->topic().Write({.records = {finished}}).status();
+}
+
+// Retries if the cache topic is deleted concurrently.
+absl::Status FinishErasures(Store* store) {
+  constexpr int kMaxAttempts = 5;
+  for (int attempts = 1;; ++attempts) {
+    absl::Status status = TryFinishErasures(store);
+    if (ReasonOf(status) != ErrorReason::kUnknownTopic || attempts == kMaxAttempts) return status;
+  }
 }
 
 // Returns a lock that only avoids duplicate work. It is the membership of an exclusive group, which
@@ -126,9 +138,15 @@ absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& er
   EVENTLOG_RETURN_IF_ERROR(store->topic().CheckErasable());
   store->reservations().AwaitAll();
   const std::vector<ProducerRecord> views(notices.begin(), notices.end());
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t position, store->topic().Write({.records = views}));
+  absl::StatusOr<int64_t> position = store->topic().Write({.records = views});
+  if (ReasonOf(position.status()) == ErrorReason::kRecordTooLarge) {
+    return internal::Annotate(
+        position.status(),
+        fmt::format("cannot erase {} names in one call; split the list", erasures.size()));
+  }
+  EVENTLOG_RETURN_IF_ERROR(position.status());
   // Continue without the lock eventually, because its holder may be suspended.
-  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Minutes(1));
+  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Seconds(5));
   const absl::Status finished = FinishErasures(store);
   if (finished.ok()) return position;
   return internal::Annotate(

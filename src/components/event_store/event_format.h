@@ -20,6 +20,7 @@ inline constexpr std::string_view kCommandHeader = "@command";
 inline constexpr std::string_view kCommitHeader = "el.commit";
 inline constexpr std::string_view kSchemaHeader = "el.schema";
 inline constexpr std::string_view kPositionHeader = "el.position";
+inline constexpr std::string_view kTombstonesHeader = "el.tombstones";
 inline constexpr std::string_view kErasedStreamHeader = kErasedHeaderPrefix;
 inline constexpr std::string_view kErasedTagHeader = "el.erased@tag";
 inline constexpr Header kErasureStarted = {"@erasure", "started"};

@@ -56,7 +56,6 @@ absl::StatusOr<std::shared_ptr<event_store_internal::Store>> OpenStore(
   // No erasure could find the snapshots of a deleted store with the same name.
   if (end == 0 && cache.watermarks.log_end_offset > 0)
     EVENTLOG_RETURN_IF_ERROR(state->cache().Clear());
-  state->reservations().Refresh();
   if (view.unfinished == nullptr || !topic->CheckErasable().ok()) return state;
   const absl::Status finished = ResumeErasures(state.get());
   if (finished.ok() || IsRetriable(finished) || absl::IsDataLoss(finished)) return state;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "event_store/erasure_check.h"
 #include "event_store/event_format.h"
 #include "eventlog/status_macros.h"
 
@@ -36,8 +35,12 @@ absl::Status PageReader::ReadCurrent(const EventRange& range) {
     EVENTLOG_RETURN_IF_ERROR(ReadAt(view, range));
     EVENTLOG_ASSIGN_OR_RETURN(StoreView now, store_->View());
     if (now.last_erasure == view.last_erasure) return absl::OkStatus();
-    EVENTLOG_ASSIGN_OR_RETURN(const bool is_valid, ErasureCheck(store_, view).AddPage(*page_, now));
-    if (is_valid) return absl::OkStatus();
+    // A full page does not depend on the head. Without erased events, it is valid in the new view.
+    if (!range.backwards && !page_->caught_up() && now.head > view.head) {
+      EVENTLOG_ASSIGN_OR_RETURN(const auto erased, ErasuresBetween(store_->topic(), view, now));
+      const auto is_erased = [&erased](const EventView& event) { return erased.Include(event); };
+      if (std::none_of(page_->begin(), page_->end(), is_erased)) return absl::OkStatus();
+    }
     view = std::move(now);
   }
 }
@@ -91,7 +94,7 @@ absl::Status PageReader::ReadChunk(const StoreView& view, ManagedRead* read) {
   const ErasureNotices* const hidden = view.unfinished.get();
   for (const RecordView& record : records) {
     const bool is_returned = IsEvent(record)
-                                 ? hidden == nullptr || !hidden->Include(record)
+                                 ? hidden == nullptr || !hidden->Include(EventView(&record))
                                  : mode_ == Mode::kPoll && ErasureIn(record).has_value();
     if (!is_returned) continue;
     events.push_back(EventView(&record));

@@ -15,8 +15,8 @@ namespace {
 
 constexpr std::string_view kReservationKey = "reservation";
 constexpr absl::Duration kMinTurn = absl::Milliseconds(100);
-constexpr absl::Duration kMaxTurn = absl::Seconds(10);
-constexpr int64_t kRecentRecords = 1024;  // older reservations are not read or kept
+constexpr absl::Duration kMaxMargin = absl::Seconds(10);
+constexpr int64_t kRecentRecords = 16'384;  // older reservations are not read
 
 // A reservation's timeout and selectors, or the ticket that is released.
 using ReservationRecord =
@@ -51,8 +51,10 @@ Ticket Reservations::Reserve(const std::vector<EventCondition>& conditions,
   }
   const auto cache = cache_->Get();
   if (!cache.ok()) return kNoTicket;
-  const ReservationRecord record = std::pair(kMinTurn + 4 * attempt, std::move(selectors));
-  const auto stored = cache->topic.Append({.key = kReservationKey, .value = ToBytes(record)});
+  const ReservationRecord record =
+      std::pair(kMinTurn + attempt + std::min(3 * attempt, kMaxMargin), std::move(selectors));
+  const auto stored = cache->topic.Append(
+      {.key = kReservationKey, .value = ToBytes(record), .timestamp = Clock::System()->Now()});
   return stored.ok() ? stored->offset : kNoTicket;
 }
 
@@ -79,29 +81,33 @@ void Reservations::Refresh() {
   const auto cache = cache_->Get();
   if (!cache.ok() || cache->watermarks.high_watermark == known) return;
   const int64_t end = cache->watermarks.high_watermark;
-  const bool starts_anew = known < 0 || end < known;  // or the topic was recreated
-  ConsumerRecords records;
-  if (!starts_anew) {
-    cache->topic.History(kReservationKey, std::max(known, end - kRecentRecords), &records)
-        .IgnoreError();
-  }
-  const internal::MutexLock lock(&mutex_);
-  if (starts_anew) {
+  if (end < known) {  // the topic was recreated
+    const internal::MutexLock lock(&mutex_);
     active_.clear();
-    read_upto_ = end;
+    known = read_upto_ = 0;
   }
+  ConsumerRecords records;
+  cache->topic.History(kReservationKey, std::max(known, end - kRecentRecords), &records)
+      .IgnoreError();
+  const internal::MutexLock lock(&mutex_);
   for (const RecordView& stored : records) {
-    if (stored.offset() < read_upto_ || stored.offset() >= end) continue;
-    auto record = SerdeFor<ReservationRecord>::Deserialize(stored.value());
-    if (!record.ok()) continue;
-    if (auto* const added = std::get_if<0>(&*record)) {
-      active_[stored.offset()] = {std::min(added->first, kMaxTurn), std::move(added->second)};
-    } else {
-      active_.erase(std::get<Ticket>(*record));
-    }
+    if (stored.offset() >= read_upto_ && stored.offset() < end) Apply(stored);
   }
   read_upto_ = std::max(read_upto_, end);
-  active_.erase(active_.begin(), active_.lower_bound(end - kRecentRecords));
+}
+
+void Reservations::Apply(const RecordView& stored) {
+  auto record = SerdeFor<ReservationRecord>::Deserialize(stored.value());
+  if (!record.ok()) return;
+  auto* const added = std::get_if<0>(&*record);
+  if (added == nullptr) {
+    active_.erase(std::get<Ticket>(*record));
+    return;
+  }
+  std::erase_if(active_, [&](const auto& each) { return each.second.expiry < stored.timestamp(); });
+  absl::Time expiry = stored.timestamp() + added->first;
+  for (const auto& [ticket, earlier] : active_) expiry += earlier.timeout;
+  active_[stored.offset()] = {added->first, expiry, std::move(added->second)};
 }
 
 void Reservations::AwaitTurn(Ticket ticket, const std::vector<NewEvent>& events) {
@@ -140,8 +146,12 @@ void Reservations::AwaitRelease(Ticket other, absl::Duration timeout, std::size_
     const absl::Duration waited = Clock::System()->Monotonic() - start;
     {
       const internal::MutexLock lock(&mutex_);
-      if (waited >= timeout) active_.erase(other);
-      if (!active_.contains(other)) return;
+      const auto found = active_.find(other);
+      if (found == active_.end()) return;
+      if (waited >= timeout || Clock::System()->Now() >= found->second.expiry) {
+        active_.erase(found);
+        return;
+      }
     }
     absl::SleepFor(std::max(min_pause, waited / 8));
   }

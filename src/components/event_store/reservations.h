@@ -27,8 +27,6 @@ class Reservations {
   // `cache` must outlive this object.
   explicit Reservations(CacheTopic* cache) : cache_(cache) {}
 
-  // Reads the new reservations. The first call skips the existing ones, which may be abandoned.
-  void Refresh();
   // `attempt` is how long the command's last attempt took. Blocks for an fsync.
   Ticket Reserve(const std::vector<EventCondition>& conditions, absl::Duration attempt);
   // These accept kNoTicket.
@@ -40,17 +38,21 @@ class Reservations {
  private:
   using Terms = std::vector<uint64_t>;  // sorted hashes
   struct Reservation {
-    absl::Duration timeout;
+    absl::Duration timeout;  // of its turn
+    absl::Time expiry;       // when its turn has ended even if all earlier ones have timed out
     std::vector<Terms> selectors;
   };
 
+  // Reads the new reservations.
+  void Refresh();
+  void Apply(const RecordView& stored) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Await(Ticket ticket, absl::FunctionRef<bool(const Reservation&)> blocks);
   // Polls less often the more reservations are `waiting` ahead of the caller.
   void AwaitRelease(Ticket other, absl::Duration timeout, std::size_t waiting);
 
   CacheTopic* const cache_;
   internal::Mutex mutex_;
-  int64_t read_upto_ ABSL_GUARDED_BY(mutex_) = -1;  // -1: nothing was read yet
+  int64_t read_upto_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<Ticket, Reservation> active_ ABSL_GUARDED_BY(mutex_);
 };
 

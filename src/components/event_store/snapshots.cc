@@ -40,7 +40,9 @@ std::optional<Snapshot> Snapshots::Find(const StoreView& view, std::string_view 
     return std::nullopt;
   }
   // A process that lags behind the writer may not have seen the tombstone of a finished erasure.
-  if (last_erasure < view.last_erasure && !events_.CheckErasable().ok()) return std::nullopt;
+  if (last_erasure < view.last_erasure && cache->watermarks.high_watermark < view.tombstones_end &&
+      !events_.CheckErasable().ok())
+    return std::nullopt;
   return Snapshot{*version, *timestamp_ms, *std::move(record->value)};
 }
 
@@ -81,6 +83,11 @@ absl::Status Snapshots::DeleteIn(WriteBatch* batch, std::string_view stream) con
     batch->Append(cache.topic, {.key = key});
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<int64_t> Snapshots::EndOffset() const {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto cache, cache_->Get());
+  return cache.watermarks.high_watermark;
 }
 
 absl::Status Snapshots::EraseDeleted() const {

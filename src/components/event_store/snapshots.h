@@ -38,6 +38,7 @@ class Snapshots {
   absl::Status DeleteIn(WriteBatch* batch, std::string_view stream) const;
   // Removes deleted and replaced snapshots from all files.
   absl::Status EraseDeleted() const;
+  absl::StatusOr<int64_t> EndOffset() const;
 
  private:
   // A hash, so that a tombstone does not reveal the name of an erased stream.

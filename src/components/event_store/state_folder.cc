@@ -23,7 +23,7 @@ absl::Status CheckSnapshotOptions(const StateFolder& folder) {
 // Returns the version of the restored state, or kNoStream if there is no usable snapshot.
 absl::StatusOr<int64_t> Restore(const StateFolder& folder, CommandAttempt* attempt,
                                 std::string_view stream) {
-  if (folder.snapshot_every == 0 || attempt->tracks_reads()) return kNoStream;
+  if (folder.snapshot_every == 0 || attempt->buffers_reads()) return kNoStream;
   Store* const store = attempt->store();
   const std::optional<Snapshot> snapshot =
       store->snapshots().Find(attempt->view(), stream, folder.snapshot_format);
@@ -75,8 +75,8 @@ absl::StatusOr<int64_t> StateFolder::Load(const EventStore& store, Command& comm
       loaded.state = *std::move(bytes);
       snapshots.Save(attempt->view(), stream, snapshot_format, loaded);
     } else {
-      snapshots.RecordError(stream,
-                            Invalid("it decodes to another state; its Serde omits a member"));
+      snapshots.RecordError(
+          stream, Invalid("it decodes to another state; its Serde omits a member, or rounds one"));
     }
   }
   return loaded.version;

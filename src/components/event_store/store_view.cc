@@ -12,15 +12,13 @@ void ErasureNotices::Add(const Erasure& erasure, int64_t position) {
   (erasure.tag.empty() ? streams[erasure.stream] : tags[erasure.tag]) = position;
 }
 
-bool ErasureNotices::Include(const RecordView& event) const {
+bool ErasureNotices::Include(const EventView& event) const {
   const auto erases = [&event](const Notices& notices, std::string_view name) {
     const auto notice = notices.find(name);
-    return notice != notices.end() && notice->second > event.offset();
+    return notice != notices.end() && notice->second > event.position();
   };
-  bool includes = erases(streams, event.key());
-  for (const Header& header : event.headers()) {
-    includes = includes || (header.key == kTagHeader && erases(tags, header.value.view()));
-  }
+  bool includes = erases(streams, event.stream());
+  for (const std::string_view tag : event.tags()) includes = includes || erases(tags, tag);
   return includes;
 }
 
@@ -32,15 +30,17 @@ std::vector<Erasure> ErasureNotices::List() const {
   return list;
 }
 
-absl::Status FindErasures(const ManagedTopic& topic, int64_t after, const StoreView& view,
-                          ErasureNotices* found) {
+absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const StoreView& earlier,
+                                               const StoreView& later) {
   const RecordSelector started = {kErasureStarted};
-  return ForEachRecord(topic, {{&started, 1}, after + 1, view.last_erasure + 1},
-                       [found](const RecordView& notice) {
-                         if (const auto erasure = ErasureIn(notice))
-                           found->Add(*erasure, notice.offset());
-                         return absl::OkStatus();
-                       });
+  ErasureNotices found;
+  const auto add = [&found](const RecordView& notice) {
+    if (const auto erasure = ErasureIn(notice)) found.Add(*erasure, notice.offset());
+    return absl::OkStatus();
+  };
+  EVENTLOG_RETURN_IF_ERROR(
+      ForEachRecord(topic, {{&started, 1}, earlier.head + 1, later.head + 1}, add));
+  return found;
 }
 
 absl::StatusOr<StoreView> ViewTracker::Current(int64_t commit_end) {
@@ -90,6 +90,9 @@ absl::Status ViewTracker::Advance(int64_t head, StoreView* view) const {
       view->last_erasure = record.offset();
       changed->Add(*erasure, record.offset());
     } else if (const auto finished = NumberIn(record.headers(), kPositionHeader)) {
+      if (*finished == view->last_erasure) {
+        view->tombstones_end = NumberIn(record.headers(), kTombstonesHeader).value_or(INT64_MAX);
+      }
       for (auto* const notices : {&changed->streams, &changed->tags}) {
         std::erase_if(*notices, [&](const auto& notice) { return notice.second <= *finished; });
       }

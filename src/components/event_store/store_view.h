@@ -23,21 +23,22 @@ struct ErasureNotices {
 
   void Add(const Erasure& erasure, int64_t position);
   // Whether one of them includes this event.
-  bool Include(const RecordView& event) const;
+  bool Include(const EventView& event) const;
   std::vector<Erasure> List() const;
 };
 
-// The store as of one position. What was read through it is valid only if no erasure that began
-// before the end of the read includes one of its events, because it may have removed others.
+// The store as of one position. What was read through it is valid only if a view from after the
+// read has the same last_erasure, because a later erasure may have removed some of its events.
 struct StoreView {
   int64_t head = kStartPosition;                          // the last position of a commit
   int64_t last_erasure = kStartPosition;                  // the position of the last erasure notice
   std::shared_ptr<const ErasureNotices> unfinished = {};  // null if there are none
+  int64_t tombstones_end = 0;  // the cache topic has the finished erasures below this offset
 };
 
-// Adds the erasures whose notices are after `after`, and known to `view`. May block on disk reads.
-absl::Status FindErasures(const ManagedTopic& topic, int64_t after, const StoreView& view,
-                          ErasureNotices* found);
+// Returns the erasures that began between two views. May block on disk reads.
+absl::StatusOr<ErasureNotices> ErasuresBetween(const ManagedTopic& topic, const StoreView& earlier,
+                                               const StoreView& later);
 
 // Thread-safe.
 class ViewTracker {

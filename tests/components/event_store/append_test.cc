@@ -120,11 +120,12 @@ TEST_CASE("continuous appends or erasures in the owner do not starve a slow comm
   const OpenStore owner({.directory = directory.path(), .shared = true});
   const OpenStore guest({.directory = directory.path(), .shared = true});
   const bool erases = GENERATE(false, true);
+  Log log = owner.log.NewHandle();
   std::atomic<int> changes = 0;
   const std::jthread rival([&](const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-      if (erases ? owner.store.Erase({.tag = "t"}).ok() : owner.store.Append({{"a", "T"}}).ok())
-        ++changes;
+      const auto store = EventStore::Open(log, "events");  // as a short-lived process does
+      if (erases ? store->Erase({.tag = "t"}).ok() : store->Append({{"a", "T"}}).ok()) ++changes;
     }
   });
   while (changes == 0) absl::SleepFor(absl::Milliseconds(1));

@@ -316,5 +316,56 @@ TEST_CASE("a read in a read-only log outlasts erasures of other events, but not 
   CHECK(seen == (last.tag == "other" ? Texts{"kept", "early", "late", "late"} : Texts{"kept"}));
 }
 
+TEST_CASE("a read-only log never combines an erasure with an earlier head") {
+  const TempDir directory;
+  const OpenStore writer({.directory = directory.path()}, kSmallSegments);
+  int holder = 0;
+  const auto replace_holder = [&] {
+    const std::string previous = std::to_string(holder++);
+    writer.Add("seat", std::to_string(holder), {std::to_string(holder)});
+    Must(writer.store.Erase({.tag = previous}));
+  };
+  replace_holder();
+  const OpenStore reader({.directory = directory.path(),
+                          .open_mode = OpenMode::kReadOnly,
+                          .background_thread = false});
+  replace_holder();
+  CHECK(ReadAll(reader.store) == Texts{"2"});
+  Texts seen;
+  Must(reader.store.Execute("", [&](Command& command) {
+    seen.clear();
+    replace_holder();
+    return command.Read({{.stream = "seat"}}, [&](const EventView& event) {
+      seen.emplace_back(event.data());
+      return absl::OkStatus();
+    });
+  }));
+  CHECK(seen == Texts{std::to_string(holder)});
+}
+
+TEST_CASE("a read-only log uses the snapshots that an erasure has not deleted") {
+  const TempDir directory;
+  const OpenStore writer({.directory = directory.path()});
+  const auto load = [](const OpenStore& open, const std::string& stream) {
+    return Must(Aggregates<Notebook>(open.store, {.snapshot_every = 1, .snapshot_format = "1"})
+                    .Load(stream));
+  };
+  for (const char* stream : {"a", "b"}) {
+    writer.Add(stream, "secret", {stream});
+    writer.Add(stream, "!");
+    load(writer, stream);
+  }
+  OpenStore reader({.directory = directory.path(),
+                    .open_mode = OpenMode::kReadOnly,
+                    .background_thread = false});
+  CHECK(load(reader, "a").text == "secret!");
+  Must(writer.store.Erase({.tag = "a"}));
+  const int64_t head = writer.Add("c", "");
+  while (Must(reader.store.Describe()).head < head) absl::SleepFor(absl::Milliseconds(1));
+  CHECK(load(reader, "a").text == "!");
+  Must(reader.log.RunMaintenance());
+  CHECK(load(reader, "b").applied == 0);
+}
+
 }  // namespace
 }  // namespace eventlog::test
