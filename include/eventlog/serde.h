@@ -84,7 +84,8 @@ struct Serde<T> {
 // applications that do not know them skip them, so both versions can use the same topic.
 template <auto kFirst, auto... kRest>
 struct MembersSerde {
-  using T = typename serde_internal::MemberPointer<decltype(kFirst)>::Class;  // the struct
+  // The struct.
+  using T = typename serde_internal::ClassOf<decltype(kFirst), decltype(kRest)...>::type;
 
   // As in Serde.
   static void Serialize(const T& value, std::string* out) {

@@ -43,12 +43,14 @@ concept HasSerde = requires(const T& value, std::string* out, std::string_view b
   { Chosen<T>::Deserialize(bytes) } -> std::same_as<absl::StatusOr<T>>;
 };
 
-template <typename T>
-struct MemberPointer;
+// The most derived of the classes of these member pointers.
+template <typename... Pointers>
+struct ClassOf;
 template <typename C, typename M>
-struct MemberPointer<M C::*> {
-  using Class = C;
-};
+struct ClassOf<M C::*> : std::type_identity<C> {};
+template <typename C, typename M, typename D, typename N, typename... Rest>
+struct ClassOf<M C::*, N D::*, Rest...>
+    : ClassOf<std::conditional_t<std::is_convertible_v<D*, C*>, N D::*, M C::*>, Rest...> {};
 
 absl::Status NumberError(std::size_t expected, std::size_t found);
 absl::Status Malformed(std::string_view what, std::string_view why);
@@ -113,8 +115,8 @@ struct Number {
 
 template <typename T>
 concept NamesSerde = requires {
-  typename T::Serde;
-  requires std::same_as<typename T::Serde::T, T>;  // not inherited from a base class
+  // The result has another type if the Serde is inherited from a base class.
+  requires std::same_as<decltype(T::Serde::Deserialize(std::string_view())), absl::StatusOr<T>>;
 };
 template <NamesSerde T>
 struct Standard<T> : T::Serde {};

@@ -24,6 +24,17 @@ struct Line {
 struct LongerLine : Line {
   int more = 0;
 };
+struct PricedLine : Line {
+  int cents = 0;
+  using Serde = MembersSerde<&PricedLine::sku, &PricedLine::cents, &PricedLine::count>;
+};
+struct Unit {
+  struct Serde {
+    static void Serialize(const Unit& /*value*/, std::string* out) { out->append("()"); }
+    static absl::StatusOr<Unit> Deserialize(std::string_view /*bytes*/) { return Unit(); }
+  };
+  bool operator==(const Unit&) const = default;
+};
 static_assert(!Serializable<LongerLine> && !Serializable<std::vector<LongerLine>>);
 static_assert(!Serializable<std::string_view> && !Serializable<int*>);
 
@@ -76,6 +87,11 @@ TEST_CASE("malformed encodings of standard types are rejected") {
 
 TEST_CASE("an application's own Serde for a standard type takes precedence") {
   CHECK(ToBytes(std::deque<bool>(3)) == "3");
+}
+
+TEST_CASE("a nested Serde may be handwritten, or list inherited members") {
+  CHECK(RoundTrip(Unit()) == "2829");
+  CHECK(RoundTrip(PricedLine{{"a"}, 7}) == "000000016100000004000000070000000100");
 }
 
 }  // namespace
