@@ -136,7 +136,13 @@ void PartitionFetcher::Forget() {
 
 absl::Status PartitionFetcher::FillBatches(int64_t max_bytes) {
   const int64_t bytes = std::min(fetch_bytes_, max_bytes);
-  EVENTLOG_RETURN_IF_ERROR(partition()->Read(*position_, bytes, &cursor_, &batches_));
+  for (;;) {
+    EVENTLOG_RETURN_IF_ERROR(partition()->Read(*position_, bytes, &cursor_, &batches_));
+    // Another thread may have published a newer epoch since CheckPosition. If its records were
+    // delivered under the old epoch, the next check would report them as truncated.
+    if (partition()->leader_epoch() == position_epoch_) break;
+    EVENTLOG_RETURN_IF_ERROR(CheckPosition());
+  }
   fetch_bytes_ = 2 * bytes;
   if (!batches_.empty()) left_ = batches_.front().records;
   return absl::OkStatus();
