@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/glob.h"
 #include "catalog/topic_config.h"
 #include "fmt/format.h"
 #include "format/catalog_file.h"
@@ -14,27 +15,9 @@ namespace {
 
 bool IsPattern(std::string_view topic) { return topic.find('*') != std::string_view::npos; }
 
-// Glob matching, where `*` matches any sequence of characters. Internal topics never match.
+// Internal topics never match.
 bool IsMatch(std::string_view pattern, std::string_view name) {
-  if (IsReservedTopic(name)) return false;
-  std::size_t star = std::string_view::npos;  // index of the last `*` seen
-  std::size_t after = 0;                      // index in `name` after that star's match
-  std::size_t at = 0;
-  for (std::size_t i = 0; i < name.size();) {
-    if (at < pattern.size() && pattern[at] == '*') {
-      star = at++;
-      after = i;
-    } else if (at < pattern.size() && pattern[at] == name[i]) {
-      ++at;
-      ++i;
-    } else if (star != std::string_view::npos) {
-      at = star + 1;
-      i = ++after;
-    } else {
-      return false;
-    }
-  }
-  return pattern.find_first_not_of('*', at) == std::string_view::npos;
+  return !IsReservedTopic(name) && MatchesGlob(pattern, name);
 }
 
 // Whether the pattern can match any valid topic name.

@@ -1,12 +1,11 @@
 // Topic name patterns, in which `*` matches any sequence of characters.
 #pragma once
 
-#include <fnmatch.h>
-
 #include <algorithm>
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "base/glob.h"
 
 namespace eventlog::inline v1::streams_internal {
 
@@ -21,7 +20,7 @@ inline bool CanMatch(const std::string& pattern) {
 }
 
 inline bool Matches(const std::string& pattern, const std::string& topic) {
-  return fnmatch(pattern.c_str(), topic.c_str(), 0) == 0;
+  return internal::MatchesGlob(pattern, topic);
 }
 
 }  // namespace eventlog::inline v1::streams_internal
