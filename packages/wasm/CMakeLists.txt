@@ -32,16 +32,13 @@ include(libraries.cmake)
 # Compile whole folders, so that a new Linux-only file is noticed immediately. The following files
 # are excluded: src/components/wasm replaces the parts of them that a memory log needs.
 set(linux
-  base/checksum_avx2 base/fork_guard base/futex base/system_random base/thread
-  io/absolute_path io/descriptor io/directory_lock io/event_fd io/file_identity io/file_watch
-  io/local_socket io/network_file_system io/owned_descriptor io/posix_file io/posix_file_system
-  io/directory_handle io/poller io/presence io/secret_file io/shared_memory
+  base/checksum_avx2 io/secret_file
   client/log_backup engine/engine_read_only engine/engine_shared engine/log_tailer
   engine/partition_tailer
   net/standby_thread net/frame_client net/listener net/loop net/tcp_link net/tcp_transport net/tls
   security/digest)
 list(JOIN linux | linux)
-add_executable(broker)
+add_executable(broker ${src}/os/posix/system_clock.cc)
 set(components ${src}/components)
 file(GLOB kafka LIST_DIRECTORIES ON ${components}/kafka/*)
 foreach(folder client engine catalog group partition journal segment format io base)

@@ -183,7 +183,7 @@ absl::Status LogCopier::WriteJournal(Checkpoint* checkpoint) {
     const std::string_view bytes =
         group.Finish(checkpoint->generation, number + 1, number, checkpoint->log_id);
     const int64_t file_bytes =
-        std::max(kFirstJournalFileBytes, RoundUp(std::ssize(bytes), kJournalBlockBytes));
+        std::max<int64_t>(kFirstJournalFileBytes, RoundUp(std::ssize(bytes), kJournalBlockBytes));
     const auto write = [&](File* file) -> absl::Status {
       EVENTLOG_RETURN_IF_ERROR(file->WriteAt(0, {&bytes, 1}));
       return WriteZeros(file, std::ssize(bytes), file_bytes);

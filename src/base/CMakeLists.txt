@@ -1,7 +1,6 @@
 target_sources(eventlog PRIVATE
   assert.cc bytes.cc callback_scope.cc checksum.cc clock_reading.cc error.cc event_queue.cc
-  fork_guard.cc futex.cc gate.cc health.cc interruptible.cc mutex.cc system_clock.cc
-  system_random.cc thread.cc utf8.cc uuid.cc wake_word.cc worker.cc)
+  gate.cc health.cc interruptible.cc mutex.cc utf8.cc uuid.cc wake_word.cc worker.cc)
 target_sources(eventlog_cold PRIVATE
   change_table.cc did_you_mean.cc storage_errors.cc)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

@@ -1,8 +1,7 @@
 // A background thread of the log.
 #pragma once
 
-#include <pthread.h>
-
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -28,7 +27,7 @@ class Thread {
   void Join();
 
  private:
-  std::optional<pthread_t> thread_;
+  std::optional<uintptr_t> thread_;  // the system's handle
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -6,13 +6,13 @@
 #include "base/error.h"
 #include "engine/engine.h"
 #include "engine/log_tailer.h"
-#include "inspect/reader_sync.h"
+#include "io/posix_file_system.h"
 #include "io/read_only_files.h"
 
 namespace eventlog::inline v1::internal {
 
 absl::Status Engine::OpenToRead() {
-  if (!inspect::ReaderSync::MaySync()) {
+  if (!MayReadersSync()) {
     return MakeError(absl::StatusCode::kUnimplemented,
                      "OpenMode::kReadOnly requires Linux 4.13 or later: on older kernels, a "
                      "reader's fsync could hide an I/O error from the writer");

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/process.h"
 #include "format/change.h"
-#include "io/descriptor.h"
 #include "io/monitored_files.h"
 
 namespace eventlog::inline v1::internal {

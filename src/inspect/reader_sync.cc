@@ -1,25 +1,11 @@
 #include "inspect/reader_sync.h"
 
-#include <stdio.h>
-#include <sys/utsname.h>
-
-#include <utility>
+#include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::inspect {
 
-bool ReaderSync::MaySync() {
-  static const bool may_sync = [] {
-    utsname system = {};
-    std::pair<int, int> version;
-    const bool known = uname(&system) == 0 &&
-                       sscanf(system.release, "%d.%d", &version.first, &version.second) == 2;
-    return known && version >= std::pair(4, 13);
-  }();
-  return may_sync;
-}
-
 bool ReaderSync::Try(absl::Duration waited, absl::FunctionRef<absl::Status()> sync) {
-  if (!MaySync()) return true;
+  if (!internal::MayReadersSync()) return true;
   // Never retry a failed fsync, because a later success would not prove that the data is durable.
   // The writer's fsync fails too, so the writer must reopen the log, which starts a new generation.
   if (waited < kWriterSyncTimeout || has_failed_) return false;

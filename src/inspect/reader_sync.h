@@ -16,10 +16,6 @@ class ReaderSync {
   // Readers then need not fsync.
   static constexpr absl::Duration kWriterSyncTimeout = absl::Milliseconds(10);
 
-  // Whether it is safe for a reader to fsync the writer's files. Before Linux 4.13, the kernel
-  // reported a write-back error to only one fsync call. If the reader received that error, the
-  // writer would miss it and acknowledge lost records.
-  static bool MaySync();
   // Calls `sync` if `waited`, the time spent waiting for the writer's fsync, has reached
   // kWriterSyncTimeout. Returns whether the data is now durable.
   bool Try(absl::Duration waited, absl::FunctionRef<absl::Status()> sync);

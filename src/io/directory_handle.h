@@ -2,13 +2,12 @@
 // check that fails for another reason, such as a lack of descriptors, reports no such change.
 #pragma once
 
-#include <sys/types.h>
-
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/process.h"
 #include "io/file_identity.h"
 #include "io/owned_descriptor.h"
 
@@ -20,7 +19,7 @@ class DirectoryHandle {
  public:
   struct Entry {
     FileIdentity identity;
-    uid_t user = 0;
+    UserId user = 0;
   };
 
   // Fails like FileSystem::List.

@@ -1,4 +1,4 @@
-// An eventfd that is readable from Raise until Lower, for use with epoll(7) and event loops.
+// A descriptor that is readable from Raise until Lower, for use with WaitForAny and event loops.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -23,9 +23,10 @@ class EventFd {
   void Lower();
 
  private:
-  explicit EventFd(int fd) : fd_(fd) {}
+  EventFd(int fd, int write_fd) : fd_(fd), write_fd_(write_fd) {}
 
   int fd_;
+  int write_fd_;  // the same as fd_, or the other end of its pipe
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -1,8 +1,7 @@
 // Detects whether a path still refers to the same file.
 #pragma once
 
-#include <sys/types.h>
-
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -10,8 +9,8 @@ namespace eventlog::inline v1::internal {
 
 // Identifies a file. It is unique only while the file is open, because inode numbers are reused.
 struct FileIdentity {
-  dev_t device = 0;
-  ino_t inode = 0;
+  uint64_t device = 0;
+  uint64_t inode = 0;
 
   bool operator==(const FileIdentity&) const = default;
 };

@@ -1,14 +1,11 @@
-// Notifies a reader when the files of a log change (inotify), so that it need not poll.
+// Notifies a reader when the files of a log change. On a system without suitable
+// notifications, every directory counts as changed after kMinInterval.
 #pragma once
 
-#include <cstddef>
-#include <map>
+#include <memory>
 #include <string>
-#include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "io/event_fd.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -38,19 +35,8 @@ class FileWatch {
   bool HasChanged(int directory) const;
 
  private:
-  struct Directory {
-    std::string path;
-    bool is_watched = false;
-    bool has_changed = false;
-  };
-  bool Watch(std::size_t directory);
-  bool ReadChanges();
-
-  const int fd_;                     // the inotify instance; -1 if none could be created
-  absl::StatusOr<EventFd> stopped_;  // raised by Stop; an error if out of descriptors
-  std::vector<Directory> directories_;
-  std::map<int, std::size_t> watched_;  // directory index by inotify watch descriptor
-  absl::Duration returned_ = -absl::InfiniteDuration();
+  class State;
+  const std::unique_ptr<State> state_;
 };
 
 }  // namespace eventlog::inline v1::internal

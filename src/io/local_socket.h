@@ -1,10 +1,7 @@
-// Unix sockets between the processes that share a log. All functions except WaitForAny are
+// Unix sockets between the processes that share a log. All functions are
 // non-blocking. A forked child closes its inherited sockets; otherwise the peer would not see EOF
 // when the parent exits.
 #pragma once
-
-#include <poll.h>
-#include <sys/types.h>
 
 #include <cstddef>
 #include <optional>
@@ -13,8 +10,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "io/awaited.h"
 #include "io/directory_handle.h"
 #include "io/owned_descriptor.h"
 
@@ -24,8 +21,8 @@ namespace eventlog::inline v1::internal {
 class LocalSocket {
  public:
   struct Peer {
-    pid_t process = 0;  // 0 if the peer's PID namespace is not visible from here
-    uid_t user = 0;
+    int64_t process = 0;  // 0: its PID namespace is not visible from here; -1: unknown
+    UserId user = 0;
   };
 
   explicit LocalSocket(OwnedDescriptor fd) : fd_(std::move(fd)) {}
@@ -33,7 +30,7 @@ class LocalSocket {
   int fd() const { return fd_.get(); }
   // The process at the other end.
   Peer peer() const;
-  // Accepts a connection after poll(2) has reported the listening socket as readable. Fails with
+  // Accepts a connection after WaitForAny has reported the listening socket as readable. Fails with
   // ResourceExhausted if the process is out of descriptors or memory. After an error, the socket
   // may still be readable.
   absl::StatusOr<LocalSocket> Accept();
@@ -71,15 +68,11 @@ class SocketEndpoint {
   const DirectoryHandle& directory() const { return directory_; }
 
  private:
-  SocketEndpoint(DirectoryHandle directory, std::string path, std::string address)
-      : directory_(std::move(directory)), path_(std::move(path)), address_(std::move(address)) {}
+  SocketEndpoint(DirectoryHandle directory, std::string path)
+      : directory_(std::move(directory)), path_(std::move(path)) {}
 
   DirectoryHandle directory_;
   std::string path_;
-  std::string address_;  // path_, or an alias under /proc/self/fd if path_ is too long
 };
-
-// Waits until a descriptor is ready, a signal arrives or `timeout` expires. Sets all `revents`.
-void WaitForAny(absl::Span<pollfd> descriptors, absl::Duration timeout);
 
 }  // namespace eventlog::inline v1::internal

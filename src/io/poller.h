@@ -1,16 +1,15 @@
-// Waits for many descriptors and a timer with epoll(7). A second thread can stand by, to handle the
+// Waits for many descriptors and a timer. A second thread can stand by, to handle the
 // events while the first is busy.
 #pragma once
 
-#include <poll.h>
-
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "io/owned_descriptor.h"
+#include "io/awaited.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -25,8 +24,9 @@ class Poller {
   static absl::StatusOr<Poller> Create();
 
   // Makes one call to Wait return `id` when the descriptor is ready. Replaces the descriptor's
-  // earlier request; closing the descriptor cancels it. Returns false if the kernel has no room.
-  bool Arm(const pollfd& descriptor, uint64_t id);
+  // earlier request; after the descriptor is closed, Wait may still return `id` once. Returns
+  // false if the kernel has no room.
+  bool Arm(const Awaited& descriptor, uint64_t id);
   // Makes one call to Wait return kTimerId after `delay`. Replaces the earlier delay.
   void SetTimer(absl::Duration delay);
   // Returns the IDs that are ready. If `blocks`, first waits for one, or for a signal.
@@ -38,12 +38,10 @@ class Poller {
   void AwaitStandby();
 
  private:
-  Poller(OwnedDescriptor epoll, OwnedDescriptor standby, OwnedDescriptor timer)
-      : epoll_(std::move(epoll)), standby_(std::move(standby)), timer_(std::move(timer)) {}
+  struct State;
+  explicit Poller(std::shared_ptr<State> state) : state_(std::move(state)) {}
 
-  OwnedDescriptor epoll_;
-  OwnedDescriptor standby_;  // watches epoll_
-  OwnedDescriptor timer_;
+  std::shared_ptr<State> state_;
 };
 
 }  // namespace eventlog::inline v1::internal

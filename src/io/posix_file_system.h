@@ -16,6 +16,11 @@ namespace eventlog::inline v1::internal {
 // FileSystem::List of `directory`.
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& directory);
 
+// Whether it is safe for a reader to fsync the writer's files. Before Linux 4.13, the kernel
+// reported a write-back error to only one fsync call. If the reader received that error, the
+// writer would miss it and acknowledge lost records.
+bool MayReadersSync();
+
 // Returns whether the file system is the operating system's.
 bool IsPosix(FileSystem* file_system);
 // Atomically exchanges the names of two files or directories. Returns Unimplemented if the file

@@ -27,7 +27,7 @@ class SharedMemory {
   SharedMemory(const SharedMemory&) = delete;
   SharedMemory& operator=(const SharedMemory&) = delete;
 
-  // The bytes are page-aligned.
+  // The bytes are page-aligned. The system may round their number up to whole pages.
   absl::Span<char> bytes() const { return bytes_; }
 
  private:

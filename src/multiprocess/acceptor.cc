@@ -1,32 +1,29 @@
 #include "multiprocess/acceptor.h"
 
-#include <unistd.h>
-
 #include <utility>
 
 #include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/process.h"
 #include "fmt/format.h"
-#include "multiprocess/liveness_mark.h"
+#include "io/liveness_mark.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
 
-constexpr uid_t kRoot = 0;
-
 bool HasHungUp(const Channel& channel) {
-  pollfd events = {channel.connection().fd(), 0, 0};
+  Awaited events = {channel.connection().fd(), Awaited::kHangup};
   WaitForAny({&events, 1}, absl::ZeroDuration());
-  return events.revents != 0;
+  return events.is_ready;
 }
 
-absl::Status CheckGuestUser(uid_t user) {
+absl::Status CheckGuestUser(UserId user) {
   // The kernel reports this for a user that this process's user namespace does not map.
-  constexpr uid_t kOverflowUser = 65534;
-  if (user == geteuid() || user == kRoot) return absl::OkStatus();
+  constexpr UserId kOverflowUser = 65534;
+  if (user == CurrentUser() || user == kRootUser) return absl::OkStatus();
   if (user != kOverflowUser) {
     return absl::PermissionDeniedError(
-        fmt::format("the log belongs to user {}, not to user {}", geteuid(), user));
+        fmt::format("the log belongs to user {}, not to user {}", CurrentUser(), user));
   }
   return absl::PermissionDeniedError(
       "it does not know the user of this process, probably because it runs in a user namespace "
@@ -87,10 +84,10 @@ void Acceptor::Run() {
     mark.emplace(options_.memory->changes()->owner_thread());
   }
   for (;;) {
-    pollfd events[] = {{stop_.fd(), POLLIN, 0}, {listener_->fd(), POLLIN, 0}};
+    Awaited events[] = {{stop_.fd()}, {listener_->fd()}};
     WaitForAny(events, options_.check_interval);
-    if (events[0].revents != 0) return;
-    if (events[1].revents != 0) {
+    if (events[0].is_ready) return;
+    if (events[1].is_ready) {
       AcceptOne();
     } else {
       ListenAgainIfReplaced();
@@ -138,22 +135,24 @@ void Acceptor::Reject(const absl::Status& why) {
 }
 
 std::string NameOfPeer(const Channel& channel) {
-  const pid_t process = channel.connection().peer().process;
+  const int64_t process = channel.connection().peer().process;
+  if (process < 0) return "another process";
   return process == 0 ? "a process in another container" : fmt::format("process {}", process);
 }
 
 absl::StatusOr<std::unique_ptr<Channel>> ConnectToOwner(const SocketEndpoint& place) {
   EVENTLOG_ASSIGN_OR_RETURN(LocalSocket socket, place.Connect());
-  const uid_t user = socket.peer().user;
+  const UserId user = socket.peer().user;
   const auto owns_socket = [&] {
     const auto file = place.file();
     return file.ok() && file->user == user;
   };
-  if (user == geteuid() || (geteuid() == kRoot && owns_socket())) {
+  if (user == CurrentUser() || (CurrentUser() == kRootUser && owns_socket())) {
     return std::make_unique<Channel>(std::move(socket));
   }
-  return absl::PermissionDeniedError(fmt::format(
-      "the owner of the log runs as user {}, but this process runs as user {}", user, geteuid()));
+  return absl::PermissionDeniedError(
+      fmt::format("the owner of the log runs as user {}, but this process runs as user {}", user,
+                  CurrentUser()));
 }
 
 absl::StatusOr<int64_t> ReadGreeting(std::string_view message, const Channel& from) {

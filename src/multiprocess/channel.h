@@ -2,8 +2,6 @@
 // message, so a stopped process cannot stall its peers.
 #pragma once
 
-#include <poll.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -31,10 +29,8 @@ class Channel {
   bool has_ended() const { return has_ended_; }
   // Returns whether some output is still buffered because the socket was full.
   bool is_sending() const { return sent_ < out_.size(); }
-  // Returns the events to poll for: POLLOUT while output is buffered, and POLLIN otherwise.
-  pollfd ToPoll() const {
-    return {socket_.fd(), static_cast<short>(is_sending() ? POLLOUT : POLLIN), 0};
-  }
+  // Returns the events to poll for: kWrite while output is buffered, and kRead otherwise.
+  Awaited ToPoll() const { return {socket_.fd(), is_sending() ? Awaited::kWrite : Awaited::kRead}; }
 
   // Sends a message, with `descriptor` attached unless it is -1. The descriptor must stay open
   // while is_sending() is true.

@@ -74,8 +74,7 @@ absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
   EVENTLOG_ASSIGN_OR_RETURN(Poller poller, Poller::Create());
   EVENTLOG_ASSIGN_OR_RETURN(EventFd changes_wake, EventFd::Create());
   EVENTLOG_ASSIGN_OR_RETURN(EventFd jobs_wake, EventFd::Create());
-  if (!poller.Arm({changes_wake.fd(), POLLIN, 0}, kChangesId) ||
-      !poller.Arm({jobs_wake.fd(), POLLIN, 0}, kJobsId)) {
+  if (!poller.Arm({changes_wake.fd()}, kChangesId) || !poller.Arm({jobs_wake.fd()}, kJobsId)) {
     return ErrnoError(ENOMEM, "watch", "an eventfd");
   }
   std::unique_ptr<GuestServer> server(new GuestServer(engine, times, std::move(memory),
@@ -179,11 +178,11 @@ void GuestServer::Handle(uint64_t id, Loop* loop) {
     has_timer_expired_ = true;
   } else if (id == kJobsId) {
     jobs_wake_.event.Clear();
-    poller_.Arm({jobs_wake_.fd, POLLIN, 0}, id);
+    poller_.Arm({jobs_wake_.fd}, id);
     sessions_.NoteJobs();
   } else if (id == kChangesId) {
     changes_wake_.event.Clear();
-    poller_.Arm({changes_wake_.fd, POLLIN, 0}, id);
+    poller_.Arm({changes_wake_.fd}, id);
     sessions_.NoteChange();
     for (Channel& channel : acceptor_->TakeConnections()) {
       channel.set_max_bytes(kMaxSessionBytes);

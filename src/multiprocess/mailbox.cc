@@ -1,11 +1,11 @@
 #include "multiprocess/mailbox.h"
 
-#include <sched.h>
+#include "base/process.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
 void Mailbox::Open() {
-  receiver_cpu_.store(sched_getcpu(), std::memory_order_relaxed);
+  receiver_cpu_.store(CurrentCpu(), std::memory_order_relaxed);
   state_.store(kOpen, std::memory_order_release);
 }
 
@@ -18,7 +18,7 @@ bool Mailbox::Close(std::string* message) {
 
 bool Mailbox::IsOpenOnOtherCpu() const {
   return state_.load(std::memory_order_acquire) == kOpen &&
-         receiver_cpu_.load(std::memory_order_relaxed) != sched_getcpu();
+         receiver_cpu_.load(std::memory_order_relaxed) != CurrentCpu();
 }
 
 bool Mailbox::Post(std::string_view message) {

@@ -1,19 +1,17 @@
 #include "multiprocess/mailbox_spinner.h"
 
-#include <sched.h>
-
 #include <algorithm>
 
 #include "base/monotonic.h"
+#include "base/process.h"
 #include "base/spin_pause.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
 // At least one, because a guest may run on a CPU that this process is not allowed to use.
 int MailboxSpinner::MaxMailboxes() {
-  cpu_set_t cpus;
-  if (sched_getaffinity(0, sizeof cpus, &cpus) != 0) return 1;
-  return std::max(CPU_COUNT(&cpus) - 1, 1);
+  if (CurrentCpu() < 0) return 0;  // a guest could not avoid spinning on the owner's CPU
+  return std::max(UsableCpus() - 1, 1);
 }
 
 void MailboxSpinner::Add(const std::shared_ptr<ServedLine>& line, int64_t spin_ns) {

@@ -5,11 +5,11 @@
 
 #include "base/error.h"
 #include "base/monotonic.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "engine/call.h"
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
-#include "io/file_size_limit.h"
 #include "multiprocess/acceptor.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -141,7 +141,7 @@ absl::StatusOr<std::optional<std::string_view>> OwnerLink::Await(Channel* channe
                                                                  const ReceiptPage* page,
                                                                  Wait* wait) {
   for (bool is_replaced = false;;) {
-    pollfd events = channel->ToPoll();
+    Awaited events = channel->ToPoll();
     WaitForAny({&events, 1}, is_replaced ? absl::ZeroDuration() : Wait::kTick);
     channel->Flush();
     channel->Receive();

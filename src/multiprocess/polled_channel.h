@@ -22,7 +22,7 @@ class PolledChannel {
   // Makes the poller report id() when the channel can make progress. Returns false if that is
   // impossible; the caller must then close the connection.
   bool Arm() {
-    const pollfd wanted = channel_.ToPoll();
+    const Awaited wanted = channel_.ToPoll();
     return std::exchange(armed_, wanted.events) == wanted.events || poller_->Arm(wanted, id_);
   }
   // Call it when the poller has reported id().
@@ -38,7 +38,7 @@ class PolledChannel {
   Channel channel_;
   Poller* const poller_;
   const uint64_t id_;
-  short armed_ = 0;  // the events that the poller waits for
+  int armed_ = 0;  // the events that the poller waits for
 };
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/monotonic.h"
+#include "base/process.h"
 #include "fmt/format.h"
-#include "io/descriptor.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

@@ -39,9 +39,9 @@ Session::~Session() {
 
 std::string Session::peer() const { return NameOfPeer(*channel_); }
 
-pollfd Session::ToPoll() const {
-  pollfd events = channel_->ToPoll();
-  events.events |= POLLIN;
+Awaited Session::ToPoll() const {
+  Awaited events = channel_->ToPoll();
+  events.events |= Awaited::kRead;
   return events;
 }
 

@@ -36,7 +36,7 @@ class Session {
   absl::Status Step();
   // Call Step when this descriptor is ready, when UntilDue() elapses, or when a registration
   // changes.
-  pollfd ToPoll() const;
+  Awaited ToPoll() const;
   absl::Duration UntilDue() const;
   // Returns whether the owner has sent a message since the last call.
   bool TakeHasHeard() { return std::exchange(has_heard_, false); }

@@ -1,11 +1,10 @@
 #include "multiprocess/shared_process.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/error.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "engine/call.h"
 #include "eventlog/interruptible.h"
@@ -186,7 +185,7 @@ absl::Status SharedProcess::TryToOwn(Search* search) {
       LockLogDirectory(options, search->is_opening ? options.open_mode : OpenMode::kExisting);
   // If root opens another user's log, it may only be a guest. As the owner it would create files
   // that this user cannot open.
-  const bool is_users = geteuid() == 0 && absl::IsPermissionDenied(locked.status());
+  const bool is_users = CurrentUser() == kRootUser && absl::IsPermissionDenied(locked.status());
   if (ReasonOf(locked.status()) == ErrorReason::kLocked || is_users) {
     search->locked = locked.status();
     return absl::UnavailableError("");
@@ -304,10 +303,9 @@ void SharedProcess::EndSession() {
 }
 
 void SharedProcess::Wait(absl::Duration timeout) {
-  pollfd events[] = {{wake_fd_, POLLIN, 0},
-                     session_.has_value() ? session_->ToPoll() : pollfd{-1, 0, 0}};
+  Awaited events[] = {{wake_fd_}, session_.has_value() ? session_->ToPoll() : Awaited()};
   WaitForAny(events, timeout);
-  if (events[0].revents != 0) wake_.Clear();
+  if (events[0].is_ready) wake_.Clear();
 }
 
 void SharedProcess::ProbeOwner(const absl::Status& locked) {

@@ -1,5 +1,6 @@
 """Messages between a worker and one of its child processes."""
 
+import errno
 import pickle
 import socket
 from collections.abc import Callable
@@ -22,8 +23,10 @@ class Channel:
     def send(self, message: object) -> None:
         data = pickle.dumps(message)
         try:
-            self._socket.sendall(len(data).to_bytes(_LENGTH_BYTES) + data, socket.MSG_NOSIGNAL)
-        except ConnectionError:
+            self._socket.sendall(len(data).to_bytes(_LENGTH_BYTES) + data, getattr(socket, "MSG_NOSIGNAL", 0))
+        except OSError as error:
+            if not isinstance(error, ConnectionError) and error.errno != errno.ENOTCONN:  # the latter on macOS
+                raise
             raise EOFError from None
 
     def receive(self, await_data: Callable[[], None] = lambda: None) -> Any:

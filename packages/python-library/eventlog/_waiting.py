@@ -27,8 +27,11 @@ _R = TypeVar("_R")
 
 _MAX_THREADS = 32  # of `in_thread`; concurrent writes share an fsync
 
-monotonic: Callable[[], float] = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
-"""The clock of all timeouts. Unlike `time.monotonic`, it continues while freezegun has stopped the time."""
+monotonic: Callable[[], float] = partial(time.clock_gettime, getattr(time, "CLOCK_UPTIME_RAW", time.CLOCK_MONOTONIC))
+"""The clock of all timeouts. Unlike `time.monotonic`, it continues while freezegun has stopped the time.
+
+It stops while the machine is suspended, which on macOS needs `CLOCK_UPTIME_RAW`.
+"""
 
 CLOSE_TIMEOUT = 2.0
 """How many seconds `close` and a cancelled task wait for an unresponsive owner of the log."""

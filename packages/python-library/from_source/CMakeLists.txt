@@ -2,8 +2,8 @@
 # for one Python, linked with this machine's libraries. It compiles no other part of eventlog.
 cmake_minimum_required(VERSION 3.25)
 project(eventlog_from_source LANGUAGES NONE)
-if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
-  message(FATAL_ERROR "eventlog-db runs only on Linux, not on ${CMAKE_SYSTEM_NAME}")
+if(NOT CMAKE_SYSTEM_NAME MATCHES "^(Linux|Darwin)$")
+  message(FATAL_ERROR "eventlog-db runs only on Linux and macOS, not on ${CMAKE_SYSTEM_NAME}")
 endif()
 
 # report_missing(<what> <Debian's package> <Fedora's package>). All are reported in one error.
@@ -40,12 +40,18 @@ require_header(absl/status/status.h Abseil libabsl-dev abseil-cpp-devel)
 require_header(fmt/format.h fmt libfmt-dev fmt-devel)
 require_header(xxhash.h xxHash libxxhash-dev xxhash-devel)
 require_header(lz4frame.h LZ4 liblz4-dev lz4-devel)
+if(NOT APPLE)
+  require_header(linux/futex.h "the Linux headers" linux-libc-dev kernel-headers)
+endif()
 
 if(missing)
   list(JOIN missing ", " missing)
   message(FATAL_ERROR "cannot build eventlog-db without ${missing}. Install the packages:\n"
     "  Debian, Ubuntu: apt install${debian_packages}\n"
     "  Fedora:         dnf install${fedora_packages}\n"
+    "  Alpine:         apk add g++ linux-headers python3-dev abseil-cpp-dev fmt-dev "
+    "xxhash-dev lz4-dev\n"
+    "  macOS:          xcode-select --install; brew install abseil fmt xxhash lz4\n"
     "For libraries in another location, set the environment variable CMAKE_PREFIX_PATH.")
 endif()
 

@@ -16,13 +16,25 @@ function(eventlog_python_module target file headers nanobind)
 
   set(sources calls.cc consumer.cc events.cc jobs.cc log.cc module.cc process.cc queue.cc records.cc
     topic.cc write.cc)
+  if(APPLE)
+    list(APPEND sources darwin/parent_death.cc)
+  else()
+    list(APPEND sources linux/parent_death.cc)
+  endif()
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/)
   add_library(${target} MODULE ${sources})
   target_compile_definitions(${target} PRIVATE EVENTLOG_VERSION="${eventlog_VERSION}")
   target_link_libraries(${target} PRIVATE ${target}_nanobind eventlog_compile eventlog::testing)
   # Export only the entry point, because another module in the process may use another Abseil.
-  target_link_options(${target} PRIVATE
-    LINKER:--version-script=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map LINKER:--gc-sections)
+  set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports)
+  if(APPLE)
+    target_link_options(${target} PRIVATE
+      LINKER:-exported_symbols_list,${exports}.txt
+      LINKER:-undefined,dynamic_lookup LINKER:-dead_strip)
+  else()
+    target_link_options(${target} PRIVATE
+      LINKER:--version-script=${exports}.map LINKER:--gc-sections)
+  endif()
   cmake_path(GET file PARENT_PATH folder)
   cmake_path(GET file FILENAME name)
   set_target_properties(${target} PROPERTIES

@@ -25,16 +25,21 @@ int LevelOf(LogEvent::Kind kind) {
 
 }  // namespace
 
+// A forked child cannot notify or destroy a condition variable that has a waiter in the parent.
+Events::Mailbox::~Mailbox() {
+  if (getpid() != process) static_cast<void>(has_event.release());
+}
+
 void Events::Mailbox::Put(std::optional<Event> event) {
   const std::lock_guard lock(mutex);
   events.push_back(std::move(event));
-  sem_post(&count);
+  if (getpid() == process) has_event->notify_one();
 }
 
 std::optional<Events::Event> Events::Mailbox::Take() {
   const GilRelease release;
-  while (sem_wait(&count) != 0) continue;  // interrupted by a signal
-  const std::lock_guard lock(mutex);
+  std::unique_lock lock(mutex);
+  has_event->wait(lock, [this] { return !events.empty(); });
   std::optional<Event> event = std::move(events.front());
   events.pop_front();
   return event;

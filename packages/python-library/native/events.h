@@ -1,8 +1,9 @@
 // Queues a log's events until a Python thread fetches them.
 #pragma once
 
-#include <semaphore.h>
+#include <unistd.h>
 
+#include <condition_variable>
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -29,11 +30,13 @@ class Events {
     std::string message = {};
   };
   struct Mailbox {
-    Mailbox() { sem_init(&count, 0, 0); }
+    ~Mailbox();
     void Put(std::optional<Event> event);
     std::optional<Event> Take();
 
-    sem_t count = {};  // a forked child cannot destroy a condition variable that has a waiter
+    const pid_t process = getpid();
+    std::unique_ptr<std::condition_variable> has_event =
+        std::make_unique<std::condition_variable>();
     std::mutex mutex;
     std::deque<std::optional<Event>> events;
   };

@@ -1,6 +1,5 @@
 #include "process.h"
 
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <array>
@@ -10,6 +9,8 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+
+#include "parent_death.h"
 
 namespace eventlog::python {
 namespace {
@@ -64,24 +65,6 @@ void ReportCrashes() {
     if (sigaction(number, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) continue;
     std::ignore = std::signal(number, WriteCrashNotes);
   }
-}
-
-void KillProcessGroup(int /*signal*/) { std::ignore = kill(-getpid(), SIGKILL); }
-
-// Kills the process group that this process leads, when the thread that forked it ends. With
-// SIGKILL as the parent-death signal, the subprocesses of a task would survive.
-void DieWithParent() {
-  const int number = SIGRTMAX - 2;  // applications use the lowest real-time signals
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, number);
-  if (std::signal(number, KillProcessGroup) != SIG_ERR &&
-      pthread_sigmask(SIG_UNBLOCK, &signals, nullptr) == 0 &&
-      prctl(PR_SET_PDEATHSIG, number) == 0) {
-    return;
-  }
-  PyErr_SetFromErrno(PyExc_OSError);
-  throw nb::python_error();
 }
 
 // Raises an exception of this type in another thread.

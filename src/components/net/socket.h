@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "io/descriptor.h"
+#include "os/posix/socket_calls.h"
 
 namespace eventlog::inline v1::net {
 

@@ -9,13 +9,14 @@
 #include "base/assert.h"
 #include "base/fork_guard.h"
 #include "base/futex.h"
+#include "base/mapped_pages.h"
+#include "base/process.h"
 #include "base/thread.h"
 #include "engine/engine.h"
 #include "eventlog/file_system.h"
 #include "eventlog/log.h"
 #include "eventlog/random.h"
 #include "io/absolute_path.h"
-#include "io/descriptor.h"
 #include "io/posix_file_system.h"
 
 namespace eventlog::inline v1 {
@@ -75,6 +76,9 @@ absl::Status Engine::OpenToRead() { return NoFiles(); }
 
 std::string AbsolutePath(const std::string& path) { return path; }
 std::string RealPath(const std::string& path) { return path; }
+char* MapPages(std::size_t /*bytes*/) { return nullptr; }
+void UnmapPages(char* /*pages*/, std::size_t /*bytes*/) {}
+int64_t CurrentProcess() { return 1; }
 std::size_t DescriptorLimit() { return 1 << 20; }  // memory files use no descriptors
 bool IsPosix(FileSystem* /*file_system*/) { return false; }
 

@@ -19,6 +19,7 @@ Problems CheckLayers(const Tree& tree);
 Problems CheckPublicIncludes(const Tree& tree);
 Problems CheckUsersIncludes(const Tree& tree);
 Problems CheckDependencies(const Tree& tree);
+Problems CheckPortability(const Tree& tree);
 
 // sizes.cc
 Problems CheckFileLines(const Tree& tree);

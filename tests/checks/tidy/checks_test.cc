@@ -86,6 +86,17 @@ TEST_CASE("lint reports a new dependency of the core", "[tidy]") {
   CHECK(Found(CheckDependencies, "src/base/a.cc", "#include <sys/mman.h>").empty());
 }
 
+TEST_CASE("lint reports a dependency on the system outside the platform layer", "[tidy]") {
+  for (const char* text :
+       {"#include <unistd.h>", "#include \"os/posix/a.h\"", "#ifdef __APPLE__"}) {
+    CHECK_FALSE(Found(CheckPortability, "src/io/a.cc", text).empty());
+    CHECK_FALSE(Found(CheckPortability, "src/components/streams/a.cc", text).empty());
+    CHECK(Found(CheckPortability, "src/os/linux/a.cc", text).empty());
+    CHECK(Found(CheckPortability, "src/components/cli/a.cc", text).empty());
+  }
+  CHECK(Found(CheckPortability, "src/io/a.cc", "#include <cerrno>\n#include <lz4.h>").empty());
+}
+
 TEST_CASE("lint reports a file of 801 lines", "[tidy]") {
   CHECK_FALSE(Found(CheckFileLines, "src/base/a.cc", Repeated(801, "\n")).empty());
   CHECK(Found(CheckFileLines, "src/base/a.cc", Repeated(800, "\n")).empty());
@@ -200,7 +211,7 @@ TEST_CASE("lint reports a handle that uses a write-side accessor of Engine", "[t
   CHECK(found("src/multiprocess/a.cc", "engine->appender();").empty());
 }
 
-TEST_CASE("lint reports a file system call outside src/io", "[tidy]") {
+TEST_CASE("lint reports a file system call outside src/os", "[tidy]") {
   const auto found = [](const char* path, const char* text) {
     return Found(CheckSystemCalls, path, text);
   };
@@ -210,8 +221,8 @@ TEST_CASE("lint reports a file system call outside src/io", "[tidy]") {
   CHECK_FALSE(found("src/log/a.cc", "std::ofstream out;").empty());
   CHECK_FALSE(found("src/log/a.cc", "std::filesystem::path p;").empty());
   CHECK_FALSE(found("src/log/a.cc", "mmap(nullptr, 1);").empty());
-  CHECK(found("src/io/a.cc", "fsync(fd);").empty());
-  CHECK(found("src/base/fork_guard.cc", "mmap(nullptr, 1);").empty());
+  CHECK_FALSE(found("src/io/a.cc", "fsync(fd);").empty());
+  CHECK(found("src/os/posix/fork_guard.cc", "mmap(nullptr, 1);").empty());
   CHECK(found("src/log/a.cc", "// fsync(fd)\n\"fsync(fd)\"; file->open(); open_ = 1;").empty());
   CHECK(found("src/components/cli/a.cc", "std::ifstream in;").empty());
   CHECK_FALSE(found("src/components/cli/a.cc", "unlink(path);").empty());
@@ -222,19 +233,21 @@ TEST_CASE("lint reports a descriptor that is not created through descriptor.h", 
     return Found(CheckDescriptors, path, text);
   };
   CHECK(found("src/io/a.cc", "\nint fd = open(path, 0);") ==
-        "src/io/a.cc:2: open() bypasses src/io/descriptor.h");
+        "src/io/a.cc:2: open() bypasses src/os/posix/descriptor.h");
   CHECK_FALSE(found("src/io/a.cc", "eventfd(0, 0);").empty());
   CHECK_FALSE(found("src/io/a.cc", "fcntl(fd, F_DUPFD_CLOEXEC, 0);").empty());
   CHECK_FALSE(found("src/io/a.cc", "std::ifstream file(path);").empty());
   CHECK(found("src/io/a.cc", "OpenDescriptor(fd, path, 0); fdopendir(fd);").empty());
-  CHECK(found("src/io/descriptor.cc", "open(path, 0);").empty());
+  CHECK(found("src/os/a.cc", "NewDescriptor([] { if (a) {} return dup(1); });").empty());
+  CHECK_FALSE(found("src/os/a.cc", "NewDescriptor([] { return 1; }); dup(1);").empty());
+  CHECK(found("src/os/posix/descriptor.cc", "open(path, 0);").empty());
 }
 
 TEST_CASE("lint reports direct use of system time or randomness", "[tidy]") {
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "x = absl::Now();").empty());
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "std::random_device d;").empty());
   CHECK_FALSE(Found(CheckTimeAndRandomness, "src/log/a.cc", "srand(time(nullptr));").empty());
-  CHECK(Found(CheckTimeAndRandomness, "src/base/system_clock.cc", "absl::Now();").empty());
+  CHECK(Found(CheckTimeAndRandomness, "src/os/posix/system_clock.cc", "absl::Now();").empty());
   CHECK(Found(CheckTimeAndRandomness, "src/log/a.cc", "record.time(); int time = 0;").empty());
 }
 

@@ -19,6 +19,10 @@ constexpr Layer kLayers[] = {
     {"base", 0},
     {"io", 1},
     {"format", 1},
+    {"os/posix", 2, "base io"},
+    {"os/linux", 3, "base io os/posix"},
+    {"os/darwin", 3, "base io os/posix"},
+    {"os/fallback", 2, "base io"},
     {"segment", 2},
     {"journal", 2},
     {"partition", 3},
@@ -44,7 +48,7 @@ constexpr Layer kLayers[] = {
     {"kafka_client", 11, "base io format catalog group engine client connect"},
     {"pipeline", 11, ""},
     {"connect/mqtt", 12, "base io net"},
-    {"net", 10, "base io"},
+    {"net", 10, "base io os/posix"},
     {"text", 10, "base"},
     {"kafka/protocol", 11},
     {"kafka/request", 12},
@@ -184,7 +188,9 @@ Problems CheckUsersIncludes(const Tree& tree) {
     for (const Include& include : Includes(file)) {
       // The fixtures of unit tests include private headers.
       const bool fixture = include.first == "core" || include.first == "components";
-      if (!include.quoted || (!fixture && FindLayer(include.first) == nullptr)) continue;
+      if (!include.quoted ||
+          (!fixture && include.first != "os" && FindLayer(include.first) == nullptr))
+        continue;
       problems.push_back(
           Problem(file.path, include.line,
                   "must use only public headers, but includes " + std::string(include.path)));
@@ -201,7 +207,8 @@ Problems CheckDependencies(const Tree& tree) {
     const bool is_core = file.path.starts_with("src/") && !file.path.starts_with("src/components/");
     if (!IsCode(file.path) || !is_core) continue;
     for (const Include& include : Includes(file)) {
-      const bool of_tree = include.first == "eventlog" || FindLayer(include.first) != nullptr;
+      const bool of_tree =
+          include.first == "eventlog" || FindLayer(DirectoryOf(include.path)) != nullptr;
       const bool allowed = of_tree || Contains(kCoreDependencies, include.first);
       const bool foreign = include.quoted || (include.path.find('/') != std::string_view::npos &&
                                               !system_folders.contains(include.first));
@@ -209,6 +216,36 @@ Problems CheckDependencies(const Tree& tree) {
       problems.push_back(
           Problem(file.path, include.line,
                   std::string(include.path) + " is not an allowed dependency of the core"));
+    }
+  }
+  return problems;
+}
+
+Problems CheckPortability(const Tree& tree) {
+  constexpr std::string_view kComponents[] = {"connect", "event_store", "replication", "streams",
+                                              "testing"};
+  // These depend on the CPU, not on the system.
+  constexpr std::string_view kCompilerHeaders[] = {"cpuid.h", "x86intrin.h"};
+  constexpr std::string_view kSystemMacros[] = {"__linux__", "__unix__", "__APPLE__", "__MACH__",
+                                                "__GLIBC__", "_WIN32",   "_WIN64"};
+  Problems problems;
+  for (const SourceFile& file : tree) {
+    const bool is_portable =
+        file.path.starts_with("src/components/")
+            ? Contains(kComponents, SourceFolderOf(file.path))
+            : file.path.starts_with("include/") || file.path.starts_with("src/");
+    if (!IsCode(file.path) || !is_portable || file.path.starts_with("src/os/")) continue;
+    const auto report = [&](int line, std::string_view what) {
+      problems.push_back(Problem(file.path, line, std::string(what) + " belongs in src/os/"));
+    };
+    for (const Include& include : Includes(file)) {
+      const bool is_of_system = !include.quoted && include.path.ends_with(".h") &&
+                                !Contains(kCoreDependencies, include.first) &&
+                                !Contains(kCompilerHeaders, include.path);
+      if (is_of_system || include.first == "os") report(include.line, include.path);
+    }
+    for (const std::string_view macro : kSystemMacros) {
+      for (const std::size_t at : FindWord(file.text, macro)) report(LineOf(file.text, at), macro);
     }
   }
   return problems;

@@ -103,7 +103,7 @@ Tree ReadTree(const std::string& root) {
   for (auto entry = fs::recursive_directory_iterator(root); entry != fs::end(entry); ++entry) {
     const std::string path = entry->path().lexically_relative(root).generic_string();
     if (entry->is_directory()) {
-      const bool hidden = path.starts_with('.') && path != ".ci";
+      const bool hidden = path.starts_with('.') && path != ".ci" && !path.starts_with(".github");
       const bool installed = NameOf(path) == "node_modules";
       if (hidden || installed || (entry.depth() == 0 && path.starts_with("build"))) {
         entry.disable_recursion_pending();

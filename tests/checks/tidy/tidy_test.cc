@@ -23,6 +23,7 @@ TEST_CASE("examples and scenarios use public headers only", "[tidy]") { Holds(Ch
 TEST_CASE("the core depends on Abseil and fmt and xxHash and LZ4 only", "[tidy]") {
   Holds(CheckDependencies);
 }
+TEST_CASE("only src/os depends on the operating system", "[tidy]") { Holds(CheckPortability); }
 TEST_CASE("no file is over 800 lines", "[tidy]") { Holds(CheckFileLines); }
 TEST_CASE("no line is over 100 columns", "[tidy]") { Holds(CheckColumns); }
 TEST_CASE("no function is over 70 lines", "[tidy]") { Holds(CheckFunctionLines); }
@@ -32,8 +33,8 @@ TEST_CASE("Engine is defined in at most three source files", "[tidy]") { Holds(C
 TEST_CASE("handles do not use the write-side accessors of Engine", "[tidy]") {
   Holds(CheckHandlesUseMutate);
 }
-TEST_CASE("only src/io makes file system calls", "[tidy]") { Holds(CheckSystemCalls); }
-TEST_CASE("only descriptor.cc creates file descriptors", "[tidy]") { Holds(CheckDescriptors); }
+TEST_CASE("only src/os makes file system calls", "[tidy]") { Holds(CheckSystemCalls); }
+TEST_CASE("descriptors are created through NewDescriptor", "[tidy]") { Holds(CheckDescriptors); }
 TEST_CASE("time and randomness come only from Clock and Random", "[tidy]") {
   Holds(CheckTimeAndRandomness);
 }

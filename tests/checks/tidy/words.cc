@@ -39,22 +39,6 @@ constexpr std::string_view kDescriptorCalls[] = {
 constexpr std::string_view kDescriptorWords[] = {"F_DUPFD", "F_DUPFD_CLOEXEC", "std::ofstream",
                                                  "std::ifstream", "std::fstream"};
 
-struct Exception {
-  std::string_view path;
-  std::string_view call;
-};
-// ForkGuard maps an anonymous page to detect forks.
-constexpr Exception kExceptions[] = {
-    {"src/base/fork_guard.cc", "mmap"},
-    {"src/base/fork_guard.cc", "munmap"},
-    {"src/base/fork_guard.cc", "madvise"},
-};
-
-bool IsExcepted(std::string_view path, std::string_view call) {
-  return std::any_of(std::begin(kExceptions), std::end(kExceptions),
-                     [&](const Exception& e) { return e.path == path && e.call == call; });
-}
-
 // Whether the word at `at` is called as a free function: `open(`, `::open(`, `std::rename(`, but
 // neither `file.open(` nor a declaration's `Status open(`, which our names do not allow anyway.
 bool IsFreeCall(std::string_view code, std::size_t at, std::string_view word) {
@@ -70,7 +54,6 @@ template <typename Words>
 void FindCalls(const SourceFile& file, std::string_view code, const Words& words,
                std::string_view why, Problems* problems) {
   for (const std::string_view word : words) {
-    if (IsExcepted(file.path, word)) continue;
     for (const std::size_t at : FindWord(code, word)) {
       if (!IsFreeCall(code, at, word)) continue;
       problems->push_back(
@@ -90,15 +73,28 @@ void FindWords(const SourceFile& file, std::string_view text, const Words& words
   }
 }
 
+// Blanks out each block that follows `word`.
+std::string WithoutBlocksAfter(std::string_view word, std::string code) {
+  for (const std::size_t start : FindWord(code, word)) {
+    int depth = 0;
+    for (std::size_t at = code.find_first_of("{;", start); at < code.size(); ++at) {
+      depth += code[at] == '{' ? 1 : code[at] == '}' ? -1 : 0;
+      if (depth == 0) break;
+      if (code[at] != '\n') code[at] = ' ';
+    }
+  }
+  return code;
+}
+
 bool IsSource(const SourceFile& file) { return file.path.starts_with("src/") && IsCode(file.path); }
 
 }  // namespace
 
 Problems CheckSystemCalls(const Tree& tree) {
-  constexpr std::string_view kWhy = "bypasses src/io/";
+  constexpr std::string_view kWhy = "bypasses src/os/";
   Problems problems;
   for (const SourceFile& file : tree) {
-    if (!IsSource(file) || file.path.starts_with("src/io/")) continue;
+    if (!IsSource(file) || file.path.starts_with("src/os/")) continue;
     const std::string code = WithoutDirectives(SplitSource(file.text).code);
     FindCalls(file, code, kFileCalls, kWhy, &problems);
     if (file.path.starts_with("src/components/cli/")) continue;
@@ -110,13 +106,16 @@ Problems CheckSystemCalls(const Tree& tree) {
 
 // The CLI is exempt, because its own files are not part of the log.
 Problems CheckDescriptors(const Tree& tree) {
-  constexpr std::string_view kWhy = "bypasses src/io/descriptor.h";
+  constexpr std::string_view kWhy = "bypasses src/os/posix/descriptor.h";
   Problems problems;
   for (const SourceFile& file : tree) {
     const bool excepted =
-        file.path == "src/io/descriptor.cc" || file.path.starts_with("src/components/cli/");
+        file.path == "src/os/posix/descriptor.cc" || file.path.starts_with("src/components/cli/");
     if (!IsSource(file) || excepted) continue;
-    const std::string code = WithoutDirectives(SplitSource(file.text).code);
+    std::string code = WithoutDirectives(SplitSource(file.text).code);
+    for (const char* allowed : {"NewDescriptor", "OpenPlaceholder"}) {
+      code = WithoutBlocksAfter(allowed, std::move(code));
+    }
     FindCalls(file, code, kDescriptorCalls, kWhy, &problems);
     FindWords(file, code, kDescriptorWords, kWhy, &problems);
   }
@@ -132,7 +131,7 @@ Problems CheckTimeAndRandomness(const Tree& tree) {
   Problems problems;
   for (const SourceFile& file : tree) {
     const bool seam =
-        file.path == "src/base/system_clock.cc" || file.path == "src/base/system_random.cc";
+        file.path == "src/os/posix/system_clock.cc" || file.path == "src/os/linux/system_random.cc";
     if (!IsSource(file) || seam) continue;
     const std::string code = WithoutDirectives(SplitSource(file.text).code);
     FindCalls(file, code, kCalls, kWhy, &problems);

@@ -101,7 +101,7 @@ TEST_CASE("ErrnoError maps errno to a status code and names the call, path and c
   }
   CHECK(code(EIO) == absl::StatusCode::kInternal);
   CHECK(code(123456) == absl::StatusCode::kInternal);
-  CHECK(ToStd(ErrnoError(EIO, "write", "/x").message()) == "write /x: Input/output error");
+  CHECK(ToStd(ErrnoError(EACCES, "write", "/x").message()) == "write /x: Permission denied");
 }
 
 TEST_CASE("IsRetriable is true only for transient errors", "[base]") {

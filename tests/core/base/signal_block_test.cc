@@ -1,4 +1,4 @@
-#include "base/signal_block.h"
+#include "os/posix/signal_block.h"
 
 #include <thread>
 

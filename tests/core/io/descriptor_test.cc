@@ -1,6 +1,7 @@
-#include "io/descriptor.h"
+#include "os/posix/descriptor.h"
 
 #include <fcntl.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -32,7 +33,7 @@ TEST_CASE("a new descriptor never gets the number of a closed standard stream", 
       if ((closed >> fd & 1) != 0) close(fd);
     }
     const int file = OpenDescriptor(AT_FDCWD, directory / "file", O_RDWR | O_CREAT | O_EXCL);
-    const int event = NewEventDescriptor();
+    const int event = NewDescriptor([] { return eventfd(0, EFD_CLOEXEC); });
     if (file < 3 || event < 3) return "got a descriptor below 3";
     if ((fcntl(file, F_GETFD) & fcntl(event, F_GETFD) & FD_CLOEXEC) == 0)
       return "FD_CLOEXEC is not set";
@@ -97,7 +98,7 @@ TEST_CASE("a new descriptor is moved above 2 if a standard stream closes concurr
     for (int round = 1; round <= kRounds; ++round) {
       dup2(null, 0);
       begun = round;
-      const int event = NewEventDescriptor();
+      const int event = NewDescriptor([] { return eventfd(0, EFD_CLOEXEC); });
       if (event < 3) ++low;
       while (closed < round) std::this_thread::yield();
       close(event);

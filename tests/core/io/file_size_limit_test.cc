@@ -1,5 +1,6 @@
-#include "io/file_size_limit.h"
+#include <sys/resource.h>
 
+#include "base/process.h"
 #include "support/catch.h"
 #include "support/child_process.h"
 

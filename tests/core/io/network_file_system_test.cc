@@ -1,4 +1,4 @@
-#include "io/network_file_system.h"
+#include "os/linux/network_file_system.h"
 
 #include <sys/sysmacros.h>
 

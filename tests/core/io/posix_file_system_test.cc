@@ -60,11 +60,13 @@ int fallocate(int fd, int mode, off_t offset, off_t bytes) {
   return Interrupted() ? -1 : static_cast<int>(syscall(SYS_fallocate, fd, mode, offset, bytes));
 }
 
-int ftruncate(int fd, off_t bytes) noexcept {
+// glibc declares these two as noexcept, and musl does not.
+int ftruncate(int fd, off_t bytes) noexcept(noexcept(ftruncate(0, 0))) {
   return Interrupted() ? -1 : static_cast<int>(syscall(SYS_ftruncate, fd, bytes));
 }
 
-int posix_fadvise(int fd, off_t offset, off_t bytes, int advice) noexcept {
+int posix_fadvise(int fd, off_t offset, off_t bytes,
+                  int advice) noexcept(noexcept(posix_fadvise(0, 0, 0, 0))) {
   if (offset == 0 && bytes == 0 && advice == POSIX_FADV_DONTNEED) ++drops;
   return syscall(SYS_fadvise64, fd, offset, bytes, advice) == 0 ? 0 : errno;
 }

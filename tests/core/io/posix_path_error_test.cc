@@ -1,4 +1,4 @@
-#include "io/posix_path_error.h"
+#include "os/posix/posix_path_error.h"
 
 #include "support/catch.h"
 

@@ -1,4 +1,4 @@
-#include "io/retry_on_eintr.h"
+#include "os/posix/retry_on_eintr.h"
 
 #include "support/catch.h"
 

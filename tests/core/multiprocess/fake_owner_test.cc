@@ -212,7 +212,7 @@ TEST_CASE("a protocol mismatch with the owner is reported with both protocol ver
   const FakeOwner fake_owner(place);
   internal::LocalSocket listener = Must(fake_owner.place().Listen());
   auto opened = std::async(std::launch::async, [&] { return Log::Open(place.options()).status(); });
-  pollfd incoming = {listener.fd(), POLLIN, 0};
+  internal::Awaited incoming = {listener.fd()};
   internal::WaitForAny({&incoming, 1}, kLong);
   multiprocess::Channel(Must(listener.Accept()))
       .Send(multiprocess::Greeting{.protocol = 99, .owner = 1});

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -23,11 +24,11 @@
 namespace eventlog::test {
 namespace {
 
-constexpr std::array<std::string_view, 22> kCounted = {
+constexpr std::array<std::string_view, 24> kCounted = {
     "open",      "openat",        "pread",     "pwrite",    "pwritev", "fdatasync",
     "fsync",     "fallocate",     "ftruncate", "fstat",     "fstatfs", "fcntl",
     "faccessat", "posix_fadvise", "mkdirat",   "fdopendir", "readdir", "renameat",
-    "renameat2", "linkat",        "unlinkat",  "syncfs"};
+    "renameat2", "linkat",        "unlinkat",  "syncfs",    "fstatat", "fstatvfs"};
 
 struct State {
   std::atomic<bool> counting{false};
@@ -168,6 +169,8 @@ int __real_fsync(int fd);
 int __real_fallocate(int fd, int mode, off_t offset, off_t bytes);
 int __real_ftruncate(int fd, off_t bytes);
 int __real_fstat(int fd, struct stat* status);
+int __real_fstatat(int directory, const char* path, struct stat* status, int flags);
+int __real_fstatvfs(int fd, struct statvfs* status);
 int __real_fstatfs(int fd, struct statfs* status);
 int __real_fcntl(int fd, int command, ...);
 int __real_faccessat(int directory, const char* path, int mode, int flags);
@@ -248,6 +251,12 @@ int __wrap_ftruncate(int fd, off_t bytes) {
 }
 int __wrap_fstat(int fd, struct stat* status) {
   return CallWithFault("fstat", [&] { return __real_fstat(fd, status); });
+}
+int __wrap_fstatat(int directory, const char* path, struct stat* status, int flags) {
+  return CallWithFault("fstatat", [&] { return __real_fstatat(directory, path, status, flags); });
+}
+int __wrap_fstatvfs(int fd, struct statvfs* status) {
+  return CallWithFault("fstatvfs", [&] { return __real_fstatvfs(fd, status); });
 }
 int __wrap_fstatfs(int fd, struct statfs* status) {
   return CallWithFault("fstatfs", [&] { return __real_fstatfs(fd, status); });

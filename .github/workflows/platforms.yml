@@ -1,0 +1,41 @@
+# Runs the self-tests on real systems. See docs/platforms.md.
+name: Platforms
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  selftest:
+    name: ${{ matrix.container || matrix.runner }}
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - runner: ubuntu-24.04
+            container: alpine:3.22
+            install: apk add g++ cmake samurai linux-headers python3-dev abseil-cpp-dev fmt-dev xxhash-dev lz4-dev catch2-3
+          - runner: macos-15
+            install: brew install ninja abseil fmt xxhash lz4
+          - runner: macos-15-intel
+            install: brew install ninja abseil fmt xxhash lz4
+    steps:
+      - uses: actions/checkout@v5
+      - name: Install the dependencies
+        run: ${{ matrix.install }}
+      - name: Test the library
+        run: |
+          cmake --preset core
+          cmake --build build-core --target selftest
+          ctest --test-dir build-core -L selftest --output-on-failure --no-tests=error
+      - name: Test the Python module
+        if: ${{ !cancelled() }}
+        run: |
+          python3 -m venv build-python
+          build-python/bin/pip install .
+          build-python/bin/python -m eventlog.selftest

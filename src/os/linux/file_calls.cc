@@ -1,0 +1,143 @@
+#include "os/posix/file_calls.h"
+
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "io/posix_file_system.h"
+#include "os/posix/posix_path_error.h"
+#include "os/posix/retry_on_eintr.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+// Maximum size of one fallocate(2). Before Linux 6.11, tmpfs restarts the call when a signal
+// interrupts it, so a profiler's timer could prevent a long call from ever finishing.
+constexpr int64_t kAllocateStep = 1 << 20;
+
+// Returns whether the file system supports reflinks. It tests this by cloning the file onto itself.
+// That always fails, but the error is EOPNOTSUPP only if reflinks are not supported.
+bool MayShareBlocks(int fd) {
+  file_clone_range itself = {};
+  itself.src_fd = fd;
+  return ioctl(fd, FICLONERANGE, &itself) == 0 || errno != EOPNOTSUPP;
+}
+
+// Returns Unimplemented unless the file is safe to write through a memory mapping. Such a write
+// must never need new disk space, because a full disk would then raise SIGBUS. That rules out
+// copy-on-write file systems, and those with reflinks, where a copy of the file can share its
+// blocks. overlayfs is excluded because it hides the underlying file system.
+absl::Status CheckSafeToMap(int fd, const std::string& path) {
+  struct statfs system;
+  if (fstatfs(fd, &system) != 0) return PathError(errno, "statfs", path);
+  for (const auto magic : {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, TMPFS_MAGIC}) {
+    if (std::cmp_not_equal(system.f_type, magic)) continue;
+    if (!MayShareBlocks(fd)) return absl::OkStatus();
+    return absl::UnimplementedError(fmt::format(
+        "{}: cannot map the file safely, because its file system lets files share blocks (reflink)",
+        path));
+  }
+  return absl::UnimplementedError(
+      fmt::format("{}: cannot map the file safely, because it is not on ext4, XFS or tmpfs, but on "
+                  "a file system of type {:#x}",
+                  path, static_cast<unsigned long>(system.f_type)));
+}
+
+}  // namespace
+
+int SyncFileData(int fd) {
+  return RetryOnEintr([fd] { return fdatasync(fd); });
+}
+
+int SyncDirectoryEntries(int fd) {
+  return RetryOnEintr([fd] { return fsync(fd); });
+}
+
+int SyncFileSystem(int fd) { return syncfs(fd); }
+
+bool MayReadersSync() {
+  static const bool may_sync = [] {
+    utsname system = {};
+    std::pair<int, int> version;
+    const bool known = uname(&system) == 0 &&
+                       sscanf(system.release, "%d.%d", &version.first, &version.second) == 2;
+    return known && version >= std::pair(4, 13);
+  }();
+  return may_sync;
+}
+
+// If the file was copied with a reflink, it shares disk blocks with the copy, and overwriting them
+// needs new space. FALLOC_FL_UNSHARE_RANGE allocates that space now.
+int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks) {
+  while (bytes > 0) {
+    const int64_t step = std::min(kAllocateStep, bytes);
+    const int mode = *may_share_blocks ? FALLOC_FL_UNSHARE_RANGE : 0;
+    if (RetryOnEintr([&] { return fallocate(fd, mode, offset, step); }) == 0) {
+      offset += step;
+      bytes -= step;
+    } else if (errno != EOPNOTSUPP || !std::exchange(*may_share_blocks, false)) {
+      return -1;
+    }
+  }
+  return 0;
+}
+
+int DropFileCache(int fd) {
+  errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+  return errno == 0 ? 0 : -1;
+}
+
+absl::StatusOr<absl::Span<char>> MapFile(int fd, std::size_t bytes, const std::string& path) {
+  EVENTLOG_RETURN_IF_ERROR(CheckSafeToMap(fd, path));
+  void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  if (at == MAP_FAILED) {
+    if (errno != ENODEV) return PathError(errno, "map", path);
+    return absl::UnimplementedError(fmt::format("{}: the file system does not support mmap", path));
+  }
+  if (madvise(at, bytes, MADV_DONTFORK) == 0) return absl::MakeSpan(static_cast<char*>(at), bytes);
+  const int error = errno;
+  munmap(at, bytes);
+  return PathError(error, "map", path);
+}
+
+int RemoveEntry(int directory_fd, const char* path) {
+  if (unlinkat(directory_fd, path, 0) == 0) return 0;
+  return errno == EISDIR ? unlinkat(directory_fd, path, AT_REMOVEDIR) : -1;
+}
+
+int ExchangeNames(const char* first, const char* second) {
+#ifdef __GLIBC__
+  return renameat2(AT_FDCWD, first, AT_FDCWD, second, RENAME_EXCHANGE);
+#else  // musl 1.2.5 has no wrapper
+  return static_cast<int>(
+      syscall(SYS_renameat2, AT_FDCWD, first, AT_FDCWD, second, RENAME_EXCHANGE));
+#endif
+}
+
+absl::Time ModificationTime(const struct stat& status) {
+  return absl::TimeFromTimespec(status.st_mtim);
+}
+
+int OpenPlaceholder() { return open("/", O_PATH | O_CLOEXEC); }
+
+// poll(2) also reports POLLNVAL for a descriptor that was opened with O_PATH.
+bool StandardStreamsAreOpen() {
+  pollfd streams[] = {{STDIN_FILENO, 0, 0}, {STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}};
+  if (RetryOnEintr([&] { return poll(streams, std::size(streams), 0); }) < 0) return false;
+  return std::none_of(std::begin(streams), std::end(streams),
+                      [](const pollfd& stream) { return (stream.revents & POLLNVAL) != 0; });
+}
+
+}  // namespace eventlog::inline v1::internal

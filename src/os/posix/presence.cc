@@ -1,0 +1,43 @@
+#include "io/presence.h"
+
+#include <fcntl.h>
+
+#include "os/posix/descriptor.h"
+
+namespace eventlog::inline v1::internal {
+namespace {
+
+struct flock RangeOfBytes(short type, int64_t begin, int64_t end) {
+  struct flock range = {};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  range.l_start = begin;
+  range.l_len = end - begin;
+  return range;
+}
+
+}  // namespace
+
+Presence::Presence(const std::string& directory)
+    : directory_(OpenDescriptor(AT_FDCWD, directory, O_RDONLY | O_DIRECTORY)) {}
+
+void Presence::Show(int64_t number) {
+  struct flock range = RangeOfBytes(F_RDLCK, number, number + 1);
+  fcntl(directory_.get(), F_OFD_SETLK, &range);
+}
+
+bool Presence::HasOthersThan(const std::set<int64_t>& numbers) const {
+  const auto has_any = [this](int64_t begin, int64_t end) {
+    struct flock range = RangeOfBytes(F_WRLCK, begin, end);
+    return begin < end && fcntl(directory_.get(), F_OFD_GETLK, &range) == 0 &&
+           range.l_type != F_UNLCK;
+  };
+  int64_t begin = 0;
+  for (const int64_t number : numbers) {
+    if (has_any(begin, number)) return true;
+    begin = number + 1;
+  }
+  return has_any(begin, kMaxNumber + 1);
+}
+
+}  // namespace eventlog::inline v1::internal

@@ -1,0 +1,20 @@
+# The target simulated_macos links tests again, into <build>/simulated_macos, with the platform
+# layer of macOS. Its objects precede libeventlog.a, so the linker takes none of the Linux layer.
+set(layer ${PROJECT_SOURCE_DIR}/src/os)
+file(GLOB sources CONFIGURE_DEPENDS ${layer}/posix/*.cc ${layer}/darwin/*.cc ${layer}/fallback/*.cc)
+add_library(macos_layer OBJECT EXCLUDE_FROM_ALL ${sources})
+target_include_directories(macos_layer PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_compile_options(macos_layer PRIVATE -include${CMAKE_CURRENT_SOURCE_DIR}/simulated_macos.h)
+target_link_libraries(macos_layer PRIVATE eventlog eventlog_compile fmt::fmt-header-only)
+eventlog_unity(macos_layer)
+
+add_custom_target(simulated_macos)
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/simulated_macos)
+foreach(test selftest base_tests io_tests backup_tests client_tests inspect_tests shared_tests
+  scenario_tests event_store_tests)
+  add_executable(macos_${test} EXCLUDE_FROM_ALL
+    $<FILTER:$<TARGET_OBJECTS:${test}>,EXCLUDE,network_file_system_test|cmake_pch>)
+  get_target_property(libraries ${test} LINK_LIBRARIES)
+  target_link_libraries(macos_${test} PRIVATE macos_layer ${libraries})
+  add_dependencies(simulated_macos macos_${test})
+endforeach()
