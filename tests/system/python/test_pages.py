@@ -123,3 +123,13 @@ def test_readme_example_can_run_twice(tmp_path: Path, processes: Processes, page
     [program] = re.findall(r"^```python\n(.*?)^```", read(page), re.DOTALL | re.MULTILINE)
     first, second = (processes.run(sys.executable, "-c", program, cwd=tmp_path).finish() for _ in range(2))
     assert first == second and first[0] == 0 and first[1].startswith("ann two apples\n")
+
+
+def test_the_selftest_passes_and_leaves_no_files(tmp_path: Path, processes: Processes) -> None:
+    code, output = processes.run(sys.executable, "-m", "eventlog.selftest", tmp_path).finish()
+    assert (code, output.count(": OK"), list(tmp_path.iterdir())) == (0, 4, []), output
+
+
+def test_the_selftest_fails_if_it_cannot_write(processes: Processes) -> None:
+    code, output = processes.run(sys.executable, "-m", "eventlog.selftest", "/proc").finish()
+    assert (code, output.count(": FAILED")) == (1, 4), output
