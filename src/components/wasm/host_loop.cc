@@ -116,10 +116,14 @@ bool StandbyThread::RunWithStandby(absl::FunctionRef<void()> /*task*/) { return 
 
 namespace internal {
 
-absl::StatusOr<EventFd> EventFd::Create() { return EventFd(++TheTasks().last_event); }
-EventFd::EventFd(EventFd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+absl::StatusOr<EventFd> EventFd::Create() {
+  const int event = ++TheTasks().last_event;
+  return EventFd(event, event);
+}
+EventFd::EventFd(EventFd&& other) noexcept
+    : fd_(std::exchange(other.fd_, -1)), write_fd_(std::exchange(other.write_fd_, -1)) {}
 EventFd::~EventFd() { Lower(); }
-void EventFd::Raise() { TheTasks().raised.insert(fd_); }
+void EventFd::Raise() { TheTasks().raised.insert(write_fd_); }
 void EventFd::Lower() { TheTasks().raised.erase(fd_); }
 
 }  // namespace internal

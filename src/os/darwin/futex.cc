@@ -4,14 +4,14 @@
 #include <cstddef>
 
 // From <os/os_sync_wait_on_address.h> of macOS 14.4, which cross toolchains do not include.
-// NOLINTBEGIN(readability-identifier-naming)
+// NOLINTBEGIN(readability-identifier-naming,readability-redundant-declaration)
 extern "C" {
 int os_sync_wait_on_address_with_timeout(void* address, uint64_t value, std::size_t size,
                                          uint32_t flags, uint32_t clock, uint64_t timeout_ns);
 int os_sync_wake_by_address_any(void* address, std::size_t size, uint32_t flags);
 int os_sync_wake_by_address_all(void* address, std::size_t size, uint32_t flags);
 }
-// NOLINTEND(readability-identifier-naming)
+// NOLINTEND(readability-identifier-naming,readability-redundant-declaration)
 
 namespace eventlog::inline v1::internal {
 
