@@ -80,7 +80,9 @@ absl::Status AddViews(const TopicState& topic, const StoredBatch& batch, const O
 // Performs a read that selects every record.
 absl::Status ScanAll(const TopicState& topic, ManagedRead* read, ConsumerRecords* records) {
   constexpr int64_t kBackwardRecords = 128;  // limits memory, as kManagedReadBytes does forwards
-  constexpr int64_t kBytesPerRead = 256 << 10;
+  // Two batches of the default size. If one read served three calls, BatchCache would assume
+  // several readers, and decode the records a second time.
+  constexpr int64_t kBytesPerRead = 132 << 10;
   constexpr int64_t kTypicalRecordBytes = 512;
   const int64_t count = std::min(read->end - read->begin, read->max_records);
   const OffsetRange range =

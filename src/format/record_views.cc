@@ -1,5 +1,6 @@
 #include "format/record_views.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -17,9 +18,11 @@ namespace {
                                                                    std::string_view* left,
                                                                    RecordView* to,
                                                                    RecordView* to_end) {
+  constexpr std::size_t kPrefetchBytes = 448;  // each load depends on the previous one
   EncodedRecord record;
   for (std::string_view rest = *left; to != to_end && DecodeShortRecord(&rest, &record);
        *left = rest) {
+    __builtin_prefetch(rest.data() + std::min(rest.size(), kPrefetchBytes));
     const int64_t offset = batch.base_offset + record.offset_delta;
     if (record.headers_with_count == nullptr || offset >= range.end) break;
     if (offset < range.begin) continue;

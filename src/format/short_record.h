@@ -21,6 +21,37 @@ ABSL_ATTRIBUTE_ALWAYS_INLINE inline bool LoadShortBytes(const char** at, const c
   return true;
 }
 
+// Returns whether [at, end) is exactly `count` headers whose lengths each have one byte, and that
+// have no null value. Most headers do, and this needs a third of the instructions of
+// LoadShortBytes.
+ABSL_ATTRIBUTE_ALWAYS_INLINE inline bool AreTinyHeaders(const char* at, const char* end,
+                                                        uint32_t count) {
+  constexpr unsigned kLongOrNegative = 0x81;
+  std::ptrdiff_t position = at - end;
+  unsigned bits = 0;
+  uint32_t lengths = 0;
+  for (; position < 0; ++lengths) {
+    const unsigned length = static_cast<unsigned char>(end[position]);
+    bits |= length;
+    position += 1 + static_cast<std::ptrdiff_t>(length >> 1);
+  }
+  return position == 0 && lengths == 2 * count && (bits & kLongOrNegative) == 0;
+}
+
+ABSL_ATTRIBUTE_ALWAYS_INLINE inline bool AreShortHeaders(const char* at, const char* end,
+                                                         uint32_t count) {
+  if (AreTinyHeaders(at, end, count)) return true;
+  for (uint32_t left = count; left > 0; --left) {
+    const char* data = nullptr;
+    uint32_t size = 0;
+    if (!LoadShortBytes(&at, end, &data, &size) || data == nullptr ||
+        !LoadShortBytes(&at, end, &data, &size)) {
+      return false;
+    }
+  }
+  return at == end;
+}
+
 // Like DecodePlainRecord, but the record may have headers.
 ABSL_ATTRIBUTE_ALWAYS_INLINE inline bool DecodeShortRecord(std::string_view* bytes,
                                                            EncodedRecord* record) {
@@ -44,15 +75,7 @@ ABSL_ATTRIBUTE_ALWAYS_INLINE inline bool DecodeShortRecord(std::string_view* byt
   }
   const char* const with_count = at;
   if (!LoadShortVarint(&at, end, &count) || ((offset_delta | count) & 1) != 0) return false;
-  for (uint32_t left = count >> 1; left > 0; --left) {
-    const char* data = nullptr;
-    uint32_t size = 0;
-    if (!LoadShortBytes(&at, end, &data, &size) || data == nullptr ||
-        !LoadShortBytes(&at, end, &data, &size)) {
-      return false;
-    }
-  }
-  if (at != end) return false;
+  if (!AreShortHeaders(at, end, count >> 1)) return false;
   record->timestamp_delta_ms = UnZigZag(timestamp_delta);
   record->offset_delta = static_cast<int32_t>(offset_delta >> 1);
   record->headers_with_count = count == 0 ? nullptr : with_count;
