@@ -49,7 +49,7 @@ def test_one_error_names_all_missing_packages(sdist: Path, tmp_path: Path) -> No
     result = configure(sdist, tmp_path / "build", *hidden, CXX="missing-c++", PYTHONPATH=str(tmp_path))
     python = f"python3.{sys.version_info.minor}-dev"
     assert result.returncode != 0
-    assert f"apt install g++ {python} libabsl-dev libfmt-dev libxxhash-dev liblz4-dev\n" in result.stderr
+    assert f"apt install g++ {python} libabsl-dev libfmt-dev libxxhash-dev liblz4-dev linux-libc-dev\n" in result.stderr
 
 
 def test_a_missing_compiler_is_not_reported_as_missing_libraries(sdist: Path, tmp_path: Path) -> None:
