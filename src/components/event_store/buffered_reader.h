@@ -1,5 +1,5 @@
 // Completes the reads of a command while erasures keep beginning. It collects the events of a query
-// up to a view that no erasure has invalidated, drops those that were erased meanwhile, and moves
+// up to a view that no erasure has invalidated, drops those erased during the read, and moves
 // the command to that view. That requires the command's earlier queries to have the same results.
 #pragma once
 
