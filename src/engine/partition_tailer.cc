@@ -235,8 +235,11 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
     const bool is_shorter = written.end_offset < shown.high_watermark();
     if (followed->generation == 0 && is_shorter) written.recovered_upto = written.end_offset;
   }
-  const int64_t shown_end =
-      std::min(shown.high_watermark(), written.recovered_upto.value_or(shown.high_watermark()));
+  int64_t shown_end = shown.high_watermark();
+  if (written.recovered_upto.has_value()) {
+    // The tail is rebuilt. If the partition was unreadable, visible offsets may not be sealed yet.
+    shown_end = std::min({shown_end, *written.recovered_upto, sealed_end});
+  }
   for (const inspect::TailFrame* const frame : stored.FramesFrom(shown_end)) {
     written.frames.push_back(frame->frame);
   }

@@ -65,11 +65,12 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     has_external_writer_ = true;
     unreadable_ = OwnCopy(written.unreadable);
     leader_epoch_.store(written.leader_epoch, std::memory_order_release);
+    int64_t next = ends_.log_end();
     if (written.recovered_upto.has_value()) {
       tail_.Clear();
       keys_.reset();
+      next = std::min(next, sealed_end);
     }
-    int64_t next = ends_.log_end();
     const auto skip_to = [&](int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
       if (offset <= next) return;
       keys_.reset();  // the key table does not cover the skipped records

@@ -299,12 +299,16 @@ TEST_CASE("in a read-only log, corruption fails reads of that partition only, un
   LogOptions repair = place.options();
   repair.recovery_mode = RecoveryMode::kTruncate;
   Log log = OpenLog(std::move(repair));
-  REQUIRE(log.OpenTopic("bad")->Append({.value = "new", .partition = 1}).ok());
+  // The reader may find these in the journal, at offsets that it knows from before the repair.
+  const std::vector<std::string> values = Numbered(100, GENERATE(101, 103, 112));
+  for (const std::string& value : values) {
+    REQUIRE(log.OpenTopic("bad")->Append({.value = value, .partition = 1}).ok());
+  }
   CHECK(RefreshUntil(&reader, [&] {
     const auto marks = bad->GetWatermarks(1);
-    return marks.ok() && marks->high_watermark > marks->log_start_offset;
+    return marks.ok() && marks->high_watermark - marks->log_start_offset == std::ssize(values);
   }));
-  CHECK(ReadTopic(&reader, "bad") == std::vector<std::string>{"new"});
+  CHECK(ReadTopic(&reader, "bad") == values);
 }
 
 TEST_CASE("a read-only log keeps reading when its directory is replaced by a copy", "[scenario]") {
