@@ -9,6 +9,7 @@
 #include "base/process.h"
 #include "format/change.h"
 #include "io/monitored_files.h"
+#include "io/posix_file_system.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -62,6 +63,11 @@ void LogStorage::CloseFiles() {
   files_->ForgetAll();
   journal_->Close();
   arena_->Close();
+}
+
+void LogStorage::ReleaseDirectory() {
+  lock_.reset();
+  ClosePosixDirectory(own_file_system_.get());
 }
 
 PartitionEnvironment LogStorage::MakePartitionEnvironment() {

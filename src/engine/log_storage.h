@@ -40,8 +40,8 @@ struct Announcements {
   std::shared_ptr<ChangeTable> changes = {};  // may be null even in the owner
 };
 
-// Thread-safe, except for Open, SetLock, SetExternalWriter, AnnounceIn and CloseFiles, which only
-// the thread that opens or closes the log may call.
+// Thread-safe, except for Open, SetLock, SetExternalWriter, AnnounceIn, CloseFiles and
+// ReleaseDirectory, which only the thread that opens or closes the log may call.
 class LogStorage {
  public:
   explicit LogStorage(StorageEnvironment environment);
@@ -49,7 +49,7 @@ class LogStorage {
   // Creates the parts, without reading or writing any file. The accessors return null before. If
   // `own_file_system` is null, uses LogOptions::file_system.
   void Open(std::unique_ptr<FileSystem> own_file_system);
-  // Keeps the lock on the log's directory. Null releases it.
+  // Keeps the lock on the log's directory.
   void SetLock(std::unique_ptr<File> lock) { lock_ = std::move(lock); }
   // Sets PartitionEnvironment::writer for all partitions that are created afterwards.
   void SetExternalWriter(ExternalWriterView* writer) { external_writer_ = writer; }
@@ -58,6 +58,8 @@ class LogStorage {
   void AnnounceIn(Announcements announcements = {});
   // Closes everything that could still write to the log's files. Keeps the lock.
   void CloseFiles();
+  // Unlocks and closes the log's directory. Afterwards no file may be opened.
+  void ReleaseDirectory();
 
   LogKind kind() const {
     if (log_.replicas != nullptr) return LogKind::kReplicated;

@@ -53,6 +53,7 @@ class LogTailer final : public Tailer {
   absl::Status RunMaintenance() override;
   void SetPaused(bool paused) override { partitions_->SetPaused(paused); }
   void Stop() override { partitions_->Stop(); }
+  void Close() override { partitions_->Close(); }
 
  private:
   LogTailer(const TailerEnvironment& environment, std::unique_ptr<PartitionTailer> partitions);

@@ -140,6 +140,13 @@ void PartitionTailer::SetPaused(bool paused) {
   if (paused) tail_->Forget();
 }
 
+void PartitionTailer::Close() {
+  SetPaused(true);
+  MutexLock lock(&mutex_);
+  followed_.clear();
+  watch_.reset();
+}
+
 absl::Status PartitionTailer::Refresh(Followed* followed) {
   if (!followed->stored.has_value()) {
     // Retry a corrupt partition only when the checkpoint has changed, because every repair writes a

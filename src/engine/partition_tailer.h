@@ -72,6 +72,8 @@ class PartitionTailer final : public ExternalWriterView {
   void Stop() {
     if (watch_.has_value()) watch_->Stop();
   }
+  // Closes all files. No other call may be in progress, and afterwards only Stop may be called.
+  void Close();
 
  private:
   struct Followed {

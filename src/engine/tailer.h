@@ -38,6 +38,8 @@ class Tailer {
   virtual void SetPaused(bool paused) = 0;
   // Interrupts any wait for the other process.
   virtual void Stop() = 0;
+  // Closes all files. Afterwards only Stop may be called.
+  virtual void Close() = 0;
 };
 
 }  // namespace eventlog::inline v1::internal

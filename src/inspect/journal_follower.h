@@ -46,6 +46,8 @@ class JournalFollower {
   absl::StatusOr<Group> ReadAgain(const GroupLocation& location);
   // Fsyncs all journal groups that were read. This does not affect the writing process.
   absl::Status Sync();
+  // Closes the current journal file. Call Start before the next read.
+  void CloseFile() { file_.reset(); }
 
  private:
   // Returns null if the file does not exist.

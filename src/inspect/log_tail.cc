@@ -50,6 +50,7 @@ void LogTail::Forget() {
   skipped_.clear();
   newly_selected_.clear();
   unproven_.clear();
+  journal_.CloseFile();
 }
 
 void LogTail::Select(int32_t topic_id) {

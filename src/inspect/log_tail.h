@@ -56,7 +56,7 @@ class LogTail {
   // Returns false if it could not, for example because the checkpoint has changed since the last
   // Refresh.
   bool RefreshArena();
-  // Frees the records read from the journal. The next Refresh reads them again.
+  // Closes the journal and frees the records read from it. The next Refresh reads them again.
   void Forget();
   // Keeps journal records in memory only for the topics that are passed to Select. Call it first.
   void SelectNone() { selected_.emplace(); }

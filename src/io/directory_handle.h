@@ -34,6 +34,8 @@ class DirectoryHandle {
   void Remove(const std::string& path) const;
   // Fails with PermissionDenied if the directory's mode or its mount forbids writing.
   absl::Status CheckWritable() const;
+  // No other call may be in progress or follow.
+  void Close() { fd_.Close(); }
 
  private:
   DirectoryHandle(OwnedDescriptor fd, std::string directory)

@@ -66,6 +66,8 @@ class SocketEndpoint {
   // Describes the socket file. Fails with NotFound if it does not exist.
   absl::StatusOr<DirectoryHandle::Entry> file() const { return directory_.Find(path_); }
   const DirectoryHandle& directory() const { return directory_; }
+  // No other call may be in progress or follow.
+  void Close() { directory_.Close(); }
 
  private:
   SocketEndpoint(DirectoryHandle directory, std::string path)

@@ -4,6 +4,8 @@
 // uses the log would keep the log's files open, and deleting them would not free their disk space.
 #pragma once
 
+#include <utility>
+
 namespace eventlog::inline v1::internal {
 
 class OwnedDescriptor {
@@ -18,6 +20,7 @@ class OwnedDescriptor {
   int get() const { return fd_; }
   // Transfers ownership of the descriptor to the caller.
   int Release();
+  void Close() { const OwnedDescriptor closed(std::move(*this)); }
 
  private:
   struct List;

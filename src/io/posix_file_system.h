@@ -15,6 +15,9 @@ namespace eventlog::inline v1::internal {
 // moved or replaced, and after chroot(2). Other paths work as in FileSystem::Posix(). Fails like
 // FileSystem::List of `directory`.
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& directory);
+// Closes the directory of a result of PosixFilesOf, so that its volume can be unmounted. No call of
+// that file system may be in progress. Does nothing for other file systems or null.
+void ClosePosixDirectory(FileSystem* file_system);
 
 // Whether it is safe for a reader to fsync the writer's files. Before Linux 4.13, the kernel
 // reported a write-back error to only one fsync call. If the reader received that error, the

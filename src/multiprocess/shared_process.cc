@@ -398,6 +398,7 @@ void SharedProcess::Leave() {
   owner_presence_.reset();
   MutexLock lock(&mutex_);
   server_.reset();
+  place_.Close();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -97,7 +97,7 @@ class SharedProcess final : public Sharing {
   Engine* const engine_;
   const Times times_;
   const int64_t id_;
-  const SocketEndpoint place_;
+  SocketEndpoint place_;
   const int wake_fd_;
   Event wake_;
   OwnerLink link_{engine_, &place_, id_, times_, &wake_};

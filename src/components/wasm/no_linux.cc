@@ -83,6 +83,7 @@ int64_t CurrentProcess() { return 1; }
 std::size_t DescriptorLimit() { return 1 << 20; }  // memory files use no descriptors
 bool HasFreeDescriptors(int /*count*/) { return true; }
 bool IsPosix(FileSystem* /*file_system*/) { return false; }
+void ClosePosixDirectory(FileSystem* /*file_system*/) {}
 
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& /*directory*/) {
   return NoFiles();

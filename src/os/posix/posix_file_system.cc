@@ -28,6 +28,8 @@ class PosixFileSystem final : public FileSystem {
   PosixFileSystem(std::string root_path, OwnedDescriptor root)
       : root_path_(std::move(root_path)), root_(std::move(root)) {}
 
+  void CloseRoot() { root_.Close(); }
+
   absl::StatusOr<std::unique_ptr<File>> OpenFile(const std::string& path, Open how) override {
     // O_NONBLOCK prevents blocking if the path is a FIFO. It has no effect on a regular file.
     int flags = O_NOFOLLOW | O_NOCTTY | O_NONBLOCK;
@@ -151,7 +153,7 @@ class PosixFileSystem final : public FileSystem {
   }
 
   const std::string root_path_;  // empty: not bound to a directory
-  const OwnedDescriptor root_;
+  OwnedDescriptor root_;
 };
 
 }  // namespace
@@ -160,6 +162,10 @@ absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& dire
   OwnedDescriptor root(OpenDescriptor(AT_FDCWD, directory, O_RDONLY | O_DIRECTORY));
   if (root.get() < 0) return PathError(errno, "open", directory);
   return std::make_unique<PosixFileSystem>(directory, std::move(root));
+}
+
+void ClosePosixDirectory(FileSystem* file_system) {
+  if (IsPosix(file_system)) static_cast<PosixFileSystem*>(file_system)->CloseRoot();
 }
 
 bool IsPosix(FileSystem* file_system) {

@@ -206,6 +206,8 @@ absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& dire
   return std::make_unique<WindowsFileSystem>(directory);
 }
 
+void ClosePosixDirectory(FileSystem* /*file_system*/) {}
+
 bool MayReadersSync() { return true; }
 
 bool IsPosix(FileSystem* file_system) {
