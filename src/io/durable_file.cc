@@ -109,8 +109,7 @@ absl::Status DurableRename(FileSystem* file_system, const std::string& from,
 
 absl::Status CopyFile(FileSystem* file_system, const std::string& from, const std::string& to,
                       int64_t bytes, absl::FunctionRef<absl::Status(int64_t)> on_copied) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto source,
-                            file_system->OpenFile(from, FileSystem::Open::kReadOnly));
+  EVENTLOG_ASSIGN_OR_RETURN(auto source, file_system->OpenFile(from, FileSystem::Open::kReadOnly));
   return ReplaceFile(file_system, to, [&](File* copy) -> absl::Status {
     std::string buffer;
     for (int64_t at = 0; at < bytes; at += std::ssize(buffer)) {
@@ -125,6 +124,7 @@ absl::Status CopyFile(FileSystem* file_system, const std::string& from, const st
       EVENTLOG_RETURN_IF_ERROR(copy->WriteAt(at, {&piece, 1}));
       EVENTLOG_RETURN_IF_ERROR(on_copied(std::ssize(buffer)));
     }
+    source.reset();  // it may be `to`, and not every system can replace an open file
     return absl::OkStatus();
   });
 }

@@ -163,6 +163,7 @@ absl::Status SegmentRepair::TruncateAfterLastBatch(const SegmentName& segment,
   findings_->notes.push_back(fmt::format("{}: {} bytes behind the last batch, at byte {}, were cut",
                                          path, bytes - inspection.end_position,
                                          inspection.end_position));
+  file.reset();
   return Cut(segment, inspection.end_position);
 }
 
@@ -175,13 +176,13 @@ absl::Status SegmentRepair::Truncate(const std::vector<SegmentName>& segments, s
     const std::string path = SegmentPath(name_.directory, segments[i - 1]);
     EVENTLOG_ASSIGN_OR_RETURN(auto file, files_->Open(path));
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t bytes, file->Size());
+    file.reset();
     findings_->bytes_cut += bytes;
     if (i - 1 == at && inspection.header_good) {
       findings_->bytes_cut -= inspection.end_position;
       EVENTLOG_RETURN_IF_ERROR(Cut(segments[at], inspection.end_position));
       break;
     }
-    file.reset();
     files_->Forget(path);
     EVENTLOG_RETURN_IF_ERROR(file_system_->Remove(path));
   }
@@ -237,8 +238,9 @@ absl::Status SegmentRepair::Rewrite(const SegmentName& segment, int64_t end_offs
   EVENTLOG_RETURN_IF_ERROR(CopyGoodBatches(file.get(), &draft, &next_offset));
   EVENTLOG_RETURN_IF_ERROR(WriteGap(&draft, next_offset, end_offset));
   next_offset = std::max(next_offset, end_offset);
-  EVENTLOG_RETURN_IF_ERROR(PutInPlace(file_system_, &draft));
+  file.reset();
   files_->Forget(path);
+  EVENTLOG_RETURN_IF_ERROR(PutInPlace(file_system_, &draft));
   findings_->notes.push_back(
       fmt::format("{}: damaged ranges were left out (first one at byte {}, offset {})", path,
                   inspection->end_position, inspection->next_offset));
