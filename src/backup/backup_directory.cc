@@ -17,7 +17,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::string_view kOsMetadataFiles[] = {".DS_Store", "desktop.ini"};
+constexpr std::string_view kOsMetadataFiles[] = {".DS_Store", "Thumbs.db", "desktop.ini"};
 
 template <typename Names>
 bool IsAmong(std::string_view name, const Names& names) {

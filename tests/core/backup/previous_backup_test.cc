@@ -262,12 +262,12 @@ TEST_CASE("a backup of an unchanged log writes no segment", "[backup]") {
   CHECK(fixture.TakeSegmentWrites() == 1);
 }
 
-TEST_CASE("Backup tolerates .DS_Store and desktop.ini in the target but rejects other files",
+TEST_CASE("Backup tolerates the files of Finder and Explorer in the target but rejects others",
           "[backup]") {
   BackedUpLog fixture;
   const std::string directory = GENERATE("copy/", "copy/segments/", "copy/segments/1-0/");
-  fixture.Touch(directory + ".DS_Store");
-  fixture.Touch(directory + "desktop.ini");
+  for (const char* name : {".DS_Store", "Thumbs.db", "desktop.ini"})
+    fixture.Touch(directory + name);
   REQUIRE(fixture.BackUp().ok());
   CHECK(fixture.files()->List(".")->size() == 2);
   fixture.Touch(directory + "saved.log");
