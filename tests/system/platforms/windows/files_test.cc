@@ -44,6 +44,31 @@ TEST_CASE("a path that is not UTF-8 is rejected as such", "[windows]") {
   CHECK_THAT(opened.ToString(), Catch::Contains("not valid UTF-8"));
 }
 
+TEST_CASE("the name of a device is rejected as a log's directory", "[windows]") {
+  const std::string name = GENERATE("NUL", "CON", "aux");
+  const OpenMode mode = GENERATE(OpenMode::kCreateIfMissing, OpenMode::kExisting);
+  const absl::Status opened = Log::Open({.directory = name, .open_mode = mode}).status();
+  CHECK_THAT(opened.ToString(), Catch::Contains(name + ": Windows reserves this name"));
+}
+
+TEST_CASE("a log's directory can be renamed once its guests and readers are closed", "[windows]") {
+  const test::TempDir parent;
+  const std::string directory = parent / "log";
+  Log owner = test::OpenLog({.directory = directory, .shared = true});
+  REQUIRE(owner.OpenTopic("t")->Append({.value = "v"}).ok());
+  Log guest = test::OpenLog({.directory = directory, .shared = true});
+  Log reader = test::OpenLog({.directory = directory, .open_mode = OpenMode::kReadOnly});
+  for (Log* log : {&reader, &guest, &owner}) {
+    CHECK(test::ReadTopic(log, "t").size() == 1);
+    REQUIRE(log->Close().ok());
+  }
+  // Wine would rename it regardless, so check that no other handle exists.
+  for (const std::string& path : {directory, directory + "/journal/00000000.journal"}) {
+    CHECK(OpenHandle(path, GENERIC_READ, {.sharing = 0}).get() >= 0);
+  }
+  CHECK(files->Rename(directory, parent / "moved").ok());
+}
+
 TEST_CASE("AbsolutePath returns forward slashes, and a drive as the root", "[windows]") {
   CHECK(AbsolutePath(R"(C:\data\..\shop\)") == "C:/shop");
   CHECK(AbsolutePath(R"(\\?\C:\shop)") == "C:/shop");
