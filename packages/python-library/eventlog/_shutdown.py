@@ -16,6 +16,9 @@ from eventlog._per_process import PerProcess
 from eventlog._waiting import monotonic
 
 _REPEAT_SECONDS = 1.0  # jobs get this long after a second SIGTERM, because some supervisors send two at once
+_STOP_SIGNALS = [signal.SIGTERM]
+if sys.platform == "win32":  # another process cannot send SIGTERM, so supervisors send Ctrl-Break
+    _STOP_SIGNALS.append(signal.SIGBREAK)
 
 
 class Stoppable(Protocol):
@@ -44,13 +47,14 @@ class Shutdown:
     @contextmanager
     def at_sigterm(self) -> Iterator[None]:
         """Only for the main thread."""
-        before = signal.getsignal(signal.SIGTERM)
-        handler = Handler(self, signal.SIG_DFL if before is None else before)
+        handlers = {number: Handler(self, signal.getsignal(number) or signal.SIG_DFL) for number in _STOP_SIGNALS}
         try:
-            signal.signal(signal.SIGTERM, handler)
+            for number, handler in handlers.items():
+                signal.signal(number, handler)
             yield
         finally:
-            signal.signal(signal.SIGTERM, handler.before)
+            for number, handler in handlers.items():
+                signal.signal(number, handler.before)
             self.is_requested, self._deadline = False, math.inf
 
     def request(self) -> None:

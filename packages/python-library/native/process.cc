@@ -4,7 +4,6 @@
 
 #include <array>
 #include <atomic>
-#include <csignal>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -26,7 +25,7 @@ struct CrashNote {
 std::array<CrashNote, 256> crash_notes;
 std::atomic<pid_t> crash_notes_pid = 0;  // a forked child does not report its parent's notes
 
-void WriteCrashNotes(int number) {
+void WriteCrashNotes() {
   constexpr std::string_view kHead = "eventlog: the process crashed while it was running ";
   for (const CrashNote& note : crash_notes) {
     if (note.size == 0 || crash_notes_pid != getpid()) continue;
@@ -34,8 +33,6 @@ void WriteCrashNotes(int number) {
     std::ignore = write(STDERR_FILENO, note.text.data(), static_cast<unsigned>(note.size));
     std::ignore = write(STDERR_FILENO, "\n", 1);
   }
-  std::ignore = std::signal(number, SIG_DFL);
-  std::ignore = std::raise(number);
 }
 
 void RemoveCrashNote(std::size_t index) {

@@ -7,9 +7,9 @@ namespace eventlog::python {
 int DuplicateDescriptor(int fd);
 void CloseDescriptor(int fd);
 
-// Installs the handler for the signals of a crash. Leaves existing handlers alone, because some
-// runtimes recover from these signals.
-void HandleCrashes(void (*handler)(int));
+// Calls `report`, which must be async-signal-safe, before the process dies of a crash. Leaves
+// existing signal handlers alone, because some runtimes recover from these signals.
+void HandleCrashes(void (*report)());
 
 // Kills the process group that this process leads when its parent exits, or on Linux already when
 // the thread that forked it does.

@@ -15,4 +15,4 @@ cp "$3" "$packages/eventlog"
 python() { : | PYTHONDONTWRITEBYTECODE=1 PYTHONUTF8=1 "$wine" "$folder/python.exe" "$@" 2>&1 | cat; }
 python -m eventlog.selftest
 mapfile -t skipped < <(sed '/^#/d; s/^/--deselect=/' "$here/skipped_python_tests.txt")
-python -m pytest -q "${skipped[@]}" "${@:4}" test_{asyncio,consumers,job_refs,jobs,schedules,tasks,topics}.py
+python -m pytest -q "${skipped[@]}" "${@:4}" test_{asyncio,consumers,job_refs,jobs,schedules,tasks,topics,windows}.py
