@@ -8,7 +8,7 @@ import threading
 import weakref
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, NoReturn, Protocol
 
 from eventlog import _core
 from eventlog._errors import Error, closed, forked, in_python, logger
@@ -139,6 +139,9 @@ class Sessions:
         self._reopener = _Reopener(reopen)
         self._session = PerProcess(self._reopener, first)
         self.current = self._session.get
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a log and its topics and queues cannot be pickled: call eventlog.open in the other process")
 
     @property
     def is_closed(self) -> bool:

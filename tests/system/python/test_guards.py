@@ -91,7 +91,7 @@ WRONG = [
     (ValueError, "repair cannot be combined", "eventlog.open(directory, mode='read', repair='skip')"),
     (ValueError, "valid directory name", "eventlog.open(f'{directory}\\0')"),
     (TypeError, "pickle", "pickle.dumps(users.latest('ann'))"),
-    (TypeError, "pickle", "pickle.dumps(users)"),
+    (TypeError, "call eventlog.open in the other process", "pickle.dumps(users)"),
 ]
 
 
