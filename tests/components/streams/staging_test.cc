@@ -307,7 +307,7 @@ TEST_CASE("a promoted follower writes the staged results of its leader exactly o
 
 TEST_CASE("a guest of a shared log writes staged results exactly once, also across a failover") {
   // The owner closes the log as soon as this topic has a record. "none" never has one.
-  const Text watched = GENERATE(kStaging, "out", "none");
+  const Text watched = GENERATE(as<Text>(), kStaging, "out", "none");
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   const TempDir directory;
   const LogOptions options = WithSmallWrites({.directory = directory / "log", .shared = true});
