@@ -266,13 +266,12 @@ TEST_CASE("an idle guest or reader closes deleted segments to free their space",
 TEST_CASE("Close closes the directory and all its files while handles still exist", "[shared]") {
   TwoProcesses two;
   const TempDir alone;
-  Log reader = OpenLog({.directory = two.place.directory(), .open_mode = OpenMode::kReadOnly});
   Log exclusive = OpenLog({.directory = alone / "log"});
   const Topic topics[] = {Must(two.log.OpenTopic("t")), Must(exclusive.OpenTopic("t"))};
   for (const Topic& topic : topics) Must(topic.Append({.value = "v"}));
   CHECK(ReadTopic(&two.log, "t").size() == 1);
-  Must(reader.RunMaintenance());
-  CHECK(ReadTopic(&reader, "t").size() == 1);
+  Log reader = OpenLog({.directory = two.place.directory(), .open_mode = OpenMode::kReadOnly});
+  CHECK(Eventually([&] { return ReadTopic(&reader, "t").size() == 1; }));
   two.FailOverIfSuccessor();
 
   for (Log* log : {&reader, &exclusive, &two.log, &two.other}) Must(log->Close());

@@ -132,7 +132,10 @@ TEST_CASE("an owner with few descriptors serves every guest that it admits", "[s
   owner.Begin();
   std::list<Log> guests;
   absl::StatusOr<Log> opened;
-  while ((opened = Log::Open(place.options())).ok()) guests.push_back(*std::move(opened));
+  const Times slow_disk = {.report_unresponsive = absl::Seconds(25)};  // limits the wait for a line
+  while ((opened = internal::multiprocess::OpenShared(place.options(), slow_disk)).ok()) {
+    guests.push_back(*std::move(opened));
+  }
   CHECK(absl::IsResourceExhausted(opened.status()));
   CHECK_THAT(opened.status().ToString(),
              Catch::Contains(owner.name()) && Catch::Contains("ulimit -n"));
