@@ -11,12 +11,19 @@ foreach(file IN LISTS files)
 endforeach()
 
 add_subdirectory(native)
+
+# eventlog_python_module_for(<target> <file> <interpreter>)
+function(eventlog_python_module_for target file python)
+  execute_process(OUTPUT_VARIABLE folders COMMAND_ERROR_IS_FATAL ANY COMMAND ${python} -c "
+import nanobind, sysconfig
+print(sysconfig.get_path('include'), *nanobind.__path__, sep=';', end='')")
+  eventlog_python_module(${target} ${file} ${folders})
+endfunction()
+
 add_custom_target(eventlog_python)
 foreach(python IN LISTS EVENTLOG_PYTHON)
-  execute_process(OUTPUT_VARIABLE found COMMAND_ERROR_IS_FATAL ANY COMMAND ${python} -c "
-import nanobind, sysconfig as s
-print(s.get_config_var('SOABI'), s.get_path('include'), *nanobind.__path__, sep=';', end='')")
-  list(POP_FRONT found abi headers nanobind)
-  eventlog_python_module(${abi} ${package}/_core.${abi}.so ${headers} ${nanobind})
+  execute_process(OUTPUT_VARIABLE abi COMMAND_ERROR_IS_FATAL ANY COMMAND ${python} -c
+    "import sysconfig; print(sysconfig.get_config_var('SOABI'), end='')")
+  eventlog_python_module_for(${abi} ${package}/_core.${abi}.so ${python})
   add_dependencies(eventlog_python ${abi})
 endforeach()

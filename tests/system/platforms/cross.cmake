@@ -1,5 +1,8 @@
 # CMAKE_PROJECT_eventlog_INCLUDE of the cross builds in ports.sh: provides the dependencies.
 include(${PROJECT_SOURCE_DIR}/packages/cross.cmake)
+set(EVENTLOG_EXTRA_TESTS connect event_store replication streams testing)
+list(TRANSFORM EVENTLOG_EXTRA_TESTS PREPEND components/)
+list(APPEND EVENTLOG_EXTRA_TESTS system/scenario)
 if(WIN32)
   include(${CMAKE_CURRENT_LIST_DIR}/windows/tests.cmake)
 endif()

@@ -29,18 +29,18 @@ test_musl() {
   local target
   target=$(uname -m)-linux-musl
   configure_port "$target" Linux
-  build_port "$ports/$target" core_tests selftest eventlog_{connect,replication,streams}
+  build_port "$ports/$target" core_tests selftest
   run_ctest "$ports/$target"
   exchange_logs "$ports/$target/bin/selftest"
 }
 
-# check_imports <Mach-O file>...: fails if one imports a symbol that macos_imports.txt does not list.
+# check_imports <Mach-O file>...: fails if one imports a symbol that macos/imports.txt does not list.
 check_imports() {
   local imports
   imports=$(llvm-nm-19 --undefined-only --just-symbol-name "$@" | grep '^_' | grep -v '^__*Py' |
     sed 's/^_//; s/\$.*//' | sort -u)
-  grep -vxFf <(grep -v '^#' "$platforms/macos_imports.txt" | tr ' ' '\n') <<<"$imports" || return 0
-  echo "dev: check these symbols against Apple's documentation, and add them to macos_imports.txt" >&2
+  grep -vxFf <(grep -v '^#' "$platforms/macos/imports.txt" | tr ' ' '\n') <<<"$imports" || return 0
+  echo "dev: check these symbols against Apple's documentation, and add them to macos/imports.txt" >&2
   return 1
 }
 
@@ -56,11 +56,13 @@ link_macos() {
 simulate_macos() {
   local program status=0
   need_base
+  with_pythons release 'build-python*'
   build_preset release simulated_macos
   for program in build/simulated_macos/*_tests; do
-    run_tests "$platforms/linux_only_tests.txt" "$program" || status=1
+    run_tests "$platforms/macos/skipped_tests.txt" "$program" || status=1
   done
   exchange_logs build/simulated_macos/macos_selftest
+  "$platforms/macos/python_tests.sh" "$PWD/build-python/bin/python" build/simulated_macos/_core.so
   return $status
 }
 
@@ -82,13 +84,20 @@ test_windows() {
   local folder=$ports/x86_64-windows-gnu program status=0
   need_wine
   configure_port "${folder##*/}" Windows -DCMAKE_CROSSCOMPILING_EMULATOR="$wine"
-  build_port "$folder" core_tests selftest module eventlog_{connect,replication,streams}
+  build_port "$folder" core_tests selftest module
   for program in "$folder"/tests/*_tests.exe; do
     run_tests "$platforms/windows/skipped_tests.txt" "$wine" "$program" || status=1
   done
   exchange_logs "$wine" "$folder/bin/selftest.exe"
   "$platforms/windows/python_tests.sh" "$wine" "$ports/python-Windows-3.11" "$folder/_core.pyd"
   return $status
+}
+
+test_mingw() {
+  # shellcheck disable=SC2086
+  need $build_tools dpkg-dev
+  need_wine
+  JOBS=$jobs "$platforms/windows/gcc.sh" "$ports/mingw" "$wine"
 }
 
 # test_wheels <folder>: tests the wheels for musl, macOS and Windows as far as they can run here.

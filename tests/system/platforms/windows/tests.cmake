@@ -1,6 +1,5 @@
 # Part of cross.cmake: selects the tests that are built for Windows.
-set(EVENTLOG_EXTRA_TESTS system/scenario components/event_store
-  system/platforms/windows)
+list(APPEND EVENTLOG_EXTRA_TESTS system/platforms/windows)
 # These test the POSIX layer, or need it throughout.
 set(EVENTLOG_EXCLUDED_TESTS
   absolute_path_test.cc closed_streams_test.cc concurrent_backup_test.cc

@@ -21,6 +21,8 @@
 
 #include <vector>
 
+#include "sync_hook.h"
+
 enum { F_PREALLOCATE = 9000, F_FULLFSYNC, F_BARRIERFSYNC, F_ALLOCATEALL, F_PEOFPOSMODE };
 enum { SOL_LOCAL, LOCAL_PEERPID, MNT_LOCAL, SYNC_VOLUME_FULLSYNC, SYNC_VOLUME_WAIT };
 enum { RENAME_SWAP = RENAME_EXCHANGE };
@@ -38,8 +40,14 @@ inline int Fail(int error) {
   return -1;
 }
 
+inline int Fsync(int fd, Sync kind = Sync::kPlain) {
+  const int error = on_sync ? on_sync(kind) : 0;
+  return error == 0 ? fsync(fd) : Fail(error);
+}
+
 inline int Fcntl(int fd, int command) {
-  return command == F_FULLFSYNC || command == F_BARRIERFSYNC ? fsync(fd) : Fail(ENOTTY);
+  if (command == F_FULLFSYNC) return Fsync(fd, Sync::kFull);
+  return command == F_BARRIERFSYNC ? Fsync(fd, Sync::kBarrier) : Fail(ENOTTY);
 }
 inline int Fcntl(int fd, int /*command*/, fstore_t* request) {  // does not change the file's size
   return fallocate(fd, FALLOC_FL_KEEP_SIZE, lseek(fd, 0, SEEK_END), request->fst_length);
@@ -140,6 +148,7 @@ inline int os_sync_wake_by_address_all(void* address, size_t, uint32_t) {
 #define connect simulated::Connect
 #define fcntl simulated::Fcntl
 #define fstatfs simulated::DescribeVolume
+#define fsync simulated::Fsync
 #define getsockopt simulated::PeerProcess
 #define lseek simulated::Seek
 #define poll simulated::Poll
