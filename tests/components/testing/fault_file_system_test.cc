@@ -2,6 +2,8 @@
 
 #include <signal.h>
 
+#include <cerrno>
+#include <cstring>
 #include <map>
 #include <set>
 
@@ -86,7 +88,8 @@ TEST_CASE("each injected fault produces the same error as a real file system", "
     faulty.FailNext("WriteAt", fault);
     return Write(file.get(), 0, "x");
   };
-  CHECK(error_of(Fault::kIoError).ToString() == "INTERNAL: WriteAt /a: Input/output error");
+  CHECK(error_of(Fault::kIoError).ToString() ==
+        std::string("INTERNAL: WriteAt /a: ") + std::strerror(EIO));
   CHECK(absl::IsResourceExhausted(error_of(Fault::kDiskFull)));
   CHECK(ReasonOf(error_of(Fault::kDiskFull)) == ErrorReason::kDiskFull);
   CHECK(absl::IsResourceExhausted(error_of(Fault::kTooManyOpenFiles)));
