@@ -105,6 +105,7 @@ class WindowsFileSystem final : public FileSystem {
 
   absl::Status CreateDirectory(const std::string& given) override {
     const std::string path = Resolve(given);
+    EVENTLOG_RETURN_IF_ERROR(CheckNotDevice(path));
     const std::wstring native = NativePath(path);
     const DWORD error = ErrorOf(CreateDirectoryW(native.c_str(), PrivateAccess()));
     const bool is_root = error == ERROR_ACCESS_DENIED && IsDirectory(path);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "fmt/format.h"
 #include "io/durable_file.h"
 #include "os/windows/errors.h"
 #include "os/windows/paths.h"
@@ -14,13 +13,6 @@ namespace eventlog::inline v1::internal {
 namespace {
 
 DWORD AttributesOf(const std::string& path) { return GetFileAttributesW(NativePath(path).c_str()); }
-
-// Windows resolves names such as NUL and aux.log to \\.\NUL and \\.\aux.
-bool IsDeviceName(const std::string& path) {
-  constexpr std::wstring_view kPrefix = LR"(\\.\)";
-  const std::wstring native = NativePath(path);
-  return native.starts_with(kPrefix) && native.find_first_of(L":\\", kPrefix.size()) == native.npos;
-}
 
 absl::StatusOr<OwnedDescriptor> OpenWithRetries(const std::string& path, DWORD access,
                                                 HandleOptions options) {
@@ -69,7 +61,7 @@ bool IsDirectory(const std::string& path) {
 }
 
 absl::Status CheckIsDirectory(std::string_view call, const std::string& path) {
-  if (IsDeviceName(path)) return PathError(ERROR_DIRECTORY, call, path);
+  EVENTLOG_RETURN_IF_ERROR(CheckNotDevice(path));
   const std::wstring native = NativePath(path);
   const DWORD attributes = GetFileAttributesW(native.c_str());
   if (attributes == INVALID_FILE_ATTRIBUTES) return PathError(GetLastError(), call, path);
@@ -78,10 +70,6 @@ absl::Status CheckIsDirectory(std::string_view call, const std::string& path) {
 }
 
 absl::Status PathError(DWORD error, std::string_view call, const std::string& path) {
-  if (error != ERROR_SUCCESS && IsDeviceName(path)) {
-    return absl::InvalidArgumentError(
-        fmt::format("{} {}: Windows reserves this name for a device", call, path));
-  }
   if (error != ERROR_PATH_NOT_FOUND) return WindowsError(error, call, path);
   std::string below = path;
   std::string above = ParentDirectory(path);

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::wstring_view kNativePrefix = LR"(\\?\)";
 constexpr std::wstring_view kNativeSharePrefix = LR"(\\?\UNC\)";
+constexpr std::wstring_view kDevicePrefix = LR"(\\.\)";
 constexpr DWORD kMaxPathUnits = 32768;
 
 // The inverse of NativePath. The result has forward slashes, and none at its end: "C:" is a root.
@@ -52,9 +53,19 @@ std::wstring NativePath(const std::string& path) {
     full.resize(GetFullPathNameW(wide.c_str(), room, full.data(), nullptr));
   }
   while (full.ends_with(L'\\') && !full.ends_with(L":\\")) full.pop_back();
-  if (full.empty() || full.starts_with(kNativePrefix) || full.starts_with(LR"(\\.\)")) return full;
+  if (full.empty() || full.starts_with(kNativePrefix) || full.starts_with(kDevicePrefix)) {
+    return full;
+  }
   return full.starts_with(LR"(\\)") ? std::wstring(kNativeSharePrefix) + full.substr(2)
                                     : std::wstring(kNativePrefix) + full;
+}
+
+absl::Status CheckNotDevice(const std::string& path) {
+  const std::wstring native = NativePath(path);
+  const bool is_device = native.starts_with(kDevicePrefix) &&
+                         native.find_first_of(LR"(:\)", kDevicePrefix.size()) == std::wstring::npos;
+  if (!is_device) return absl::OkStatus();
+  return absl::InvalidArgumentError(path + ": Windows reserves this name for a device");
 }
 
 std::string AbsolutePath(const std::string& path) {
