@@ -26,6 +26,10 @@ std::optional<KeyTable> ReadSealedKeys(const Partition& partition, int64_t begin
   return keys;
 }
 
+int64_t SealedEnd(const WrittenPartition& written) {
+  return written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
+}
+
 }  // namespace
 
 void Partition::PublishWritten(const WrittenPartition& written) {
@@ -47,8 +51,7 @@ void Partition::PublishWritten(const WrittenPartition& written) {
   if (written.recovered_upto.has_value()) {  // recovery may have truncated and rewritten a file
     for (const auto& segment : segments()) segment->DropLocator();
   }
-  const int64_t sealed_end =
-      written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
+  const int64_t sealed_end = SealedEnd(written);
   // Segment reads return only whole batches. If a sealed batch extends past written.end_offset, its
   // visible records must therefore stay in the tail.
   const bool publishes_all_sealed = written.end_offset >= sealed_end;
