@@ -31,7 +31,7 @@ elseif(WIN32)
     message(FATAL_ERROR "eventlog on Windows needs the 64-bit GCC or clang of MinGW-w64, for "
                         "example from MSYS2. MSVC and clang-cl are not supported.")
   endif()
-  set(eventlog_system_libraries advapi32 api-ms-win-core-synch-l1-2-0 bcrypt ws2_32)
+  set(eventlog_system_libraries advapi32 bcrypt synchronization ws2_32)
 endif()
 
 # eventlog_require_linux(<option>...): fails if one of the options is set on another system.

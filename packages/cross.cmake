@@ -29,3 +29,9 @@ function(eventlog_cross_module target folder python)
   endif()
   eventlog_python_module(${target} ${file} ${headers} ${TOOLS}/nanobind/nanobind ${ARGN})
 endfunction()
+
+if(WIN32)
+  # zig lacks this import library of MinGW-w64, and has one named after the DLL instead.
+  add_library(synchronization INTERFACE IMPORTED GLOBAL)
+  set_target_properties(synchronization PROPERTIES IMPORTED_LIBNAME api-ms-win-core-synch-l1-2-0)
+endif()
