@@ -7,9 +7,12 @@ mkdir -p "$1"
 folder=$(realpath "$1") wine=$2
 cd "$(dirname "$(readlink -f "$0")")/../../../.."
 prefix=$folder/prefix triple=x86_64-w64-mingw32
-export CMAKE_BUILD_PARALLEL_LEVEL=${JOBS:-$(nproc)} WINEPATH="$prefix/bin;$folder/compiler/$triple/lib"
+export CMAKE_BUILD_PARALLEL_LEVEL=${JOBS:-$(nproc)}
+export WINEPATH="$prefix/bin;$folder/compiler/$triple/lib;$folder/runtime/Library/bin"
 
 [ -d "$folder/compiler/bin" ] || micromamba create -y -q -c conda-forge -p "$folder/compiler" gxx_impl_win-64
+[ -d "$folder/runtime/Library" ] ||
+  micromamba create -y -q -c conda-forge -p "$folder/runtime" --platform win-64 --no-deps libwinpthread
 [ -d "$folder/newest" ] || packages/debian_libraries "$folder/newest" "" abseil sid
 [ -d "$folder/stable" ] || packages/debian_libraries "$folder/stable" "" "fmtlib lz4 xxhash" trixie
 
@@ -26,9 +29,10 @@ build() {
 
 build abseil "$folder/newest/abseil" -DBUILD_SHARED_LIBS=ON -DCMAKE_CXX_STANDARD=17
 build fmt "$folder/stable/fmtlib" -DFMT_DOC=OFF -DFMT_TEST=OFF
-build lz4 "$folder/stable/lz4/build/cmake" -DLZ4_BUILD_CLI=OFF
 build xxhash "$folder/stable/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF
-build eventlog .
+# Debian's LZ4 uses that xxHash instead of its own copy.
+build lz4 "$folder/stable/lz4/build/cmake" -DLZ4_BUILD_CLI=OFF -DCMAKE_C_FLAGS="-I$prefix/include -L$prefix/lib"
+build eventlog . -DEVENTLOG_UNITY=ON
 build user tests/system/cmake_package/no_exceptions
 
 rm -rf "$folder/logs"
