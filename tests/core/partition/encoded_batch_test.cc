@@ -76,6 +76,24 @@ TEST_CASE("a Kafka client's batch is stored in append order with its bytes and p
   CHECK(fixture.Recovered(0, config) == all);
 }
 
+TEST_CASE("a Kafka client's batch rolls a segment that is full or old", "[partition]") {
+  PartitionConfig config = PartitionFixture::Config(
+      GENERATE(Acknowledgement::kDisk, Acknowledgement::kProcess, Acknowledgement::kMemory));
+  config.has_keys = GENERATE(false, true);
+  config.segment_bytes = 1000;
+  PartitionFixture fixture;
+  const auto partition = fixture.Make(0, config);
+  const ClientsBatch large({std::string(600, 'v')});
+  const ClientsBatch small({"v"});
+  CHECK(partition->AppendEncoded(large.batch(0), fixture.time.Now()).value() == 0);
+  CHECK(partition->AppendEncoded(large.batch(1), fixture.time.Now()).value() == 1);
+  CHECK(partition->segments().size() == 2);
+  fixture.clock.Advance(absl::Hours(8 * 24));
+  CHECK(partition->AppendEncoded(small.batch(2), fixture.time.Now()).value() == 2);
+  CHECK(partition->segments().size() == 3);
+  CHECK(PartitionFixture::Read(partition.get()).size() == 3);
+}
+
 TEST_CASE("a Kafka client's batch is acknowledged only after its fsync", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
