@@ -98,6 +98,7 @@ class Journal {
   void Close() { files_.Close(); }
   // See JournalFiles::ReleaseReserve. The next Start recreates the reserve file.
   bool ReleaseReserve() { return files_.ReleaseReserve(); }
+  bool CloseOtherFile() { return files_.CloseOtherFile(); }
 
   // Registers `members` for group commit, and blocks until `done` returns true. The calling thread
   // writes groups itself whenever no other thread is the leader. If `sync` is set, the groups are

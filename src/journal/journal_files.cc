@@ -33,6 +33,7 @@ JournalFiles::JournalFiles(FileSystem* file_system, std::string log_directory, i
     : file_system_(file_system), log_directory_(std::move(log_directory)), max_bytes_(max_bytes) {}
 
 absl::Status JournalFiles::Open(const Uuid& log_id) {
+  MutexLock making(&make_mutex_);
   Close();
   log_id_ = log_id;
   // Sync the directory first. A previous process that crashed or failed to sync it may have left
@@ -236,7 +237,7 @@ absl::Status JournalFiles::FindNext(int64_t bytes) {
   {
     MutexLock lock(&mutex_);
     JournalFile* const free = FindFree(bytes);
-    next_ = free != nullptr && !free->is_stale ? free : nullptr;
+    next_ = free != nullptr && !free->is_stale && free->file != nullptr ? free : nullptr;
     if (next_ != nullptr) return absl::OkStatus();
   }
   MutexLock making(&make_mutex_);
@@ -250,9 +251,34 @@ absl::Status JournalFiles::FindNext(int64_t bytes) {
   if (next == nullptr) {
     EVENTLOG_ASSIGN_OR_RETURN(next, AddFile(file_bytes));
   }
+  EVENTLOG_RETURN_IF_ERROR(OpenAgain(next));
   EVENTLOG_RETURN_IF_ERROR(Erase(next));
   MutexLock lock(&mutex_);
   next_ = next;
+  return absl::OkStatus();
+}
+
+bool JournalFiles::CloseOtherFile() {
+  if (!make_mutex_.TryLock()) return false;
+  std::unique_ptr<File> closed;
+  {
+    MutexLock lock(&mutex_);
+    for (const auto& file : files_) {
+      if (closed == nullptr && file.get() != current_ && file.get() != next_)
+        closed.swap(file->file);
+    }
+  }
+  make_mutex_.Unlock();
+  return closed != nullptr;
+}
+
+absl::Status JournalFiles::OpenAgain(JournalFile* file) {
+  if (file->file != nullptr) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(auto opened,
+                            file_system_->OpenFile(JournalPath(log_directory_, file->number),
+                                                   FileSystem::Open::kExisting));
+  MutexLock lock(&mutex_);
+  file->file = std::move(opened);
   return absl::OkStatus();
 }
 
@@ -263,6 +289,7 @@ absl::Status JournalFiles::Erase(JournalFile* file) {
     if (!file->is_stale || !IsFree(*file)) return absl::OkStatus();
     used_bytes = file->used_bytes;
   }
+  EVENTLOG_RETURN_IF_ERROR(OpenAgain(file));
   EVENTLOG_RETURN_IF_ERROR(EraseContents(file->file.get(), used_bytes));
   MutexLock lock(&mutex_);
   file->used_bytes = 0;

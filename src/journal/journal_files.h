@@ -90,6 +90,9 @@ class JournalFiles {
   // the checkpoint that follows MarkStale. ResourceExhausted (kDiskFull): a marked file is still in
   // use.
   absl::Status EraseStale();
+  // Any thread: closes one file other than the current one, to free its descriptor. It is opened
+  // again when it is needed. Returns false if none can be closed now.
+  bool CloseOtherFile();
   // Any thread: returns the number of journal bytes that no checkpoint covers yet.
   int64_t live_bytes() const { return live_bytes_.load(std::memory_order_relaxed); }
 
@@ -97,7 +100,7 @@ class JournalFiles {
   struct JournalFile {
     uint64_t number = 0;
     int64_t bytes = 0;
-    std::unique_ptr<File> file;
+    std::unique_ptr<File> file;  // null after CloseOtherFile
     uint64_t last_sequence = 0;  // sequence number of its last group; 0 if the file is free
     int64_t used_bytes = 0;      // the rest of the file has only zeros
     bool is_stale = false;
@@ -115,6 +118,7 @@ class JournalFiles {
   std::vector<std::unique_ptr<JournalFile>> TakeSurplus() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Sets next_ to a file with room for `bytes`.
   absl::Status FindNext(int64_t bytes);
+  absl::Status OpenAgain(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
   // Zeroes the file if it is marked for erasure and is free.
   absl::Status Erase(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
   // Reserves `bytes` in the current file by aligning position_ for the next group. Returns false if

@@ -6,11 +6,14 @@
 
 namespace eventlog::inline v1::internal::multiprocess {
 
-absl::Status CheckFreeDescriptors(int count) {
-  if (HasFreeDescriptors(count)) return absl::OkStatus();
+absl::Status TooFewDescriptors() {
   return absl::ResourceExhaustedError(
       fmt::format("too many open files for another connection; raise its limit of {} (ulimit -n)",
                   DescriptorLimit()));
+}
+
+absl::Status CheckFreeDescriptors(int count) {
+  return HasFreeDescriptors(count) ? absl::OkStatus() : TooFewDescriptors();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -14,7 +14,9 @@ inline constexpr int kReserveForConnections = kReserveForFiles + 3;
 // After it has admitted a guest, it must also have or be able to add this many request lines.
 inline constexpr int kReservedLines = 3;
 
-// Fails with ResourceExhausted unless this process can open `count` more descriptors.
+// Returns the ResourceExhausted error for a connection that the owner rejects.
+absl::Status TooFewDescriptors();
+// Fails with that error unless this process can open `count` more descriptors.
 absl::Status CheckFreeDescriptors(int count);
 
 }  // namespace eventlog::inline v1::internal::multiprocess

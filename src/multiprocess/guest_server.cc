@@ -185,7 +185,7 @@ void GuestServer::Handle(uint64_t id, Loop* loop) {
     changes_wake_.event.Clear();
     poller_.Arm({changes_wake_.fd}, id);
     sessions_.NoteChange();
-    if (acceptor_->TakeShortage()) FreeDescriptors(kReserveForConnections).IgnoreError();
+    if (acceptor_->TakeShortage()) HandleShortage();
     for (Channel& channel : acceptor_->TakeConnections()) {
       channel.set_max_bytes(kMaxSessionBytes);
       const uint64_t added = next_id_++;
@@ -233,7 +233,17 @@ void GuestServer::AddSession(PolledChannel channel, Hello hello) {
 absl::Status GuestServer::FreeDescriptors(int count) {
   for (;;) {
     absl::Status free = CheckFreeDescriptors(count);
-    if (free.ok() || !engine_->storage().files()->EvictOne()) return free;
+    if (free.ok()) return free;
+    if (!engine_->storage().files()->EvictOne() && !engine_->journal()->CloseOtherFile())
+      return free;
+  }
+}
+
+// Files that the log has opened since the lines were admitted may have used up the reserve. Keep
+// one line, because a process that has no descriptors at all could not replace it.
+void GuestServer::HandleShortage() {
+  while (!FreeDescriptors(kReserveForConnections).ok() && lines_.size() > 1) {
+    if (!lines_.CloseLine()) return;
   }
 }
 

@@ -72,8 +72,11 @@ class GuestServer {
   void Handle(uint64_t id, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReadHello(uint64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddSession(PolledChannel channel, Hello hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Closes cached segment files until `count` descriptors are free, or fails.
+  // Closes cached segment files and spare journal files until `count` descriptors are free, or
+  // fails.
   absl::Status FreeDescriptors(int count) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Makes room after the acceptor has rejected a connection for lack of descriptors.
+  void HandleShortage() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddLine(PolledChannel channel, const LineHello& hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Handles a line after input on it, which may have been a request.
   void Route(const Line& line, bool has_request, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

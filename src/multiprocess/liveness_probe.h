@@ -23,6 +23,8 @@ class LivenessProbe {
   // connection. Returns how long the owner has been unresponsive, counted from the first Tick after
   // its last response. Time during which this process itself was stopped is excluded.
   absl::Duration Tick();
+  // Call Tick as soon as this is ready. An open probe costs the owner a descriptor.
+  Awaited ToPoll() const { return probe_ == nullptr ? Awaited() : probe_->ToPoll(); }
   void NoteLife();
   // Returns the ID of the owner whose Greeting has arrived since the last call, or 0.
   int64_t TakeGreeter() { return std::exchange(greeter_, 0); }

@@ -6,6 +6,7 @@
 #include "base/monotonic.h"
 #include "base/process.h"
 #include "fmt/format.h"
+#include "multiprocess/descriptor_reserve.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 
@@ -15,8 +16,9 @@ absl::Status ServedLines::MakeRoom(int64_t guest, int64_t sessions, const absl::
   // Without this delay, busy guests would keep closing each other's lines.
   constexpr int64_t kMinIdleNs = 100'000'000;
   const bool is_first = !counts_.contains(guest);
-  if (!reserve.ok()) {
-    return is_first && (lines_.empty() || CloseIdleLine()) ? absl::OkStatus() : reserve;
+  if (!reserve.ok() || HasWaiters()) {
+    if (is_first && TakeTurn(guest, /*has_room=*/reserve.ok())) return absl::OkStatus();
+    return reserve.ok() ? TooFewDescriptors() : reserve;
   }
   const std::size_t most = MaxLines();
   if (lines_.size() + static_cast<std::size_t>(sessions) < most) return absl::OkStatus();
@@ -29,6 +31,33 @@ absl::Status ServedLines::MakeRoom(int64_t guest, int64_t sessions, const absl::
         "guests already use {} connections, a quarter of its limit on open files", most));
   }
   return absl::OkStatus();
+}
+
+bool ServedLines::HasWaiters() {
+  constexpr int64_t kGoneNs = 500'000'000;  // a waiting guest retries every 100 ms
+  const int64_t oldest_ns = MonotonicNs() - kGoneNs;
+  std::erase_if(waiters_, [&](const Waiter& waiter) { return waiter.asked_ns < oldest_ns; });
+  return !waiters_.empty();
+}
+
+bool ServedLines::TakeTurn(int64_t guest, bool has_room) {
+  const bool has_waiters = HasWaiters();
+  auto waiter = std::find_if(waiters_.begin(), waiters_.end(),
+                             [guest](const Waiter& each) { return each.guest == guest; });
+  const bool is_new = waiter == waiters_.end();
+  if (is_new) waiter = waiters_.insert(waiter, {guest});
+  waiter->asked_ns = MonotonicNs();
+  if (is_new ? has_waiters : waiter - waiters_.begin() >= kReservedLines) return false;
+  if (!has_room && !lines_.empty() && !CloseLine()) return false;
+  waiters_.erase(waiter);
+  return true;
+}
+
+bool ServedLines::CloseLine() {
+  if (CloseIdleLine()) return true;
+  const auto is_older = [](const auto& a, const auto& b) { return a.first < b.first; };
+  std::min_element(lines_.begin(), lines_.end(), is_older)->second->End();
+  return false;
 }
 
 bool ServedLines::CloseIdleLine() {

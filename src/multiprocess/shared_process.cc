@@ -310,7 +310,8 @@ void SharedProcess::EndSession() {
 }
 
 void SharedProcess::Wait(absl::Duration timeout) {
-  Awaited events[] = {{wake_fd_}, session_.has_value() ? session_->ToPoll() : Awaited()};
+  Awaited events[] = {
+      {wake_fd_}, session_.has_value() ? session_->ToPoll() : Awaited(), silence_.ToPoll()};
   WaitForAny(events, timeout);
   if (events[0].is_ready) wake_.Clear();
 }

@@ -72,7 +72,7 @@ class SharedProcess final : public Sharing {
   // Exchanges messages with the owner until the session ends, and returns the reason.
   absl::Status KeepSession();
   void EndSession();
-  // Sleeps until the session has I/O, the thread is woken, or the timeout expires.
+  // Sleeps until the session or the probe has I/O, the thread is woken, or the timeout expires.
   void Wait(absl::Duration timeout);
   // Runs the liveness probe, and informs waiting calls and the observer if the owner stays
   // unresponsive. `locked` is the error from the last attempt to lock the directory.

@@ -132,10 +132,7 @@ TEST_CASE("an owner with few descriptors serves every guest that it admits", "[s
   owner.Begin();
   std::list<Log> guests;
   absl::StatusOr<Log> opened;
-  const Times slow_disk = {.report_unresponsive = absl::Seconds(25)};  // limits the wait for a line
-  while ((opened = internal::multiprocess::OpenShared(place.options(), slow_disk)).ok()) {
-    guests.push_back(*std::move(opened));
-  }
+  while ((opened = Log::Open(place.options())).ok()) guests.push_back(*std::move(opened));
   CHECK(absl::IsResourceExhausted(opened.status()));
   CHECK_THAT(opened.status().ToString(),
              Catch::Contains(owner.name()) && Catch::Contains("ulimit -n"));
@@ -156,6 +153,33 @@ TEST_CASE("an owner with few descriptors serves every guest that it admits", "[s
   }
   guests.erase(std::next(guests.begin(), 5), guests.end());
   CHECK(Eventually([&] { return Log::Open(place.options()).ok(); }));
+}
+
+TEST_CASE("guests that write continuously take turns with an owner's few connections", "[shared]") {
+  const SharedLogDir place;
+  ChildWithLog owner(place.options(), [](Log* log, const ChildWithLog::Idle& idle) {
+    EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("t")->Append({.value = "v"}));
+    const ScopedLimit few(RLIMIT_NOFILE, static_cast<rlim_t>(OpenDescriptors("self") + 24));
+    return idle();
+  });
+  owner.Begin();
+  std::list<Log> guests;
+  for (auto opened = Log::Open(place.options()); opened.ok(); opened = Log::Open(place.options())) {
+    guests.push_back(*std::move(opened));
+  }
+  REQUIRE(guests.size() >= 10);
+  std::atomic<std::size_t> unserved = guests.size();
+  std::vector<std::future<absl::Status>> results;
+  for (Log& guest : guests) {
+    results.push_back(std::async(std::launch::async, [&] {
+      const absl::StatusOr<Topic> topic = guest.OpenTopic("t");
+      absl::Status status = topic.ok() ? topic->Append({.value = "v"}).status() : topic.status();
+      for (--unserved; status.ok() && unserved > 0;)
+        status = topic->Append({.value = "v"}).status();
+      return status;
+    }));
+  }
+  for (auto& result : results) Must(result.get());
 }
 
 TEST_CASE("slow tasks overlap, and each runs once", "[shared]") {
