@@ -165,7 +165,7 @@ struct ConnectorDescription {
     kRunning,    // copying records, or waiting for new ones
     kRetrying,   // the last call, or some of the records, failed; it is retrying
     kFollowing,  // the log is a follower (see Replica); the leader's connector does the work
-    kClosed,     // the connector or its log was closed
+    kClosed,     // the connector or its log was closed, or another connector replaced it
   };
   State state = State::kClosed;  // the current state
   absl::Status error = {};       // why the connector is not running
@@ -184,6 +184,9 @@ struct ConnectorDescription {
 // Thread-safe; movable while no method runs. May outlive its Log. The destructor closes it; neither
 // the destructor nor Close may be called from its task. With a manual clock it has no thread:
 // CatchUp does the work on the calling thread, and advances the clock instead of waiting.
+//
+// In a shared log, a connector loses its name if its process misses an owner failover. It then
+// resumes at the stored position, or stops with kGroupActive if another connector has taken the name.
 //
 // A log opened with OpenMode::kReadOnly supports sinks whose target stores the offsets. Such a sink
 // can run concurrently with the process that writes the log, or later.
@@ -208,8 +211,8 @@ class Connector {
   ConnectorDescription Describe() const;
   // Waits until all data that was available at the time of the call is stored at the destination.
   // Use it in tests and before a shutdown. Cuts short a retry backoff. DeadlineExceeded (kTimedOut:
-  // the message contains the last error); FailedPrecondition (kClosed; kInCallback: called from its
-  // task).
+  // the message contains the last error); FailedPrecondition (kClosed; kGroupActive: it was
+  // replaced; kInCallback: called from its task).
   [[nodiscard]] absl::Status CatchUp(absl::Duration timeout);
   // Stops the connector after its current call. Nothing is lost: the next connector with this name
   // resumes at the same position. Closing it again is OK. FailedPrecondition (kInCallback: called

@@ -85,7 +85,7 @@ struct StreamsDescription {
     kRunning,    // processing records, or waiting for new ones
     kRetrying,   // retrying after `error`; resumes automatically
     kFollowing,  // the log is a follower; the application starts when it becomes the leader
-    kStopped,    // by Close, with the log, or at a record that could not be processed: see `error`
+    kStopped,    // by Close, with the log, by another instance, or at a bad record: see `error`
   };
   // One sub-topology running on one partition.
   struct Task {
@@ -106,7 +106,8 @@ struct StreamsDescription {
 // A running streams application. Each record takes effect exactly once, even across crashes: its
 // results, its store updates and the position after it are committed together. Thread-safe. It can
 // be moved while no method runs. The destructor closes it. It may outlive its Log, and stops when
-// the log is closed.
+// the log is closed. In a shared log, it restarts from its committed state if its process misses an
+// owner failover, or stops with kGroupActive if another instance has started.
 class Streams {
  public:
   // Starts or resumes the application, and creates its internal topics. Blocks until the stores are

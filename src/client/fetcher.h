@@ -34,6 +34,12 @@ struct FetchLimits {
 // Not thread-safe.
 class PartitionFetcher : public PartitionOffsets {
  public:
+  // How the consumer has obtained its position. It needs this if it loses its group.
+  struct Origin {
+    std::optional<int64_t> start;  // the first position, from a commit or auto_offset_reset
+    bool is_sought = false;        // the application has set the position since
+  };
+
   using PartitionOffsets::PartitionOffsets;
 
   void SetIsolationLevel(IsolationLevel level) { isolation_level_ = level; }
@@ -47,6 +53,7 @@ class PartitionFetcher : public PartitionOffsets {
   std::optional<int64_t> position() const { return position_; }
   int32_t position_epoch() const { return position_epoch_; }
   void SetPosition(int64_t offset);
+  Origin& origin() { return origin_; }
   // Stops delivery before `offset`.
   void SetUntil(int64_t offset) { until_ = offset; }
   void SetPaused(bool paused) { paused_ = paused; }
@@ -99,6 +106,7 @@ class PartitionFetcher : public PartitionOffsets {
   // comes with already decoded views (StoredBatch::views), this covers the whole batch until its
   // last record is delivered.
   std::string_view left_ = {};
+  Origin origin_;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -171,7 +171,7 @@ absl::StatusOr<int64_t> ManagedTopic::Write(const ManagedWrite& write) const {
   EVENTLOG_RETURN_IF_ERROR(state_->CheckNotDeleted());
   EVENTLOG_RETURN_IF_ERROR(internal::CheckSelectors(write.unless));
   internal::WriteBatchState batch;
-  if (write.with != nullptr && write.with->size() > 0) {
+  if (write.with != nullptr && internal::HandleAccess::State(*write.with) != nullptr) {
     batch = *internal::HandleAccess::State(*write.with);
   }
   batch.BeginManaged(state_,

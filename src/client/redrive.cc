@@ -62,11 +62,10 @@ class Redriver {
       : log_(log),
         options_(options),
         letters_(std::move(letters)),
-        position_{.group = std::string(letters_.name()) + ".redrive"} {}
+        group_(std::string(letters_.name()) + ".redrive") {}
 
   absl::StatusOr<RedriveCounts> Run() {
-    const ConsumerOptions options = {.group = position_.group,
-                                     .topics = {std::string(letters_.name())}};
+    const ConsumerOptions options = {.group = group_, .topics = {std::string(letters_.name())}};
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log_->NewConsumer(options));
     EVENTLOG_ASSIGN_OR_RETURN(ends_, consumer.ListOffsets(OffsetSpec::Latest()));
     absl::StatusOr<Topic> outcomes =
@@ -76,13 +75,14 @@ class Redriver {
     ConsumerRecords records;
     do {
       EVENTLOG_RETURN_IF_ERROR(consumer.Poll(absl::ZeroDuration(), &records));
+      member_ = consumer.GroupMetadata();
       EVENTLOG_RETURN_IF_ERROR(Move(records));
     } while (!records.caught_up());
     for (const TopicPartitionOffset& end : ends_) {
       EVENTLOG_RETURN_IF_ERROR(letters_.DeleteRecords(end.partition, end.offset));
     }
     EVENTLOG_RETURN_IF_ERROR(consumer.Close());
-    const absl::Status deleted = log_->DeleteGroup(position_.group);
+    const absl::Status deleted = log_->DeleteGroup(group_);
     // The group has no offsets if the topic was empty, and is active if another redrive has begun.
     if (!absl::IsNotFound(deleted) && ReasonOf(deleted) != ErrorReason::kGroupActive) {
       EVENTLOG_RETURN_IF_ERROR(deleted);
@@ -138,7 +138,7 @@ class Redriver {
       batch.Append(letters_, same);
     }
     jobs.AppendTo(&batch);
-    batch.CommitOffsets(position_, next);
+    batch.CommitOffsets(member_, next);
     absl::Status written = log_->Write(batch, positions);
     if (written.ok()) return true;
     const std::size_t rejected = FailedIndex(written).value_or(letters.size());
@@ -185,7 +185,8 @@ class Redriver {
   Log* const log_;
   const RedriveOptions& options_;
   const Topic letters_;
-  const ConsumerGroupMetadata position_;
+  const std::string group_;  // stores the position
+  ConsumerGroupMetadata member_;
   std::optional<Topic> outcomes_;  // if the group records outcomes
   // The end offset of each partition of the dead-letter topic when the redrive started.
   std::vector<TopicPartitionOffset> ends_;

@@ -55,8 +55,9 @@ struct GuestJob {
 class ConsumerRegistration {
  public:
   virtual ~ConsumerRegistration() = default;
-  // Fails if a new owner rejected the registration after a failover, for example because another
-  // exclusive consumer has joined the group.
+  // Fails if a new owner rejected the registration after a failover. Fails with FailedPrecondition
+  // (kGroupActive) if the consumer has lost its group, which an exclusive consumer does whenever
+  // this process misses a failover.
   virtual absl::Status Check() const = 0;
   virtual void SetPartitions(std::vector<TopicPartition> partitions) = 0;
   // Tells the owner that the consumer has applied its assignment changes. Call it after

@@ -59,6 +59,8 @@ class BatchWrite {
 
  private:
   absl::Status AddRecords();
+  // Fences the write, if `member` is an exclusive consumer of a shared log.
+  absl::Status Admit(const ConsumerGroupMetadata& member);
   absl::Status AddCommit(const WriteBatchState::CommitEntry& entry);
   absl::Status AddExpectedVersions();
 
@@ -69,6 +71,7 @@ class BatchWrite {
   OffsetRecords commits_;
   Acknowledgements accepted_;
   Expectations expectations_;
+  std::vector<Fences::Admission> admissions_;
   std::vector<WritePart> parts_;  // in order: the records, the commits, accepted_
   std::size_t commits_at_ = 0;
   LogMoment now_;

@@ -69,6 +69,8 @@ class WriteBatchState {
                      absl::Span<const TopicPartitionOffset> offsets);
   void ExpectVersion(std::shared_ptr<TopicState> topic, BytesView key, int64_t version);
   void Accept(HeldRecord record);
+  // Adds a condition that is not an element.
+  void ExpectMembership(ConsumerGroupMetadata member) { members_.push_back(std::move(member)); }
   // Adds the condition of a ManagedTopic::Write, and permits the topic's records that follow it.
   void BeginManaged(std::shared_ptr<TopicState> topic, ManagedCondition condition) {
     managed_ = ManagedEntry{size(), std::move(topic), std::move(condition)};
@@ -79,6 +81,7 @@ class WriteBatchState {
   const std::vector<CommitEntry>& commits() const { return commits_; }
   const std::vector<VersionEntry>& versions() const { return versions_; }
   const std::vector<AcceptEntry>& accepts() const { return accepts_; }
+  const std::vector<ConsumerGroupMetadata>& members() const { return members_; }
   const std::optional<ManagedEntry>& managed() const { return managed_; }
   // Returns the record of one of this batch's entries. Valid until the next Append or Clear.
   ProducerRecord View(const RecordEntry& entry) const;
@@ -101,6 +104,7 @@ class WriteBatchState {
   std::vector<CommitEntry> commits_;
   std::vector<VersionEntry> versions_;
   std::vector<AcceptEntry> accepts_;
+  std::vector<ConsumerGroupMetadata> members_;
   std::optional<ManagedEntry> managed_ = std::nullopt;
   std::size_t bytes_ = 0;
 };

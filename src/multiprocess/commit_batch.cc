@@ -142,6 +142,9 @@ absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room
     const absl::Status added = AddElement(request.elements[i], &writing->batch);
     if (!added.ok()) return WithFailedIndex(added, i);
   }
+  if (request.members.has_value()) {
+    for (const auto& member : *request.members) writing->batch.ExpectMembership(member);
+  }
   BatchWrite& write =
       writing->write.emplace(engine_->local_mutations().write_environment(), writing->batch);
   EVENTLOG_RETURN_IF_ERROR(write.Prepare());

@@ -183,7 +183,7 @@ void ConsumerRegistry::Apply(const Notification& notification, const absl::Statu
   taken_report_ = std::max(taken_report_, notification.report);
   for (const ConsumerUpdate& update : notification.consumers) {
     const auto found = consumers_.find(update.id);
-    if (found == consumers_.end()) continue;
+    if (found == consumers_.end() || found->second->is_refused_.load()) continue;
     Registration* const consumer = found->second;
     consumer->state_.is_new = false;
     const bool is_change = update.change.has_value() && consumer->member_ != nullptr;
@@ -201,11 +201,33 @@ void ConsumerRegistry::Apply(const Notification& notification, const absl::Statu
 }
 
 void ConsumerRegistry::Refuse(Registration* consumer, const absl::Status& why) {
-  consumer->state_.is_new = false;
+  const bool was_new = std::exchange(consumer->state_.is_new, false);
+  if (consumer->is_refused_.load()) return;
+  // Free the group first. The consumer may rejoin it at once, and this process may become the
+  // owner.
+  if (!was_new && consumer->member_ != nullptr) consumer->member_->Evict();
   consumer->refusal_ = OwnCopy(why);
   consumer->is_refused_.store(true);
   changed_.insert(consumer->id());
   engine_->notifier()->sleepers()->Notify();
+}
+
+void ConsumerRegistry::NoteMissedFailover() {
+  MutexLock lock(&mutex_);
+  ExpireExclusiveMembers();
+}
+
+void ConsumerRegistry::ExpireExclusiveMembers() {
+  for (const auto& [id, consumer] : consumers_) {
+    const std::optional<MemberState>& member = consumer->state_.member;
+    if (consumer->state_.is_new || !member.has_value() ||
+        member->assignor != Assignor::kExclusive) {
+      continue;
+    }
+    Refuse(consumer, MakeError(ErrorReason::kGroupActive,
+                               "the consumer has lost group " + member->group +
+                                   ", because this process missed an owner failover"));
+  }
 }
 
 void ConsumerRegistry::EndSession() {
@@ -222,6 +244,7 @@ void ConsumerRegistry::Leave() {
 void ConsumerRegistry::BecomeOwner(bool keeps_partitions) {
   MutexLock lock(&mutex_);
   presence_.reset();
+  if (!keeps_partitions) ExpireExclusiveMembers();
   for (const auto& [id, consumer] : consumers_) {
     if (consumer->state_.is_new)
       Refuse(consumer, absl::UnavailableError("this process became the owner during the call"));

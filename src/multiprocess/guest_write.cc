@@ -33,6 +33,22 @@ void GuestWrite::SetRecord(std::size_t index, const TopicState& topic, ProducerR
   Set(index, WriteElements::Record{RefOfTopic(topic), record});
 }
 
+absl::Status GuestWrite::PrepareFor(Revision revision, const Fences& fences) {
+  auto& write = std::get<WriteElements>(request_);
+  for (const ConsumerGroupMetadata& member : members_) {
+    EVENTLOG_RETURN_IF_ERROR(fences.CheckNotRevoked(member));
+  }
+  for (std::size_t i = 0; i < size_; ++i) {
+    const auto* const commit = std::get_if<WriteElements::Commit>(&write.elements[i]);
+    if (commit == nullptr) continue;
+    const absl::Status allowed = fences.CheckNotRevoked(commit->group);
+    if (!allowed.ok()) return WithFailedIndex(allowed, i);
+  }
+  write.members.reset();
+  if (!members_.empty() && revision >= Revision::kFencing) write.members.emplace(members_);
+  return absl::OkStatus();
+}
+
 absl::Status GuestWrite::WithCallerIndex(const absl::Status& error) const {
   const std::optional<std::size_t> index = FailedIndex(error);
   if (!index.has_value() || *index < size_ || *index - size_ >= checked_records_.size()) {

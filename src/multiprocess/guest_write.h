@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "eventlog/record.h"
+#include "group/fences.h"
 #include "multiprocess/messages.h"
 
 namespace eventlog::inline v1::internal {
@@ -28,6 +30,10 @@ class GuestWrite {
   void SetRecord(std::size_t index, const TopicState& topic, ProducerRecord record,
                  int32_t partition);
 
+  void SetMembers(std::vector<ConsumerGroupMetadata> members) { members_ = std::move(members); }
+
+  // Fails like Fences::CheckNotRevoked. Omits the checks that the owner does not support.
+  absl::Status PrepareFor(Revision revision, const Fences& fences);
   const Request& request() const { return request_; }
   // Converts the FailedIndex of the owner's error to the index of the caller's element.
   absl::Status WithCallerIndex(const absl::Status& error) const;
@@ -35,6 +41,7 @@ class GuestWrite {
  private:
   const std::size_t size_;
   Request request_;
+  std::vector<ConsumerGroupMetadata> members_;
   // For each version check that follows the caller's elements, the index of its record.
   std::vector<std::size_t> checked_records_;
 };

@@ -9,8 +9,8 @@
 //
 // A message is encoded as its fields in declaration order. Numbers are varints, lists and strings
 // are length-prefixed, and a variant is prefixed with its index. Processes with different kProtocol
-// cannot share a log, so messages grow by Extension fields instead. An owner that understands them
-// attaches the descriptor of its ChangeTable to each Greeting.
+// cannot share a log, so messages grow by Extension fields instead, and each addition has a
+// Revision.
 //
 // A shared log starts writing a new file format only one release after the first release that can
 // read it. Processes that run the previous release can then still become the owner.
@@ -37,9 +37,21 @@ namespace eventlog::inline v1::internal::multiprocess {
 
 inline constexpr int64_t kProtocol = 1;
 
+// What an owner supports within this protocol. Each revision includes the earlier ones.
+enum class Revision {
+  kFirst = 0,
+  // The owner attaches the descriptor of its ChangeTable to each Greeting. It knows mailboxes,
+  // incremental reports, and the requests from GiveBackJob on.
+  kChangeTable = 1,
+  // The owner states its revision in the response to a LineHello, because released guests reject a
+  // longer Greeting. It knows WriteElements::members.
+  kFencing = 2,
+  kCurrent = kFencing,
+};
+
 // A trailing field of a message, which is encoded only if it is set. A guest must not set it for an
-// owner that has no ChangeTable, because that owner may predate the field. An owner sets it only in
-// response to a request that is an extension itself.
+// owner whose Revision predates the field. An owner sets it only in response to a request that is
+// an extension itself.
 template <typename T>
 struct Extension : std::optional<T> {
   using std::optional<T>::optional;
@@ -192,6 +204,7 @@ struct WriteElements {
   using Element = std::variant<Record, Commit, Version, JobRef, Managed>;
   int64_t wall_ms = 0;
   std::vector<Element> elements = {};
+  Extension<std::vector<ConsumerGroupMetadata>> members = {};  // WriteBatch::ExpectMembership
 };
 
 struct CountStored {
@@ -250,7 +263,6 @@ struct RejectJob {
   std::string dead_letter_topic = {};
   std::string reason = {};
 };
-// The remaining requests are extensions, which an owner of an earlier release rejects.
 struct GiveBackJob {
   JobRef job = {};
 };
@@ -276,8 +288,9 @@ using Request = std::variant<AppendRecords, WriteElements, CountStored, OpenTopi
 // The response to a Request. The offsets of appended records are in the connection's ReceiptPage.
 struct Response {
   absl::Status status = {};
-  std::vector<absl::Status> parts = {};        // AppendRecords
-  std::vector<int32_t> stored = {};            // CountStored; CancelJobs: their number
+  std::vector<absl::Status> parts = {};  // AppendRecords
+  // CountStored. CancelJobs: their number. LineHello: the owner's Revision.
+  std::vector<int32_t> stored = {};
   GroupDescription group = {};                 // DescribeGroup
   std::vector<EventQueue::Event> events = {};  // raised by RunMaintenance or CompactTopic
   std::vector<GuestJob> jobs = {};             // TakeJobs, together with has_more

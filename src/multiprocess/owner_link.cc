@@ -107,12 +107,15 @@ absl::Status OwnerLink::Wait::NoteOwnerEnded() {
       kMaxOwners));
 }
 
-absl::StatusOr<Reply> OwnerLink::Ask(const Request& request, std::size_t parts, Wait* wait) {
+absl::StatusOr<Reply> OwnerLink::Ask(const Request& request, std::size_t parts, Wait* wait,
+                                     Prepare prepare) {
   absl::StatusOr<Line> line = TakeLine(parts, wait);
   if (!line.ok()) return WithOutcome(line.status(), wait->has_begun_);
-  absl::StatusOr<Reply> reply = Exchange(request, line->get(), wait);
+  const absl::Status prepared = prepare((*line)->revision());
+  absl::StatusOr<Reply> reply = prepared.ok() ? Exchange(request, line->get(), wait) : prepared;
   MutexLock lock(&mutex_);
-  const bool is_usable = reply.ok() && reply->response.has_value() && (*line)->owner() == owner_.id;
+  const bool is_idle = !prepared.ok() || (reply.ok() && reply->response.has_value());
+  const bool is_usable = is_idle && (*line)->owner() == owner_.id;
   lines_.Return(is_usable ? *std::move(line) : nullptr);
   WakeQueue(/*all=*/false);
   return reply;
@@ -255,8 +258,11 @@ absl::StatusOr<OwnerLink::Line> OwnerLink::Connect(const Owner& owner, std::size
   if (!response.status.ok()) {
     return Annotate(response.status, "the owner of the log, " + NameOfPeer(*channel));
   }
-  return std::make_unique<GuestLine>(std::move(channel), std::move(memory), has_mailboxes,
-                                     owner.id);
+  const Revision revision = !response.stored.empty() ? static_cast<Revision>(response.stored[0])
+                            : owner.is_extended      ? Revision::kChangeTable
+                                                     : Revision::kFirst;
+  return std::make_unique<GuestLine>(std::move(channel), std::move(memory), has_mailboxes, owner.id,
+                                     revision);
 }
 
 bool OwnerLink::has_owner() const {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -49,7 +50,12 @@ class OwnerLink {
   // Waits until there is an owner and sends it the request, without retrying. `parts` is the
   // maximum number of partitions that the request appends to. Fails like Wait::Tick and
   // OwnerClient::CheckWritable; the error message states whether the change may have been applied.
-  absl::StatusOr<Reply> Ask(const Request& request, std::size_t parts, Wait* wait);
+  // `prepare` runs right before the request is sent, when this guest has registered its consumers
+  // with the owner. It may change the request, or return an error to prevent it from being sent.
+  using Prepare = absl::FunctionRef<absl::Status(Revision)>;
+  static absl::Status SendAsIs(Revision /*revision*/) { return absl::OkStatus(); }
+  absl::StatusOr<Reply> Ask(const Request& request, std::size_t parts, Wait* wait,
+                            Prepare prepare = SendAsIs);
   // Returns whether there is an owner that has not failed a recent liveness probe.
   bool has_owner() const;
   // Returns why no process can become the owner, or OK if no such failure is known.

@@ -12,6 +12,7 @@
 #include "engine/topic_state.h"
 #include "fmt/format.h"
 #include "multiprocess/guest_worker.h"
+#include "multiprocess/request_traits.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -70,19 +71,6 @@ absl::Status TakeResponse(const Reply& reply, absl::Span<GuestPart* const> asked
 bool IsDeletion(const Request& request) {
   return std::holds_alternative<multiprocess::DeleteTopic>(request) ||
          std::holds_alternative<multiprocess::DeleteGroup>(request);
-}
-
-// Whether the owner could not decode a request. All its other errors have a reason.
-bool IsUnknownRequest(const absl::Status& status) {
-  return absl::IsInvalidArgument(status) && ReasonOf(status) == ErrorReason::kNone;
-}
-
-absl::StatusOr<Response> ResponseOfExtension(absl::StatusOr<Reply> reply) {
-  if (reply.ok()) return *std::move(reply->response);
-  if (!IsUnknownRequest(reply.status())) return reply.status();
-  return absl::UnimplementedError(
-      "the process that owns the log runs an earlier release of eventlog, which cannot list or "
-      "cancel jobs; restart it with this release");
 }
 
 }  // namespace
@@ -150,7 +138,7 @@ absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const in
     for (std::size_t i = 0; i < records.size(); ++i) {
       write.SetRecord(i, topic, records[i], partitions[i]);
     }
-    return SendWrite(write, metadata, WaitPolicy::kForCall);
+    return SendWrite(&write, metadata, WaitPolicy::kForCall);
   }
   std::vector<std::size_t> order(records.size());
   std::iota(order.begin(), order.end(), 0);
@@ -183,11 +171,21 @@ absl::Status RemoteOwner::AppendAll(const TopicState& topic, absl::Span<const in
   return absl::OkStatus();
 }
 
-absl::StatusOr<Reply> RemoteOwner::Change(const Request& request, std::size_t parts,
-                                          WaitPolicy wait_policy) {
+absl::StatusOr<Reply> RemoteOwner::Change(const Request& request) {
+  const auto check_revision = [&request](Revision revision) {
+    if (revision >= TraitsOf(request).since) return absl::OkStatus();
+    return absl::UnimplementedError(
+        "the process that owns the log runs an earlier release of eventlog, which does not support "
+        "this call; restart it with this release");
+  };
+  return Change(request, check_revision, /*parts=*/1, WaitPolicy::kForCall);
+}
+
+absl::StatusOr<Reply> RemoteOwner::Change(const Request& request, OwnerLink::Prepare prepare,
+                                          std::size_t parts, WaitPolicy wait_policy) {
   OwnerLink::Wait wait(link_, wait_policy);
   for (bool is_repeated = false;;) {
-    EVENTLOG_ASSIGN_OR_RETURN(Reply reply, link_->Ask(request, parts, &wait));
+    EVENTLOG_ASSIGN_OR_RETURN(Reply reply, link_->Ask(request, parts, &wait, prepare));
     if (reply.response.has_value()) {
       const absl::Status& status = reply.response->status;
       if (status.ok() || (is_repeated && IsDeletion(request) && absl::IsNotFound(status))) {
@@ -247,28 +245,32 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
     write.Set(managed->element,
               WriteElements::Managed{RefOfTopic(*managed->topic), managed->condition});
   }
+  write.SetMembers(batch.members());
   return write;
 }
 
 absl::Status RemoteOwner::Write(const WriteBatchState& batch,
                                 std::vector<RecordMetadata>* metadata) {
   if (batch.size() == 0) return absl::OkStatus();
-  EVENTLOG_ASSIGN_OR_RETURN(const GuestWrite write, ElementsOf(batch));
-  return SendWrite(write, metadata, WaitPolicy::kForCall);
+  EVENTLOG_ASSIGN_OR_RETURN(GuestWrite write, ElementsOf(batch));
+  return SendWrite(&write, metadata, WaitPolicy::kForCall);
 }
 
-absl::Status RemoteOwner::SendWrite(const GuestWrite& write, std::vector<RecordMetadata>* metadata,
+absl::Status RemoteOwner::SendWrite(GuestWrite* write, std::vector<RecordMetadata>* metadata,
                                     WaitPolicy wait_policy) {
   constexpr std::size_t kOwnParts = 2;  // for the offset commits and the accepted jobs
-  const auto& [wall_ms, elements] = std::get<WriteElements>(write.request());
+  const auto& [wall_ms, elements, members] = std::get<WriteElements>(write->request());
   std::map<std::pair<int32_t, int32_t>, int64_t> next_offsets;  // by topic id and partition
   for (const WriteElements::Element& element : elements) {
     const auto* const record = std::get_if<WriteElements::Record>(&element);
     if (record != nullptr) next_offsets[{record->topic.id, record->record.partition}] = 0;
   }
+  const auto prepare = [&](Revision revision) {
+    return write->PrepareFor(revision, *engine_->memberships()->fences());
+  };
   const absl::StatusOr<Reply> reply =
-      Change(write.request(), next_offsets.size() + kOwnParts, wait_policy);
-  if (!reply.ok()) return write.WithCallerIndex(reply.status());
+      Change(write->request(), prepare, next_offsets.size() + kOwnParts, wait_policy);
+  if (!reply.ok()) return write->WithCallerIndex(reply.status());
   for (const ReceiptPart& part : reply->parts) {
     next_offsets[{part.topic_id, part.partition}] = part.first_offset;
   }
@@ -379,8 +381,8 @@ absl::Status RemoteOwner::Commit(const ConsumerGroupMetadata& member,
                                  WaitPolicy wait_policy) {
   WriteBatchState batch;
   batch.CommitOffsets(member, offsets);
-  EVENTLOG_ASSIGN_OR_RETURN(const GuestWrite write, ElementsOf(batch));
-  return SendWrite(write, nullptr, wait_policy);
+  EVENTLOG_ASSIGN_OR_RETURN(GuestWrite write, ElementsOf(batch));
+  return SendWrite(&write, nullptr, wait_policy);
 }
 
 absl::Status RemoteOwner::AlterOffsets(std::string_view group,
@@ -445,9 +447,7 @@ absl::Status RemoteOwner::GiveBack(const HeldRecord& job) {
   EVENTLOG_ASSIGN_OR_RETURN(const JobRef ref, RefOf(job));
   const absl::Status given = Change(GiveBackJob{ref}).status();
   // An owner of an earlier release counts every delivery.
-  if (IsUnknownRequest(given)) {
-    return Release(job, {.backoff_ms = 0}, absl::ZeroDuration());
-  }
+  if (absl::IsUnimplemented(given)) return Release(job, {.backoff_ms = 0}, absl::ZeroDuration());
   EVENTLOG_RETURN_IF_ERROR(given);
   consumers_->jobs()->Forget(ref);
   return absl::OkStatus();
@@ -455,10 +455,8 @@ absl::Status RemoteOwner::GiveBack(const HeldRecord& job) {
 
 absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& query,
                                                             const TopicState& topic) {
-  EVENTLOG_ASSIGN_OR_RETURN(
-      Response response,
-      ResponseOfExtension(Change(multiprocess::ListJobs{RefOfTopic(topic), query})));
-  return std::move(response.unfinished).value_or(std::vector<JobRange>());
+  EVENTLOG_ASSIGN_OR_RETURN(Reply reply, Change(multiprocess::ListJobs{RefOfTopic(topic), query}));
+  return std::move(reply.response->unfinished).value_or(std::vector<JobRange>());
 }
 
 // If a failover interrupts the request, its retry does not count the jobs that were cancelled.
@@ -468,8 +466,8 @@ absl::StatusOr<int64_t> RemoteOwner::CancelJobs(std::string_view group,
                                                 absl::Span<const NamedJob> jobs) {
   const multiprocess::CancelJobs request = {
       std::string(group), RefOfTopic(*topic), partition, {jobs.begin(), jobs.end()}};
-  EVENTLOG_ASSIGN_OR_RETURN(const Response response, ResponseOfExtension(Change(request)));
-  return response.stored.empty() ? 0 : response.stored.front();
+  EVENTLOG_ASSIGN_OR_RETURN(const Reply reply, Change(request));
+  return reply.response->stored.empty() ? 0 : reply.response->stored.front();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

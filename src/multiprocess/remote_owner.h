@@ -72,13 +72,16 @@ class RemoteOwner final : public OwnerClient {
   // Sends a request that the owner applies atomically, and retries it after a failover unless it
   // was already applied. On success the reply contains an OK response. `parts` is the maximum
   // number of partitions that the request appends to.
-  absl::StatusOr<Reply> Change(const Request& request, std::size_t parts = 1,
-                               WaitPolicy wait_policy = WaitPolicy::kForCall);
+  absl::StatusOr<Reply> Change(const Request& request, OwnerLink::Prepare prepare,
+                               std::size_t parts, WaitPolicy wait_policy);
+  // Like the above, for any request except WriteElements. Fails with Unimplemented if the owner's
+  // revision lacks it.
+  absl::StatusOr<Reply> Change(const Request& request);
   // Asks the new owner how many records of each receipt part were stored. See CountStored for the
   // special values.
   absl::StatusOr<std::vector<int32_t>> Count(const std::vector<ReceiptPart>& parts,
                                              OwnerLink::Wait* wait);
-  absl::Status SendWrite(const GuestWrite& write, std::vector<RecordMetadata>* metadata,
+  absl::Status SendWrite(GuestWrite* write, std::vector<RecordMetadata>* metadata,
                          WaitPolicy wait_policy);
   absl::StatusOr<GuestWrite> ElementsOf(const WriteBatchState& batch);
   absl::StatusOr<JobRef> RefOf(const HeldRecord& job) const;

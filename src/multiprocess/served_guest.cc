@@ -38,7 +38,10 @@ GuestJob JobOf(const RecordView& view, const HeldRecord& held, int32_t deliverie
 }  // namespace
 
 ServedGuest::ServedGuest(GuestEnvironment environment, Hello hello, bool keeps_partitions)
-    : engine_(environment.engine), server_(std::move(environment)), process_(engine_->shares()) {
+    : engine_(environment.engine),
+      server_(std::move(environment)),
+      keeps_partitions_(keeps_partitions),
+      process_(engine_->shares()) {
   SetConsumers(std::move(hello.consumers), std::nullopt);
   for (auto& [id, consumer] : consumers_) {
     if (consumer.member != nullptr && keeps_partitions)
@@ -107,7 +110,9 @@ void ServedGuest::SetConsumers(std::vector<RegistrationState> states,
 
 void ServedGuest::JoinAll() {
   for (auto& [id, consumer] : consumers_) {
-    if (consumer.has_joined || (consumer.state.is_new && engine_->shares()->is_held())) continue;
+    const bool yields =
+        consumer.state.is_new || (consumer.state.member.has_value() && !keeps_partitions_);
+    if (consumer.has_joined || (yields && engine_->shares()->is_held())) continue;
     registration_.reset();
     consumer.has_joined = true;
     engine_->RefreshTopics().IgnoreError();  // cannot fail in the owner

@@ -70,7 +70,7 @@ class ServedGuest {
   void SetConsumers(std::vector<RegistrationState> states,
                     std::optional<std::vector<int64_t>> removed);
   // Adds newly registered consumers to their groups. After a failover, consumers that the previous
-  // owner did not know are deferred until its guests have reconnected.
+  // owner did not know are deferred until its guests have reconnected, because those have priority.
   void JoinAll();
   absl::Status JoinGroup(const MemberState& state, Registration* consumer);
   absl::Status JoinAsWorker(Registration* consumer);
@@ -90,6 +90,7 @@ class ServedGuest {
 
   Engine* const engine_;
   const GuestEnvironment server_;
+  const bool keeps_partitions_;
   WorkerProcess process_;
   std::map<int64_t, Registration> consumers_;
   std::map<const Partition*, Watched> watched_;

@@ -18,7 +18,7 @@ ServedLine::ServedLine(PolledChannel channel, const LineHello& hello,
       last_used_ns_(MonotonicNs()) {
   // A request contains more than its records, such as a topic name for each element of a write.
   channel_->set_max_bytes(2 * static_cast<uint64_t>(max_write_bytes_) + (uint64_t{16} << 20));
-  Respond({});
+  Respond({.stored = {static_cast<int32_t>(Revision::kCurrent)}});
 }
 
 bool ServedLine::Read() {

@@ -92,7 +92,11 @@ absl::Status Session::TakeWelcome(std::string_view message) {
   EVENTLOG_ASSIGN_OR_RETURN(proof_,
                             SharedMemory::Map(*descriptor, sizeof(SyncProof), sizeof(SyncProof)));
   welcome_ = welcome;
-  if (welcome.keeps_partitions) generation_ = ProofIn(*proof_).generation();
+  if (welcome.keeps_partitions) {
+    generation_ = ProofIn(*proof_).generation();
+  } else {
+    consumers_->NoteMissedFailover();
+  }
   return absl::OkStatus();
 }
 

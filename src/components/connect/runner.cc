@@ -91,7 +91,13 @@ absl::Duration ConnectorRunner::RunStep() {
 
 absl::Status ConnectorRunner::OpenOrMove(absl::Duration wait, MoveResult* moved) {
   EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
-  if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(transfer_->Open());
+  if (HasLostName()) {
+    if (std::exchange(is_open_, false)) transfer_->Stop();
+    const absl::Status joined = member_.Rejoin();
+    is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
+    EVENTLOG_RETURN_IF_ERROR(joined);
+  }
+  if (!std::exchange(is_open_, true)) EVENTLOG_RETURN_IF_ERROR(transfer_->Open(&member_));
   return transfer_->Move(wait, moved);
 }
 
@@ -105,6 +111,15 @@ absl::Duration ConnectorRunner::BackoffAfter(const absl::Status& error) {
     Enter(State::kFollowing, log);
     return kMaxWait;
   }
+  if (is_replaced_) {
+    const absl::Status replaced = MakeError(
+        ErrorReason::kGroupActive,
+        "stopped: another connector has taken its name while this process missed an owner failover");
+    Enter(State::kClosed, replaced);
+    Report(ToStd(replaced.message()));
+    return absl::ZeroDuration();
+  }
+  if (ReasonOf(error) == ErrorReason::kGroupActive && HasLostName()) return absl::ZeroDuration();
   EnterRetrying(error);
   // Do not increase the backoff while the error is a missing topic, so that the connector starts
   // soon after the topic is created.
@@ -180,7 +195,7 @@ absl::Status ConnectorRunner::CatchUp(absl::Duration timeout) {
     case Worker::Outcome::kCaughtUp:
       return absl::OkStatus();
     case Worker::Outcome::kEnded:
-      return MakeError(ErrorReason::kClosed, "the connector is closed");
+      return EndedError();
     case Worker::Outcome::kTimedOut:
       break;
   }
@@ -189,6 +204,12 @@ absl::Status ConnectorRunner::CatchUp(absl::Duration timeout) {
       ErrorReason::kTimedOut,
       fmt::format("timed out waiting for the connector to catch up{}{}",
                   description_.error.ok() ? "" : ": ", ToStd(description_.error.message())));
+}
+
+absl::Status ConnectorRunner::EndedError() {
+  MutexLock lock(&mutex_);
+  if (ReasonOf(description_.error) == ErrorReason::kGroupActive) return OwnCopy(description_.error);
+  return MakeError(ErrorReason::kClosed, "the connector is closed");
 }
 
 void ConnectorRunner::RunStepsFor(int64_t request, absl::Duration end) {

@@ -23,7 +23,7 @@ namespace eventlog::inline v1::internal {
 class ConnectorRunner final : public CountedConnector {
  public:
   // `member` is a consumer in the group that has the connector's name. Its membership prevents a
-  // second connector with the same name from starting.
+  // second connector with the same name from starting, and fences this one if it is replaced.
   ConnectorRunner(Log& log, Consumer member, std::unique_ptr<Transfer> transfer,
                   absl::Duration retry_backoff);
   ~ConnectorRunner() override;  // requires a prior Close
@@ -54,6 +54,10 @@ class ConnectorRunner final : public CountedConnector {
   // already reported and the connector has not recovered since.
   void EnterRetrying(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void Report(std::string_view what) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  bool HasLostName() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) {
+    return ReasonOf(member_.CheckMembership()) == ErrorReason::kGroupActive;
+  }
+  absl::Status EndedError();
   // Serves one CatchUp request on the calling thread.
   void RunStepsFor(int64_t request, absl::Duration end);
 
@@ -67,6 +71,7 @@ class ConnectorRunner final : public CountedConnector {
 
   Mutex step_mutex_;  // held during a step; acquired before mutex_
   bool is_open_ ABSL_GUARDED_BY(step_mutex_) = false;
+  bool is_replaced_ ABSL_GUARDED_BY(step_mutex_) = false;  // another connector has the name
   absl::Duration backoff_ ABSL_GUARDED_BY(step_mutex_) = absl::ZeroDuration();  // the last backoff
   // an error was reported since the last success
   bool has_reported_ ABSL_GUARDED_BY(step_mutex_) = false;

@@ -45,7 +45,8 @@ absl::StatusOr<Consumer> SinkTransfer::NewReader() {
 
 // --- resuming
 
-absl::Status SinkTransfer::Open() {
+absl::Status SinkTransfer::Open(const Consumer* member) {
+  member_ = member;
   EVENTLOG_ASSIGN_OR_RETURN(Consumer reader, NewReader());
   {
     MutexLock lock(&mutex_);
@@ -152,14 +153,15 @@ absl::Status SinkTransfer::Move(absl::Duration timeout, MoveResult* moved) {
 absl::Status SinkTransfer::PollAndPut(absl::Duration timeout, MoveResult* moved) {
   const absl::Status polled = reader_.Poll(timeout, &polled_);
   if (ReasonOf(polled) != ErrorReason::kWokenUp) EVENTLOG_RETURN_IF_ERROR(polled);
+  // During the poll, this replica may have lost leadership, or this connector its name. Another
+  // connector then writes to the target.
+  EVENTLOG_RETURN_IF_ERROR(member_->CheckMembership());
+  if (!polled_.empty()) EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
   if (polled_.empty()) {
     EVENTLOG_RETURN_IF_ERROR(task_->Idle());
     if (std::exchange(has_put_, false)) SkipTransactionMarkers();
     EVENTLOG_RETURN_IF_ERROR(CommitDurable());
   } else {
-    // This replica may have lost leadership during the poll. The connector on the new leader then
-    // delivers these records, so do not deliver them here.
-    EVENTLOG_RETURN_IF_ERROR(log_.CheckUsable());
     Transform();
     EVENTLOG_RETURN_IF_ERROR(Put(0, kept_.size(), moved));
   }
@@ -252,7 +254,9 @@ absl::Status SinkTransfer::WriteDeadLetter(std::size_t record, const absl::Statu
   }
   const DeadLetter dead_letter(original, options_.name, 1, ToStd(why.message()));
   EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, log_->OpenTopic(options_.dead_letter_topic));
-  EVENTLOG_RETURN_IF_ERROR(topic.Append(dead_letter.record()));
+  WriteBatch batch;
+  batch.Append(topic, dead_letter.record()).ExpectMembership(member_->GroupMetadata());
+  EVENTLOG_RETURN_IF_ERROR(log_->Write(batch));
   ++rejected;
   return absl::OkStatus();
 }
@@ -281,7 +285,7 @@ absl::Status SinkTransfer::CommitDurable() {
   OffsetMap committed;
   for (const TopicPartitionOffset& offset : safe) {
     TopicPartitionOffset& before = committed_[{offset.topic, offset.partition}];
-    if (before != offset) batch.CommitOffsets({.group = options_.name}, {&offset, 1});
+    if (before != offset) batch.CommitOffsets(member_->GroupMetadata(), {&offset, 1});
     committed[{offset.topic, offset.partition}] = offset;
   }
   TopicIds ids = stored_ids_;
@@ -306,7 +310,7 @@ void SinkTransfer::AddMetadata(const TopicIds& ids, WriteBatch* batch) {
   const auto add = [&](int32_t partition, std::string text) {
     const TopicPartitionOffset note = {
         .topic = std::string(kMetadataTopic), .partition = partition, .metadata = std::move(text)};
-    batch->CommitOffsets({.group = options_.name}, {&note, 1});
+    batch->CommitOffsets(member_->GroupMetadata(), {&note, 1});
   };
   if (ids != stored_ids_) add(kIdsPartition, EncodeTopicIds(ids));
   if (naming_ != stored_naming_) add(kNamingPartition, naming_);

@@ -31,7 +31,7 @@ class SinkTransfer : public Transfer {
   // Creates the consumer that Open uses. Fails with InvalidArgument (kInvalidOption) or NotFound
   // (kUnknownTopic).
   absl::StatusOr<Consumer> NewReader();
-  absl::Status Open() override;
+  absl::Status Open(const Consumer* member) override;
   absl::Status Move(absl::Duration timeout, MoveResult* moved) override;
   absl::Status Trouble() const override { return task_->Trouble(); }
   void Stop() override;
@@ -66,6 +66,7 @@ class SinkTransfer : public Transfer {
   SharedLog log_;
   const std::unique_ptr<SinkTask> task_;
   const ConnectorOptions options_;
+  const Consumer* member_ = nullptr;
   bool target_keeps_offsets_ = false;
   TopicIds stored_ids_;  // the topic IDs that the connector's group stores
   std::string naming_;

@@ -36,7 +36,8 @@ absl::StatusOr<std::string> StoredPosition(SharedLog* log, std::string_view name
 SourceTransfer::SourceTransfer(Log& log, std::unique_ptr<SourceTask> task, ConnectorOptions options)
     : log_(log), task_(std::move(task)), options_(std::move(options)) {}
 
-absl::Status SourceTransfer::Open() {
+absl::Status SourceTransfer::Open(const Consumer* member) {
+  member_ = member;
   EVENTLOG_ASSIGN_OR_RETURN(position_, StoredPosition(&log_, options_.name));
   return task_->Start(position_);
 }
@@ -80,7 +81,9 @@ absl::Status SourceTransfer::Write(SourceRecords* read, int64_t* written) {
   if (!read->position.empty()) {
     const TopicPartitionOffset position = {.topic = std::string(kPositionTopic),
                                            .metadata = read->position};
-    batch.CommitOffsets({.group = options_.name}, {&position, 1});
+    batch.CommitOffsets(member_->GroupMetadata(), {&position, 1});
+  } else {
+    batch.ExpectMembership(member_->GroupMetadata());
   }
   const absl::Status stored = log_->Write(batch);
   const std::size_t rejected = FailedIndex(stored).value_or(topics.size());

@@ -24,7 +24,7 @@ class SourceTransfer : public Transfer {
  public:
   SourceTransfer(Log& log, std::unique_ptr<SourceTask> task, ConnectorOptions options);
 
-  absl::Status Open() override;
+  absl::Status Open(const Consumer* member) override;
   absl::Status Move(absl::Duration timeout, MoveResult* moved) override;
   void Stop() override;
   void WakeReader() override { task_->Wakeup(); }
@@ -39,6 +39,7 @@ class SourceTransfer : public Transfer {
   SharedLog log_;
   const std::unique_ptr<SourceTask> task_;
   const ConnectorOptions options_;
+  const Consumer* member_ = nullptr;
   std::string position_;  // as stored in the log
   std::map<std::string, Topic> topics_;
 };

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "eventlog/consumer.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -27,8 +28,9 @@ class Transfer {
  public:
   virtual ~Transfer() = default;
   // Connects to the external system and the log, and finds the position at which to resume. Called
-  // again after every error.
-  virtual absl::Status Open() = 0;
+  // again after every error, and after `member` has rejoined. `member` holds the connector's name
+  // and fences its writes. It must stay valid until Stop.
+  virtual absl::Status Open(const Consumer* member) = 0;
   // Moves one batch, or waits for one up to `timeout`.
   virtual absl::Status Move(absl::Duration timeout, MoveResult* moved) = 0;
   // See SinkTask::Trouble.

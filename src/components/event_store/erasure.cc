@@ -24,7 +24,7 @@ constexpr std::size_t kCommandOverheadBytes = 96;
 // Performs steps 2 and 3.
 class EventRemover {
  public:
-  explicit EventRemover(Store* store) : store_(store) {}
+  EventRemover(Store* store, const ConsumerGroupMetadata& lock) : store_(store), lock_(lock) {}
 
   absl::Status DeleteSnapshot(std::string_view stream) {
     if (stream.empty() || !streams_.emplace(stream).second) return absl::OkStatus();
@@ -56,6 +56,7 @@ class EventRemover {
   absl::Status WriteIfAbove(std::size_t bytes) {
     if (command_bytes_ + tombstones_.bytes() <= bytes) return absl::OkStatus();
     const std::vector<ProducerRecord> views(commands_.begin(), commands_.end());
+    tombstones_.ExpectMembership(lock_);
     EVENTLOG_RETURN_IF_ERROR(store_->topic().Write({.records = views, .with = &tombstones_}));
     tombstones_.Clear();
     commands_.clear();
@@ -64,6 +65,7 @@ class EventRemover {
   }
 
   Store* const store_;
+  const ConsumerGroupMetadata& lock_;
   std::unordered_set<std::string> streams_;  // whose snapshots are deleted
   WriteBatch tombstones_;
   std::vector<Record> commands_;
@@ -71,10 +73,10 @@ class EventRemover {
   std::vector<int64_t> positions_;
 };
 
-absl::Status TryFinishErasures(Store* store) {
+absl::Status TryFinishErasures(Store* store, const ConsumerGroupMetadata& lock) {
   EVENTLOG_ASSIGN_OR_RETURN(const StoreView view, store->View());
   if (view.unfinished == nullptr) return absl::OkStatus();
-  EventRemover remover(store);
+  EventRemover remover(store, lock);
   const auto remove = [&](const RecordSelector& selector, int64_t notice) {
     return ForEachRecord(store->topic(), {{&selector, 1}, 0, notice},
                          [&](const RecordView& event) { return remover.Add(event); });
@@ -93,16 +95,8 @@ absl::Status TryFinishErasures(Store* store) {
                                Headers({kErasureFinished,
                                         {kPositionHeader, std::to_string(view.last_erasure)},
                                         {kTombstonesHeader, std::to_string(tombstones_end)}})};
-  return store->topic().Write({.records = {finished}}).status();
-}
-
-// Retries if the cache topic is deleted concurrently.
-absl::Status FinishErasures(Store* store) {
-  constexpr int kMaxAttempts = 5;
-  for (int attempts = 1;; ++attempts) {
-    absl::Status status = TryFinishErasures(store);
-    if (ReasonOf(status) != ErrorReason::kUnknownTopic || attempts == kMaxAttempts) return status;
-  }
+  WriteBatch fence;
+  return store->topic().Write({.records = {finished}, .with = &fence.ExpectMembership(lock)}).status();
 }
 
 // Returns a lock that only avoids duplicate work. It is the membership of an exclusive group, which
@@ -113,6 +107,24 @@ absl::StatusOr<Consumer> LockErasures(Store* store, absl::Duration timeout) {
     auto lock = store->log().NewConsumer({.group = store->name() + ".erasure"});
     if (ReasonOf(lock.status()) != ErrorReason::kGroupActive || timeout < kPause) return lock;
     absl::SleepFor(kPause);
+  }
+}
+
+enum class IfLocked { kContinue, kReturn };
+
+// Retries if the cache topic is deleted concurrently, or if the lock is lost in an owner failover.
+absl::Status FinishErasures(Store* store, absl::Duration lock_timeout, IfLocked if_locked) {
+  constexpr int kMaxAttempts = 5;
+  for (int attempts = 1;; ++attempts) {
+    const absl::StatusOr<Consumer> lock = LockErasures(store, lock_timeout);
+    if (ReasonOf(lock.status()) == ErrorReason::kGroupActive && if_locked == IfLocked::kReturn) {
+      return absl::OkStatus();
+    }
+    absl::Status status =
+        TryFinishErasures(store, lock.ok() ? lock->GroupMetadata() : ConsumerGroupMetadata());
+    const bool may_succeed = ReasonOf(status) == ErrorReason::kUnknownTopic ||
+                             ReasonOf(status) == ErrorReason::kGroupActive;
+    if (!may_succeed || attempts == kMaxAttempts) return status;
   }
 }
 
@@ -146,8 +158,7 @@ absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& er
   }
   EVENTLOG_RETURN_IF_ERROR(position.status());
   // Continue without the lock eventually, because its holder may be suspended.
-  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Seconds(5));
-  const absl::Status finished = FinishErasures(store);
+  const absl::Status finished = FinishErasures(store, absl::Seconds(5), IfLocked::kContinue);
   if (finished.ok()) return position;
   return internal::Annotate(
       finished, fmt::format("the erased events of {} are hidden, but may remain on disk until the "
@@ -157,9 +168,7 @@ absl::StatusOr<int64_t> EraseEvents(Store* store, const std::vector<Erasure>& er
 
 absl::Status ResumeErasures(Store* store) {
   // The owner may need a moment to notice that the previous holder was killed.
-  const absl::StatusOr<Consumer> lock = LockErasures(store, absl::Milliseconds(250));
-  if (ReasonOf(lock.status()) == ErrorReason::kGroupActive) return absl::OkStatus();
-  return FinishErasures(store);
+  return FinishErasures(store, absl::Milliseconds(250), IfLocked::kReturn);
 }
 
 }  // namespace eventlog::inline v1::event_store_internal

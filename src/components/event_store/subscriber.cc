@@ -91,6 +91,7 @@ absl::Status Subscriber::Poll(absl::Duration timeout, EventPage* page) {
     if (is_woken_.exchange(false)) {
       return internal::MakeError(ErrorReason::kWokenUp, "the subscription was woken up");
     }
+    EVENTLOG_RETURN_IF_ERROR(KeepName());
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t end, store_->topic().EndOffset());
     EVENTLOG_RETURN_IF_ERROR(CheckPosition("the checkpoint", checkpoint_, end - 1));
     EVENTLOG_RETURN_IF_ERROR(
@@ -107,7 +108,35 @@ absl::Status Subscriber::AwaitRecord(int64_t offset, absl::Duration timeout) {
   EVENTLOG_RETURN_IF_ERROR(consumer_.Seek(OffsetSpec::At(offset)));
   ConsumerRecords ignored;
   const absl::Status polled = consumer_.Poll(timeout, &ignored);
-  return ReasonOf(polled) == ErrorReason::kWokenUp ? absl::OkStatus() : polled;
+  // The caller's next iteration handles both.
+  const bool is_interrupted =
+      ReasonOf(polled) == ErrorReason::kWokenUp || ReasonOf(polled) == ErrorReason::kGroupActive;
+  return is_interrupted ? absl::OkStatus() : polled;
+}
+
+absl::Status Subscriber::KeepName() {
+  if (options_.name.empty()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(stopped_);
+  if (ReasonOf(consumer_.CheckMembership()) == ErrorReason::kGroupActive) {
+    const absl::Status joined = options_.after.has_value() ? absl::OkStatus() : consumer_.Rejoin();
+    if (options_.after.has_value() || ReasonOf(joined) == ErrorReason::kGroupActive) {
+      stopped_ = internal::MakeError(
+          ErrorReason::kGroupActive,
+          fmt::format("subscription {} has lost its name, because this process missed an owner "
+                      "failover; {}",
+                      Quoted(options_.name),
+                      joined.ok() ? "read the stored checkpoint again, and subscribe again"
+                                  : "another subscription has taken it"));
+      return stopped_;
+    }
+    EVENTLOG_RETURN_IF_ERROR(joined);
+    is_stale_ = true;
+  }
+  if (!is_stale_) return absl::OkStatus();
+  EVENTLOG_ASSIGN_OR_RETURN(committed_, CommittedCheckpoint(store_.get(), options_.name));
+  checkpoint_ = committed_;
+  is_stale_ = false;
+  return absl::OkStatus();
 }
 
 void Subscriber::Wakeup() {
@@ -119,6 +148,10 @@ absl::StatusOr<TopicPartitionOffset> Subscriber::OffsetToCommit() const {
   if (options_.name.empty()) {
     return internal::MakeError(ErrorReason::kNoGroup,
                                "cannot commit the checkpoint: set SubscriptionOptions::name");
+  }
+  if (is_stale_) {
+    return internal::MakeError(ErrorReason::kGroupActive,
+                               "cannot commit the checkpoint: it is out of date; call Poll");
   }
   return TopicPartitionOffset{store_->name(), 0, checkpoint_ + 1};
 }

@@ -31,6 +31,8 @@ class Subscriber {
 
  private:
   absl::Status AwaitRecord(int64_t offset, absl::Duration timeout);
+  // If the subscription has lost its name, rejoins at the committed checkpoint, or fails for good.
+  absl::Status KeepName();
   absl::StatusOr<TopicPartitionOffset> OffsetToCommit() const;
 
   const std::shared_ptr<Store> store_;
@@ -39,6 +41,8 @@ class Subscriber {
   Consumer consumer_;
   int64_t checkpoint_ = kStartPosition;
   int64_t committed_ = kStartPosition;
+  bool is_stale_ = false;  // it has rejoined, but has not loaded the committed checkpoint yet
+  absl::Status stopped_;
   bool is_closed_ = false;
   std::atomic<bool> is_woken_{false};
 };

@@ -117,6 +117,10 @@ absl::Status KafkaLog::CheckElements(const internal::WriteBatchState& batch) con
         absl::UnimplementedError("WriteBatch::ExpectVersion: Kafka does not index keys"),
         batch.versions()[0].element);
   }
+  if (!batch.members().empty()) {
+    return absl::UnimplementedError(
+        "WriteBatch::ExpectMembership: Kafka checks a member only when it commits offsets");
+  }
   if (!batch.accepts().empty()) {
     return internal::WithFailedIndex(
         absl::UnimplementedError("WriteBatch::Accept: librdkafka does not support work queues"),

@@ -79,6 +79,9 @@ absl::Status Runner::Prepare() {
   const absl::Status writable = log_.CheckWritable();
   const bool follows = ReasonOf(writable) == ErrorReason::kNotLeader;
   if (!follows) EVENTLOG_RETURN_IF_ERROR(writable);
+  if (ReasonOf(wakeup_consumer_.CheckMembership()) == ErrorReason::kGroupActive) {
+    EVENTLOG_RETURN_IF_ERROR(Rejoin());
+  }
   // Discard the in-memory state in two cases. If this replica is no longer the leader, the next
   // leader reprocesses the records whose results were not written. If another replica has been the
   // leader and committed offsets since the last iteration, the state is outdated.
@@ -91,6 +94,18 @@ absl::Status Runner::Prepare() {
                                    : manager_->Begin(wakeup_consumer_.GroupMetadata()));
   for (std::size_t i = 0; i < views_.size(); ++i) views_[i]->Replace(manager_->PartsOfStore(i));
   return writable;
+}
+
+absl::Status Runner::Rejoin() {
+  manager_.reset();
+  EVENTLOG_RETURN_IF_ERROR(wakeup_consumer_.Assign({}));
+  absl::Status joined = wakeup_consumer_.Rejoin();
+  is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
+  if (!is_replaced_) return joined;
+  return MakeError(ErrorReason::kGroupActive,
+                   fmt::format("another instance of the streams application {} has started while "
+                               "this process missed an owner failover",
+                               options_.application_id));
 }
 
 absl::Status Runner::Open() {
@@ -164,7 +179,7 @@ absl::Duration Runner::RecordResult(const absl::Status& iteration) {
     if (reason != ErrorReason::kNotLeader) manager_.reset();
     return kFollowInterval;
   }
-  if (ReasonOf(log_.CheckWritable()) == ErrorReason::kClosed ||
+  if (is_replaced_ || ReasonOf(log_.CheckWritable()) == ErrorReason::kClosed ||
       (manager_ != nullptr && manager_->is_stuck())) {
     Enter(State::kStopped, iteration);
     return absl::ZeroDuration();

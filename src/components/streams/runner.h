@@ -51,6 +51,8 @@ class Runner {
   // Prepares the tasks for processing if the log is writable. If the log is a follower replica,
   // only updates the state stores from their changelogs and returns kNotLeader.
   absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  // Discards the tasks after the application has lost its group, and tries to join it again.
+  absl::Status Rejoin() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   // Updates the application's status with the result of a loop iteration. Returns how long to wait
@@ -82,12 +84,14 @@ class Runner {
 
   // A consumer that is used only to wait for new input. It is positioned at the end of all input
   // topics, so its Poll returns when a record is appended. It also holds the application's consumer
-  // group exclusively, which prevents a second instance of the application from starting.
+  // group exclusively, which prevents a second instance of the application from starting, and fences
+  // this one if it is replaced.
   Consumer wakeup_consumer_;
 
   internal::Mutex iteration_mutex_;  // held during an iteration; acquired before mutex_
   std::unique_ptr<TaskManager> manager_ ABSL_GUARDED_BY(iteration_mutex_);
   bool is_wakeup_armed_ ABSL_GUARDED_BY(iteration_mutex_) = false;
+  bool is_replaced_ ABSL_GUARDED_BY(iteration_mutex_) = false;  // another instance has the group
   // The delay before the most recent retry, or zero if the last iteration succeeded.
   absl::Duration backoff_ ABSL_GUARDED_BY(iteration_mutex_) = absl::ZeroDuration();
   // When to check next for new topics and partitions, on the monotonic clock.

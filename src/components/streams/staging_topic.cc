@@ -38,11 +38,11 @@ int64_t RecordWriteBytes(const ProducerRecord& record) {
 }
 
 // Builds the writes that append to the staging topic. Each record expects its offset, so a write
-// fails if another instance of the application has appended to the topic.
+// fails if an instance on another replica has appended to the topic.
 class StagingWrites {
  public:
-  StagingWrites(Log* log, Topic topic, int64_t end)
-      : log_(log), topic_(std::move(topic)), end_(end) {}
+  StagingWrites(Log* log, const ConsumerGroupMetadata& group, Topic topic, int64_t end)
+      : log_(log), group_(group), topic_(std::move(topic)), end_(end) {}
 
   WriteBatch& batch() { return batch_; }
   // Returns the offset of the next record of the staging topic.
@@ -57,7 +57,7 @@ class StagingWrites {
     batch_.Append(topic_, {.key = key, .value = value, .partition = 0, .expected_offset = end_++});
   }
   absl::Status Write() {
-    EVENTLOG_RETURN_IF_ERROR(log_->Write(batch_));
+    EVENTLOG_RETURN_IF_ERROR(log_->Write(batch_.ExpectMembership(group_)));
     batch_.Clear();
     return absl::OkStatus();
   }
@@ -68,6 +68,7 @@ class StagingWrites {
 
  private:
   Log* const log_;
+  const ConsumerGroupMetadata& group_;
   const Topic topic_;
   int64_t end_;
   WriteBatch batch_;
@@ -248,14 +249,14 @@ absl::StatusOr<std::optional<PendingBlocks>> ReadProgress(Consumer* consumer, in
                            "the record is neither a fragment nor a valid progress record");
 }
 
-absl::Status PublishAndDelete(Log* log, const PlannedTopic& staging) {
+absl::Status PublishAndDelete(Log* log, const ConsumerGroupMetadata& group, const PlannedTopic& staging) {
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, staging.topic.GetWatermarks(0));
   if (ends.log_start_offset == ends.high_watermark) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,
                             log->NewConsumer({.assignment = {{staging.name, 0}}}));
   EVENTLOG_ASSIGN_OR_RETURN(const std::optional<PendingBlocks> pending,
                             ReadProgress(&consumer, ends.high_watermark - 1));
-  StagingWrites writes(log, staging.topic, ends.high_watermark);
+  StagingWrites writes(log, group, staging.topic, ends.high_watermark);
   int64_t end = ends.high_watermark;
   if (!pending.has_value()) {
     // This write fences a commit whose outcome was unknown, so that it cannot take effect after its
@@ -310,7 +311,7 @@ absl::Status StagingTopic::Commit(absl::FunctionRef<void(RecordSink sink)> produ
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, staging.GetWatermarks(0));
   may_have_records_ = true;
   EVENTLOG_RETURN_IF_ERROR(CheckNonePending(log, name, ends));
-  StagingWrites writes(log, staging, ends.high_watermark);
+  StagingWrites writes(log, group, staging, ends.high_watermark);
   BlockWriter blocks(log, &writes);
   absl::Status status;
   produce([&](const Topic& topic, const ProducerRecord& record) {
@@ -323,13 +324,13 @@ absl::Status StagingTopic::Commit(absl::FunctionRef<void(RecordSink sink)> produ
   return writes.WriteWithProgress({ends.high_watermark, writes.end()});
 }
 
-absl::Status StagingTopic::Publish() {
+absl::Status StagingTopic::Publish(const ConsumerGroupMetadata& group) {
   if (!may_have_records_) return absl::OkStatus();
   const std::string name = StagingTopicOf(program_.options.application_id);
   const absl::StatusOr<PlannedTopic> staging = FindTopic(program_.log, name);
   if (ReasonOf(staging.status()) != ErrorReason::kUnknownTopic) {
     EVENTLOG_RETURN_IF_ERROR(staging.status());
-    const absl::Status status = PublishAndDelete(program_.log, *staging);
+    const absl::Status status = PublishAndDelete(program_.log, group, *staging);
     if (!status.ok()) return internal::Annotate(status, "cannot publish the results in " + name);
   }
   may_have_records_ = false;

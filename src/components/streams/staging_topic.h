@@ -19,7 +19,7 @@ namespace eventlog::inline v1::streams_internal {
 // write. The last record of the staging topic therefore determines what remains to do after a
 // crash. Recovery calls no user function, so these functions need not be deterministic.
 //
-// Not thread-safe. Both methods may be called again after an error.
+// Not thread-safe. Both methods may be called again after an error. `group` fences their writes.
 class StagingTopic {
  public:
   explicit StagingTopic(const Program& program) : program_(program) {}
@@ -32,7 +32,7 @@ class StagingTopic {
   // Publishes the pending records, including those of an earlier instance of the application. Then
   // deletes all staged records, committed or not. Does not access the log if Commit was not called
   // since the last successful call.
-  absl::Status Publish();
+  absl::Status Publish(const ConsumerGroupMetadata& group);
 
  private:
   const Program& program_;

@@ -132,9 +132,9 @@ absl::Status TaskManager::Restore() {
 
 absl::Status TaskManager::Begin(const ConsumerGroupMetadata& group) {
   // Staged results include changelog records, so publish them before the stores are restored.
-  EVENTLOG_RETURN_IF_ERROR(staging_.Publish());
-  EVENTLOG_RETURN_IF_ERROR(Restore());
   group_ = group;
+  EVENTLOG_RETURN_IF_ERROR(staging_.Publish(group_));
+  EVENTLOG_RETURN_IF_ERROR(Restore());
   for (const auto& task : tasks_) EVENTLOG_RETURN_IF_ERROR(task->inputs().Seek());
   has_begun_ = true;
   return absl::OkStatus();
@@ -150,7 +150,7 @@ bool TaskManager::IsCurrent() const {
 
 absl::StatusOr<bool> TaskManager::Pass() {
   // First write any output that the previous call could not write because the disk was full.
-  EVENTLOG_RETURN_IF_ERROR(staging_.Publish());
+  EVENTLOG_RETURN_IF_ERROR(staging_.Publish(group_));
   for (const auto& level : levels_) EVENTLOG_RETURN_IF_ERROR(Write(level));
   Ahead ahead;
   for (const auto& task : tasks_) {
@@ -222,7 +222,7 @@ absl::Status TaskManager::Write(absl::Span<Task* const> tasks) {
     for (Task* const task : changed) task->Committed();
   }
   EVENTLOG_ASSIGN_OR_RETURN(committed_, log_->CommittedOffsets(group_.group));
-  EVENTLOG_RETURN_IF_ERROR(staging_.Publish());
+  EVENTLOG_RETURN_IF_ERROR(staging_.Publish(group_));
   for (Task* const task : changed) task->DeleteExpired();
   return absl::OkStatus();
 }

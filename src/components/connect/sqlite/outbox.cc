@@ -144,13 +144,19 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   SqliteOutbox outbox;
   outbox.state_ = std::make_unique<State>(log);
   State& state = *outbox.state_;
+  // Hold the name while the position is compared with the database. A running relay would advance
+  // both, which looks like a restore.
+  EVENTLOG_ASSIGN_OR_RETURN(Consumer name, log.NewConsumer({.group = options.name}));
   EVENTLOG_ASSIGN_OR_RETURN(const std::string position,
                             internal::StoredPosition(&state.log, options.name));
   state.relay = std::make_shared<Relay>(options.poll_interval);
   // Use half of the size limit of Log::Write, and leave the rest for the log's overhead.
   auto source = std::make_unique<OutboxSource>(options, state.log->options().max_write_bytes / 2,
                                                state.relay);
-  EVENTLOG_RETURN_IF_ERROR(source->Start(position));
+  const absl::Status started = source->Start(position);
+  EVENTLOG_RETURN_IF_ERROR(name.CheckMembership());
+  EVENTLOG_RETURN_IF_ERROR(started);
+  EVENTLOG_RETURN_IF_ERROR(name.Close());
   EVENTLOG_ASSIGN_OR_RETURN(state.connector,
                             Connector::Start(log, std::move(source), {.name = options.name}));
   return outbox;

@@ -1,0 +1,27 @@
+// Creates the state of a consumer or a share consumer in any role.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "engine/engine.h"
+#include "eventlog/status_macros.h"
+
+namespace eventlog::inline v1::internal {
+
+// Calls State::Create, and retries if this guest becomes the owner concurrently. The caller must
+// hold a Call (see call.h).
+template <typename State, typename Options>
+auto Join(const std::shared_ptr<Engine>& engine, Options options)
+    -> decltype(State::Create(engine, options)) {
+  if (engine->is_guest()) {
+    EVENTLOG_RETURN_IF_ERROR(engine->Refresh());
+    auto state = State::Create(engine, options);
+    if (state.ok() || engine->is_guest() || !absl::IsUnavailable(state.status())) return state;
+  }
+  if (!options.group.empty()) engine->groups()->AwaitGuests();
+  return State::Create(engine, std::move(options));
+}
+
+}  // namespace eventlog::inline v1::internal
