@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -20,10 +21,10 @@ constexpr std::size_t kRequestParts = 128;
 
 }  // namespace
 
-absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition,
+absl::StatusOr<GuestSends::Pushed> GuestSends::Push(const TopicState& topic, int32_t partition,
                                       const ProducerRecord& record, SendQueue::Send* send) {
   MutexLock lock(&mutex_);
-  if (queues_.empty() && !log_.role->is_guest()) return false;
+  if (queues_.empty() && !log_.role->is_guest()) return Pushed::kNo;
   if (is_closed_) return ClosedError("the log");
   const Key key = {topic.id(), partition};
   auto queue = queues_.find(key);
@@ -44,7 +45,9 @@ absl::StatusOr<bool> GuestSends::Push(const TopicState& topic, int32_t partition
   item.record.expected_version = record.expected_version;
   item.record.expected_offset = record.expected_offset;
   item.is_alone = HasExpectation(record);
-  return true;
+  queue->second.bytes += item.encoded.size();
+  const bool is_full = std::cmp_greater_equal(queue->second.bytes, topic.batch_bytes());
+  return is_full || topic.linger() <= absl::ZeroDuration() ? Pushed::kDue : Pushed::kLingers;
 }
 
 std::vector<GuestPart> GuestSends::Collect(std::vector<std::vector<ProducerRecord>>* records) {
@@ -96,16 +99,21 @@ bool GuestSends::Run() {
 void GuestSends::Finish(const GuestPart& part) {
   const auto queue = queues_.find({part.topic->id(), part.partition});
   std::list<Item>& items = queue->second.items;
+  const auto pop = [&](absl::StatusOr<RecordMetadata> result)
+                       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+                         Report(&items.front(), std::move(result));
+                         queue->second.bytes -= items.front().encoded.size();
+                         items.pop_front();
+                       };
   for (const int64_t offset : part.offsets) {
-    Report(&items.front(), MetadataOf(items.front().record, part.partition, offset, 0));
-    items.pop_front();
+    pop(MetadataOf(items.front().record, part.partition, offset, 0));
   }
   const std::optional<std::size_t> invalid = FailedIndex(part.status);
   const std::size_t left = part.records.size() - part.offsets.size();
   if (left > 1 && invalid.has_value() && *invalid < left) {  // resend the invalid record alone
     std::next(items.begin(), static_cast<std::ptrdiff_t>(*invalid))->is_alone = true;
   } else if (!part.status.ok()) {
-    for (std::size_t i = 0; i < left; ++i, items.pop_front()) Report(&items.front(), part.status);
+    for (std::size_t i = 0; i < left; ++i) pop(part.status);
   }
   if (items.empty()) queues_.erase(queue);
 }

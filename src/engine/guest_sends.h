@@ -41,10 +41,14 @@ class GuestSends {
  public:
   explicit GuestSends(const SenderEnvironment& environment) : log_(environment) {}
 
-  // Queues a copy of the validated record and consumes *send. Returns false if this process is the
-  // owner and the queue is empty; the caller must then append the record itself. Fails with
-  // FailedPrecondition (kClosed).
-  absl::StatusOr<bool> Push(const TopicState& topic, int32_t partition,
+  enum class Pushed {
+    kNo,  // this process is the owner and the queue is empty, so the caller must append the record
+    kLingers,
+    kDue,  // the partition has a full batch, or the topic has no linger time
+  };
+  // Queues a copy of the validated record and consumes *send. Fails with FailedPrecondition
+  // (kClosed).
+  absl::StatusOr<Pushed> Push(const TopicState& topic, int32_t partition,
                             const ProducerRecord& record, SendQueue::Send* send);
   // Sends one request to the owner and reports the results to the producers. Returns whether
   // records remain queued. Called by the send task.
@@ -64,6 +68,7 @@ class GuestSends {
   struct Queue {
     std::shared_ptr<TopicState> topic;
     std::list<Item> items;  // a list, because items must not move
+    std::size_t bytes = 0;  // of the items
   };
   using Key = std::pair<int32_t, int32_t>;  // the topic's id and the partition
 
