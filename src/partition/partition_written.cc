@@ -30,6 +30,24 @@ int64_t SealedEnd(const WrittenPartition& written) {
   return written.segments.empty() ? written.log_start_offset : written.segments.back().next_offset;
 }
 
+// Removes the records that are read from segments from now on.
+void DropSealed(const WrittenPartition& written, Tail* tail) {
+  const int64_t sealed_end = SealedEnd(written);
+  while (written.end_offset >= sealed_end && !tail->empty() &&
+         tail->oldest().end_offset() <= sealed_end) {
+    tail->PopOldest(1);
+  }
+  // A batch of this tail can span several of the writer's. Its records in rolled segments must not
+  // be read any more, because an erasure or a compaction may remove them there.
+  for (auto segment = written.segments.rbegin(); segment != written.segments.rend(); ++segment) {
+    const bool is_rewritten = segment->name.pass > 0;
+    const int64_t rolled_end = is_rewritten ? segment->next_offset : segment->name.base_offset;
+    if (rolled_end > written.end_offset) continue;
+    if (!tail->empty() && tail->oldest().base_offset() < rolled_end) tail->HideBelow(rolled_end);
+    return;
+  }
+}
+
 }  // namespace
 
 void Partition::PublishWritten(const WrittenPartition& written) {
@@ -96,9 +114,7 @@ void Partition::PublishWritten(const WrittenPartition& written) {
       Publish(next, &wakeups);
     }
     if (written.log_start_offset > log_start_offset()) ends_.SetLogStart(written.log_start_offset);
-    while (publishes_all_sealed && !tail_.empty() && tail_.oldest().end_offset() <= sealed_end) {
-      tail_.PopOldest(1);
-    }
+    DropSealed(written, &tail_);
   }
   if (segments_version() != version) ForgetKeysBefore(kMaxOffset);
 }
