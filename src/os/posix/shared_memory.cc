@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <cstdint>
+#include <string>
 
 #include "base/error.h"
 #include "base/process.h"
@@ -17,6 +18,13 @@ absl::StatusOr<std::shared_ptr<SharedMemory>> SharedMemory::Create(
   const auto size = static_cast<int64_t>(bytes);
   if (FileSizeLimit() < size) return ErrnoError(EFBIG, "create", "shared memory");
   const int fd = descriptor->emplace(NewMemoryDescriptor()).get();
+  if (fd < 0 && (errno == ENOSYS || errno == EPERM)) {
+    const absl::Status failed = ErrnoError(errno, "create", "shared memory");
+    return absl::Status(failed.code(),
+                        std::string(failed.message()) +
+                            "; allow memfd_create in the sandbox or seccomp profile, "
+                            "or open the log without the option 'shared'");
+  }
   if (fd < 0 || FixSize(fd, bytes) != 0) {
     return ErrnoError(errno, "create", "shared memory");
   }
