@@ -38,8 +38,9 @@ class ChangeTable {
     ChangeTable* const table_;
   };
 
-  // The word for a LivenessMark.
+  // The memory for a LivenessMark.
   std::atomic<uint32_t>* owner_thread() { return &owner_thread_; }
+  std::array<uint64_t, 4>* robust_list() { return &robust_list_; }
 
   // --- For guests. These return nullopt if the table cannot tell, so that the files must be read.
   // Returns a number that changes whenever the catalog or the checkpoint does.
@@ -62,6 +63,7 @@ class ChangeTable {
   alignas(64) std::atomic<uint32_t> owner_thread_;
   std::atomic<uint64_t> changes_begun_;
   std::atomic<uint64_t> changes_ended_;
+  std::array<uint64_t, 4> robust_list_;  // only the owner's kernel reads it
   alignas(64) std::array<Slot, std::size_t{1} << kSlotBits> slots_;
 };
 

@@ -4,6 +4,7 @@
 // before it closes the process's files, and so before it releases their locks.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 
@@ -13,7 +14,9 @@ namespace eventlog::inline v1::internal {
 // If the kernel has no robust futexes, the word stays 0.
 class LivenessMark {
  public:
-  explicit LivenessMark(std::atomic<uint32_t>* word);
+  // `list` holds the registration. It must be in shared memory too, because the private memory of a
+  // killed process can be freed before its threads exit (process_mrelease(2), the OOM killer).
+  LivenessMark(std::atomic<uint32_t>* word, std::array<uint64_t, 4>* list);
   ~LivenessMark();
   LivenessMark(const LivenessMark&) = delete;
   LivenessMark& operator=(const LivenessMark&) = delete;

@@ -92,7 +92,8 @@ std::list<Channel> Acceptor::TakeConnections() {
 void Acceptor::Run() {
   std::optional<LivenessMark> mark;
   if (options_.memory != nullptr && options_.memory->changes() != nullptr) {
-    mark.emplace(options_.memory->changes()->owner_thread());
+    ChangeTable* const table = options_.memory->changes().get();
+    mark.emplace(table->owner_thread(), table->robust_list());
   }
   for (;;) {
     Awaited events[] = {{stop_.fd()}, {listener_->fd()}};

@@ -305,7 +305,10 @@ absl::Status SharedProcess::KeepSession() {
 }
 
 void SharedProcess::EndSession() {
-  if (session_.has_value()) generation_ = session_->generation();
+  if (!session_.has_value()) return;
+  generation_ = session_->generation();
+  // An owner of an earlier release can exit without invalidating its change table.
+  if (Tailer* const tailer = engine_->role().tailer()) tailer->UseChangeTable(nullptr);
   session_.reset();
 }
 
@@ -372,8 +375,13 @@ void SharedProcess::Stop(absl::Duration timeout) {
   MutexLock stopping(&stop_mutex_);
   if (stops_.load()) return;
   link_.Hurry();
-  while (engine_->sender()->guest_sends()->Close()) engine_->sender()->RunNow();
-  link_.Close(timeout);
+  // The callbacks of the last records run afterwards, so they find the log closed, as in the owner.
+  GuestSends* const sends = engine_->sender()->guest_sends();
+  const auto close = [&] {
+    while (sends->Close()) sends->Run();
+    link_.Close(timeout);
+  };
+  sends->Close() ? engine_->scheduler()->RunAlone(close) : close();
   consumers_.NoteClosing();
   engine_->gate()->Shut(ClosedError("the log"), absl::ZeroDuration());  // aborts slow requests
   StopThread();

@@ -3,7 +3,8 @@
 
 namespace eventlog::inline v1::internal {
 
-LivenessMark::LivenessMark(std::atomic<uint32_t>* word) : word_(word) {}
+LivenessMark::LivenessMark(std::atomic<uint32_t>* word, std::array<uint64_t, 4>* /*list*/)
+    : word_(word) {}
 
 LivenessMark::~LivenessMark() { word_->store(0); }
 

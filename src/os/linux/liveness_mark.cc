@@ -4,11 +4,18 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <new>
+
 namespace eventlog::inline v1::internal {
 
-LivenessMark::LivenessMark(std::atomic<uint32_t>* word) : word_(word) {
-  thread_local robust_list entry;
-  thread_local robust_list_head head;
+LivenessMark::LivenessMark(std::atomic<uint32_t>* word, std::array<uint64_t, 4>* list)
+    : word_(word) {
+  struct Registration {
+    robust_list_head head;
+    robust_list entry;
+  };
+  static_assert(sizeof(Registration) <= sizeof(*list));
+  auto& [head, entry] = *new (list) Registration();
   entry.next = &head.list;
   head.list.next = &entry;
   head.futex_offset =
