@@ -10,7 +10,8 @@
 #include "eventlog/interruptible.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
-#include "multiprocess/concurrent_tasks.h"
+#include "multiprocess/guest/owner_connection.h"
+#include "multiprocess/owner/concurrent_tasks.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {

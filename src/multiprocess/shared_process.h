@@ -18,12 +18,13 @@
 #include "base/thread.h"
 #include "engine/engine.h"
 #include "io/presence.h"
-#include "multiprocess/consumer_registry.h"
-#include "multiprocess/guest_server.h"
-#include "multiprocess/liveness_probe.h"
-#include "multiprocess/owner_link.h"
-#include "multiprocess/remote_owner.h"
-#include "multiprocess/session.h"
+#include "multiprocess/guest/consumer_registry.h"
+#include "multiprocess/guest/liveness_probe.h"
+#include "multiprocess/guest/owner_link.h"
+#include "multiprocess/guest/remote_owner.h"
+#include "multiprocess/guest/session.h"
+#include "multiprocess/owner/guest_server.h"
+#include "multiprocess/protocol/times.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 

@@ -33,7 +33,10 @@ constexpr Layer kLayers[] = {
     {"backup", 7},
     {"engine", 8},
     {"client", 9},
-    {"multiprocess", 10},
+    {"multiprocess/protocol", 10},
+    {"multiprocess/guest", 11},
+    {"multiprocess/owner", 11},
+    {"multiprocess", 12},
     // src/components/
     {"replication", 10},
     {"testing", 10, "base io"},

@@ -11,8 +11,8 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "format/file_names.h"
 #include "journal/sync_proof.h"
-#include "multiprocess/acceptor.h"
-#include "multiprocess/commit_batch.h"
+#include "multiprocess/owner/acceptor.h"
+#include "multiprocess/owner/commit_batch.h"
 
 namespace eventlog::test {
 namespace {

@@ -1,4 +1,4 @@
-#include "multiprocess/mailbox.h"
+#include "multiprocess/protocol/mailbox.h"
 
 #include <memory>
 #include <string>

@@ -10,8 +10,8 @@
 #include "client/handle_access.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
-#include "multiprocess/concurrent_tasks.h"
-#include "multiprocess/job_dispatcher.h"
+#include "multiprocess/owner/concurrent_tasks.h"
+#include "multiprocess/owner/job_dispatcher.h"
 
 namespace eventlog::test {
 namespace {

@@ -5,7 +5,7 @@
 #include "core/multiprocess/processes.h"
 #include "eventlog/metrics.h"
 #include "format/file_names.h"
-#include "multiprocess/acceptor.h"
+#include "multiprocess/owner/acceptor.h"
 
 namespace eventlog::test {
 namespace {

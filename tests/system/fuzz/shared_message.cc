@@ -8,9 +8,9 @@
 #include "client/handle_access.h"
 #include "engine/call.h"
 #include "eventlog/testing/manual_clock.h"
-#include "multiprocess/admin_requests.h"
-#include "multiprocess/commit_batch.h"
-#include "multiprocess/served_guest.h"
+#include "multiprocess/owner/admin_requests.h"
+#include "multiprocess/owner/commit_batch.h"
+#include "multiprocess/owner/served_guest.h"
 #include "system/fuzz/allocations.h"
 #include "system/fuzz/target.h"
 

@@ -1,7 +1,7 @@
 // Seeds of the messages between the processes of a shared log.
 #include <string>
 
-#include "multiprocess/messages.h"
+#include "multiprocess/protocol/messages.h"
 #include "system/fuzz/corpus.h"
 
 namespace eventlog::test {

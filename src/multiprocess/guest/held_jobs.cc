@@ -1,0 +1,75 @@
+#include "multiprocess/guest/held_jobs.h"
+
+#include "eventlog/status_macros.h"
+#include "multiprocess/protocol/claim_jobs.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+bool HeldJobs::empty() const {
+  MutexLock lock(&mutex_);
+  return held_.empty();
+}
+
+int64_t HeldJobs::claims() const {
+  MutexLock lock(&mutex_);
+  return claims_;
+}
+
+bool HeldJobs::Add(int64_t claims, const ShareConsumerOptions& worker,
+                   absl::Span<const GuestJob> jobs) {
+  MutexLock lock(&mutex_);
+  if (claims != claims_) return false;
+  for (const GuestJob& job : jobs) {
+    Held& held = held_[job.holder];
+    if (held.deliveries.empty()) {
+      held.holding = {
+          job.holder,
+          worker.group,
+          {job.topic, job.topic_id},
+          job.partition,
+          {absl::ToInt64Milliseconds(worker.retry_backoff), worker.delivery_count_limit}};
+    }
+    held.deliveries[job.offset] = job.deliveries;
+  }
+  return true;
+}
+
+void HeldJobs::Forget(const JobRef& job) {
+  MutexLock lock(&mutex_);
+  const auto held = held_.find(job.holder);
+  if (held == held_.end()) return;
+  held->second.deliveries.erase(job.offset);
+  if (held->second.deliveries.empty()) held_.erase(held);
+}
+
+bool HeldJobs::ReleaseHolder(ShareHolder holder) {
+  MutexLock lock(&mutex_);
+  return held_.erase(holder) > 0;
+}
+
+std::vector<Holding> HeldJobs::Claim() {
+  ++claims_;
+  std::vector<Holding> holdings;
+  for (const auto& [holder, held] : held_) {
+    Holding& holding = holdings.emplace_back(held.holding);
+    for (const auto& [offset, deliveries] : held.deliveries) {
+      holding.jobs.push_back({offset, deliveries});
+    }
+  }
+  return holdings;
+}
+
+std::vector<Holding> HeldJobs::ClaimFromOwner() {
+  MutexLock lock(&mutex_);
+  return Claim();
+}
+
+// Holds the lock throughout, so that no job is released while it moves to its queue.
+void HeldJobs::ClaimIn(Engine* engine) {
+  MutexLock lock(&mutex_);
+  const WorkerProcessId process = engine->queues()->own_process()->id();
+  for (const Holding& holding : Claim()) ClaimJobs(holding, process, engine).IgnoreError();
+  held_.clear();
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

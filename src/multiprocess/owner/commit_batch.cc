@@ -1,0 +1,189 @@
+#include "multiprocess/owner/commit_batch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "engine/topic_state.h"
+#include "multiprocess/owner/admin_requests.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+namespace {
+
+absl::Status NoRoomForReceipt() {
+  return absl::InvalidArgumentError("the guest's receipt page is too small for its request");
+}
+
+}  // namespace
+
+// Validates the records again in the owner. The guest validated them against its own size limits
+// and a topic config that may be out of date.
+absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Part* part) const {
+  EVENTLOG_ASSIGN_OR_RETURN(auto topic, engine_->topics().Find(part->topic.name, part->topic.id));
+  EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(part->topic.name));
+  EVENTLOG_RETURN_IF_ERROR(topic->FindPartition(part->partition).status());
+  if (part->records.empty()) return absl::InvalidArgumentError("the append request has no records");
+  for (std::size_t i = 0; i < part->records.size(); ++i) {
+    ProducerRecord& record = part->records[i];
+    const bool is_named = std::exchange(record.partition, part->partition) != kAnyPartition;
+    const absl::Status refused = topic->Check(record);
+    if (!is_named) record.partition = kAnyPartition;  // matters to expected_version: see KeySearch
+    if (!refused.ok()) return WithFailedIndex(refused, i);
+  }
+  return topic;
+}
+
+// The guest may have read a topic change from the catalog that this process has not applied yet.
+// Waiting for topic changes means waiting for their fsyncs, so do it only if the result may differ.
+absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::CheckLatest(
+    AppendRecords::Part* part) const {
+  if (std::none_of(part->records.begin(), part->records.end(), HasExpectation)) {
+    if (auto topic = Check(part); topic.ok()) return topic;
+  }
+  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
+  return Check(part);
+}
+
+bool CommitBatch::NeedsNoSync(const AppendRecords& request, const Engine& engine) {
+  return std::all_of(request.parts.begin(), request.parts.end(), [&](const auto& part) {
+    const std::shared_ptr<TopicState> topic = engine.topics().Peek(part.topic.name);
+    return topic != nullptr && !topic->NeedsSync();
+  });
+}
+
+void CommitBatch::Add(AppendRecords* request, const ReceiptPage& page, Respond respond) {
+  if (request->parts.size() > page.room()) return respond({NoRoomForReceipt()});
+  Appending appending = {std::make_shared<Receipt>(page), std::move(respond)};
+  std::vector<absl::Status>& results = appending.response.parts;
+  absl::InlinedVector<std::shared_ptr<TopicState>, 1> topics;
+  std::size_t bytes = 0;
+  for (AppendRecords::Part& part : request->parts) {
+    auto topic = CheckLatest(&part);
+    results.push_back(topic.status());
+    if (topic.ok()) topics.push_back(*std::move(topic));
+    bytes += MaxEncodedBytes(part.records);
+  }
+  if (topics.size() < results.size()) return appending.respond(appending.response);
+  if (const int64_t most = engine_->options().max_write_bytes; static_cast<int64_t>(bytes) > most) {
+    return appending.respond({TooLarge("the call", bytes, "the owner's max_write_bytes", most)});
+  }
+  const LogMoment now = {request->wall_ms, engine_->log_time().NowMs()};
+  appending.parts.resize(topics.size());
+  bool waits = false;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    const AppendRecords::Part& part = request->parts[i];
+    const std::shared_ptr<Partition>& partition = topics[i]->partition(part.partition);
+    auto appended = engine_->appender().BeginAppend(*topics[i], part.partition, part.records, now,
+                                                    appending.receipt.get());
+    results[i] = appended.status();
+    if (!appended.ok()) continue;
+    waits = waits || !partition->IsAcknowledged(*appended);
+    appending.parts[i] = PendingAppend{partition, *std::move(appended)};
+  }
+  if (waits) return appends_.push_back(std::move(appending));
+  appending.respond(appending.response);
+  for (const auto& part : appending.parts) {
+    if (part.has_value()) WriteClosed(part->partition.get());
+  }
+}
+
+void CommitBatch::FinishAppends() {
+  std::vector<PendingAppend> pending;
+  for (const Appending& appending : appends_) {
+    for (const auto& part : appending.parts) {
+      if (part.has_value()) pending.push_back(*part);
+    }
+  }
+  const absl::Status resolved = AwaitResolved(engine_->journal(), pending);
+  for (Appending& appending : appends_) {
+    for (std::size_t i = 0; i < appending.parts.size(); ++i) {
+      const std::optional<PendingAppend>& part = appending.parts[i];
+      if (!part.has_value() || part->partition->IsAcknowledged(part->appended)) continue;
+      appending.response.parts[i] =
+          part->appended.IsRolledBack() ? part->appended.rollback->why() : resolved;
+    }
+    appending.receipt.reset();  // the guest may now reuse its receipt page
+    appending.respond(appending.response);
+  }
+  if (resolved.ok()) WriteClosedBatches(pending);
+}
+
+absl::Status CommitBatch::AddElement(const WriteElements::Element& element,
+                                     WriteBatchState* batch) const {
+  const auto find = [this](const TopicRef& topic) {
+    return engine_->topics().Find(topic.name, topic.id);
+  };
+  if (const auto* const record = std::get_if<WriteElements::Record>(&element)) {
+    EVENTLOG_RETURN_IF_ERROR(CheckNotReserved(record->topic.name));
+    EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(record->topic));
+    batch->Append(std::move(topic), record->record);
+  } else if (const auto* const commit = std::get_if<WriteElements::Commit>(&element)) {
+    batch->CommitOffsets(commit->group, {&commit->offset, 1});
+  } else if (const auto* const version = std::get_if<WriteElements::Version>(&element)) {
+    EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(version->topic));
+    batch->ExpectVersion(std::move(topic), version->key, version->version);
+  } else if (const auto* const managed = std::get_if<WriteElements::Managed>(&element)) {
+    EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(managed->topic));
+    if (!topic->is_managed()) return absl::InvalidArgumentError("the topic is not managed");
+    batch->BeginManaged(std::move(topic), managed->condition);
+  } else {
+    EVENTLOG_ASSIGN_OR_RETURN(HeldRecord job, FindJob(std::get<JobRef>(element), engine_));
+    batch->Accept(std::move(job));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room,
+                                  Writing* writing) const {
+  if (request.elements.empty())
+    return absl::InvalidArgumentError("the write request has no elements");
+  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
+  for (std::size_t i = 0; i < request.elements.size(); ++i) {
+    const absl::Status added = AddElement(request.elements[i], &writing->batch);
+    if (!added.ok()) return WithFailedIndex(added, i);
+  }
+  if (request.members.has_value()) {
+    for (const auto& member : *request.members) writing->batch.ExpectMembership(member);
+  }
+  BatchWrite& write =
+      writing->write.emplace(engine_->local_mutations().write_environment(), writing->batch);
+  EVENTLOG_RETURN_IF_ERROR(write.Prepare());
+  if (write.parts().size() > room) return NoRoomForReceipt();
+  write.SetGuest(writing->receipt.get(), request.wall_ms);
+  return absl::OkStatus();
+}
+
+void CommitBatch::Add(const WriteElements& request, const ReceiptPage& page, Respond respond) {
+  Writing& writing = writes_.emplace_back();
+  writing.receipt = std::make_shared<Receipt>(page);
+  absl::Status prepared = Prepare(request, page.room(), &writing);
+  if (prepared.ok()) {
+    writing.respond = std::move(respond);
+    return;
+  }
+  writes_.pop_back();
+  respond({std::move(prepared)});
+}
+
+void CommitBatch::FinishWrites() {
+  std::vector<BatchWrite*> writes;
+  for (Writing& writing : writes_) writes.push_back(&*writing.write);
+  for (absl::Status& result : BatchWrite::RunTogether(writes)) {
+    if (result.ok()) result = writes_.front().write->Finish(nullptr);
+    const Respond respond = std::move(writes_.front().respond);
+    // Destroy the write before responding. If it failed, the guest can then acknowledge its jobs
+    // again.
+    writes_.pop_front();
+    respond({std::move(result)});
+  }
+}
+
+// Finish the atomic writes before the appends. The journal group of a write also includes earlier
+// appends to the same partitions, so they need no fsync of their own.
+void CommitBatch::Finish() {
+  if (!writes_.empty()) FinishWrites();
+  if (!appends_.empty()) FinishAppends();
+  appends_.clear();
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

@@ -1,0 +1,368 @@
+#include "multiprocess/owner/guest_server.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "engine/call.h"
+#include "multiprocess/owner/admin_requests.h"
+#include "multiprocess/owner/commit_batch.h"
+#include "multiprocess/owner/descriptor_reserve.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+namespace {
+
+constexpr uint64_t kMaxSessionBytes = uint64_t{64} << 20;
+// Maximum size of a guest's receipt page. It suffices even if the largest allowed write consists of
+// minimal records that each go to a different partition.
+constexpr std::size_t kMaxPageBytes = std::size_t{64} << 20;
+
+// Whether the request relies on the partitions or jobs that its guest holds.
+bool UsesSession(const Request& request) {
+  return std::holds_alternative<WriteElements>(request) ||
+         std::holds_alternative<ReleaseJob>(request) ||
+         std::holds_alternative<RejectJob>(request) || std::holds_alternative<GiveBackJob>(request);
+}
+
+// Returns how long to spin for the request after this one. A worker has to wake up from the fsync
+// of its last acknowledgement, or to run a job, before it can send it.
+int64_t SpinNsAfter(const Request& request) {
+  return std::holds_alternative<TakeJobs>(request) || UsesSession(request) ? 4 * kSpinNs : kSpinNs;
+}
+
+// Marks the line's request as begun, or returns why it must not be executed.
+absl::Status BeginRequest(ServedLine* line, const Call& call) {
+  if (!call.status().ok() && !std::holds_alternative<ReopenLog>(*line->request())) {
+    return call.status();
+  }
+  if (line->page()->Begin()) return absl::OkStatus();
+  return absl::CancelledError("the guest cancelled the request before it began");
+}
+
+absl::StatusOr<std::shared_ptr<SharedMemory>> MapLineMemory(
+    const std::optional<OwnedDescriptor>& descriptor, const LineHello& hello) {
+  if (!descriptor.has_value()) return ErrnoError(EMFILE, "receive a descriptor from", "a guest");
+  const std::size_t mailboxes = hello.has_mailboxes.value_or(false) ? sizeof(Mailboxes) : 0;
+  EVENTLOG_ASSIGN_OR_RETURN(
+      auto memory,
+      SharedMemory::Map(*descriptor, ReceiptPage::BytesFor(1) + mailboxes, kMaxPageBytes));
+  if (mailboxes == 0 || memory->bytes().size() % alignof(Mailboxes) == 0) return memory;
+  return absl::InvalidArgumentError("the guest's mailboxes are not aligned");
+}
+
+}  // namespace
+
+GuestServer::GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
+                         Poller poller, EventFd changes_wake, EventFd jobs_wake)
+    : engine_(engine),
+      times_(times),
+      memory_(std::move(memory)),
+      poller_(std::move(poller)),
+      changes_wake_(std::move(changes_wake)),
+      jobs_wake_(std::move(jobs_wake)),
+      sessions_({.engine = engine,
+                 .changes_wake = &changes_wake_.event,
+                 .jobs_wake = &jobs_wake_.event,
+                 .proof = memory_->proof(),
+                 .proof_descriptor = memory_->proof_descriptor()}) {}
+
+absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
+                                                               const SocketEndpoint* place,
+                                                               int64_t owner, const Times& times) {
+  auto memory = std::make_unique<OwnerMemory>();
+  EVENTLOG_RETURN_IF_ERROR(memory->Create());
+  EVENTLOG_ASSIGN_OR_RETURN(Poller poller, Poller::Create());
+  EVENTLOG_ASSIGN_OR_RETURN(EventFd changes_wake, EventFd::Create());
+  EVENTLOG_ASSIGN_OR_RETURN(EventFd jobs_wake, EventFd::Create());
+  if (!poller.Arm({changes_wake.fd()}, kChangesId) || !poller.Arm({jobs_wake.fd()}, kJobsId)) {
+    return ErrnoError(ENOMEM, "watch", "an eventfd");
+  }
+  std::unique_ptr<GuestServer> server(new GuestServer(engine, times, std::move(memory),
+                                                      std::move(poller), std::move(changes_wake),
+                                                      std::move(jobs_wake)));
+  EVENTLOG_ASSIGN_OR_RETURN(server->acceptor_,
+                            Acceptor::Open({.place = place,
+                                            .owner = owner,
+                                            .wake = &server->changes_wake_.event,
+                                            .memory = server->memory_.get(),
+                                            .check_interval = times.check_interval}));
+  return server;
+}
+
+void GuestServer::Stop() {
+  stops_.store(true);
+  changes_wake_.event.Set();
+}
+
+void GuestServer::Run(std::function<void()> resume, std::function<void()> check) {
+  {
+    MutexLock lock(&mutex_);
+    const absl::Duration now = Clock::System()->Monotonic();
+    sessions_.AwaitReconnects(now + times_.for_guests, std::move(resume));
+    check_ = std::move(check);
+    next_check_ = now + times_.check_interval;
+  }
+  Serve(/*is_standby=*/false);
+  if (standby_thread_.joinable()) standby_thread_.Join();
+  acceptor_->NoteClosing();
+  slow_requests_.Join(/*all=*/true);
+  MutexLock lock(&mutex_);
+  greeted_.clear();
+  lines_.Clear();
+  commits_ = {};
+  sessions_.Clear();
+}
+
+void GuestServer::Serve(bool is_standby) {
+  Loop loop = {.spinner = MailboxSpinner(&mailbox_room_), .is_standby = is_standby};
+  Lines commit;
+  for (bool waits = false; Dispatch(waits ? AwaitEvents(&loop) : Poller::Ids(), &loop, &commit);) {
+    waits = commit.empty();
+    for (const Line& line : loop.immediate) ExecuteNow(line, waits ? &loop.spinner : nullptr);
+    loop.immediate.clear();
+    if (waits) continue;
+    Commit(commit, std::ssize(commit) <= max_mailboxes_ ? &loop.spinner : nullptr);
+    MutexLock lock(&mutex_);
+    commits_.End();
+    sessions_.ResumeAll();
+  }
+  // Wake the other thread.
+  poller_.SetStandby(true);
+  changes_wake_.event.Set();
+}
+
+Poller::Ids GuestServer::AwaitEvents(Loop* loop) {
+  // The last request may have caused a notification, which must not wait for a spin.
+  if (changes_wake_.event.is_set() || jobs_wake_.event.is_set()) {
+    return poller_.Wait(/*blocks=*/false);
+  }
+  if (!loop->spinner.empty()) {
+    const int64_t now_ns = loop->spinner.Spin();
+    if (now_ns - loop->polled_ns < kSpinNs) return {};
+    loop->polled_ns = now_ns;
+  } else if (loop->is_standby) {
+    {
+      MutexLock lock(&mutex_);
+      if (needs_standby_) poller_.SetStandby(true);
+    }
+    poller_.AwaitStandby();
+  }
+  return poller_.Wait(/*blocks=*/loop->spinner.empty() && !loop->is_standby);
+}
+
+// --- Handling events
+
+bool GuestServer::Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) {
+  const auto route = [&](const Line& line, bool has_request)
+                         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { Route(line, has_request, loop); };
+  MutexLock lock(&mutex_);
+  loop->spinner.Collect(/*all=*/false, route);
+  for (const uint64_t id : ready) Handle(id, loop);
+  *commit = loop->is_standby ? Lines() : commits_.Begin();
+  if (!commit->empty()) {
+    loop->spinner.Collect(/*all=*/true, route);
+    needs_standby_ = true;
+    poller_.SetStandby(true);
+  }
+  for (const Line& line : *commit) {
+    if (UsesSession(*line->request())) sessions_.Pause(line->guest());
+  }
+  RunDueTasks();
+  // Even if the log is being closed, keep running until the previous owner's guests have
+  // reconnected. A guest that misses one owner loses its partition assignments at the next one.
+  return !stops_.load() || sessions_.awaits_reconnects();
+}
+
+void GuestServer::Handle(uint64_t id, Loop* loop) {
+  if (id == Poller::kTimerId) {
+    has_timer_expired_ = true;
+  } else if (id == kJobsId) {
+    jobs_wake_.event.Clear();
+    poller_.Arm({jobs_wake_.fd}, id);
+    sessions_.NoteJobs();
+  } else if (id == kChangesId) {
+    changes_wake_.event.Clear();
+    poller_.Arm({changes_wake_.fd}, id);
+    sessions_.NoteChange();
+    if (acceptor_->TakeShortage()) HandleShortage();
+    for (Channel& channel : acceptor_->TakeConnections()) {
+      channel.set_max_bytes(kMaxSessionBytes);
+      const uint64_t added = next_id_++;
+      greeted_.try_emplace(added, std::move(channel), &poller_, added);
+      ReadHello(added);
+    }
+  } else if (const Line line = lines_.Find(id)) {
+    Route(line, line->Read(), loop);
+  } else if (!sessions_.Read(id) && greeted_.contains(id)) {
+    ReadHello(id);
+  }
+}
+
+void GuestServer::ReadHello(uint64_t id) {
+  auto entry = greeted_.extract(id);
+  PolledChannel& channel = entry.mapped();
+  channel.NoteReady();
+  channel.Transfer();
+  const std::optional<std::string_view> message = channel->Take();
+  if (!message.has_value()) {
+    if (!channel->has_ended() && channel.Arm()) greeted_.insert(std::move(entry));
+    return;
+  }
+  FirstMessage first;
+  if (!Decode(*message, &first)) return;
+  if (auto* const hello = std::get_if<Hello>(&first)) {
+    return AddSession(std::move(channel), std::move(*hello));
+  }
+  AddLine(std::move(channel), std::get<LineHello>(first));
+}
+
+void GuestServer::AddSession(PolledChannel channel, Hello hello) {
+  channel->RejectDescriptors();
+  const auto reserve = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return FreeDescriptors(kReserveForConnections + std::max(kReservedLines - lines_.size(), 0));
+  };
+  absl::Status admitted = reserve();
+  while (!admitted.ok() && lines_.size() > kReservedLines && lines_.CloseIdleLine()) {
+    admitted = reserve();
+  }
+  if (!admitted.ok()) return channel->Send(Welcome{.refusal = admitted});
+  sessions_.Add(std::move(channel), std::move(hello));
+}
+
+absl::Status GuestServer::FreeDescriptors(int count) {
+  for (;;) {
+    absl::Status free = CheckFreeDescriptors(count);
+    if (free.ok()) return free;
+    if (!engine_->storage().files()->EvictOne() && !engine_->journal()->CloseOtherFile())
+      return free;
+  }
+}
+
+// Files that the log has opened since the lines were admitted may have used up the reserve. Keep
+// one line, because a process that has no descriptors at all could not replace it.
+void GuestServer::HandleShortage() {
+  while (!FreeDescriptors(kReserveForConnections).ok() && lines_.size() > 1) {
+    if (!lines_.CloseLine()) return;
+  }
+}
+
+void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
+  const auto memory = MapLineMemory(channel->TakeDescriptor(), hello);
+  channel->RejectDescriptors();
+  const absl::Status admitted =
+      memory.ok()
+          ? lines_.MakeRoom(hello.guest, sessions_.size(), FreeDescriptors(kReserveForConnections))
+          : memory.status();
+  if (!admitted.ok()) return channel->Send(Response{admitted});
+  // If the thread cannot be started, one thread serves alone, and the next line retries.
+  if (!stops_.load() && !standby_thread_.joinable()) {
+    standby_thread_.Start([this] { Serve(/*is_standby=*/true); }).IgnoreError();
+  }
+  lines_.Add(std::make_shared<ServedLine>(std::move(channel), hello, *memory, engine_->options()));
+}
+
+void GuestServer::Route(const Line& line, bool has_request, Loop* loop) {
+  if (!has_request) return lines_.DropIfEnded(*line);
+  const Request& request = *line->request();
+  const auto* const append = std::get_if<AppendRecords>(&request);
+  if (append != nullptr ? CommitBatch::NeedsNoSync(*append, *engine_)
+                        : std::holds_alternative<TakeJobs>(request) || IsSlow(request)) {
+    loop->immediate.push_back(line);
+  } else {
+    commits_.Push(line);
+  }
+}
+
+void GuestServer::RunDueTasks() {
+  const bool has_expired = std::exchange(has_timer_expired_, false);
+  if (has_expired || sessions_.due() == -absl::InfiniteDuration()) {
+    const absl::Duration now = Clock::System()->Monotonic();
+    while (sessions_.due() <= now) sessions_.Step(Clock::System()->Monotonic());
+    if (next_check_ <= now) {
+      next_check_ = now + times_.check_interval;
+      slow_requests_.Join(/*all=*/false);
+      check_();
+    }
+  }
+  const absl::Duration due = std::min({sessions_.due(), commits_.due(), next_check_});
+  if (std::exchange(timer_, due) == due && !has_expired) return;
+  poller_.SetTimer(due - Clock::System()->Monotonic());
+}
+
+// --- Executing requests
+
+void GuestServer::ExecuteNow(const Line& line, MailboxSpinner* spinner) {
+  const Call call(engine_);
+  if (const auto* const take = std::get_if<TakeJobs>(line->request())) {
+    // Begin under the lock. The other thread could otherwise read the guest's report that it has
+    // abandoned this request, before the jobs are acquired.
+    MutexLock lock(&mutex_);
+    const absl::Status begun = BeginRequest(line.get(), call);
+    Respond(line, begun.ok() ? sessions_.TakeJobs(line->guest(), *take) : Response{begun}, spinner);
+    return RunDueTasks();
+  }
+  const auto respond = [&](const Response& response) {
+    MutexLock lock(&mutex_);
+    Respond(line, response, spinner);
+  };
+  if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+    respond({std::move(begun)});
+  } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
+    CommitBatch batch(engine_);
+    batch.Add(append, *line->page(), std::cref(respond));
+    batch.Finish();
+  } else {
+    StartSlowRequest(line);
+  }
+}
+
+// Sends the responses together, after disabling the standby thread. The guests' next requests would
+// otherwise wake that thread, only to wait for the lock.
+void GuestServer::Commit(const Lines& lines, MailboxSpinner* spinner) {
+  std::vector<std::pair<const Line*, Response>> responses;
+  responses.reserve(lines.size());
+  const auto add_response = [&](const Line& line, const Response& response) {
+    responses.emplace_back(&line, response);
+    if (responses.size() < lines.size()) return;
+    MutexLock lock(&mutex_);
+    needs_standby_ = false;
+    poller_.SetStandby(false);
+    commits_.NoteResponses(std::ssize(responses));
+    for (const auto& [to, each] : responses) Respond(*to, each, spinner);
+  };
+  const Call call(engine_);
+  CommitBatch batch(engine_);
+  for (const Line& line : lines) {
+    const auto respond = [&add_response, &line](const Response& each) { add_response(line, each); };
+    if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
+      respond({std::move(begun)});
+    } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
+      batch.Add(append, *line->page(), respond);
+    } else if (const auto* const write = std::get_if<WriteElements>(line->request())) {
+      batch.Add(*write, *line->page(), respond);
+    } else {
+      respond(RunAdminRequest(*line->request(), *line->page(), engine_));
+    }
+  }
+  batch.Finish();
+}
+
+void GuestServer::StartSlowRequest(const Line& line) {
+  MutexLock lock(&mutex_);
+  slow_requests_.Join(/*all=*/false);
+  const absl::Status started = slow_requests_.Start([this, line] {
+    const Response response = RunAdminRequest(*line->request(), *line->page(), engine_);
+    MutexLock responding(&mutex_);
+    Respond(line, response, nullptr);
+  });
+  if (!started.ok()) Respond(line, {Annotate(started, "the owner of the log")}, nullptr);
+}
+
+void GuestServer::Respond(const Line& line, const Response& response, MailboxSpinner* spinner) {
+  if (spinner != nullptr) spinner->Add(line, SpinNsAfter(*line->request()));
+  line->Respond(response);
+  lines_.DropIfEnded(*line);
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

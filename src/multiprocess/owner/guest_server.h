@@ -1,0 +1,119 @@
+// The owner's event loop, which serves all guests. A request that needs no fsync is executed as
+// soon as it is read. All others wait in a queue, and are executed together as a group commit.
+// During that commit, a standby thread runs the loop, so that other requests do not wait for the
+// fsync.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "base/thread.h"
+#include "engine/engine.h"
+#include "io/poller.h"
+#include "multiprocess/owner/acceptor.h"
+#include "multiprocess/owner/commit_queue.h"
+#include "multiprocess/owner/guest_sessions.h"
+#include "multiprocess/owner/mailbox_spinner.h"
+#include "multiprocess/owner/owner_memory.h"
+#include "multiprocess/owner/served_lines.h"
+#include "multiprocess/owner/slow_requests.h"
+#include "multiprocess/protocol/times.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+// Thread-safe.
+class GuestServer {
+ public:
+  // Starts accepting connections; guests then wait until Run is called. Call it while holding the
+  // log's lock, before recovery. The pointers must outlive this object. Fails like Acceptor::Open.
+  static absl::StatusOr<std::unique_ptr<GuestServer>> Open(Engine* engine,
+                                                           const SocketEndpoint* place,
+                                                           int64_t owner, const Times& times);
+
+  Announcements announcements() const { return {memory_->proof(), memory_->changes()}; }
+  // Serves guests until Stop. Calls `resume` once the previous owner's guests have reconnected, and
+  // `check` at every Times::check_interval. Neither may block.
+  void Run(std::function<void()> resume, std::function<void()> check);
+  void Stop();
+  int64_t guests() const { return sessions_.size(); }
+
+ private:
+  using Line = std::shared_ptr<ServedLine>;
+  using Lines = CommitQueue::Lines;
+  // The state of one of the two threads.
+  struct Loop {
+    MailboxSpinner spinner;
+    Lines immediate = {};  // have requests that this thread executes next
+    int64_t polled_ns = 0;
+    bool is_standby = false;
+  };
+  // An Event that wakes one of the threads.
+  struct Wake {
+    explicit Wake(EventFd its_fd) : fd(its_fd.fd()), event(std::move(its_fd)) {}
+    const int fd;
+    Event event;
+  };
+  enum : uint64_t { kChangesId = Poller::kTimerId + 1, kJobsId, kFirstConnectionId };
+
+  GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
+              Poller poller, EventFd changes_wake, EventFd jobs_wake);
+  void Serve(bool is_standby);
+  Poller::Ids AwaitEvents(Loop* loop);
+
+  // --- Handling events
+  // Returns false if the server has stopped. Otherwise sets *commit to the requests that this
+  // thread must commit, if any.
+  bool Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Handle(uint64_t id, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ReadHello(uint64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void AddSession(PolledChannel channel, Hello hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Closes cached segment files and spare journal files until `count` descriptors are free, or
+  // fails.
+  absl::Status FreeDescriptors(int count) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Makes room after the acceptor has rejected a connection for lack of descriptors.
+  void HandleShortage() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void AddLine(PolledChannel channel, const LineHello& hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Handles a line after input on it, which may have been a request.
+  void Route(const Line& line, bool has_request, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void RunDueTasks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // --- Executing requests. If `spinner` is set, it then waits for the lines' next requests.
+  void ExecuteNow(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Commit(const Lines& lines, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void StartSlowRequest(const Line& line) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Respond(const Line& line, const Response& response, MailboxSpinner* spinner)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  Engine* const engine_;
+  const Times times_;
+  const int max_mailboxes_ = MailboxSpinner::MaxMailboxes();
+  const std::unique_ptr<OwnerMemory> memory_;
+  Poller poller_;
+  Wake changes_wake_;  // also for new connections and for Stop
+  Wake jobs_wake_;
+  std::unique_ptr<Acceptor> acceptor_;
+  std::atomic<bool> stops_{false};
+
+  // Not held during an fsync, except in FreeDescriptors. Acquired before all of the engine's locks.
+  Mutex mutex_;
+  Thread standby_thread_;  // started with the first request line
+  SlowRequests slow_requests_;
+  GuestSessions sessions_;
+  uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = kFirstConnectionId;
+  std::map<uint64_t, PolledChannel> greeted_ ABSL_GUARDED_BY(mutex_);  // before their first message
+  ServedLines lines_ ABSL_GUARDED_BY(mutex_);
+  CommitQueue commits_ ABSL_GUARDED_BY(mutex_);
+  int mailbox_room_ = max_mailboxes_;
+  bool needs_standby_ ABSL_GUARDED_BY(mutex_) = false;
+  std::function<void()> check_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration next_check_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration timer_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();  // when it expires
+  bool has_timer_expired_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace eventlog::inline v1::internal::multiprocess

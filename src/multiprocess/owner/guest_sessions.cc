@@ -1,0 +1,130 @@
+#include "multiprocess/owner/guest_sessions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "format/file_names.h"
+
+namespace eventlog::inline v1::internal::multiprocess {
+
+void GuestSessions::AwaitReconnects(absl::Duration deadline, std::function<void()> resume) {
+  awaited_.emplace(JournalDirectory(server_.engine->options().directory));
+  reconnect_deadline_ = deadline;
+  next_reconnect_check_ = -absl::InfiniteDuration();
+  resume_ = std::move(resume);
+}
+
+void GuestSessions::CheckReconnects(absl::Duration now) {
+  constexpr absl::Duration kInterval = absl::Milliseconds(10);  // to notice guests that exit
+  next_reconnect_check_ = now + kInterval;
+  if (now < reconnect_deadline_ && awaited_->HasOthersThan(reconnected_)) return;
+  awaited_.reset();
+  next_reconnect_check_ = absl::InfiniteDuration();
+  resume_();
+  NoteChange();
+  NoteJobs();
+}
+
+void GuestSessions::Add(PolledChannel channel, Hello hello) {
+  if (hello.guest <= 0 || hello.guest > Presence::kMaxNumber) return;
+  const uint64_t id = channel.id();
+  const int64_t guest = hello.guest;
+  Process(&connections_.emplace(id, Connection{std::move(channel), guest, std::move(hello)})
+               .first->second);
+}
+
+bool GuestSessions::Read(uint64_t id) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return false;
+  found->second.channel.NoteReady();
+  Process(&found->second);
+  return true;
+}
+
+void GuestSessions::Process(Connection* connection) {
+  PolledChannel& channel = connection->channel;
+  if (paused_.contains(connection->guest)) {
+    postponed_.insert(channel.id());
+    return;
+  }
+  if (connection->hello.has_value()) Welcome(connection);
+  channel.Transfer();
+  while (const std::optional<std::string_view> message = channel->Take()) {
+    Report report;
+    if (!Decode(*message, &report)) return Drop(connection);
+    connection->state->Take(std::move(report));
+    changed_.insert(connection->guest);
+  }
+  if (channel->has_ended() || !channel.Arm()) Drop(connection);
+}
+
+void GuestSessions::Welcome(Connection* connection) {
+  const int64_t guest = connection->guest;
+  if (const auto earlier = by_guest_.find(guest); earlier != by_guest_.end()) Drop(earlier->second);
+  // The guest's group members keep their partitions only if no other consumer can have been
+  // assigned them since. That can have happened if the guest missed an owner, or if this owner has
+  // already stopped waiting for guests to reconnect.
+  const bool keeps_partitions = awaited_.has_value() && reconnected_.insert(guest).second &&
+                                connection->hello->generation + 1 == server_.proof->generation();
+  if (awaited_.has_value()) next_reconnect_check_ = -absl::InfiniteDuration();
+  connection->state = std::make_unique<ServedGuest>(
+      GuestEnvironment{server_.engine, server_.changes_wake, &jobs_,
+                       [this, guest] { changed_.insert(guest); }},
+      *std::exchange(connection->hello, std::nullopt), keeps_partitions);
+  by_guest_[guest] = connection;
+  size_.store(std::ssize(by_guest_));
+  connection->channel->Send(
+      multiprocess::Welcome{server_.engine->log_time().NowMs(), keeps_partitions},
+      server_.proof_descriptor);
+}
+
+void GuestSessions::Drop(Connection* connection) {
+  if (connection->state != nullptr) by_guest_.erase(connection->guest);
+  size_.store(std::ssize(by_guest_));
+  connections_.erase(connection->channel.id());
+}
+
+void GuestSessions::ResumeAll() {
+  paused_.clear();
+  for (const uint64_t id : std::exchange(postponed_, {})) {
+    const auto found = connections_.find(id);
+    if (found != connections_.end()) Process(&found->second);
+  }
+}
+
+// There is no session if the request comes from this process itself, which was a guest when the
+// call began.
+Response GuestSessions::TakeJobs(int64_t guest, const multiprocess::TakeJobs& request) {
+  const auto found = by_guest_.find(guest);
+  return found == by_guest_.end() ? Response() : found->second->state->TakeJobs(request);
+}
+
+void GuestSessions::NoteChange() {
+  for (const auto& [guest, connection] : by_guest_) {
+    if (connection->state->is_listening()) changed_.insert(changed_.end(), guest);
+  }
+}
+
+void GuestSessions::Step(absl::Duration now) {
+  if (next_reconnect_check_ <= now) CheckReconnects(now);
+  if (jobs_.due() <= now) jobs_.Dispatch(now);
+  for (const int64_t guest : std::exchange(changed_, {})) {
+    const auto found = by_guest_.find(guest);
+    if (found == by_guest_.end()) continue;
+    Connection* const connection = found->second;
+    const std::optional<Notification> notification = connection->state->TakeNotification();
+    if (!notification.has_value()) continue;
+    connection->channel->Send(*notification);
+    if (!postponed_.contains(connection->channel.id()) && !connection->channel.Arm()) {
+      Drop(connection);
+    }
+  }
+}
+
+void GuestSessions::Clear() {
+  by_guest_.clear();
+  connections_.clear();
+  size_.store(0);
+}
+
+}  // namespace eventlog::inline v1::internal::multiprocess

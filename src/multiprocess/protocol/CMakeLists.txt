@@ -1,0 +1,2 @@
+target_sources(eventlog PRIVATE
+  channel.cc claim_jobs.cc mailbox.cc messages.cc)
