@@ -67,6 +67,10 @@ absl::Status ShareAcquirer::TakeOffers(Taking* taking) {
     }
     if (!offer.has_value()) break;
     EVENTLOG_RETURN_IF_ERROR(engine_->role().CheckWritable());
+    if (offer->deliveries >= retries_.delivery_count_limit &&
+        taking->worker.dead_letters == DeadLetters::kDefer) {
+      return absl::UnavailableError("a dead letter must be written first");
+    }
     const absl::StatusOr<bool> taken = TakeOffer(*offer, taking);
     if (ReasonOf(taken.status()) == ErrorReason::kBelowLogStart) continue;  // deleted by retention
     if (!taken.ok() && !offer->is_untouched) {

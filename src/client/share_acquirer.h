@@ -62,12 +62,19 @@ struct ShareBudget {
   std::size_t taken = 0;
 };
 
+// What a poll does with a record that has reached its delivery count limit.
+enum class DeadLetters {
+  kWrite,
+  kDefer,  // fail with Unavailable, because writing it waits for an fsync
+};
+
 // The worker for which records are acquired.
 struct ShareWorker {
   ShareHolder holder = 0;
   WorkerProcessId process = 0;
   // With kAll, lost records are redelivered immediately and like any others, as in Kafka.
   ShareScope scope = ShareScope::kAll;
+  DeadLetters dead_letters = DeadLetters::kWrite;
 };
 
 class ShareAcquirer {

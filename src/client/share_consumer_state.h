@@ -58,6 +58,8 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   // The caller must not hold a Call (see call.h). Poll holds one while it acquires records, and
   // releases it while it waits.
   absl::Status Poll(absl::Duration timeout, ConsumerRecords* records);
+  // Like Poll without a timeout, for the owner of a shared log. `records` must be empty.
+  absl::Status PollOnce(ConsumerRecords* records, DeadLetters dead_letters = DeadLetters::kWrite);
   absl::StatusOr<int> ReadyFd();
   // has_updates returns whether a poll would return records or an error. UntilDue returns the time
   // until the next delayed or retried record can be delivered.
@@ -86,12 +88,12 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   bool FindMatching() ABSL_EXCLUSIVE_LOCKS_REQUIRED(sources_mutex_);
   HeldRecord HeldBy(const RecordView& record) const;
 
-  absl::Status PollOnce(ConsumerRecords* records);
   WorkerProcess::LostJob FindLost(const Sources& sources, const LogMoment& now) const;
   // Each returns the first error, also if it has acquired records.
   absl::Status TakeLost(const Sources& sources, const WorkerProcess::LostJob& lost,
-                        const LogMoment& now, ConsumerRecords* to);
-  absl::Status TakeOthers(const Sources& sources, const LogMoment& now, ConsumerRecords* to);
+                        const LogMoment& now, DeadLetters dead_letters, ConsumerRecords* to);
+  absl::Status TakeOthers(const Sources& sources, const LogMoment& now, DeadLetters dead_letters,
+                          ConsumerRecords* to);
   absl::Status TakeFrom(ShareSource* source, const ShareWorker& worker, const LogMoment& now,
                         ShareBudget* room, ConsumerRecords* to);
   absl::Status TakeFromOwner(ConsumerRecords* to);

@@ -49,9 +49,7 @@ absl::Status Engine::OpenAsGuest(inspect::SyncedByWriter synced, int64_t log_ms)
 
 absl::Status Engine::RefreshTopics() {
   if (is_guest()) return role_.tailer()->RefreshTopics();
-  // In the owner, wait for any topic change in progress. A guest may already have read the change
-  // from the catalog file before the owner has applied it in memory.
-  const TopicManager::Guard no_topic_change(&topic_manager_);
+  topic_manager_.unpublished()->AwaitAll();
   return absl::OkStatus();
 }
 

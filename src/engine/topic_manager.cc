@@ -139,6 +139,8 @@ std::vector<absl::StatusOr<std::shared_ptr<TopicState>>> TopicManager::CreateTop
   for (const std::size_t i : prepared) {
     catalog()->Draft(wanted[i].first, wanted[i].second, now_ms, log_.options->random, &drafts);
   }
+  const UnpublishedTopics::Scope unpublished(&unpublished_,
+                                             UnpublishedTopics::Names(names.begin(), names.end()));
   const absl::Status healthy = log_.health->Check();  // the writes of PrepareTopic may have failed
   const absl::Status put = healthy.ok() ? CatalogFailed(catalog()->Put(drafts)) : healthy;
   for (std::size_t draft = 0; draft < drafts.size(); ++draft) {
@@ -163,6 +165,7 @@ absl::Status TopicManager::PutTopic(const CatalogTopic& stored, const TopicConfi
   // A catalog with a duplicate topic name would be unreadable.
   const auto named = log_.topics->Find(stored.name);
   if (named.ok() && *named != *topic) return TopicExists(stored.name);
+  const UnpublishedTopics::Scope unpublished(&unpublished_, {stored.name});
   const absl::Status put = catalog()->Put({stored});
   if (put.ok()) return PublishTopic(stored, config, topic);
   if (*topic != nullptr) (*topic)->SetConfig((*topic)->config());  // undo MakeDurableFor

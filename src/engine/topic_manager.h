@@ -25,6 +25,7 @@
 #include "engine/recovery.h"
 #include "engine/replicator.h"
 #include "engine/role.h"
+#include "engine/unpublished_topics.h"
 #include "group/share_groups.h"
 
 namespace eventlog::inline v1::internal {
@@ -64,6 +65,8 @@ class TopicManager {
   };
 
   explicit TopicManager(TopicEnvironment environment) : log_(std::move(environment)) {}
+
+  UnpublishedTopics* unpublished() { return &unpublished_; }
 
   // --- Changes that this process makes. They fail like the functions of Log with the same names.
   //
@@ -149,6 +152,7 @@ class TopicManager {
   absl::Status AdoptTopics(const std::vector<CatalogTopic>& topics, OnTopic on_topic);
 
   const TopicEnvironment log_;
+  UnpublishedTopics unpublished_;
   Mutex mutex_;  // held during every topic change
   std::function<void(std::string_view)> deletion_listener_ ABSL_GUARDED_BY(mutex_);
 };

@@ -178,6 +178,12 @@ void OffsetStore::Leave(std::string_view group) {
   live_.erase(live);
 }
 
+bool OffsetStore::HasBriefMember(std::string_view group) const {
+  MutexLock lock(&mutex_);
+  const auto live = live_.find(group);
+  return live != live_.end() && live->second;
+}
+
 bool OffsetStore::IsActive(std::string_view group) const {
   MutexLock lock(&mutex_);
   const auto live = live_.find(group);

@@ -64,6 +64,7 @@ class OffsetStore {
   // Waits until no JoinBriefly is in effect for the group. The caller must hold no lock that the
   // joined call may need.
   void AwaitBriefMembers(std::string_view group);
+  bool HasBriefMember(std::string_view group) const;
   void Leave(std::string_view group);
   // Whether the group has a live member other than one from JoinBriefly.
   bool IsActive(std::string_view group) const;

@@ -11,6 +11,7 @@
 #include "client/partition_offsets.h"
 #include "engine/call.h"
 #include "engine/topic_state.h"
+#include "multiprocess/protocol/request_traits.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -145,18 +146,6 @@ class AdminRequestVisitor {
 
 }  // namespace
 
-// AlterOffsets, DeleteGroup and CancelJobs count as slow because, after a failover, they wait for
-// the guests to reconnect. They would block all group commits while they wait.
-bool IsSlow(const Request& request) {
-  return std::holds_alternative<CompactTopic>(request) ||
-         std::holds_alternative<EraseRecords>(request) ||
-         std::holds_alternative<RunMaintenance>(request) ||
-         std::holds_alternative<ReopenLog>(request) ||
-         std::holds_alternative<AlterOffsets>(request) ||
-         std::holds_alternative<DeleteGroup>(request) ||
-         std::holds_alternative<CancelJobs>(request);
-}
-
 Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine* engine) {
   Response response;
   if (std::holds_alternative<ReopenLog>(request)) {
@@ -165,7 +154,10 @@ Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine
     return response;
   }
   const Call call(engine);
-  response.status = call.status().ok() ? engine->RefreshTopics() : call.status();
+  response.status = call.status();
+  // An immediate request names only the topic of a job, which this process has delivered.
+  const bool may_block = TraitsOf(request).execution == Execution::kOwnThread;
+  if (response.status.ok() && may_block) response.status = engine->RefreshTopics();
   if (!response.status.ok()) return response;
   const auto receipt = std::make_shared<Receipt>(page);
   response.status = std::visit(AdminRequestVisitor(receipt.get(), engine, &response), request);

@@ -9,10 +9,6 @@
 
 namespace eventlog::inline v1::internal::multiprocess {
 
-// Returns whether the request may take so long that it needs its own thread, to avoid blocking the
-// other guests.
-bool IsSlow(const Request& request);
-
 // Executes any request except AppendRecords, WriteElements and TakeJobs. The caller must not hold a
 // Call (see call.h). Blocks like the log operation that it calls.
 Response RunAdminRequest(const Request& request, const ReceiptPage& page, Engine* engine);

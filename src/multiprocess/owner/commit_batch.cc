@@ -33,14 +33,14 @@ absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::Check(AppendRecords::Pa
   return topic;
 }
 
-// The guest may have read a topic change from the catalog that this process has not applied yet.
-// Waiting for topic changes means waiting for their fsyncs, so do it only if the result may differ.
+// The guest may have read a change of the topic that this process has not applied yet. Waiting for
+// it means waiting for an fsync, so do it only if the result may differ.
 absl::StatusOr<std::shared_ptr<TopicState>> CommitBatch::CheckLatest(
     AppendRecords::Part* part) const {
   if (std::none_of(part->records.begin(), part->records.end(), HasExpectation)) {
     if (auto topic = Check(part); topic.ok()) return topic;
   }
-  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
+  engine_->topic_manager()->unpublished()->Await(part->topic.name);
   return Check(part);
 }
 
@@ -110,7 +110,9 @@ void CommitBatch::FinishAppends() {
 
 absl::Status CommitBatch::AddElement(const WriteElements::Element& element,
                                      WriteBatchState* batch) const {
-  const auto find = [this](const TopicRef& topic) {
+  UnpublishedTopics* const unpublished = engine_->topic_manager()->unpublished();
+  const auto find = [this, unpublished](const TopicRef& topic) {
+    unpublished->Await(topic.name);
     return engine_->topics().Find(topic.name, topic.id);
   };
   if (const auto* const record = std::get_if<WriteElements::Record>(&element)) {
@@ -118,6 +120,7 @@ absl::Status CommitBatch::AddElement(const WriteElements::Element& element,
     EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(record->topic));
     batch->Append(std::move(topic), record->record);
   } else if (const auto* const commit = std::get_if<WriteElements::Commit>(&element)) {
+    unpublished->Await(commit->offset.topic);
     batch->CommitOffsets(commit->group, {&commit->offset, 1});
   } else if (const auto* const version = std::get_if<WriteElements::Version>(&element)) {
     EVENTLOG_ASSIGN_OR_RETURN(auto topic, find(version->topic));
@@ -137,7 +140,6 @@ absl::Status CommitBatch::Prepare(const WriteElements& request, std::size_t room
                                   Writing* writing) const {
   if (request.elements.empty())
     return absl::InvalidArgumentError("the write request has no elements");
-  EVENTLOG_RETURN_IF_ERROR(engine_->RefreshTopics());
   for (std::size_t i = 0; i < request.elements.size(); ++i) {
     const absl::Status added = AddElement(request.elements[i], &writing->batch);
     if (!added.ok()) return WithFailedIndex(added, i);

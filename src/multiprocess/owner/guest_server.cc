@@ -9,6 +9,7 @@
 #include "multiprocess/owner/admin_requests.h"
 #include "multiprocess/owner/commit_batch.h"
 #include "multiprocess/owner/descriptor_reserve.h"
+#include "multiprocess/protocol/request_traits.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -18,17 +19,10 @@ constexpr uint64_t kMaxSessionBytes = uint64_t{64} << 20;
 // minimal records that each go to a different partition.
 constexpr std::size_t kMaxPageBytes = std::size_t{64} << 20;
 
-// Whether the request relies on the partitions or jobs that its guest holds.
-bool UsesSession(const Request& request) {
-  return std::holds_alternative<WriteElements>(request) ||
-         std::holds_alternative<ReleaseJob>(request) ||
-         std::holds_alternative<RejectJob>(request) || std::holds_alternative<GiveBackJob>(request);
-}
-
 // Returns how long to spin for the request after this one. A worker has to wake up from the fsync
 // of its last acknowledgement, or to run a job, before it can send it.
 int64_t SpinNsAfter(const Request& request) {
-  return std::holds_alternative<TakeJobs>(request) || UsesSession(request) ? 4 * kSpinNs : kSpinNs;
+  return TraitsOf(request).uses_session ? 4 * kSpinNs : kSpinNs;
 }
 
 // Marks the line's request as begun, or returns why it must not be executed.
@@ -65,7 +59,8 @@ GuestServer::GuestServer(Engine* engine, const Times& times, std::unique_ptr<Own
                  .changes_wake = &changes_wake_.event,
                  .jobs_wake = &jobs_wake_.event,
                  .proof = memory_->proof(),
-                 .proof_descriptor = memory_->proof_descriptor()}) {}
+                 .proof_descriptor = memory_->proof_descriptor(),
+                 .count = &guests_}) {}
 
 absl::StatusOr<std::unique_ptr<GuestServer>> GuestServer::Open(Engine* engine,
                                                                const SocketEndpoint* place,
@@ -104,9 +99,16 @@ void GuestServer::Run(std::function<void()> resume, std::function<void()> check)
     next_check_ = now + times_.check_interval;
   }
   Serve(/*is_standby=*/false);
-  if (standby_thread_.joinable()) standby_thread_.Join();
+  // Join the threads without the lock, which they need to finish.
+  mutex_.Lock();
+  const std::unique_ptr<Thread> standby = std::move(standby_thread_);
+  mutex_.Unlock();
+  if (standby != nullptr) standby->Join();
   acceptor_->NoteClosing();
-  slow_requests_.Join(/*all=*/true);
+  mutex_.Lock();
+  RequestThreads running = std::exchange(request_threads_, {});
+  mutex_.Unlock();
+  running.Join(/*all=*/true);
   MutexLock lock(&mutex_);
   greeted_.clear();
   lines_.Clear();
@@ -119,13 +121,14 @@ void GuestServer::Serve(bool is_standby) {
   Lines commit;
   for (bool waits = false; Dispatch(waits ? AwaitEvents(&loop) : Poller::Ids(), &loop, &commit);) {
     waits = commit.empty();
-    for (const Line& line : loop.immediate) ExecuteNow(line, waits ? &loop.spinner : nullptr);
+    for (const Line& line : loop.immediate) Execute(line, waits ? &loop.spinner : nullptr);
     loop.immediate.clear();
     if (waits) continue;
     Commit(commit, std::ssize(commit) <= max_mailboxes_ ? &loop.spinner : nullptr);
     MutexLock lock(&mutex_);
     commits_.End();
-    sessions_.ResumeAll();
+    for (const int64_t guest : loop.paused) sessions_.Resume(guest);
+    loop.paused.clear();
   }
   // Wake the other thread.
   poller_.SetStandby(true);
@@ -166,7 +169,9 @@ bool GuestServer::Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) 
     poller_.SetStandby(true);
   }
   for (const Line& line : *commit) {
-    if (UsesSession(*line->request())) sessions_.Pause(line->guest());
+    if (!TraitsOf(*line->request()).uses_session) continue;
+    sessions_.Pause(line->guest());
+    loop->paused.push_back(line->guest());
   }
   RunDueTasks();
   // Even if the log is being closed, keep running until the previous owner's guests have
@@ -256,8 +261,10 @@ void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
           : memory.status();
   if (!admitted.ok()) return channel->Send(Response{admitted});
   // If the thread cannot be started, one thread serves alone, and the next line retries.
-  if (!stops_.load() && !standby_thread_.joinable()) {
-    standby_thread_.Start([this] { Serve(/*is_standby=*/true); }).IgnoreError();
+  if (!stops_.load() && standby_thread_ == nullptr) {
+    standby_thread_ = std::make_unique<Thread>();
+    if (!standby_thread_->Start([this] { Serve(/*is_standby=*/true); }).ok())
+      standby_thread_.reset();
   }
   lines_.Add(std::make_shared<ServedLine>(std::move(channel), hello, *memory, engine_->options()));
 }
@@ -266,11 +273,11 @@ void GuestServer::Route(const Line& line, bool has_request, Loop* loop) {
   if (!has_request) return lines_.DropIfEnded(*line);
   const Request& request = *line->request();
   const auto* const append = std::get_if<AppendRecords>(&request);
-  if (append != nullptr ? CommitBatch::NeedsNoSync(*append, *engine_)
-                        : std::holds_alternative<TakeJobs>(request) || IsSlow(request)) {
-    loop->immediate.push_back(line);
-  } else {
+  const bool needs_no_sync = append != nullptr && CommitBatch::NeedsNoSync(*append, *engine_);
+  if (TraitsOf(request).execution == Execution::kGroupCommit && !needs_no_sync) {
     commits_.Push(line);
+  } else {
+    loop->immediate.push_back(line);
   }
 }
 
@@ -281,7 +288,7 @@ void GuestServer::RunDueTasks() {
     while (sessions_.due() <= now) sessions_.Step(Clock::System()->Monotonic());
     if (next_check_ <= now) {
       next_check_ = now + times_.check_interval;
-      slow_requests_.Join(/*all=*/false);
+      request_threads_.Join(/*all=*/false);
       check_();
     }
   }
@@ -292,29 +299,79 @@ void GuestServer::RunDueTasks() {
 
 // --- Executing requests
 
-void GuestServer::ExecuteNow(const Line& line, MailboxSpinner* spinner) {
+void GuestServer::Execute(const Line& line, MailboxSpinner* spinner) {
+  const Request& request = *line->request();
+  if (std::holds_alternative<AppendRecords>(request)) return ExecuteAppend(line, spinner);
+  if (std::holds_alternative<TakeJobs>(request)) return ExecuteTake(line, spinner);
+  if (TraitsOf(request).execution == Execution::kImmediate) return ExecuteAdmin(line, spinner);
+  RunOnOwnThread([this, line] { ExecuteAdmin(line, nullptr); });
+}
+
+void GuestServer::ExecuteAppend(const Line& line, MailboxSpinner* spinner) {
   const Call call(engine_);
-  if (const auto* const take = std::get_if<TakeJobs>(line->request())) {
-    // Begin under the lock. The other thread could otherwise read the guest's report that it has
-    // abandoned this request, before the jobs are acquired.
-    MutexLock lock(&mutex_);
-    const absl::Status begun = BeginRequest(line.get(), call);
-    Respond(line, begun.ok() ? sessions_.TakeJobs(line->guest(), *take) : Response{begun}, spinner);
-    return RunDueTasks();
-  }
   const auto respond = [&](const Response& response) {
     MutexLock lock(&mutex_);
     Respond(line, response, spinner);
   };
   if (absl::Status begun = BeginRequest(line.get(), call); !begun.ok()) {
-    respond({std::move(begun)});
-  } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
-    CommitBatch batch(engine_);
-    batch.Add(append, *line->page(), std::cref(respond));
-    batch.Finish();
-  } else {
-    StartSlowRequest(line);
+    return respond({std::move(begun)});
   }
+  CommitBatch batch(engine_);
+  batch.Add(&std::get<AppendRecords>(*line->request()), *line->page(), std::cref(respond));
+  batch.Finish();
+}
+
+void GuestServer::ExecuteAdmin(const Line& line, MailboxSpinner* spinner) {
+  const absl::Status begun = BeginRequest(line.get(), Call(engine_));
+  const Response response =
+      begun.ok() ? RunAdminRequest(*line->request(), *line->page(), engine_) : Response{begun};
+  MutexLock lock(&mutex_);
+  Respond(line, response, spinner);
+}
+
+void GuestServer::ExecuteTake(const Line& line, MailboxSpinner* spinner) {
+  ShareConsumerState* worker = nullptr;
+  {
+    // Begin and pause together. The guest's report that it has abandoned this request could
+    // otherwise be applied before the jobs are acquired.
+    const Call call(engine_);
+    MutexLock lock(&mutex_);
+    const absl::Status begun = BeginRequest(line.get(), call);
+    const ServedGuest* const guest = sessions_.Find(line->guest());
+    if (begun.ok() && guest != nullptr) {
+      worker = guest->FindWorker(std::get<TakeJobs>(*line->request()).consumer);
+    }
+    if (worker == nullptr) return Respond(line, {begun}, spinner);
+    sessions_.Pause(line->guest());
+  }
+  PollJobs(line, worker, DeadLetters::kDefer, spinner);
+}
+
+void GuestServer::PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
+                           MailboxSpinner* spinner) {
+  ConsumerRecords records;
+  absl::Status polled = worker->PollOnce(&records, dead_letters);
+  if (dead_letters == DeadLetters::kDefer && absl::IsUnavailable(polled)) {
+    return RunOnOwnThread(
+        [this, line, worker] { PollJobs(line, worker, DeadLetters::kWrite, nullptr); });
+  }
+  MutexLock lock(&mutex_);
+  const Response response =
+      sessions_.Find(line->guest())
+          ->DeliverJobs(std::get<TakeJobs>(*line->request()), std::move(polled), records);
+  records.Clear();  // they refer to the worker, which the guest's next report may destroy
+  Respond(line, response, spinner);
+  sessions_.Resume(line->guest());
+  RunDueTasks();
+}
+
+void GuestServer::RunOnOwnThread(const std::function<void()>& work) {
+  {
+    MutexLock lock(&mutex_);
+    request_threads_.Join(/*all=*/false);
+    if (request_threads_.Start(work).ok()) return;
+  }
+  work();
 }
 
 // Sends the responses together, after disabling the standby thread. The guests' next requests would
@@ -339,24 +396,11 @@ void GuestServer::Commit(const Lines& lines, MailboxSpinner* spinner) {
       respond({std::move(begun)});
     } else if (auto* const append = std::get_if<AppendRecords>(line->request())) {
       batch.Add(append, *line->page(), respond);
-    } else if (const auto* const write = std::get_if<WriteElements>(line->request())) {
-      batch.Add(*write, *line->page(), respond);
     } else {
-      respond(RunAdminRequest(*line->request(), *line->page(), engine_));
+      batch.Add(std::get<WriteElements>(*line->request()), *line->page(), respond);
     }
   }
   batch.Finish();
-}
-
-void GuestServer::StartSlowRequest(const Line& line) {
-  MutexLock lock(&mutex_);
-  slow_requests_.Join(/*all=*/false);
-  const absl::Status started = slow_requests_.Start([this, line] {
-    const Response response = RunAdminRequest(*line->request(), *line->page(), engine_);
-    MutexLock responding(&mutex_);
-    Respond(line, response, nullptr);
-  });
-  if (!started.ok()) Respond(line, {Annotate(started, "the owner of the log")}, nullptr);
 }
 
 void GuestServer::Respond(const Line& line, const Response& response, MailboxSpinner* spinner) {

@@ -1,7 +1,6 @@
-// The owner's event loop, which serves all guests. A request that needs no fsync is executed as
-// soon as it is read. All others wait in a queue, and are executed together as a group commit.
-// During that commit, a standby thread runs the loop, so that other requests do not wait for the
-// fsync.
+// The owner's event loop, which serves all guests. It executes each request as request_traits.h
+// specifies. During a group commit, a standby thread runs the loop, so that other requests do not
+// wait for the fsync.
 #pragma once
 
 #include <atomic>
@@ -9,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
@@ -20,8 +20,8 @@
 #include "multiprocess/owner/guest_sessions.h"
 #include "multiprocess/owner/mailbox_spinner.h"
 #include "multiprocess/owner/owner_memory.h"
+#include "multiprocess/owner/request_threads.h"
 #include "multiprocess/owner/served_lines.h"
-#include "multiprocess/owner/slow_requests.h"
 #include "multiprocess/protocol/times.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
@@ -40,7 +40,7 @@ class GuestServer {
   // `check` at every Times::check_interval. Neither may block.
   void Run(std::function<void()> resume, std::function<void()> check);
   void Stop();
-  int64_t guests() const { return sessions_.size(); }
+  int64_t guests() const { return guests_.load(); }
 
  private:
   using Line = std::shared_ptr<ServedLine>;
@@ -48,7 +48,8 @@ class GuestServer {
   // The state of one of the two threads.
   struct Loop {
     MailboxSpinner spinner;
-    Lines immediate = {};  // have requests that this thread executes next
+    Lines immediate = {};              // have requests that this thread executes next
+    std::vector<int64_t> paused = {};  // the guests that its current commit has paused
     int64_t polled_ns = 0;
     bool is_standby = false;
   };
@@ -83,9 +84,17 @@ class GuestServer {
   void RunDueTasks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // --- Executing requests. If `spinner` is set, it then waits for the lines' next requests.
-  void ExecuteNow(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
   void Commit(const Lines& lines, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
-  void StartSlowRequest(const Line& line) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Executes a request that is not part of a group commit, or starts its thread.
+  void Execute(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void ExecuteAppend(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void ExecuteAdmin(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void ExecuteTake(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Polls for the line's guest, which must be paused, and then resumes it.
+  void PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
+                MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Runs `work` on this thread if no other can be started.
+  void RunOnOwnThread(const std::function<void()>& work) ABSL_LOCKS_EXCLUDED(mutex_);
   void Respond(const Line& line, const Response& response, MailboxSpinner* spinner)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -98,17 +107,20 @@ class GuestServer {
   Wake jobs_wake_;
   std::unique_ptr<Acceptor> acceptor_;
   std::atomic<bool> stops_{false};
+  std::atomic<int64_t> guests_{0};
 
-  // Not held during an fsync, except in FreeDescriptors. Acquired before all of the engine's locks.
+  // Acquired before all of the engine's locks. No user callback runs under it, and no disk I/O
+  // except in FreeDescriptors.
   Mutex mutex_;
-  Thread standby_thread_;  // started with the first request line
-  SlowRequests slow_requests_;
-  GuestSessions sessions_;
+  // Started with the first request line, unless stops_ is set.
+  std::unique_ptr<Thread> standby_thread_ ABSL_GUARDED_BY(mutex_);
+  RequestThreads request_threads_ ABSL_GUARDED_BY(mutex_);
+  GuestSessions sessions_ ABSL_GUARDED_BY(mutex_);
   uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = kFirstConnectionId;
   std::map<uint64_t, PolledChannel> greeted_ ABSL_GUARDED_BY(mutex_);  // before their first message
   ServedLines lines_ ABSL_GUARDED_BY(mutex_);
   CommitQueue commits_ ABSL_GUARDED_BY(mutex_);
-  int mailbox_room_ = max_mailboxes_;
+  int mailbox_room_ ABSL_GUARDED_BY(mutex_) = max_mailboxes_;
   bool needs_standby_ ABSL_GUARDED_BY(mutex_) = false;
   std::function<void()> check_ ABSL_GUARDED_BY(mutex_);
   absl::Duration next_check_ ABSL_GUARDED_BY(mutex_);

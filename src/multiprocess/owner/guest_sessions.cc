@@ -43,7 +43,7 @@ bool GuestSessions::Read(uint64_t id) {
 
 void GuestSessions::Process(Connection* connection) {
   PolledChannel& channel = connection->channel;
-  if (paused_.contains(connection->guest)) {
+  if (IsPaused(connection->guest)) {
     postponed_.insert(channel.id());
     return;
   }
@@ -72,7 +72,7 @@ void GuestSessions::Welcome(Connection* connection) {
                        [this, guest] { changed_.insert(guest); }},
       *std::exchange(connection->hello, std::nullopt), keeps_partitions);
   by_guest_[guest] = connection;
-  size_.store(std::ssize(by_guest_));
+  server_.count->store(size());
   connection->channel->Send(
       multiprocess::Welcome{server_.engine->log_time().NowMs(), keeps_partitions},
       server_.proof_descriptor);
@@ -80,23 +80,22 @@ void GuestSessions::Welcome(Connection* connection) {
 
 void GuestSessions::Drop(Connection* connection) {
   if (connection->state != nullptr) by_guest_.erase(connection->guest);
-  size_.store(std::ssize(by_guest_));
+  server_.count->store(size());
   connections_.erase(connection->channel.id());
 }
 
-void GuestSessions::ResumeAll() {
-  paused_.clear();
+void GuestSessions::Resume(int64_t guest) {
+  paused_.erase(std::find(paused_.begin(), paused_.end(), guest));
+  if (postponed_.empty()) return;
   for (const uint64_t id : std::exchange(postponed_, {})) {
     const auto found = connections_.find(id);
-    if (found != connections_.end()) Process(&found->second);
+    if (found != connections_.end()) Process(&found->second);  // may postpone it again
   }
 }
 
-// There is no session if the request comes from this process itself, which was a guest when the
-// call began.
-Response GuestSessions::TakeJobs(int64_t guest, const multiprocess::TakeJobs& request) {
+ServedGuest* GuestSessions::Find(int64_t guest) const {
   const auto found = by_guest_.find(guest);
-  return found == by_guest_.end() ? Response() : found->second->state->TakeJobs(request);
+  return found == by_guest_.end() ? nullptr : found->second->state.get();
 }
 
 void GuestSessions::NoteChange() {
@@ -107,15 +106,25 @@ void GuestSessions::NoteChange() {
 
 void GuestSessions::Step(absl::Duration now) {
   if (next_reconnect_check_ <= now) CheckReconnects(now);
+  if (next_join_retry_ <= now) {
+    next_join_retry_ = absl::InfiniteDuration();
+    NoteChange();
+  }
   if (jobs_.due() <= now) jobs_.Dispatch(now);
   for (const int64_t guest : std::exchange(changed_, {})) {
     const auto found = by_guest_.find(guest);
     if (found == by_guest_.end()) continue;
     Connection* const connection = found->second;
     const std::optional<Notification> notification = connection->state->TakeNotification();
+    if (connection->state->has_blocked_join()) {
+      next_join_retry_ = std::min(next_join_retry_, now + absl::Milliseconds(1));
+    }
     if (!notification.has_value()) continue;
     connection->channel->Send(*notification);
-    if (!postponed_.contains(connection->channel.id()) && !connection->channel.Arm()) {
+    if (postponed_.contains(connection->channel.id()) || connection->channel.Arm()) continue;
+    if (IsPaused(guest)) {
+      postponed_.insert(connection->channel.id());
+    } else {
       Drop(connection);
     }
   }
@@ -124,7 +133,7 @@ void GuestSessions::Step(absl::Duration now) {
 void GuestSessions::Clear() {
   by_guest_.clear();
   connections_.clear();
-  size_.store(0);
+  server_.count->store(0);
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

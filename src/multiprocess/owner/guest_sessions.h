@@ -2,6 +2,7 @@
 // After a failover, it also waits for the previous owner's guests to reconnect.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/engine.h"
@@ -26,9 +28,10 @@ struct SessionsEnvironment {
   Event* jobs_wake = nullptr;     // when it is set, call NoteJobs
   const SyncProof* proof = nullptr;
   int proof_descriptor = -1;
+  std::atomic<int64_t>* count = nullptr;  // receives the number of sessions
 };
 
-// Guarded by the GuestServer's lock, except for size. Times are on the system's monotonic clock.
+// Guarded by the GuestServer's lock. Times are on the system's monotonic clock.
 class GuestSessions {
  public:
   explicit GuestSessions(const SessionsEnvironment& environment)
@@ -37,24 +40,25 @@ class GuestSessions {
   // Calls `resume` once the previous owner's guests have reconnected, or at `deadline`.
   void AwaitReconnects(absl::Duration deadline, std::function<void()> resume);
   bool awaits_reconnects() const { return awaited_.has_value(); }
-  int64_t size() const { return size_.load(); }
+  int64_t size() const { return std::ssize(by_guest_); }
 
   void Add(PolledChannel channel, Hello hello);
   // Handles a connection that the poller has reported. Returns false if it is not a session.
   bool Read(uint64_t id);
-  // The caller must hold a Call (see call.h).
-  Response TakeJobs(int64_t guest, const multiprocess::TakeJobs& request);
+  // Returns null if the guest has no session. So it is for a request of this process itself, which
+  // was a guest when the call began. The result stays valid while the guest is paused.
+  ServedGuest* Find(int64_t guest) const;
   void NoteChange();
   void NoteJobs() { jobs_.NoteChange(); }
 
-  // Postpones the guest's reports, and the end of its session, until ResumeAll. Its partitions and
-  // jobs must not go to another consumer while its commit or acknowledgement is being written.
-  void Pause(int64_t guest) { paused_.insert(guest); }
-  void ResumeAll();
+  // Postpones the guest's reports, and the end of its session, until the matching Resume. Its
+  // partitions and jobs must not go to another consumer while a request uses them.
+  void Pause(int64_t guest) { paused_.push_back(guest); }
+  void Resume(int64_t guest);
 
   // Returns when to call Step, which sends the notifications.
   absl::Duration due() const {
-    return changed_.empty() ? std::min(jobs_.due(), next_reconnect_check_)
+    return changed_.empty() ? std::min({jobs_.due(), next_reconnect_check_, next_join_retry_})
                             : -absl::InfiniteDuration();
   }
   void Step(absl::Duration now);
@@ -68,6 +72,9 @@ class GuestSessions {
     std::unique_ptr<ServedGuest> state = {};  // null until then
   };
 
+  bool IsPaused(int64_t guest) const {
+    return std::find(paused_.begin(), paused_.end(), guest) != paused_.end();
+  }
   void Process(Connection* connection);
   void Welcome(Connection* connection);
   void Drop(Connection* connection);
@@ -77,9 +84,9 @@ class GuestSessions {
   JobDispatcher jobs_;
   std::map<uint64_t, Connection> connections_;  // by ID
   std::map<int64_t, Connection*> by_guest_;     // those that have a state
-  std::atomic<int64_t> size_{0};
-  std::set<int64_t> changed_;  // guests that may have a notification
-  std::set<int64_t> paused_;
+  std::set<int64_t> changed_;                   // guests that may have a notification
+  absl::Duration next_join_retry_ = absl::InfiniteDuration();
+  std::vector<int64_t> paused_;   // one entry for each Pause
   std::set<uint64_t> postponed_;  // connections of paused guests that have input
 
   // Set while the previous owner's guests are awaited.

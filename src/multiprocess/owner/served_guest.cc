@@ -109,19 +109,34 @@ void ServedGuest::SetConsumers(std::vector<RegistrationState> states,
 }
 
 void ServedGuest::JoinAll() {
+  has_blocked_join_ = false;
   for (auto& [id, consumer] : consumers_) {
     const bool yields =
         consumer.state.is_new || (consumer.state.member.has_value() && !keeps_partitions_);
     if (consumer.has_joined || (yields && engine_->shares()->is_held())) continue;
+    if (yields && IsJoinBlocked(consumer.state)) {
+      has_blocked_join_ = true;
+      continue;
+    }
     registration_.reset();
     consumer.has_joined = true;
-    engine_->RefreshTopics().IgnoreError();  // cannot fail in the owner
     if (consumer.state.member.has_value()) {
       consumer.refusal = JoinGroup(*consumer.state.member, &consumer);
     } else if (consumer.state.worker.has_value()) {
       consumer.refusal = JoinAsWorker(&consumer);
     }
   }
+}
+
+bool ServedGuest::IsJoinBlocked(const RegistrationState& state) const {
+  const auto is_blocked = [this](const auto& consumer) {
+    return consumer.has_value() &&
+           (engine_->offsets()->HasBriefMember(consumer->group) ||
+            std::any_of(consumer->topics.begin(), consumer->topics.end(), [this](const auto& name) {
+              return engine_->topic_manager()->unpublished()->Contains(name);
+            }));
+  };
+  return is_blocked(state.member) || is_blocked(state.worker);
 }
 
 absl::Status ServedGuest::JoinAsWorker(Registration* consumer) {
@@ -256,14 +271,18 @@ std::optional<GroupChange> ServedGuest::ChangeOf(Registration* consumer) {
 
 // --- Jobs
 
-Response ServedGuest::TakeJobs(const multiprocess::TakeJobs& request) {
-  Response response;
+ShareConsumerState* ServedGuest::FindWorker(int64_t consumer) const {
+  const auto found = consumers_.find(consumer);
+  const bool is_worker = found != consumers_.end() && found->second.worker != nullptr;
+  return is_worker ? found->second.worker->consumer() : nullptr;
+}
+
+Response ServedGuest::DeliverJobs(const TakeJobs& request, absl::Status status,
+                                  const ConsumerRecords& records) {
+  Response response = {std::move(status)};
   const auto found = consumers_.find(request.consumer);
-  if (found == consumers_.end() || found->second.worker == nullptr) return response;
   ShareConsumerState* const worker = found->second.worker->consumer();
   ForgetAcknowledged();
-  ConsumerRecords records;
-  response.status = worker->Poll(absl::ZeroDuration(), &records);
   // The delivery count of each job in the current ShareHold, by offset.
   std::map<int64_t, int32_t> deliveries;
   for (const RecordView& view : records) {

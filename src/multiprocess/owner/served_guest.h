@@ -39,8 +39,15 @@ class ServedGuest {
   // report since the previous one.
   std::optional<Notification> TakeNotification();
   bool is_listening() const { return is_listening_; }
-  // Acquires jobs for one of the guest's share consumers. The caller must hold a Call (see call.h).
-  Response TakeJobs(const multiprocess::TakeJobs& request);
+  // Whether a new consumer waits for a change of its topic or group, which wakes nothing when it
+  // ends. TakeNotification retries.
+  bool has_blocked_join() const { return has_blocked_join_; }
+  // Returns the share consumer that polls on behalf of the guest's, or null if there is none. It
+  // stays valid until the next report.
+  ShareConsumerState* FindWorker(int64_t consumer) const;
+  // Takes over the jobs that a poll of that share consumer has returned with `status`.
+  Response DeliverJobs(const TakeJobs& request, absl::Status status,
+                       const ConsumerRecords& records);
 
  private:
   struct Registration {
@@ -72,6 +79,8 @@ class ServedGuest {
   // Adds newly registered consumers to their groups. After a failover, consumers that the previous
   // owner did not know are deferred until its guests have reconnected, because those have priority.
   void JoinAll();
+  // Whether a join would wait for another call, and so stall the server.
+  bool IsJoinBlocked(const RegistrationState& state) const;
   absl::Status JoinGroup(const MemberState& state, Registration* consumer);
   absl::Status JoinAsWorker(Registration* consumer);
   void FindWatched();
@@ -98,6 +107,7 @@ class ServedGuest {
 
   bool is_closing_ = false;
   bool is_listening_ = false;
+  bool has_blocked_join_ = false;
   int64_t report_ = 0;           // number of the last numbered report
   Notification last_sent_ = {};  // the last notification, without its per-consumer updates
   int64_t sent_topic_changes_ = 0;

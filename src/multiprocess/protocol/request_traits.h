@@ -28,9 +28,9 @@ struct TraitsOfRequest {
   RequestTraits operator()(const WriteElements&) const { return {Execution::kGroupCommit, true}; }
   // It moves to its own thread if it must write a dead letter.
   RequestTraits operator()(const TakeJobs&) const { return {Execution::kImmediate, true}; }
-  RequestTraits operator()(const ReleaseJob&) const { return {Execution::kImmediate, true}; }
+  RequestTraits operator()(const ReleaseJob&) const { return {Execution::kImmediate}; }
   RequestTraits operator()(const GiveBackJob&) const {
-    return {Execution::kImmediate, true, Revision::kChangeTable};
+    return {Execution::kImmediate, false, Revision::kChangeTable};
   }
   RequestTraits operator()(const RejectJob&) const { return {Execution::kOwnThread}; }
   RequestTraits operator()(const ListJobs&) const {

@@ -328,5 +328,15 @@ TEST_CASE("metrics and log events report which process is the owner", "[shared]"
   CHECK(metric(guest, "guests") == 0);
 }
 
+TEST_CASE("a full batch ends the linger time in every process", "[shared]") {
+  TwoProcesses two;
+  const Topic topic = Must(two.log.OpenTopic("t", {.linger = absl::Minutes(5)}));
+  Producer producer = Must(two.log.NewProducer());
+  two.FailOverIfSuccessor();
+  const std::string value(1000, 'v');
+  for (int i = 0; i < 200; ++i) Must(producer.Send(topic, {.value = value}));
+  REQUIRE(Eventually([&] { return Must(topic.GetWatermarks(0)).high_watermark >= 130; }));
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -148,6 +148,31 @@ struct TwoProcesses {
   Log other;
 };
 
+// An owner, and a guest that can miss a failover as a suspended process does.
+struct LateGuest {
+  // Replaces the owner. Before the guest can reconnect, `work` has the log to itself.
+  void MissFailover(const std::function<void(Log&)>& work = [](Log&) {}) {
+    Must(owner.Close());
+    {
+      Log alone = OpenLog({.directory = place.directory()});
+      work(alone);
+    }
+    owner = place.Open();
+    Must(guest.OpenTopic("reconnected-" + std::to_string(++failovers)));
+  }
+  // Joins a group in the owner, once the guest has given it up.
+  Consumer TakeOver(const ConsumerOptions& options) {
+    absl::StatusOr<Consumer> consumer;
+    REQUIRE(Eventually([&] { return (consumer = owner.NewConsumer(options)).ok(); }));
+    return *std::move(consumer);
+  }
+
+  SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open({}, {.for_others = kLong});
+  int failovers = 0;
+};
+
 // A child process that keeps a log open until it is killed. Create it while the test is
 // single-threaded.
 class ChildWithLog {

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "client/handle_access.h"
+#include "core/multiprocess/blocked_commits.h"
 #include "core/multiprocess/processes.h"
 #include "engine/engine.h"
 #include "multiprocess/owner/concurrent_tasks.h"
@@ -15,16 +16,6 @@
 
 namespace eventlog::test {
 namespace {
-
-// Blocks the owner's group commit as soon as it has begun an atomic write, as a slow fsync would.
-class BlockedCommits {
- public:
-  explicit BlockedCommits(const Log& owner)
-      : guard_(internal::HandleAccess::State(owner)->topic_manager()) {}
-
- private:
-  const internal::TopicManager::Guard guard_;
-};
 
 absl::Status WriteOne(Log* log, const Topic& topic, const std::string& value) {
   WriteBatch batch;
@@ -46,7 +37,7 @@ TEST_CASE("during a long commit, only calls that wait for the next commit time o
   Must(worker.Accept(jobs[0]));
   std::future<absl::Status> written;
   {
-    const BlockedCommits blocked(owner);
+    const BlockedCommits blocked(owner, "disk");
     written = std::async([&] { return WriteOne(&guest, disk, "slow"); });
     CHECK(written.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
     absl::Status queued;
@@ -72,9 +63,11 @@ TEST_CASE("a job is not redelivered while the owner writes the acknowledgement o
   ConsumerRecords held;
   ConsumerRecords again;
   Must(first.Poll(kLong, &held));
+  WriteBatch batch;
+  batch.Append(Must(guest.OpenTopic("results")), {.value = "done"}).Accept(held[0]);
   {
-    const BlockedCommits blocked(owner);
-    auto accepted = std::async([&] { return first.Accept(held[0]); });
+    const BlockedCommits blocked(owner, "results");
+    auto accepted = std::async([&] { return guest.Write(batch); });
     CHECK(accepted.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
     Must(guest.Close());
     CheckError(accepted.get(), ErrorReason::kClosed, "may have been made");
@@ -83,6 +76,49 @@ TEST_CASE("a job is not redelivered while the owner writes the acknowledgement o
   }
   Must(second.Poll(absl::Milliseconds(100), &again));
   CHECK(again.empty());
+}
+
+TEST_CASE("requests that wait for a topic change do not stall other guests", "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log slow = place.Open();
+  Log guest = place.Open();
+  const Topic old = Must(slow.OpenTopic("old"));
+  Must(old.Append({.value = "job"}));
+  ShareConsumer failing = Must(slow.NewShareConsumer({.group = "failing",
+                                                      .topics = {"old"},
+                                                      .retry_backoff = absl::Milliseconds(1),
+                                                      .delivery_count_limit = 1}));
+  ConsumerRecords failed;
+  Must(failing.Poll(kLong, &failed));
+  const bool rejects = GENERATE(false, true);
+  if (!rejects) failed.Clear();  // the next poll writes the dead letter
+  const Topic topic = Must(guest.OpenTopic("t"));
+  Must(Must(guest.NewConsumer({.group = "first", .topics = {"t"}})).Commit());
+
+  std::list<std::future<absl::Status>> waiting;
+  {
+    const internal::TopicManager::Guard deleting(
+        internal::HandleAccess::State(owner)->topic_manager());
+    waiting.push_back(std::async([&] { return slow.OpenTopic("new").status(); }));
+    waiting.push_back(std::async([&] { return slow.AlterTopic("old", {.partitions = 2}); }));
+    waiting.push_back(std::async([&] {
+      return rejects ? failing.Reject(failed[0], "bad") : failing.Poll(absl::Seconds(1), &failed);
+    }));
+    CHECK(waiting.front().wait_for(std::chrono::milliseconds(100)) == std::future_status::timeout);
+    Must(topic.Append({.value = "a"}));
+    Must(WriteOne(&guest, topic, "b"));
+    Consumer consumer = Must(guest.NewConsumer({.group = "g", .topics = {"t"}}));
+    ConsumerRecords records;
+    Must(consumer.Poll(kLong, &records));
+    Must(consumer.Commit());
+    CHECK(Must(guest.DescribeGroup("g")).members.size() == 1);
+    ShareConsumer worker = Must(guest.NewShareConsumer({.group = "w", .topics = {"t"}}));
+    Must(worker.Poll(kLong, &records));
+    Must(worker.Accept(records[0]));
+  }
+  for (auto& result : waiting) Must(result.get());
+  CHECK(ReadTopic(&guest, "failing.dead-letters") == Values{"job"});
 }
 
 int64_t OpenDescriptors(const std::string& process) {

@@ -1,4 +1,4 @@
-// Runs each slow request (see IsSlow) on a thread of its own.
+// Runs the requests that may block (see request_traits.h), each on a thread of its own.
 #pragma once
 
 #include <atomic>
@@ -12,7 +12,7 @@
 namespace eventlog::inline v1::internal::multiprocess {
 
 // Not thread-safe.
-class SlowRequests {
+class RequestThreads {
  public:
   // Fails like Thread::Start.
   absl::Status Start(std::function<void()> run) {
