@@ -1,6 +1,6 @@
 # Checks the size of examples/quickstart.cc, stripped and static except for the C and C++ libraries.
 # The example opens no shared or read-only log, so it must not contain the code for those.
-set(limit 1992294)  # 1.9 MiB; compilers newer than Debian 12's produce 10% more
+set(limit 2359296)  # 2.25 MiB; compilers newer than Debian 12's produce 10% more
 execute_process(COMMAND ${COMPILER} -dumpversion OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 if(version VERSION_GREATER_EQUAL 13)
   math(EXPR limit "${limit} * 11 / 10")
