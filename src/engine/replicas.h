@@ -21,6 +21,8 @@ class Replicas {
   virtual absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) = 0;
   // Whether another replica is in sync. With `may_wait`, waits a limited time for one.
   virtual bool AreInSync(bool may_wait) = 0;
+  // Returns the address of the leader if that is another replica, and otherwise an empty string.
+  virtual std::string OtherLeader() const = 0;
   // Called when Log::Reopen recovers the log after a failure, which may lose committed changes that
   // were applied locally. This replica then acts as a follower until it has applied them again.
   virtual void OnReopen() = 0;

@@ -31,6 +31,10 @@ class Replicator {
   absl::Status CheckInSync() const;
   // Like CheckInSync, if the topic's durability requires a follower.
   absl::Status CheckReplicated(const TopicState& topic) const;
+  // See Replicas::OtherLeader.
+  std::string OtherLeader() const {
+    return role_->get() == Role::kFollower ? replicas_->OtherLeader() : std::string();
+  }
 
  private:
   const LogRole* const role_;

@@ -662,17 +662,17 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
   if (!exchange.Read(&request)) return;
   FindCoordinatorResponse response;
   const int16_t version = exchange.version();
-  // Replicated logs do not support transactions, because replicas copy the journal, and the journal
-  // does not store transactions. We report an authorization failure because clients would retry any
-  // other error.
-  const bool has_any = request.key_type != CoordinatorType::kTransaction ||
-                       engine_->storage().kind() != internal::LogKind::kReplicated;
+  const std::optional<std::string> unsupported = request.key_type == CoordinatorType::kTransaction
+                                                     ? transactions_.WhyUnsupported()
+                                                     : std::nullopt;
   const auto find = [&](const std::string& key) -> FindCoordinatorResponse::Coordinator {
     if (!IsCoordinatorKey(request.key_type, key, version)) {
       return {.key = key, .error_code = ErrorCode::kInvalidRequest};
     }
-    if (!has_any) {
-      return {.key = key, .error_code = ErrorCode::kTransactionalIdAuthorizationFailed};
+    if (unsupported.has_value()) {
+      return {.key = key,
+              .error_code = TransactionCoordinator::kUnsupported,
+              .error_message = unsupported};
     }
     const Broker broker = brokers_->CoordinatorOf(key, exchange.peer());
     return {key, broker.node_id, broker.host, broker.port};
@@ -681,6 +681,7 @@ void RequestHandler::FindCoordinator(Exchange exchange) {
     response.coordinators.push_back(find(key));
   const auto only = find(request.key);  // old request versions have a single key instead of a list
   response.error_code = only.error_code;
+  response.error_message = only.error_message;
   response.node_id = only.node_id;
   response.host = only.host;
   response.port = only.port;

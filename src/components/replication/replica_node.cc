@@ -301,6 +301,11 @@ std::string ReplicaNode::leader() const {
   return leader_;
 }
 
+std::string ReplicaNode::OtherLeader() const {
+  std::string address = leader();
+  return address == options_.address || address == options_.advertised_address ? "" : address;
+}
+
 absl::Duration ReplicaNode::lag() const {
   MutexLock lock(&mutex_);
   return takes_changes_ ? absl::ZeroDuration() : clock_->Monotonic() - fresh_;

@@ -61,6 +61,7 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   absl::Status AwaitLeadership(absl::Duration timeout);
   absl::Status Promote();
   std::string leader() const;
+  std::string OtherLeader() const override;
   absl::Duration lag() const;
 
  private:

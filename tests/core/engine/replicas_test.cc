@@ -26,6 +26,7 @@ class Changes final : public internal::Replicas {
     static_cast<void>(make());
     return absl::OkStatus();
   }
+  std::string OtherLeader() const override { return ""; }
   void OnReopen() override {}
   bool AreInSync(bool /*may_wait*/) override { return true; }
   absl::Duration RunDue() override { return absl::InfiniteDuration(); }

@@ -231,6 +231,17 @@ ErrorCode TransactionCoordinator::Change(const std::string& transactional_id, Pe
   return done.ok() ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable;  // the client retries
 }
 
+std::optional<std::string> TransactionCoordinator::WhyUnsupported() const {
+  // Replicas copy the journal, and the journal does not store transactions.
+  if (engine_->storage().kind() == internal::LogKind::kReplicated) {
+    return "a replicated log does not support transactions; remove transactional.id";
+  }
+  if (engine_->role().get() == internal::Role::kReader) {
+    return "this server's log is read-only, so it does not support transactions";
+  }
+  return std::nullopt;
+}
+
 InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest& request,
                                                     int16_t version) {
   InitProducerIdResponse response;
@@ -240,11 +251,7 @@ InitProducerIdResponse TransactionCoordinator::Init(const InitProducerIdRequest&
     return response;
   };
   if (name.empty()) return refuse(ErrorCode::kInvalidRequest);
-  // Replicated logs do not support transactions, because replicas copy the journal, and the journal
-  // does not store transactions.
-  if (engine_->storage().kind() == internal::LogKind::kReplicated) {
-    return refuse(ErrorCode::kTransactionalIdAuthorizationFailed);
-  }
+  if (WhyUnsupported().has_value()) return refuse(kUnsupported);
   if (request.transaction_timeout_ms <= 0 || request.transaction_timeout_ms > kMaxTimeoutMs) {
     return refuse(ErrorCode::kInvalidTransactionTimeout);
   }

@@ -37,6 +37,10 @@ class TransactionCoordinator {
   // Loads the state that earlier processes have stored, and writes any missing markers. The other
   // functions call it if necessary.
   absl::Status Load() ABSL_LOCKS_EXCLUDED(load_mutex_, mutex_);
+  // Returns why this log can have no transactions, if so. Clients receive that with the error
+  // kUnsupported, because librdkafka retries every error that is not about authorization.
+  std::optional<std::string> WhyUnsupported() const;
+  static constexpr ErrorCode kUnsupported = ErrorCode::kTransactionalIdAuthorizationFailed;
   // Aborts timed-out transactions, and deletes unused transactional ids.
   void Expire();
   // Returns whether the state is loaded and has no transactional ids, so that Expire has nothing to
