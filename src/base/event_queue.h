@@ -40,13 +40,13 @@ class EventQueue {
   // Calls the observer with the pushed events, in order and on one thread at a time, inside a
   // CallbackScope. If another thread is already delivering, returns without waiting for it, so a
   // slow observer blocks no other thread.
-  void Deliver() {
+  void Deliver() EVENTLOG_LOCKS(mutex_) {
     if (waiting_.load(std::memory_order_acquire)) DeliverAll();
   }
 
  private:
-  void DeliverAll();
-  void DeliverWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(delivery_mutex_);
+  void DeliverAll() EVENTLOG_LOCKS(mutex_);
+  void DeliverWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(delivery_mutex_) EVENTLOG_LOCKS(mutex_);
 
   const Observer observer_;
   Mutex delivery_mutex_;  // held while calling the observer; acquired only by TryLock

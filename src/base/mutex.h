@@ -10,6 +10,11 @@
 #include "absl/time/time.h"
 #include "base/futex.h"
 
+// Marks a method that acquires a mutex of its class, directly or through other methods. Clang then
+// rejects a call while the mutex is held, and requires the same mark on the methods of the class
+// that call it. Every private method that acquires a mutex has it.
+#define EVENTLOG_LOCKS(mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(!(mutex))
+
 namespace eventlog::inline v1::internal {
 
 class ABSL_LOCKABLE Mutex {
@@ -17,6 +22,8 @@ class ABSL_LOCKABLE Mutex {
   Mutex() = default;
   Mutex(const Mutex&) = delete;
   Mutex& operator=(const Mutex&) = delete;
+
+  const Mutex& operator!() const { return *this; }  // for EVENTLOG_LOCKS
 
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if (!TryLock()) [[unlikely]]

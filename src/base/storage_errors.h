@@ -32,10 +32,11 @@ class StorageErrors {
 
   // Counts and reports `status`, the result of a file system call, if it indicates a storage
   // failure. Errors that occur in normal operation, such as NotFound, are ignored.
-  void RecordFileError(const absl::Status& status);
+  void RecordFileError(const absl::Status& status) EVENTLOG_LOCKS(mutex_);
   // Counts and reports `status`, the result of reading a partition, if it is DataLoss. Other errors
   // are ignored, because they have already been passed to RecordFileError.
-  void RecordCorruption(const absl::Status& status, std::string_view topic, int32_t partition);
+  void RecordCorruption(const absl::Status& status, std::string_view topic, int32_t partition)
+      EVENTLOG_LOCKS(mutex_);
 
   // The number of errors since construction, including suppressed ones.
   int64_t count(Kind kind) const;
@@ -48,7 +49,7 @@ class StorageErrors {
     std::vector<std::string> reported = {};                   // in the current interval
   };
 
-  void Record(Kind kind, EventQueue::Event event);
+  void Record(Kind kind, EventQueue::Event event) EVENTLOG_LOCKS(mutex_);
 
   Clock* const clock_;
   EventQueue* const events_;

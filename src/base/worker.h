@@ -57,7 +57,7 @@ class Worker {
   void Join(absl::FunctionRef<void()> wake);
 
  private:
-  void Pause(absl::Duration pause);
+  void Pause(absl::Duration pause) EVENTLOG_LOCKS(mutex_);
   // Waits for a notification. Returns false if the deadline `end` has passed.
   bool WaitUntil(absl::Duration end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

@@ -30,7 +30,7 @@ class TopicCatalog {
   TopicCatalog(FileSystem* file_system, const std::string& log_directory);
 
   // Writes an empty catalog for a new log.
-  absl::Status Create(const Uuid& log_id);
+  absl::Status Create(const Uuid& log_id) EVENTLOG_LOCKS(mutex_);
   // Reads the catalog of a log on disk. Errors: NotFound; DataLoss (kCorruptData); Unimplemented
   // (kNewerFormat, also for unknown topic configs).
   absl::Status Load();
@@ -47,7 +47,7 @@ class TopicCatalog {
   Uuid log_id() const;
   HandOver hand_over() const;
   int32_t next_topic_id() const;
-  std::vector<CatalogTopic> topics() const;
+  std::vector<CatalogTopic> topics() const EVENTLOG_LOCKS(mutex_);
   // Returns an empty string if no topic has this id.
   std::string NameOf(int32_t id) const;
 
@@ -60,17 +60,19 @@ class TopicCatalog {
   // Put. Fails with NotFound (kUnknownTopic).
   absl::StatusOr<CatalogTopic> Altered(int32_t id, const TopicConfig& config) const;
   // Atomically adds each topic, or replaces the existing topic with the same id.
-  absl::Status Put(std::vector<CatalogTopic> topics);
+  absl::Status Put(std::vector<CatalogTopic> topics) EVENTLOG_LOCKS(mutex_);
   // Ensures that new topics get no id below `next_topic_id`.
-  absl::Status SkipIds(int32_t next_topic_id);
+  absl::Status SkipIds(int32_t next_topic_id) EVENTLOG_LOCKS(mutex_);
   // Removes a topic. Fails with NotFound (kUnknownTopic) if it does not exist.
-  absl::Status Remove(int32_t id);
-  absl::Status SetHandOver(HandOver hand_over);
+  absl::Status Remove(int32_t id) EVENTLOG_LOCKS(mutex_);
+  absl::Status SetHandOver(HandOver hand_over) EVENTLOG_LOCKS(mutex_);
 
  private:
-  absl::Status Change(CatalogChange change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
-  absl::Status Replace(CatalogFile changed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
-  CatalogFile Copy() const;
+  absl::Status Change(CatalogChange change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  absl::Status Replace(CatalogFile changed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  CatalogFile Copy() const EVENTLOG_LOCKS(mutex_);
   absl::Status CheckConfigs(const std::vector<CatalogTopic>& topics) const;
 
   const bool is_stored_;

@@ -42,9 +42,9 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   // Validates the options, joins the group and resolves the topics. Fails like
   // Log::NewShareConsumer. `guest` is set if the consumer polls on behalf of a guest, and must
   // outlive it.
-  static absl::StatusOr<std::shared_ptr<ShareConsumerState>> Create(std::shared_ptr<Engine> engine,
-                                                                    ShareConsumerOptions options,
-                                                                    WorkerProcess* guest = nullptr);
+  static absl::StatusOr<std::shared_ptr<ShareConsumerState>> Create(
+      std::shared_ptr<Engine> engine, ShareConsumerOptions options,
+      WorkerProcess* guest = nullptr) ABSL_NO_THREAD_SAFETY_ANALYSIS;
   ~ShareConsumerState();
 
   Engine* engine() const { return engine_.get(); }
@@ -57,17 +57,19 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   // --- polling (share_poll.cc)
   // The caller must not hold a Call (see call.h). Poll holds one while it acquires records, and
   // releases it while it waits.
-  absl::Status Poll(absl::Duration timeout, ConsumerRecords* records);
+  absl::Status Poll(absl::Duration timeout, ConsumerRecords* records)
+      EVENTLOG_LOCKS(readiness_mutex_) EVENTLOG_LOCKS(sources_mutex_);
   // Like Poll without a timeout, for the owner of a shared log. `records` must be empty.
-  absl::Status PollOnce(ConsumerRecords* records, DeadLetters dead_letters = DeadLetters::kWrite);
-  absl::StatusOr<int> ReadyFd();
+  absl::Status PollOnce(ConsumerRecords* records, DeadLetters dead_letters = DeadLetters::kWrite)
+      EVENTLOG_LOCKS(sources_mutex_);
+  absl::StatusOr<int> ReadyFd() EVENTLOG_LOCKS(readiness_mutex_) EVENTLOG_LOCKS(sources_mutex_);
   // has_updates returns whether a poll would return records or an error. UntilDue returns the time
   // until the next delayed or retried record can be delivered.
-  bool has_updates();
-  absl::Duration UntilDue();
+  bool has_updates() EVENTLOG_LOCKS(sources_mutex_);
+  absl::Duration UntilDue() EVENTLOG_LOCKS(sources_mutex_);
   // Sets `event` whenever has_updates may have become true. This stops when the returned object is
   // destroyed.
-  std::shared_ptr<void> Watch(Event* event);
+  std::shared_ptr<void> Watch(Event* event) EVENTLOG_LOCKS(sources_mutex_);
 
   // --- acknowledgements. The caller must hold a Call, which keeps the log open.
   absl::Status Accept(const RecordView& record);
@@ -80,9 +82,9 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
 
   ShareConsumerState(std::shared_ptr<Engine> engine, ShareConsumerOptions options,
                      WorkerProcess* guest);
-  absl::Status Subscribe();
+  absl::Status Subscribe() EVENTLOG_LOCKS(sources_mutex_);
   // Returns the current partitions of all subscribed topics.
-  std::shared_ptr<const Sources> FollowTopics();
+  std::shared_ptr<const Sources> FollowTopics() EVENTLOG_LOCKS(sources_mutex_);
   // Updates matching_, the topics that match the subscribed patterns. Returns true if it is
   // unchanged.
   bool FindMatching() ABSL_EXCLUSIVE_LOCKS_REQUIRED(sources_mutex_);
@@ -99,7 +101,7 @@ class ShareConsumerState : public std::enable_shared_from_this<ShareConsumerStat
   absl::Status TakeFromOwner(ConsumerRecords* to);
   absl::Status AddJobs(absl::Span<const GuestJob> jobs, ConsumerRecords* to);
   std::vector<WaitSet*> WaitSets(const Sources& sources);
-  void UpdateReadiness();
+  void UpdateReadiness() EVENTLOG_LOCKS(readiness_mutex_) EVENTLOG_LOCKS(sources_mutex_);
   // Leaks readiness_ and registration_ in a forked child. Their destructors take locks that a
   // thread of the parent may have held during the fork.
   void AbandonReadiness() ABSL_NO_THREAD_SAFETY_ANALYSIS {

@@ -53,7 +53,7 @@ class Checkpointer {
 
   // Makes a checkpoint. In a memory log, only deletes old records of the internal topics. Fails
   // with PermissionDenied (kReadOnly) if this process does not write the files.
-  absl::Status Make() ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status Make() EVENTLOG_LOCKS(mutex_);
   // Like Make, for a caller that holds a Guard. Not for memory logs.
   absl::Status MakeGuarded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return MakeLocked(/*max_carried_bytes=*/0, {});
@@ -61,12 +61,12 @@ class Checkpointer {
   // Makes a checkpoint to free journal space, if the journal requests one. With `only_if_full`,
   // does so only if the journal is full. Partitions with few new records are not sealed; their
   // records are written to the journal again (see partition/carry_over.h).
-  absl::Status FreeJournal(bool only_if_full) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status FreeJournal(bool only_if_full) EVENTLOG_LOCKS(mutex_);
   // Makes the new log start offsets durable and visible, then deletes the segments below them
   // (R12).
-  absl::Status DeleteBelow(absl::Span<const LogStart> log_starts) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status DeleteBelow(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
   // Makes `leader_epoch` durable, unless the log already has that or a later epoch.
-  absl::Status RaiseLeaderEpoch(int32_t leader_epoch) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status RaiseLeaderEpoch(int32_t leader_epoch) EVENTLOG_LOCKS(mutex_);
 
   int32_t leader_epoch() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return leader_epoch_; }
   // The generation of the last checkpoint that was written or read. Each recovery increments it.
@@ -85,7 +85,7 @@ class Checkpointer {
 
  private:
   Journal* journal() const { return log_.storage->journal(); }
-  absl::Status MakeWith(absl::Span<const LogStart> log_starts) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status MakeWith(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
   absl::Status MakeLocked(int64_t max_carried_bytes, absl::Span<const LogStart> log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<Journal::Mark> MarkAndSeal(
@@ -94,11 +94,11 @@ class Checkpointer {
   // Returns the log start offsets to which the checkpointed topics may advance. `checkpoint` is
   // null in a memory log.
   std::vector<LogStart> InternalLogStarts(const Checkpoint* checkpoint) const;
-  absl::Status TrimInternalTopicsInMemory();
-  absl::Status CheckpointLogStarts(absl::Span<const LogStart> log_starts);
+  absl::Status TrimInternalTopicsInMemory() EVENTLOG_LOCKS(mutex_);
+  absl::Status CheckpointLogStarts(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
   // Like DeleteBelow, for use when the disk is full. Advances the log start offsets only as far as
   // is possible without sealing batches, because sealing needs disk space.
-  absl::Status AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts);
+  absl::Status AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
 
   const CheckpointerEnvironment log_;
   Mutex mutex_;

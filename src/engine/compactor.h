@@ -53,15 +53,15 @@ class Compactor {
   absl::Status RemoveRecords(const TopicState& topic, absl::Span<const int64_t> offsets);
   // Cancels the running compaction. Call it before other code changes the segments. Segments that
   // are already compacted are kept.
-  void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
+  void Stop() EVENTLOG_LOCKS(mutex_);
   // Runs `work` while no compaction step is running.
-  void RunBetweenSteps(absl::FunctionRef<void()> work) ABSL_LOCKS_EXCLUDED(mutex_);
+  void RunBetweenSteps(absl::FunctionRef<void()> work) EVENTLOG_LOCKS(mutex_);
 
  private:
   std::unique_ptr<Compaction> Find() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::unique_ptr<Compaction> NewCompaction(const std::shared_ptr<Partition>& partition,
                                             bool everything) const;
-  void DoStep();
+  void DoStep() EVENTLOG_LOCKS(mutex_);
 
   const CompactorEnvironment log_;
   const Scheduler::TaskId task_;

@@ -49,10 +49,10 @@ class GuestSends {
   // Queues a copy of the validated record and consumes *send. Fails with FailedPrecondition
   // (kClosed).
   absl::StatusOr<Pushed> Push(const TopicState& topic, int32_t partition,
-                            const ProducerRecord& record, SendQueue::Send* send);
+                              const ProducerRecord& record, SendQueue::Send* send);
   // Sends one request to the owner and reports the results to the producers. Returns whether
   // records remain queued. Called by the send task.
-  bool Run();
+  bool Run() EVENTLOG_LOCKS(mutex_);
   // Fails the queued records of one producer with the error `why`. See SendQueue::Disown.
   void Disown(const SendSink* sink, const absl::Status& why);
   // Rejects further records. Returns whether any records are still queued.
@@ -74,7 +74,8 @@ class GuestSends {
 
   // Builds the next request from the oldest queued records, with one GuestPart per partition, until
   // the request is full. The parts point into *records.
-  std::vector<GuestPart> Collect(std::vector<std::vector<ProducerRecord>>* records);
+  std::vector<GuestPart> Collect(std::vector<std::vector<ProducerRecord>>* records)
+      EVENTLOG_LOCKS(mutex_);
   void Finish(const GuestPart& part) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Report(Item* item, absl::StatusOr<RecordMetadata> result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -40,11 +40,11 @@ class LogLoader {
   explicit LogLoader(const LoaderEnvironment& environment) : log_(environment) {}
 
   // Recovers the log, or creates it if the directory has none and the options allow that.
-  absl::Status OpenOrCreate();
-  absl::Status CreateLog();
-  absl::Status Recover(RecoveryMode mode);
+  absl::Status OpenOrCreate() EVENTLOG_LOCKS(mutex_);
+  absl::Status CreateLog() EVENTLOG_LOCKS(mutex_);
+  absl::Status Recover(RecoveryMode mode) EVENTLOG_LOCKS(mutex_);
   // Reopens the log after a failed journal write. Can be retried if the disk is full.
-  absl::Status ReopenFromMemory();
+  absl::Status ReopenFromMemory() EVENTLOG_LOCKS(mutex_);
 
   // What the last recovery found.
   RecoveryReport report() const;
@@ -61,8 +61,9 @@ class LogLoader {
   // checkpoint again so that it references the first journal group.
   absl::Status StartRecovered(Checkpoint* checkpoint) const;
   // Initializes the state in memory from a recovered or newly created log.
-  absl::Status InstallRecovered(RecoveredLog* recovered, absl::Duration took);
-  void SetReport(const RecoveryReport& report);
+  absl::Status InstallRecovered(RecoveredLog* recovered, absl::Duration took)
+      EVENTLOG_LOCKS(mutex_);
+  void SetReport(const RecoveryReport& report) EVENTLOG_LOCKS(mutex_);
   void ReportRecovery(const RecoveryReport& report, uint64_t generation, absl::Duration took) const;
 
   const LoaderEnvironment log_;

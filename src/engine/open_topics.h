@@ -35,14 +35,16 @@ class OpenTopics {
   void ReadOnUse(std::function<void(const TopicState&)> read) { read_ = std::move(read); }
 
   // Fails with NotFound (kUnknownTopic).
-  absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name) const;
+  absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name) const
+      EVENTLOG_LOCKS(mutex_);
   // Like Find by name, but also fails if `id` is not 0 and the topic has a different id. That means
   // the topic was deleted and recreated.
-  absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const;
+  absl::StatusOr<std::shared_ptr<TopicState>> Find(std::string_view name, int32_t id) const
+      EVENTLOG_LOCKS(mutex_);
   // Returns null if no topic has this name. Unlike Find, it does not load the topic's records.
   std::shared_ptr<TopicState> Peek(std::string_view name) const;
   // Returns null if no topic has this ID.
-  std::shared_ptr<TopicState> ById(int32_t id) const;
+  std::shared_ptr<TopicState> ById(int32_t id) const EVENTLOG_LOCKS(mutex_);
   // Checks that the topic belongs to this log and is not deleted. Errors: FailedPrecondition
   // (kWrongLog), NotFound (kUnknownTopic).
   absl::Status CheckContains(const TopicState* topic) const;
@@ -71,7 +73,7 @@ class OpenTopics {
   void Clear();
 
  private:
-  void Use(TopicState* topic) const ABSL_LOCKS_EXCLUDED(mutex_);
+  void Use(TopicState* topic) const EVENTLOG_LOCKS(mutex_);
 
   Memberships* const memberships_;
   std::function<void(const TopicState&)> read_;  // null unless the log is read-only

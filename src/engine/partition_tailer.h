@@ -40,9 +40,9 @@ class PartitionTailer final : public ExternalWriterView {
   // Publishes the records written since the last call. Fails like inspect::LogTail. If reading one
   // partition fails, the error is reported to that partition's readers, and the next call retries.
   // In a guest, a transient error in one partition is returned to the caller instead.
-  absl::Status Refresh();
+  absl::Status Refresh() EVENTLOG_LOCKS(mutex_);
   // Like Refresh, for the partitions of one topic from `first` to `last`.
-  absl::Status Refresh(int32_t topic_id, int32_t first, int32_t last);
+  absl::Status Refresh(int32_t topic_id, int32_t first, int32_t last) EVENTLOG_LOCKS(mutex_);
   void UseChangeTable(std::shared_ptr<const ChangeTable> changes);
   // Refreshes only the catalog and the checkpoint. Fails like inspect::LogMetadata.
   absl::Status RefreshMetadata();
@@ -61,9 +61,9 @@ class PartitionTailer final : public ExternalWriterView {
   // previous call.
   std::optional<Checkpoint> TakeNewCheckpoint();
   // Starts tailing the topic's partitions, until the topic is deleted.
-  void Follow(const TopicState& topic) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Follow(const TopicState& topic) EVENTLOG_LOCKS(mutex_);
   // Starts tailing any new partitions of a topic that is already tailed.
-  void FollowNew(const TopicState& topic) ABSL_LOCKS_EXCLUDED(mutex_);
+  void FollowNew(const TopicState& topic) EVENTLOG_LOCKS(mutex_);
 
   // Blocks until the files may have changed, or until Stop.
   void Wait();
@@ -94,7 +94,7 @@ class PartitionTailer final : public ExternalWriterView {
   // These refresh the partitions from `first` to `last`.
   using Key = inspect::PartitionKey;
   absl::Status RefreshRange(const Key& first, const Key& last, bool may_skip)
-      ABSL_LOCKS_EXCLUDED(mutex_);
+      EVENTLOG_LOCKS(mutex_);
   absl::Status RefreshOnce(const Key& first, const Key& last) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the partition's end offset from the owner's change table, provided that nothing but new
   // records can have changed in its files.

@@ -37,7 +37,7 @@ class Scheduler {
   void Schedule(TaskId task, absl::Duration delay);
   // Runs all due tasks on the calling thread. A task that reschedules itself without a delay runs
   // again. Stops after about `budget`.
-  void RunDue(absl::Duration budget);
+  void RunDue(absl::Duration budget) EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
   // Runs the task on this thread, whether it is due or not. Waits for a running task first. Does
   // nothing after Stop.
   void RunNow(TaskId task);
@@ -61,9 +61,9 @@ class Scheduler {
     std::function<void()> run;
     absl::Duration due = absl::InfiniteDuration();
   };
-  void ThreadMain();
+  void ThreadMain() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Duration NextDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool RunOneDue();
+  bool RunOneDue() EVENTLOG_LOCKS(run_mutex_) EVENTLOG_LOCKS(mutex_);
   void RunAfterTask() const;
 
   Clock* const clock_;

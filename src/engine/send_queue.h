@@ -96,22 +96,23 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   // --- for the send task, which runs on one thread at a time
   // Reports the available results (see Settle). If the remaining records are due, or `all` is set,
   // adds the newest one to `due`. Waiting for that record also waits for the earlier ones.
-  void Collect(absl::Duration now, bool all, std::vector<PendingAppend>* due);
+  void Collect(absl::Duration now, bool all, std::vector<PendingAppend>* due)
+      EVENTLOG_LOCKS(mutex_);
   // Reports the available results (see Settle), and returns the time at which the remaining records
   // are due: kDueNow, a monotonic time, or InfiniteDuration if there are none. Call it after
   // waiting for the records that Collect returned at `now`.
-  absl::Duration FinishRound(absl::Duration now);
+  absl::Duration FinishRound(absl::Duration now) EVENTLOG_LOCKS(mutex_);
   // Returns true if the queue is empty. The caller must then remove it from the sender's list.
   bool Delist();
 
   // --- for any thread
   // Reports the acknowledged and rejected records, up to the first that is still pending.
-  void Settle();
+  void Settle() EVENTLOG_LOCKS(mutex_);
   // Like Settle, and fails the remaining records with `why`.
-  void Fail(const absl::Status& why);
+  void Fail(const absl::Status& why) EVENTLOG_LOCKS(mutex_);
   // Like Settle, and fails this sink's remaining records with `why`. If those records are
   // acknowledged or rejected later, the result is discarded.
-  void Disown(const SendSink* sink, const absl::Status& why);
+  void Disown(const SendSink* sink, const absl::Status& why) EVENTLOG_LOCKS(mutex_);
 
   static constexpr absl::Duration kDueNow = -absl::InfiniteDuration();
 
@@ -129,12 +130,14 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Reports the available results. If `rest` is an error, also fails all other records with it;
   // otherwise they remain queued.
-  void SettleLocked(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
+  void SettleLocked(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   // Reports the results of the records in older_, up to the first that has no result yet. Returns
   // the total size of the reported records.
   int64_t ReportOlder(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
   // Moves newer_ to older_ if older_ is empty. Returns false if there is nothing more to report.
-  bool TakeNewer(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);
+  bool TakeNewer(const absl::Status& rest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   void MoveNewer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_, mutex_);
   void Report(Pending* pending, absl::StatusOr<RecordMetadata> result)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(report_mutex_);

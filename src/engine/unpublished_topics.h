@@ -57,7 +57,7 @@ class UnpublishedTopics {
   }
 
  private:
-  void Set(Names names) {
+  void Set(Names names) EVENTLOG_LOCKS(mutex_) {
     MutexLock lock(&mutex_);
     names_ = std::move(names);
     is_empty_.store(names_.empty());

@@ -191,10 +191,10 @@ class Journal {
   // If no thread is the group commit leader, wakes one waiting thread to become the leader. If the
   // log is poisoned, wakes all waiting threads.
   void WakeNextLeader(Wakeups* wakeups) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void RunGroup(const JournalClients& members, bool sync);
-  absl::Status WriteGroup(const JournalClients& members, bool sync);
+  void RunGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
+  absl::Status WriteGroup(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
   absl::Status ReplicateGroup(const JournalClients& members, bool sync);
-  absl::Status WriteReserved(const JournalClients& members, bool sync);
+  absl::Status WriteReserved(const JournalClients& members, bool sync) EVENTLOG_LOCKS(mutex_);
   absl::Status GroupFailed(const JournalClients& members, const absl::Status& cause);
   void NoteSynced(uint64_t sequence) {
     if (proof_ != nullptr) proof_->Set(sequence);

@@ -47,7 +47,7 @@ class JournalFiles {
   // file if there is none, and deletes files that are not in the list. The next group will be
   // written at position 0 of the file with the lowest number. If the list is missing or corrupt, it
   // is rebuilt from the existing files.
-  absl::Status Open(const Uuid& log_id);
+  absl::Status Open(const Uuid& log_id) EVENTLOG_LOCKS(mutex_);
   // Closes all files.
   void Close();
   // Deletes the reserve file, so that the journal's records can be copied into segments on a full
@@ -58,7 +58,8 @@ class JournalFiles {
   // new, file. Sets `*left` if it switched files and fsynced the previous one. Sets `*sync_failed`
   // if that fsync failed. If a needed file cannot be created, nothing changes, and the result is
   // ResourceExhausted (no disk space or file descriptors) or an I/O error.
-  absl::Status Reserve(int64_t bytes, bool* left, bool* sync_failed);
+  absl::Status Reserve(int64_t bytes, bool* left, bool* sync_failed) EVENTLOG_LOCKS(mutex_)
+      EVENTLOG_LOCKS(make_mutex_);
   // Writes a group at the reserved position. If `pad` is set, fills the rest of the last block with
   // zeros. Copy-on-write file systems can fail with ResourceExhausted (kDiskFull); in that case
   // nothing has changed, and the next group is written at the same position.
@@ -75,21 +76,21 @@ class JournalFiles {
   // identify the group at which a durable checkpoint starts recovery.
   void FreeBelow(uint64_t sequence, const JournalPosition& place);
   // Any thread: creates a spare file if the current file is half full and no other file is free.
-  absl::Status PrepareSpare();
+  absl::Status PrepareSpare() EVENTLOG_LOCKS(mutex_);
   bool WantsSpare() const { return wants_spare_.load(std::memory_order_relaxed); }
   // Any thread: creates a new file if no existing file has room for a group of this size.
-  absl::Status PrepareRoom(int64_t group_bytes);
+  absl::Status PrepareRoom(int64_t group_bytes) EVENTLOG_LOCKS(mutex_);
   // Any thread: deletes free files, largest first, while the total size exceeds max_bytes, and
   // resizes the reserve file to match. Call it after FreeBelow, to release the space that a burst
   // of writes has used.
-  absl::Status Shrink();
+  absl::Status Shrink() EVENTLOG_LOCKS(mutex_);
   // Any thread: marks the contents of all files for erasure. The next group goes to another file,
   // if there is space for one, so that the next checkpoint frees all stale files.
   void MarkStale();
   // Any thread: durably overwrites the files that MarkStale has marked with zeros. Call it after
   // the checkpoint that follows MarkStale. ResourceExhausted (kDiskFull): a marked file is still in
   // use.
-  absl::Status EraseStale();
+  absl::Status EraseStale() EVENTLOG_LOCKS(mutex_);
   // Any thread: closes one file other than the current one, to free its descriptor. It is opened
   // again when it is needed. Returns false if none can be closed now.
   bool CloseOtherFile();
@@ -106,9 +107,10 @@ class JournalFiles {
     bool is_stale = false;
   };
 
-  absl::StatusOr<JournalFile> Make(uint64_t number, int64_t bytes);
+  absl::StatusOr<JournalFile> Make(uint64_t number, int64_t bytes) EVENTLOG_LOCKS(mutex_);
   absl::StatusOr<JournalFile> MakeUnlisted(uint64_t number, int64_t bytes);
-  absl::StatusOr<JournalFile*> AddFile(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
+  absl::StatusOr<JournalFile*> AddFile(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   bool IsFree(const JournalFile& file) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return &file != current_ && &file != next_ && file.last_sequence == 0;
   }
@@ -117,18 +119,20 @@ class JournalFiles {
   // Removes the largest free files from files_ until the remaining ones total at most max_bytes.
   std::vector<std::unique_ptr<JournalFile>> TakeSurplus() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Sets next_ to a file with room for `bytes`.
-  absl::Status FindNext(int64_t bytes);
-  absl::Status OpenAgain(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
+  absl::Status FindNext(int64_t bytes) EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(make_mutex_);
+  absl::Status OpenAgain(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   // Zeroes the file if it is marked for erasure and is free.
-  absl::Status Erase(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_);
+  absl::Status Erase(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   // Reserves `bytes` in the current file by aligning position_ for the next group. Returns false if
   // the group does not fit.
   bool ReserveInCurrent(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status SyncFiles();
+  absl::Status SyncFiles() EVENTLOG_LOCKS(mutex_);
   absl::StatusOr<JournalList> ReadList() const;
   absl::Status WriteList(std::vector<JournalListEntry> files);
-  std::vector<JournalListEntry> Entries() const;
-  void KeepReserve();
+  std::vector<JournalListEntry> Entries() const EVENTLOG_LOCKS(mutex_);
+  void KeepReserve() EVENTLOG_LOCKS(mutex_);
   int64_t NextFileBytes(int64_t at_least) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   JournalFile* FindFree(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool WantsSpareLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

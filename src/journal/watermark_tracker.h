@@ -63,13 +63,13 @@ class WatermarkTracker {
   // Called by the group commit leader. Collect adds a watermark note to `group` if one is needed,
   // and returns whether it did. Call it after all other frames were added. Call OnWritten only if
   // Collect returned true and the group was written.
-  bool Collect(GroupBuilder* group) {
+  bool Collect(GroupBuilder* group) EVENTLOG_LOCKS(mutex_) {
     return !is_empty_.load(std::memory_order_acquire) && CollectTracked(group);
   }
   void OnWritten();
 
  private:
-  bool CollectTracked(GroupBuilder* group);
+  bool CollectTracked(GroupBuilder* group) EVENTLOG_LOCKS(mutex_);
   void Remove(Source* source) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable Mutex mutex_;

@@ -36,14 +36,14 @@ class SharedProcess final : public Sharing {
   ~SharedProcess() override;
 
   // Opens the engine as the owner or as a guest. Fails like Log::Open.
-  absl::Status Open();
+  absl::Status Open() EVENTLOG_LOCKS(mutex_);
 
   OwnerClient* owner_client() override { return &owner_; }
   void AwaitGuests() override;
   void ReleaseHolder(ShareHolder holder) override { consumers_.ReleaseHolder(holder); }
   Counts Count() const override;
   absl::Status Overlap(std::size_t count, PartitionTask task) override;
-  void Stop(absl::Duration timeout) override;
+  void Stop(absl::Duration timeout) override EVENTLOG_LOCKS(mutex_);
   void Leave() override;
 
  private:
@@ -58,16 +58,16 @@ class SharedProcess final : public Sharing {
     absl::Duration failing_since = absl::InfiniteDuration();
   };
 
-  void Run();
+  void Run() EVENTLOG_LOCKS(mutex_);
   // Returns once this process has a session or is the owner. Fails with FailedPrecondition
   // (kClosed) or NotFound (kDirectoryNotFound), and during Open with any error of Log::Open.
-  absl::Status FindOwner(bool is_opening);
+  absl::Status FindOwner(bool is_opening) EVENTLOG_LOCKS(mutex_);
   // These try once to become the owner, or to connect to the owner as a guest. They return
   // Unavailable if the attempt should simply be repeated.
-  absl::Status TryToOwn(Search* search);
-  absl::Status TryToJoin(Search* search);
-  absl::Status BecomeOwner(LockedDirectory locked, bool is_opening);
-  absl::Status BecomeGuest(bool is_opening);
+  absl::Status TryToOwn(Search* search) EVENTLOG_LOCKS(mutex_);
+  absl::Status TryToJoin(Search* search) EVENTLOG_LOCKS(mutex_);
+  absl::Status BecomeOwner(LockedDirectory locked, bool is_opening) EVENTLOG_LOCKS(mutex_);
+  absl::Status BecomeGuest(bool is_opening) EVENTLOG_LOCKS(mutex_);
   // Handles a failed attempt. Returns OK if the search should continue.
   absl::Status HandleFailedAttempt(const absl::Status& failed, Search* search);
   // Exchanges messages with the owner until the session ends, and returns the reason.
@@ -92,8 +92,8 @@ class SharedProcess final : public Sharing {
   absl::Duration ListenerTimeout() const;
   // Returns how long Open waits in total for an owner that responds but does not admit it.
   absl::Duration OpenTimeout() const;
-  std::optional<uint64_t> SyncedByOwner(uint64_t generation) const;
-  void StopThread();
+  std::optional<uint64_t> SyncedByOwner(uint64_t generation) const EVENTLOG_LOCKS(mutex_);
+  void StopThread() EVENTLOG_LOCKS(mutex_);
 
   Engine* const engine_;
   const Times times_;

@@ -45,29 +45,29 @@ class KeySummaries {
         request_merge_(std::move(request_merge)) {}
 
   // Returns the current snapshot. Reads files if the segments have changed since the last call.
-  std::shared_ptr<const KeyCoverage> Coverage();
+  std::shared_ptr<const KeyCoverage> Coverage() EVENTLOG_LOCKS(mutex_);
   // Stops using a summary that could not be read. Merge rebuilds it.
-  void Reject(const KeySummary& summary, const absl::Status& error);
+  void Reject(const KeySummary& summary, const absl::Status& error) EVENTLOG_LOCKS(mutex_);
 
   // Performs one step of merging key indexes into a summary, if a merge is due. Only segments whose
   // key indexes are already built are merged. Returns whether the caller should call again. After
   // an error, such as a full disk, the merge is abandoned, and a later call restarts it. Only the
   // process that writes the log may call this.
-  bool Merge();
+  bool Merge() EVENTLOG_LOCKS(mutex_);
   // Stops merging, and waits for a running Merge call. No file is written afterwards.
   void Stop();
 
  private:
-  std::shared_ptr<const KeyCoverage> Refresh(bool* reloaded);
+  std::shared_ptr<const KeyCoverage> Refresh(bool* reloaded) EVENTLOG_LOCKS(mutex_);
   SegmentRange LoadRange(const std::vector<std::shared_ptr<Segment>>& segments, std::size_t end)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Evicts the cached key filters of the segments and summaries that the snapshot `next` no longer
   // searches.
   void DropFilters(const KeyCoverage& next) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Exclude(const KeySummary& summary, const absl::Status& error);
+  void Exclude(const KeySummary& summary, const absl::Status& error) EVENTLOG_LOCKS(mutex_);
   // Starts using a newly built summary, and deletes the summaries that it supersedes. Returns false
   // if the new summary is unusable.
-  bool Install(const KeySummaryBuilder& built);
+  bool Install(const KeySummaryBuilder& built) EVENTLOG_LOCKS(mutex_);
 
   FileCache* const files_;
   KeyIndexCache* const cache_;

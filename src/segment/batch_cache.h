@@ -36,7 +36,8 @@ class BatchCache {
 
   // Appends to *batches the cached batch that starts at `position`, and the following batches that
   // were read together with it. Returns false on a cache miss.
-  bool Find(uint64_t segment, int64_t position, std::vector<StoredBatch>* batches);
+  bool Find(uint64_t segment, int64_t position, std::vector<StoredBatch>* batches)
+      EVENTLOG_LOCKS(mutex_);
   // Caches the batches that one ReadBatches call returned, and appends them to *batches. `run` must
   // not be empty.
   void Add(uint64_t segment, std::vector<StoredBatch> run, std::vector<StoredBatch>* batches);
@@ -72,13 +73,13 @@ class BatchCache {
     bool wants_views = false;           // the caller should build the views
   };
 
-  Hit LookUp(const Place& place);
+  Hit LookUp(const Place& place) EVENTLOG_LOCKS(mutex_);
   static BatchViews MakeViews(const Run& run);
   // Whether the cache has room for the decoded record views of this entry.
   bool HasRoomForViews(const Entry& entry) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Stores the decoded record views with the cached batches, and returns them. Returns null if the
   // batches are no longer cached or the views do not fit.
-  const BatchViews* KeepViews(const Hit& hit, BatchViews views);
+  const BatchViews* KeepViews(const Hit& hit, BatchViews views) EVENTLOG_LOCKS(mutex_);
   // Appends the cached batches of `hit` to *batches, starting at index `first`. Each appended batch
   // keeps the whole cache entry's memory alive.
   static void Append(const Hit& hit, std::size_t first, std::vector<StoredBatch>* batches);

@@ -36,7 +36,8 @@ class KeySummary {
   // Returns false if the summary's key filter proves that none of its segments contains the key.
   // Returns true if the filter is not in memory. After enough such calls, the filter is loaded if
   // it fits into `cache`, which may be null.
-  absl::StatusOr<bool> MayHave(const KeyHash& key, KeyIndexCache* cache) const;
+  absl::StatusOr<bool> MayHave(const KeyHash& key, KeyIndexCache* cache) const
+      EVENTLOG_LOCKS(mutex_);
   // Frees the in-memory key filter. Call it once a newer summary has replaced this one.
   void DropFilter(KeyIndexCache* cache) const;
   // Calls `visit` for each segment that may contain the key, newest first, until it returns false.
@@ -58,7 +59,7 @@ class KeySummary {
   int64_t filter_bytes() const {
     return static_cast<int64_t>(header_.filter_pages() * sizeof(KeySummaryPage));
   }
-  absl::Status LoadFilter(KeyIndexCache* cache) const;
+  absl::Status LoadFilter(KeyIndexCache* cache) const EVENTLOG_LOCKS(mutex_);
   // Reads the page that holds the first entry greater than or equal to `entry`, and returns its
   // page number.
   absl::StatusOr<uint64_t> Seek(uint64_t entry, KeySummaryPage* page) const;

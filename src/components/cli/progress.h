@@ -35,7 +35,7 @@ class Progress {
   static std::string Line(const Work& work, int64_t done, absl::Duration elapsed);
 
  private:
-  void Draw();
+  void Draw() EVENTLOG_LOCKS(mutex_);
 
   const Work work_;
   std::atomic<int64_t> done_{0};

@@ -33,9 +33,9 @@ class ConnectorRunner final : public CountedConnector {
   // Starts the thread. ResourceExhausted: the thread cannot be created.
   absl::Status Start();
   // These implement the Connector methods with the same names.
-  ConnectorDescription Describe();
-  absl::Status CatchUp(absl::Duration timeout);
-  absl::Status Close();
+  ConnectorDescription Describe() EVENTLOG_LOCKS(mutex_);
+  absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(step_mutex_) EVENTLOG_LOCKS(mutex_);
+  absl::Status Close() EVENTLOG_LOCKS(mutex_);
   // Whether this process is a forked child, in which the runner is unusable.
   bool Forked() { return ReasonOf(log_->CheckWritable()) == ErrorReason::kForked; }
   ConnectorCounts Count() override;
@@ -44,22 +44,26 @@ class ConnectorRunner final : public CountedConnector {
   using State = ConnectorDescription::State;
 
   // Runs one step and returns how long to wait before the next.
-  absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Duration RunStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status OpenOrMove(absl::Duration wait, MoveResult* moved)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
-  absl::Duration BackoffAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
-  void RecordProgress(const MoveResult& moved) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
-  void Enter(State state, const absl::Status& error);
+  absl::Duration BackoffAfter(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  void RecordProgress(const MoveResult& moved) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  void Enter(State state, const absl::Status& error) EVENTLOG_LOCKS(mutex_);
   // Enters the state kRetrying. Reports the error to the log's observer, unless an error was
   // already reported and the connector has not recovered since.
-  void EnterRetrying(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void EnterRetrying(const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   void Report(std::string_view what) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   bool HasLostName() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_) {
     return ReasonOf(member_.CheckMembership()) == ErrorReason::kGroupActive;
   }
-  absl::Status EndedError();
+  absl::Status EndedError() EVENTLOG_LOCKS(mutex_);
   // Serves one CatchUp request on the calling thread.
-  void RunStepsFor(int64_t request, absl::Duration end);
+  void RunStepsFor(int64_t request, absl::Duration end) EVENTLOG_LOCKS(step_mutex_)
+      EVENTLOG_LOCKS(mutex_);
 
   SharedLog log_;
   Clock* const clock_;

@@ -31,8 +31,8 @@ class SinkTransfer : public Transfer {
   // Creates the consumer that Open uses. Fails with InvalidArgument (kInvalidOption) or NotFound
   // (kUnknownTopic).
   absl::StatusOr<Consumer> NewReader();
-  absl::Status Open(const Consumer* member) override;
-  absl::Status Move(absl::Duration timeout, MoveResult* moved) override;
+  absl::Status Open(const Consumer* member) override EVENTLOG_LOCKS(mutex_);
+  absl::Status Move(absl::Duration timeout, MoveResult* moved) override EVENTLOG_LOCKS(mutex_);
   absl::Status Trouble() const override { return task_->Trouble(); }
   void Stop() override;
   void BeginCatchUp() override;
@@ -41,27 +41,29 @@ class SinkTransfer : public Transfer {
   int64_t Lag() override;
 
  private:
-  absl::Status SeekToStoredOffsets();
+  absl::Status SeekToStoredOffsets() EVENTLOG_LOCKS(mutex_);
   // These two methods load and store the topic IDs and the naming scheme, which the connector's
   // group holds in addition to offsets.
   void LoadMetadata(const OffsetMap& kept);
   void AddMetadata(const TopicIds& ids, WriteBatch* batch);
   // `kept` is null if neither the target nor the group has an offset for this partition.
-  absl::Status SeekPartition(const TopicPartition& partition, const TopicPartitionOffset* kept);
+  absl::Status SeekPartition(const TopicPartition& partition, const TopicPartitionOffset* kept)
+      EVENTLOG_LOCKS(mutex_);
   OffsetLocation location() const {
     return target_keeps_offsets_ ? OffsetLocation::kTarget : OffsetLocation::kGroup;
   }
-  absl::StatusOr<std::string> TopicId(const std::string& topic);
-  absl::Status PollAndPut(absl::Duration timeout, MoveResult* moved);
+  absl::StatusOr<std::string> TopicId(const std::string& topic) EVENTLOG_LOCKS(mutex_);
+  absl::Status PollAndPut(absl::Duration timeout, MoveResult* moved) EVENTLOG_LOCKS(mutex_);
   void Transform();
   // The parameters `begin`, `end` and `record` of the next three methods are indexes into kept_.
-  absl::Status Put(std::size_t begin, std::size_t end, MoveResult* moved);
-  absl::StatusOr<std::vector<TopicPartitionOffset>> NextOffsets(std::size_t begin, std::size_t end);
+  absl::Status Put(std::size_t begin, std::size_t end, MoveResult* moved) EVENTLOG_LOCKS(mutex_);
+  absl::StatusOr<std::vector<TopicPartitionOffset>> NextOffsets(std::size_t begin, std::size_t end)
+      EVENTLOG_LOCKS(mutex_);
   absl::Status WriteDeadLetter(std::size_t record, const absl::Status& why);
   void ResetRejectionCounts(std::size_t begin, std::size_t end);
   void SkipTransactionMarkers();
-  absl::Status CommitDurable();
-  absl::StatusOr<bool> HasCaughtUp();
+  absl::Status CommitDurable() EVENTLOG_LOCKS(mutex_);
+  absl::StatusOr<bool> HasCaughtUp() EVENTLOG_LOCKS(mutex_);
 
   SharedLog log_;
   const std::unique_ptr<SinkTask> task_;

@@ -26,7 +26,8 @@ class FileStore final : public ObjectStore {
 
   std::string location() const override { return directory_; }
 
-  absl::Status PutIfAbsent(const std::string& name, std::string_view bytes) override {
+  absl::Status PutIfAbsent(const std::string& name, std::string_view bytes) override
+      EVENTLOG_LOCKS(mutex_) {
     EVENTLOG_RETURN_IF_ERROR(Prepare());
     const std::string temporary =
         fmt::format("{}/{}", PathOf(kTemporaryFolder), Uuid::Generate(Random::System()).ToString());
@@ -51,7 +52,7 @@ class FileStore final : public ObjectStore {
   }
 
   absl::StatusOr<std::vector<std::string>> List(const std::string& folder, const std::string& after,
-                                                int64_t limit) override {
+                                                int64_t limit) override EVENTLOG_LOCKS(mutex_) {
     auto names = file_system_->List(PathOf(folder));
     if (absl::IsNotFound(names.status()) && !is_prepared()) return std::vector<std::string>();
     EVENTLOG_RETURN_IF_ERROR(names);
@@ -69,7 +70,7 @@ class FileStore final : public ObjectStore {
 
  private:
   std::string PathOf(const std::string& name) const { return directory_ + "/" + name; }
-  bool is_prepared() {
+  bool is_prepared() EVENTLOG_LOCKS(mutex_) {
     MutexLock lock(&mutex_);
     return is_prepared_;
   }
@@ -100,7 +101,7 @@ class FileStore final : public ObjectStore {
   }
 
   // Creates the folders only once. If they disappear later, the disk has probably been unmounted.
-  absl::Status Prepare() {
+  absl::Status Prepare() EVENTLOG_LOCKS(mutex_) {
     MutexLock lock(&mutex_);
     if (is_prepared_) return absl::OkStatus();
     EVENTLOG_RETURN_IF_ERROR(CheckIsStore());

@@ -21,17 +21,18 @@ class BackupRunner {
 
   absl::Status Start();
   ContinuousBackupDescription Describe() const;
-  absl::Status CatchUp(absl::Duration timeout);
-  absl::Status FinishMaintenance(absl::Duration timeout);
+  absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  absl::Status FinishMaintenance(absl::Duration timeout) EVENTLOG_LOCKS(turn_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   void Close();
 
  private:
   // Does one step, and returns the time until the next one is due.
-  absl::Duration Turn() ABSL_LOCKS_EXCLUDED(turn_mutex_);
-  void Ship() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
-  bool Maintain() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
+  absl::Duration Turn() EVENTLOG_LOCKS(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  void Ship() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  bool Maintain() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
   void Publish(const absl::Status& status, bool is_maintenance)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_);
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
 
   const ContinuousBackupOptions options_;
   const absl::Duration started_;

@@ -99,7 +99,7 @@ class EtcdCoordinator final : public Coordinator {
   explicit EtcdCoordinator(EtcdCoordinatorOptions options)
       : options_(std::move(options)), key_(Base64(options_.key)) {}
 
-  absl::StatusOr<Entry> Read() override {
+  absl::StatusOr<Entry> Read() override EVENTLOG_LOCKS(mutex_) {
     EVENTLOG_ASSIGN_OR_RETURN(const json response,
                               Post({"/v3/kv/range", json{{"key", key_}}.dump()}));
     const json found = response.value("kvs", json::array());
@@ -115,7 +115,8 @@ class EtcdCoordinator final : public Coordinator {
   }
 
   // A key that does not exist has revision 0.
-  absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
+  absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override
+      EVENTLOG_LOCKS(mutex_) {
     const json unchanged = {{"key", key_},
                             {"target", "MOD"},
                             {"result", "EQUAL"},
@@ -134,7 +135,7 @@ class EtcdCoordinator final : public Coordinator {
  private:
   // Sends the request. Logs in first if there is no token yet, or if etcd rejects the token. A
   // token expires after a few minutes, and when the server restarts.
-  absl::StatusOr<json> Post(const Request& request) {
+  absl::StatusOr<json> Post(const Request& request) EVENTLOG_LOCKS(mutex_) {
     const absl::Duration end = Now() + kCallTimeout;
     if (options_.user.empty()) return Send(request, "", end);
     std::string token = Token();
@@ -146,7 +147,7 @@ class EtcdCoordinator final : public Coordinator {
     return Send(request, token, end);
   }
 
-  absl::StatusOr<std::string> LogIn(absl::Duration end) {
+  absl::StatusOr<std::string> LogIn(absl::Duration end) EVENTLOG_LOCKS(mutex_) {
     const json login = {{"name", options_.user}, {"password", options_.password}};
     EVENTLOG_ASSIGN_OR_RETURN(const json response,
                               Send({"/v3/auth/authenticate", login.dump()}, "", end));
@@ -158,7 +159,7 @@ class EtcdCoordinator final : public Coordinator {
     token_ = token;
     return token;
   }
-  std::string Token() {
+  std::string Token() EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     return token_;
   }

@@ -93,7 +93,7 @@ class ZooKeeperCoordinator final : public Coordinator {
     if (session_ != nullptr) zookeeper_close(session_);
   }
 
-  absl::StatusOr<Entry> Read() override {
+  absl::StatusOr<Entry> Read() override EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock one_call(&call_mutex_);
     const absl::Duration end = NowOfZooKeeper() + kZooKeeperTimeout;
     EVENTLOG_RETURN_IF_ERROR(Connect(end));
@@ -109,7 +109,8 @@ class ZooKeeperCoordinator final : public Coordinator {
     return Entry{std::move(value), stat.version + 1};
   }
 
-  absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override {
+  absl::StatusOr<int64_t> CompareAndSet(int64_t version, std::string_view value) override
+      EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock one_call(&call_mutex_);
     EVENTLOG_RETURN_IF_ERROR(Connect(NowOfZooKeeper() + kZooKeeperTimeout));
     const int size = static_cast<int>(value.size());
@@ -131,10 +132,10 @@ class ZooKeeperCoordinator final : public Coordinator {
 
  private:
   static void OnEvent(zhandle_t* /*session*/, int /*type*/, int state, const char* /*path*/,
-                      void* self) {
+                      void* self) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     static_cast<ZooKeeperCoordinator*>(self)->SetState(state);
   }
-  void SetState(int state) {
+  void SetState(int state) EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     state_ = state;
     changed_.NotifyAll();
@@ -142,7 +143,7 @@ class ZooKeeperCoordinator final : public Coordinator {
 
   // Waits until the session is connected, the session has ended (its state is negative), or the
   // deadline `end` has passed. Returns the session state.
-  int AwaitState(absl::Duration end) {
+  int AwaitState(absl::Duration end) EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     while (state_ != ZOO_CONNECTED_STATE && state_ >= 0) {
       const absl::Duration left = end - NowOfZooKeeper();
@@ -154,7 +155,8 @@ class ZooKeeperCoordinator final : public Coordinator {
 
   // Waits for a connected session. Starts a new session if there is none or the current one has
   // expired. After any other disconnect, the client library reconnects automatically.
-  absl::Status Connect(absl::Duration end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) {
+  absl::Status Connect(absl::Duration end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_)
+      EVENTLOG_LOCKS(mutex_) {
     if (session_ != nullptr && AwaitState(end) < 0) {
       zookeeper_close(std::exchange(session_, nullptr));
     }
@@ -164,7 +166,7 @@ class ZooKeeperCoordinator final : public Coordinator {
     if (state == ZOO_AUTH_FAILED_STATE) return Failed("login", ZAUTHFAILED);
     return absl::UnavailableError("ZooKeeper: cannot connect to " + options_.hosts);
   }
-  absl::Status BeginSession() ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) {
+  absl::Status BeginSession() ABSL_EXCLUSIVE_LOCKS_REQUIRED(call_mutex_) EVENTLOG_LOCKS(mutex_) {
     EVENTLOG_RETURN_IF_ERROR(CheckThreads());
     SetState(0);
     session_ = zookeeper_init2(options_.hosts.c_str(), &OnEvent, kSessionTimeoutMs, nullptr, this,

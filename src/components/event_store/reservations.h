@@ -32,8 +32,8 @@ class Reservations {
   // These accept kNoTicket.
   void Release(Ticket ticket);
   void ReleaseIn(WriteBatch* batch, Ticket ticket);
-  void AwaitTurn(Ticket ticket, const std::vector<NewEvent>& events);
-  void AwaitAll();
+  void AwaitTurn(Ticket ticket, const std::vector<NewEvent>& events) EVENTLOG_LOCKS(mutex_);
+  void AwaitAll() EVENTLOG_LOCKS(mutex_);
 
  private:
   using Terms = std::vector<uint64_t>;  // sorted hashes
@@ -44,11 +44,13 @@ class Reservations {
   };
 
   // Reads the new reservations.
-  void Refresh();
+  void Refresh() EVENTLOG_LOCKS(mutex_);
   void Apply(const RecordView& stored) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Await(Ticket ticket, absl::FunctionRef<bool(const Reservation&)> blocks);
+  void Await(Ticket ticket, absl::FunctionRef<bool(const Reservation&)> blocks)
+      EVENTLOG_LOCKS(mutex_);
   // Polls less often the more reservations are `waiting` ahead of the caller.
-  void AwaitRelease(Ticket other, absl::Duration timeout, std::size_t waiting);
+  void AwaitRelease(Ticket other, absl::Duration timeout, std::size_t waiting)
+      EVENTLOG_LOCKS(mutex_);
 
   CacheTopic* const cache_;
   internal::Mutex mutex_;

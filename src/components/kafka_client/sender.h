@@ -68,12 +68,12 @@ class SentRecords {
   // Returns the callback for record `i`. This object must outlive it.
   SendCallback CallbackFor(std::size_t i);
   // Sets the result of record `i`, which could not be sent.
-  void Fail(std::size_t i, const absl::Status& why) { Take(i, why); }
+  void Fail(std::size_t i, const absl::Status& why) EVENTLOG_LOCKS(mutex_) { Take(i, why); }
   // Waits for all results.
   std::vector<absl::StatusOr<RecordMetadata>> Await();
 
  private:
-  void Take(std::size_t i, const absl::StatusOr<RecordMetadata>& result);
+  void Take(std::size_t i, const absl::StatusOr<RecordMetadata>& result) EVENTLOG_LOCKS(mutex_);
 
   internal::Mutex mutex_;
   internal::CondVar changed_;

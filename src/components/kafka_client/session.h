@@ -46,9 +46,9 @@ class Session {
   absl::Status Enter();
   void Leave() { gate_.Leave(); }
   // Implements Log::Reopen.
-  absl::Status Reopen();
+  absl::Status Reopen() EVENTLOG_LOCKS(senders_mutex_);
   // Implements Log::Close.
-  absl::Status Close(absl::Duration timeout);
+  absl::Status Close(absl::Duration timeout) EVENTLOG_LOCKS(senders_mutex_);
 
   // Returns the group.instance.id for a new member of `group`. A restarted process gets the same
   // IDs as before, so the group need not wait for the old members to time out. Fails with
@@ -61,7 +61,7 @@ class Session {
   // Returns a copy of the list of senders, so that the caller can wait for them without holding
   // senders_mutex_. Waiting under that lock could deadlock, because a delivery callback may open a
   // topic.
-  std::vector<Sender*> Senders();
+  std::vector<Sender*> Senders() EVENTLOG_LOCKS(senders_mutex_);
 
   const internal::ForkGuard fork_guard_;
   internal::Gate gate_;

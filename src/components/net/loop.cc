@@ -112,7 +112,7 @@ class BlockingTasks {
     internal::Thread thread;
   };
 
-  void Work(internal::WakeWord* wake) {
+  void Work(internal::WakeWord* wake) EVENTLOG_LOCKS(mutex_) {
     while (true) {
       Loop::Task task;
       {

@@ -52,14 +52,15 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   // Stop on this object.
   absl::Status Start(Engine* engine);
 
-  absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) override;
+  absl::Status Commit(std::string change, absl::FunctionRef<absl::Status()> make) override
+      EVENTLOG_LOCKS(mutex_);
   void OnReopen() override;
-  bool AreInSync(bool may_wait) override;
+  bool AreInSync(bool may_wait) override EVENTLOG_LOCKS(mutex_);
   absl::Duration RunDue() override;
-  void Stop() override;
+  void Stop() override EVENTLOG_LOCKS(mutex_);
 
-  absl::Status AwaitLeadership(absl::Duration timeout);
-  absl::Status Promote();
+  absl::Status AwaitLeadership(absl::Duration timeout) EVENTLOG_LOCKS(mutex_);
+  absl::Status Promote() EVENTLOG_LOCKS(mutex_);
   std::string leader() const;
   std::string OtherLeader() const override;
   absl::Duration lag() const;
@@ -84,8 +85,8 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
     absl::Duration asked = -absl::InfiniteDuration();
   };
 
-  absl::Status UseLog(absl::FunctionRef<absl::Status()> use) ABSL_LOCKS_EXCLUDED(mutex_);
-  void Wait(absl::Duration deadline, const std::function<bool()>& done) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status UseLog(absl::FunctionRef<absl::Status()> use) EVENTLOG_LOCKS(mutex_);
+  void Wait(absl::Duration deadline, const std::function<bool()>& done) EVENTLOG_LOCKS(mutex_);
   // SetLineage and NoteApplied block on an fsync while holding mutex_, but only if they change
   // notes_, which is rare.
   void SetLineage(const Lineage& lineage, bool follows) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -94,7 +95,7 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Writes the protocol's pending entries to the store. Call SyncEntries afterwards.
   void WriteEntries() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void SyncEntries() ABSL_LOCKS_EXCLUDED(mutex_);
+  void SyncEntries() EVENTLOG_LOCKS(mutex_);
   // Stops the replica after an error in the EntryStore. Log::Reopen does not reopen that store, so
   // the application must close the replica and call Replica::Open again.
   void FailStore(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -104,40 +105,42 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   const absl::Status& LastError() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // --- leader role (replica_leading.cc)
-  void OnRequest(const std::string& request, const Transport::Answer& response);
-  void RespondToPulls();
+  void OnRequest(const std::string& request, const Transport::Answer& response)
+      EVENTLOG_LOCKS(mutex_);
+  void RespondToPulls() EVENTLOG_LOCKS(mutex_);
   bool IsRelated(const Pull& pull) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   static bool HasUpdates(const Pull& pull, const PullResponse& response);
-  void LeaveLead();
-  void LeaveLeader();
+  void LeaveLead() EVENTLOG_LOCKS(mutex_);
+  void LeaveLeader() EVENTLOG_LOCKS(mutex_);
 
   // --- fetch thread (replica_following.cc)
-  void Follow();
-  void TakeResponse();
-  absl::Status TakeEntries(std::string_view bytes);
-  absl::Status TakeCopy(std::string_view bytes);
-  void ApplyCommitted();
-  void ChangeRole();
-  void SendPull();
-  void OnResponse(uint64_t number, absl::StatusOr<std::string> response);
+  void Follow() EVENTLOG_LOCKS(mutex_);
+  void TakeResponse() EVENTLOG_LOCKS(mutex_);
+  absl::Status TakeEntries(std::string_view bytes) EVENTLOG_LOCKS(mutex_);
+  absl::Status TakeCopy(std::string_view bytes) EVENTLOG_LOCKS(mutex_);
+  void ApplyCommitted() EVENTLOG_LOCKS(mutex_);
+  void ChangeRole() EVENTLOG_LOCKS(mutex_);
+  void SendPull() EVENTLOG_LOCKS(mutex_);
+  void OnResponse(uint64_t number, absl::StatusOr<std::string> response) EVENTLOG_LOCKS(mutex_);
 
   // --- coordinator thread (replica_coordinating.cc)
-  void Coordinate();
-  Coordinator* CurrentCoordinator();  // null if this replica follows a configured leader
+  void Coordinate() EVENTLOG_LOCKS(mutex_);
+  Coordinator* CurrentCoordinator()
+      EVENTLOG_LOCKS(mutex_);  // null if this replica follows a configured leader
   static absl::StatusOr<Leadership> ToLeadership(const Coordinator::Entry& entry);
   void TakeRecord(const Leadership& stored) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<Leadership> NextRecord(const Leadership& stored)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<Leadership> RestoredRecord(int64_t version) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void DiscardEntries();
-  void WriteStatus();
+  void DiscardEntries() EVENTLOG_LOCKS(mutex_);
+  void WriteStatus() EVENTLOG_LOCKS(mutex_);
   void ReportError(const std::string& error);
 
   // --- copy thread (replica_leading.cc)
-  void ServeCopies();
-  std::optional<EntryId> NewestApplied() const;
-  CopySource::Newest NewestEntries() const;
+  void ServeCopies() EVENTLOG_LOCKS(mutex_);
+  std::optional<EntryId> NewestApplied() const EVENTLOG_LOCKS(mutex_);
+  CopySource::Newest NewestEntries() const EVENTLOG_LOCKS(mutex_);
 
   std::unique_ptr<FileSystem> memory_;
   const LogOptions log_options_;

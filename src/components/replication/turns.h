@@ -20,14 +20,14 @@ class Turns {
 
   // Creates a scheduler whose tasks this object runs until the scheduler is destroyed.
   std::shared_ptr<Scheduler> NewScheduler();
-  void RunDue();
-  absl::Duration UntilDue() const;
+  void RunDue() EVENTLOG_LOCKS(mutex_);
+  absl::Duration UntilDue() const EVENTLOG_LOCKS(mutex_);
   // Runs due tasks and advances the clock until `done` returns true or the monotonic clock reaches
   // `deadline`.
-  void RunUntil(absl::Duration deadline, const std::function<bool()>& done);
+  void RunUntil(absl::Duration deadline, const std::function<bool()>& done) EVENTLOG_LOCKS(mutex_);
 
  private:
-  std::vector<std::shared_ptr<Scheduler>> Schedulers() const;
+  std::vector<std::shared_ptr<Scheduler>> Schedulers() const EVENTLOG_LOCKS(mutex_);
 
   Clock* const clock_;
   mutable Mutex mutex_;

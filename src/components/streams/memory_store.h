@@ -43,7 +43,8 @@ class MemoryStore final : public StateStore {
 
   const StoredValue* Get(std::string_view key) override;
   const StoredValue* GetByTableKey(std::string_view key) override;
-  void Put(std::string_view key, std::optional<std::string> value, int64_t timestamp) override;
+  void Put(std::string_view key, std::optional<std::string> value, int64_t timestamp) override
+      EVENTLOG_LOCKS(mutex_);
   void Scan(const KeyRange& range, Visitor visit) override;
   void ScanTimes(int64_t from, int64_t until, Visitor visit) override;
   std::size_t held() const override { return by_time_.size(); }
@@ -144,7 +145,7 @@ class MemoryStore final : public StateStore {
   // key.
   bool MayBeJoined(const Entry& session) const;
   Entry* Find(std::string_view key);
-  Entry* FindOrAdd(std::string_view key);
+  Entry* FindOrAdd(std::string_view key) EVENTLOG_LOCKS(mutex_);
   Entry* Add(std::string key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Remove(Entry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the index for the range's sort order, and builds it on first use.

@@ -34,8 +34,9 @@ class Runner {
   Runner& operator=(const Runner&) = delete;
 
   // These implement the Streams methods of the same names.
-  absl::Status Start();
-  absl::Status CatchUp(absl::Duration timeout);
+  absl::Status Start() EVENTLOG_LOCKS(mutex_);
+  absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(iteration_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   StreamsDescription Describe();
   absl::Status Close();
   absl::StatusOr<std::shared_ptr<const StoreView>> View(const Topology* topology, int store) const;
@@ -47,26 +48,28 @@ class Runner {
   using State = StreamsDescription::State;
 
   // Processes one batch of input records. If there is none, waits up to `wait` for new records.
-  absl::Status RunIteration(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  absl::Status RunIteration(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   // Prepares the tasks for processing if the log is writable. If the log is a follower replica,
   // only updates the state stores from their changelogs and returns kNotLeader.
-  absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  absl::Status Prepare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
   // Discards the tasks after the application has lost its group, and tries to join it again.
   absl::Status Rejoin() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
-  absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+  absl::Status Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status Await(absl::Duration wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
   // Updates the application's status with the result of a loop iteration. Returns how long to wait
   // before the next iteration.
   absl::Duration RecordResult(const absl::Status& iteration)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
   // Completes pending CatchUp calls once their records are processed. Also discards manager_ if
   // topics or partitions have changed, so that the next iteration makes a new plan.
-  absl::Status Serve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_);
-  absl::Status CatchUpHere(absl::Duration end);
-  void Enter(State state, const absl::Status& error);
+  absl::Status Serve() ABSL_EXCLUSIVE_LOCKS_REQUIRED(iteration_mutex_) EVENTLOG_LOCKS(mutex_);
+  absl::Status CatchUpHere(absl::Duration end) EVENTLOG_LOCKS(iteration_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  void Enter(State state, const absl::Status& error) EVENTLOG_LOCKS(mutex_);
   bool Follows() const { return ReasonOf(log_.CheckWritable()) == ErrorReason::kNotLeader; }
   // Returns the error for calls made after the application has stopped.
-  absl::Status EndedError();
+  absl::Status EndedError() EVENTLOG_LOCKS(mutex_);
   bool has_thread() const { return options_.num_stream_threads > 0 && !clock_->IsManual(); }
 
   Log log_;
@@ -84,8 +87,8 @@ class Runner {
 
   // A consumer that is used only to wait for new input. It is positioned at the end of all input
   // topics, so its Poll returns when a record is appended. It also holds the application's consumer
-  // group exclusively, which prevents a second instance of the application from starting, and fences
-  // this one if it is replaced.
+  // group exclusively, which prevents a second instance of the application from starting, and
+  // fences this one if it is replaced.
   Consumer wakeup_consumer_;
 
   internal::Mutex iteration_mutex_;  // held during an iteration; acquired before mutex_

@@ -28,14 +28,14 @@ class StoreParts final : public StoreView {
       : commit_mutex_(std::move(commit_mutex)) {}
 
   void Replace(Parts parts);
-  std::optional<std::string> Get(std::string_view key) const override;
-  void All(Visitor visit) const override;
+  std::optional<std::string> Get(std::string_view key) const override EVENTLOG_LOCKS(mutex_);
+  void All(Visitor visit) const override EVENTLOG_LOCKS(mutex_);
   std::vector<std::optional<std::string>> GetAll(
-      const std::vector<std::string>& keys) const override;
-  Entries Scan(const KeyRange& range, std::size_t limit) const override;
+      const std::vector<std::string>& keys) const override EVENTLOG_LOCKS(mutex_);
+  Entries Scan(const KeyRange& range, std::size_t limit) const override EVENTLOG_LOCKS(mutex_);
 
  private:
-  Parts parts() const;
+  Parts parts() const EVENTLOG_LOCKS(mutex_);
 
   const std::shared_ptr<internal::Mutex> commit_mutex_;
   mutable internal::Mutex mutex_;

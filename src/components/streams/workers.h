@@ -33,7 +33,7 @@ class Workers {
     std::atomic<std::size_t> next{0};
   };
 
-  void Help();
+  void Help() EVENTLOG_LOCKS(mutex_);
   static void Do(Job* job);
 
   std::vector<std::unique_ptr<internal::Thread>> threads_;

@@ -64,7 +64,8 @@ class ConsumerRegistry {
   // --- For consumers
   // Registers a consumer. The caller must hold a Call (see call.h). If the consumer has a group,
   // waits for the owner to confirm it, and fails like OwnerClient::Join.
-  absl::StatusOr<std::unique_ptr<Registration>> Add(RegistrationState state, Membership* member);
+  absl::StatusOr<std::unique_ptr<Registration>> Add(RegistrationState state, Membership* member)
+      EVENTLOG_LOCKS(mutex_);
   HeldJobs* jobs() { return &jobs_; }
   // Tells the owner that the holder's unacknowledged jobs have failed and must be retried.
   // Implements Sharing::ReleaseHolder.
@@ -111,7 +112,7 @@ class ConsumerRegistry {
   void ExpireExclusiveMembers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Refuse(Registration* consumer, const absl::Status& why)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status AwaitConfirmed(const Registration& consumer);
+  absl::Status AwaitConfirmed(const Registration& consumer) EVENTLOG_LOCKS(mutex_);
 
   Engine* const engine_;
   OwnerLink* const link_;

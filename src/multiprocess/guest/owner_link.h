@@ -55,7 +55,7 @@ class OwnerLink {
   using Prepare = absl::FunctionRef<absl::Status(Revision)>;
   static absl::Status SendAsIs(Revision /*revision*/) { return absl::OkStatus(); }
   absl::StatusOr<Reply> Ask(const Request& request, std::size_t parts, Wait* wait,
-                            Prepare prepare = SendAsIs);
+                            Prepare prepare = SendAsIs) EVENTLOG_LOCKS(mutex_);
   // Returns whether there is an owner that has not failed a recent liveness probe.
   bool has_owner() const;
   // Returns why no process can become the owner, or OK if no such failure is known.
@@ -93,21 +93,26 @@ class OwnerLink {
   using Line = LinePool::Line;
 
   // Sends the request on the line and waits for the reply.
-  absl::StatusOr<Reply> Exchange(const Request& request, GuestLine* line, Wait* wait);
+  absl::StatusOr<Reply> Exchange(const Request& request, GuestLine* line, Wait* wait)
+      EVENTLOG_LOCKS(mutex_);
   // Waits for a line. If lines are limited, calls get them in the order in which they began to
   // wait.
-  absl::StatusOr<Line> TakeLine(std::size_t parts, Wait* wait);
+  absl::StatusOr<Line> TakeLine(std::size_t parts, Wait* wait) EVENTLOG_LOCKS(mutex_);
   // Returns an idle line. Or returns null, and then either sets *connect_to to the owner to which
   // the caller must open a line, or has waited for a while.
-  absl::StatusOr<Line> TakeIdleLine(std::size_t parts, Wait* wait, Owner* connect_to);
+  absl::StatusOr<Line> TakeIdleLine(std::size_t parts, Wait* wait, Owner* connect_to)
+      EVENTLOG_LOCKS(mutex_);
   // Opens a line. Returns null if the caller should try again.
-  absl::StatusOr<Line> AddLine(const Owner& owner, std::size_t parts, Wait* wait);
+  absl::StatusOr<Line> AddLine(const Owner& owner, std::size_t parts, Wait* wait)
+      EVENTLOG_LOCKS(mutex_);
   // Fails with Unavailable or NotFound if this owner has exited.
-  absl::StatusOr<Line> Connect(const Owner& owner, std::size_t parts, Wait* wait);
+  absl::StatusOr<Line> Connect(const Owner& owner, std::size_t parts, Wait* wait)
+      EVENTLOG_LOCKS(mutex_);
   // Waits for the next message. Returns nullopt if the owner has exited. `page` is the receipt of
   // the request that the message responds to, or null.
   absl::StatusOr<std::optional<std::string_view>> Await(Channel* channel, int64_t owner,
-                                                        const ReceiptPage* page, Wait* wait);
+                                                        const ReceiptPage* page, Wait* wait)
+      EVENTLOG_LOCKS(mutex_);
   void LeaveQueue(Wait* wait) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Wakes the first call that waits for a line, or all.
   void WakeQueue(bool all) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -52,10 +52,10 @@ class Acceptor {
   Acceptor(const AcceptorOptions& options, EventFd stop);
   absl::Status Listen();
   void ListenAgainIfReplaced();
-  void Run();
+  void Run() EVENTLOG_LOCKS(mutex_);
   void StopThread();
-  void AcceptOne();
-  void Admit(LocalSocket socket);
+  void AcceptOne() EVENTLOG_LOCKS(mutex_);
+  void Admit(LocalSocket socket) EVENTLOG_LOCKS(mutex_);
   void Reject(const absl::Status& why);
   void NoteShortage();
 

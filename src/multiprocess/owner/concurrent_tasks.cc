@@ -26,7 +26,7 @@ class TaskQueue {
       : task_(task), count_(count) {}
 
   // Returns false if no task was left.
-  bool RunNext() {
+  bool RunNext() EVENTLOG_LOCKS(mutex_) {
     const std::optional<std::size_t> index = Take();
     if (!index.has_value()) return false;
     absl::Status failed = task_(*index);
@@ -36,7 +36,7 @@ class TaskQueue {
     if (status_.ok() || (IsRefusal(status_) && !IsRefusal(failed))) status_ = std::move(failed);
     return true;
   }
-  void RunAll() {
+  void RunAll() EVENTLOG_LOCKS(mutex_) {
     while (RunNext()) continue;
   }
   std::size_t left() const {
@@ -49,7 +49,7 @@ class TaskQueue {
   }
 
  private:
-  std::optional<std::size_t> Take() {
+  std::optional<std::size_t> Take() EVENTLOG_LOCKS(mutex_) {
     MutexLock lock(&mutex_);
     return next_ < count_ ? std::optional(next_++) : std::nullopt;
   }

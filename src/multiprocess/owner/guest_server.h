@@ -38,7 +38,7 @@ class GuestServer {
   Announcements announcements() const { return {memory_->proof(), memory_->changes()}; }
   // Serves guests until Stop. Calls `resume` once the previous owner's guests have reconnected, and
   // `check` at every Times::check_interval. Neither may block.
-  void Run(std::function<void()> resume, std::function<void()> check);
+  void Run(std::function<void()> resume, std::function<void()> check) EVENTLOG_LOCKS(mutex_);
   void Stop();
   int64_t guests() const { return guests_.load(); }
 
@@ -63,13 +63,13 @@ class GuestServer {
 
   GuestServer(Engine* engine, const Times& times, std::unique_ptr<OwnerMemory> memory,
               Poller poller, EventFd changes_wake, EventFd jobs_wake);
-  void Serve(bool is_standby);
-  Poller::Ids AwaitEvents(Loop* loop);
+  void Serve(bool is_standby) EVENTLOG_LOCKS(mutex_);
+  Poller::Ids AwaitEvents(Loop* loop) EVENTLOG_LOCKS(mutex_);
 
   // --- Handling events
   // Returns false if the server has stopped. Otherwise sets *commit to the requests that this
   // thread must commit, if any.
-  bool Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) ABSL_LOCKS_EXCLUDED(mutex_);
+  bool Dispatch(const Poller::Ids& ready, Loop* loop, Lines* commit) EVENTLOG_LOCKS(mutex_);
   void Handle(uint64_t id, Loop* loop) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReadHello(uint64_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AddSession(PolledChannel channel, Hello hello) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -84,17 +84,17 @@ class GuestServer {
   void RunDueTasks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // --- Executing requests. If `spinner` is set, it then waits for the lines' next requests.
-  void Commit(const Lines& lines, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Commit(const Lines& lines, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   // Executes a request that is not part of a group commit, or starts its thread.
-  void Execute(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
-  void ExecuteAppend(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
-  void ExecuteAdmin(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
-  void ExecuteTake(const Line& line, MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Execute(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
+  void ExecuteAppend(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
+  void ExecuteAdmin(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
+  void ExecuteTake(const Line& line, MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   // Polls for the line's guest, which must be paused, and then resumes it.
   void PollJobs(const Line& line, ShareConsumerState* worker, DeadLetters dead_letters,
-                MailboxSpinner* spinner) ABSL_LOCKS_EXCLUDED(mutex_);
+                MailboxSpinner* spinner) EVENTLOG_LOCKS(mutex_);
   // Runs `work` on this thread if no other can be started.
-  void RunOnOwnThread(const std::function<void()>& work) ABSL_LOCKS_EXCLUDED(mutex_);
+  void RunOnOwnThread(const std::function<void()>& work) EVENTLOG_LOCKS(mutex_);
   void Respond(const Line& line, const Response& response, MailboxSpinner* spinner)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

@@ -22,7 +22,7 @@ class WindowsFile final : public File {
   absl::Status WriteAt(int64_t offset, absl::Span<const std::string_view> pieces) override;
   absl::Status Allocate(int64_t offset, int64_t bytes) override;
   absl::Status Truncate(int64_t bytes) override;
-  absl::Status SyncData() override;
+  absl::Status SyncData() override EVENTLOG_LOCKS(mutex_);
   absl::StatusOr<int64_t> Size() override;
   absl::Status DropCache() override;
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override;
@@ -32,7 +32,7 @@ class WindowsFile final : public File {
   absl::Status CheckWritable() const;
   absl::Status Write(int64_t offset, std::string_view bytes);
   HANDLE handle() const { return ToHandle(*file_); }
-  DWORD OpenSyncHandle(HANDLE* opened);
+  DWORD OpenSyncHandle(HANDLE* opened) EVENTLOG_LOCKS(mutex_);
 
   std::optional<OwnedDescriptor> file_;  // never empty; DropCache replaces it
   const std::string path_;

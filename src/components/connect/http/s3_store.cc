@@ -53,12 +53,14 @@ class BucketStore final : public ObjectStore {
     return WithoutSlashes(fmt::format("s3://{}/{}", options_.bucket, options_.prefix));
   }
 
-  absl::Status PutIfAbsent(const std::string& name, std::string_view bytes) override {
+  absl::Status PutIfAbsent(const std::string& name, std::string_view bytes) override
+      EVENTLOG_LOCKS(mutex_) {
     return Send({.method = "PUT", .name = PathOf(name), .body = bytes, .header = kIfAbsentHeader})
         .status();
   }
 
-  absl::StatusOr<std::string> Get(const std::string& name, int64_t max_bytes) override {
+  absl::StatusOr<std::string> Get(const std::string& name, int64_t max_bytes) override
+      EVENTLOG_LOCKS(mutex_) {
     const std::string range = fmt::format("Range: bytes=0-{}", max_bytes - 1);
     const bool is_whole = max_bytes >= INT32_MAX;
     EVENTLOG_ASSIGN_OR_RETURN(
@@ -69,7 +71,7 @@ class BucketStore final : public ObjectStore {
   }
 
   absl::StatusOr<std::vector<std::string>> List(const std::string& folder, const std::string& after,
-                                                int64_t limit) override {
+                                                int64_t limit) override EVENTLOG_LOCKS(mutex_) {
     constexpr int64_t kMaxPageKeys = 1000;
     std::vector<std::string> names;
     std::string token;
@@ -95,7 +97,7 @@ class BucketStore final : public ObjectStore {
     return names;
   }
 
-  absl::Status Delete(const std::string& name) override {
+  absl::Status Delete(const std::string& name) override EVENTLOG_LOCKS(mutex_) {
     const absl::Status deleted = Send({.method = "DELETE", .name = PathOf(name)}).status();
     return absl::IsNotFound(deleted) ? absl::OkStatus() : deleted;
   }
@@ -130,7 +132,7 @@ class BucketStore final : public ObjectStore {
   }
 
   // Retries briefly, so that one lost connection does not end a long restore.
-  absl::StatusOr<std::string> Send(const S3Request& request) {
+  absl::StatusOr<std::string> Send(const S3Request& request) EVENTLOG_LOCKS(mutex_) {
     constexpr int kMaxAttempts = 4;
     constexpr long kMaxStallSeconds = 10;
     Clock* const clock = Clock::System();

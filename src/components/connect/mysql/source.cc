@@ -125,7 +125,7 @@ class Source final : public SourceTask {
     return errors.Check("MysqlSourceOptions");
   }
 
-  absl::Status Start(std::string_view text) override {
+  absl::Status Start(std::string_view text) override EVENTLOG_LOCKS(mutex_) {
     BeginCall();
     batch_ = std::make_unique<Batch>(options_.max_write_bytes - kPositionBytes);
     EVENTLOG_ASSIGN_OR_RETURN(session_, Connect(options_));
@@ -152,7 +152,8 @@ class Source final : public SourceTask {
     return Follow(position);
   }
 
-  absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override {
+  absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override
+      EVENTLOG_LOCKS(mutex_) {
     BeginCall();
     if (snapshot_ != nullptr) return ReadRows(out);
     return ReadChanges(out);
@@ -178,7 +179,7 @@ class Source final : public SourceTask {
   }
 
  private:
-  void BeginCall() {
+  void BeginCall() EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     call_begun_ = Clock::System()->Monotonic();
   }
@@ -202,7 +203,7 @@ class Source final : public SourceTask {
     return absl::OkStatus();
   }
 
-  absl::Status ReadRows(SourceRecords* out) {
+  absl::Status ReadRows(SourceRecords* out) EVENTLOG_LOCKS(mutex_) {
     while (!batch_->has_mark() || batch_->bytes() < kEnoughBytes) {
       if (next_.empty()) {
         EVENTLOG_ASSIGN_OR_RETURN(const Snapshot::Step step, snapshot_->Next());
@@ -238,7 +239,7 @@ class Source final : public SourceTask {
 
   // Opens the binlog at `position`. Rereads the last transaction that the log has stored, to verify
   // that the server still has the same transaction under that GTID.
-  absl::Status Follow(const Position& position) {
+  absl::Status Follow(const Position& position) EVENTLOG_LOCKS(mutex_) {
     const auto& last = position.transaction;
     state_ = position.state;
     GtidState known = state_;
@@ -270,7 +271,7 @@ class Source final : public SourceTask {
                     known.ToText(), kStartOverHint));
   }
 
-  absl::Status OpenBinlog() {
+  absl::Status OpenBinlog() EVENTLOG_LOCKS(mutex_) {
     EVENTLOG_ASSIGN_OR_RETURN(binlog_,
                               Binlog::Open(options_, tables_, state_, &types_, session_.get()));
     internal::MutexLock lock(&mutex_);

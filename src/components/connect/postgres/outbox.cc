@@ -137,7 +137,7 @@ class Outbox final : public SourceTask {
     return DeleteBatch(last);
   }
 
-  absl::Status Poll(absl::Duration timeout, SourceRecords* out) override {
+  absl::Status Poll(absl::Duration timeout, SourceRecords* out) override EVENTLOG_LOCKS(mutex_) {
     const absl::Duration end = Clock::System()->Monotonic() + timeout;
     out->position = position_;
     while (true) {
@@ -279,7 +279,7 @@ class Outbox final : public SourceTask {
   }
 
   // Sleeps for `time`. Returns false if Wakeup was called before or during the sleep.
-  bool Pause(absl::Duration time) {
+  bool Pause(absl::Duration time) EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     if (!woken_) changed_.WaitFor(&mutex_, time);
     return !std::exchange(woken_, false);

@@ -47,8 +47,10 @@ class Groups {
   HeartbeatResponse Heartbeat(const HeartbeatRequest& request);
   LeaveGroupResponse Leave(const LeaveGroupRequest& request, int16_t version);
   void ConsumerGroupHeartbeat(Exchange exchange, const ConsumerGroupHeartbeatRequest& request);
-  DescribeGroupsResponse Describe(const DescribeGroupsRequest& request, int16_t version);
-  ConsumerGroupDescribeResponse DescribeNew(const ConsumerGroupDescribeRequest& request);
+  DescribeGroupsResponse Describe(const DescribeGroupsRequest& request, int16_t version)
+      EVENTLOG_LOCKS(mutex_);
+  ConsumerGroupDescribeResponse DescribeNew(const ConsumerGroupDescribeRequest& request)
+      EVENTLOG_LOCKS(mutex_);
   void ShareGroupHeartbeat(Exchange exchange, const ShareGroupHeartbeatRequest& request);
   ShareGroupDescribeResponse DescribeShared(const ShareGroupDescribeRequest& request);
   ListGroupsResponse List(const ListGroupsRequest& request);
@@ -70,7 +72,8 @@ class Groups {
   ErrorCode Delete(const std::string& group);
   // `subscriptions` is the result of SubscriptionsOf for the group.
   OffsetDeleteResponse DeleteOffsets(const OffsetDeleteRequest& request,
-                                     const std::optional<std::set<std::string>>& subscriptions);
+                                     const std::optional<std::set<std::string>>& subscriptions)
+      EVENTLOG_LOCKS(mutex_);
 
   // Restarts a member's session timeout after a test has advanced the clock.
   void Renew(const LiveMembers::Member& member);
@@ -81,7 +84,7 @@ class Groups {
 
  private:
   // Whether the group has offsets, or had some before OffsetDelete removed them all. Thread-safe.
-  bool HasOffsets(const std::string& group) const;
+  bool HasOffsets(const std::string& group) const EVENTLOG_LOCKS(mutex_);
   // Commits the valid offsets by calling `store`, and returns a result for each partition.
   OffsetCommitResponse Commit(const OffsetCommitRequest& request, ErrorCode checked,
                               absl::FunctionRef<ErrorCode(const internal::OffsetCommits&)> store);

@@ -49,12 +49,13 @@ class Acls {
   bool Allow(const Principal& who, AclOperation operation, AclResource type,
              std::string_view name) const;
   // Whether the operation is allowed on at least one resource of this type.
-  bool AllowSome(const Principal& who, AclOperation operation, AclResource type) const;
+  bool AllowSome(const Principal& who, AclOperation operation, AclResource type) const
+      EVENTLOG_LOCKS(mutex_);
 
-  DescribeAclsResponse Describe(const DescribeAclsRequest& request) const;
+  DescribeAclsResponse Describe(const DescribeAclsRequest& request) const EVENTLOG_LOCKS(mutex_);
   // Create and Delete block on disk I/O.
   CreateAclsResponse Create(const CreateAclsRequest& request);
-  DeleteAclsResponse Delete(const DeleteAclsRequest& request);
+  DeleteAclsResponse Delete(const DeleteAclsRequest& request) EVENTLOG_LOCKS(mutex_);
   // Deletes all ACLs, when a test resets the broker.
   void Reset();
 
@@ -67,7 +68,7 @@ class Acls {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns kNone if ACLs are enabled and the filter is valid.
   ErrorCode Check(const AclFilter& filter, std::optional<std::string>* why) const;
-  std::set<Acl> Find(const AclFilter& filter) const;
+  std::set<Acl> Find(const AclFilter& filter) const EVENTLOG_LOCKS(mutex_);
 
   StateTopic state_topic_;
   internal::Mutex change_mutex_;  // held while writing a change; acquired before mutex_

@@ -64,11 +64,13 @@ class Users {
   const ScramCredential* Known(const ScramKey& key) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Validates a change. Returns nullopt if it is allowed.
   std::optional<std::pair<ErrorCode, std::string>> Check(
-      const AlterUserScramCredentialsRequest::Deletion& change) const;
+      const AlterUserScramCredentialsRequest::Deletion& change) const EVENTLOG_LOCKS(mutex_);
   std::optional<std::pair<ErrorCode, std::string>> Check(
-      const AlterUserScramCredentialsRequest::Upsertion& change) const;
-  absl::Status Make(const AlterUserScramCredentialsRequest::Deletion& change);
-  absl::Status Make(const AlterUserScramCredentialsRequest::Upsertion& change);
+      const AlterUserScramCredentialsRequest::Upsertion& change) const EVENTLOG_LOCKS(mutex_);
+  absl::Status Make(const AlterUserScramCredentialsRequest::Deletion& change)
+      EVENTLOG_LOCKS(mutex_);
+  absl::Status Make(const AlterUserScramCredentialsRequest::Upsertion& change)
+      EVENTLOG_LOCKS(mutex_);
 
   StateTopic state_topic_;
   internal::Mutex change_mutex_;  // held while writing changes; acquired before mutex_

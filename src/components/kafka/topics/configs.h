@@ -32,9 +32,9 @@ class Configs {
       : engine_(engine), topics_(topics), brokers_(brokers), num_partitions_(num_partitions) {}
 
   DescribeConfigsResponse Describe(const DescribeConfigsRequest& request,
-                                   const net::Peer& peer) const;
-  AlterConfigsResponse Change(const IncrementalAlterConfigsRequest& request);
-  AlterConfigsResponse Replace(const AlterConfigsRequest& request);
+                                   const net::Peer& peer) const EVENTLOG_LOCKS(mutex_);
+  AlterConfigsResponse Change(const IncrementalAlterConfigsRequest& request) EVENTLOG_LOCKS(mutex_);
+  AlterConfigsResponse Replace(const AlterConfigsRequest& request) EVENTLOG_LOCKS(mutex_);
   ListConfigResourcesResponse List(const ListConfigResourcesRequest& request,
                                    int16_t version) const;
   // Returns the value that clients have set for a group config, or nullopt.
@@ -59,10 +59,10 @@ class Configs {
   static Outcome Resolve(const Resource& resource, const ConfigValues& values,
                          const IncrementalAlterConfigsRequest::Change& change, Config* to);
   // Returns the non-default values of a broker or group, or all values of a topic.
-  Outcome Values(const Resource& resource, ConfigValues* values) const;
+  Outcome Values(const Resource& resource, ConfigValues* values) const EVENTLOG_LOCKS(mutex_);
   // Sets these configs. If `replaces` is set, resets all others to their defaults.
   Outcome Apply(const Resource& resource, const std::vector<Config>& configs, bool replaces,
-                bool validate_only);
+                bool validate_only) EVENTLOG_LOCKS(mutex_);
   Outcome ApplyToTopic(const std::string& topic, const std::vector<Config>& configs, bool replaces,
                        bool validate_only);
 

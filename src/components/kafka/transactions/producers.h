@@ -34,19 +34,21 @@ class Producers {
   // `begins_at_zero` is set, a producer that is new to the partition must start at sequence 0.
   Result Append(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
                 const internal::BatchHeader& batch, bool begins_at_zero,
-                absl::FunctionRef<Result()> append);
+                absl::FunctionRef<Result()> append) EVENTLOG_LOCKS(mutex_);
   // Appends the marker that ends a producer's transaction in the partition. Later batches with a
   // lower epoch are rejected. Errors as for Appender::AppendEncoded.
   absl::Status AppendMarker(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
-                            const internal::WriterIdentity& writer, bool commits);
+                            const internal::WriterIdentity& writer, bool commits)
+      EVENTLOG_LOCKS(mutex_);
   // Returns whether `writer` is fenced, because the partition has seen a higher epoch for its
   // producer id.
   bool IsFenced(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
-                const internal::WriterIdentity& writer);
+                const internal::WriterIdentity& writer) EVENTLOG_LOCKS(mutex_);
   // Returns the partition's end offset, after waiting for appends that are in progress.
-  int64_t EndOf(const std::shared_ptr<internal::TopicState>& topic, int32_t partition);
+  int64_t EndOf(const std::shared_ptr<internal::TopicState>& topic, int32_t partition)
+      EVENTLOG_LOCKS(mutex_);
   std::vector<DescribeProducersResponse::Producer> Describe(
-      const std::shared_ptr<internal::TopicState>& topic, int32_t partition);
+      const std::shared_ptr<internal::TopicState>& topic, int32_t partition) EVENTLOG_LOCKS(mutex_);
   // Returns a unique producer id. It is random, because ids from a clock (which may be set back) or
   // from an in-memory counter could repeat ids that earlier processes have issued.
   static int64_t NewId(Random* random);
@@ -81,7 +83,7 @@ class Producers {
   static void NoteMarker(const internal::WriterIdentity& writer, Producer* producer);
   static void Load(internal::Partition* partition, std::map<int64_t, Producer>* producers);
   std::shared_ptr<PartitionProducers> Find(const std::shared_ptr<internal::TopicState>& topic,
-                                           int32_t partition);
+                                           int32_t partition) EVENTLOG_LOCKS(mutex_);
 
   internal::Mutex mutex_;
   std::map<std::pair<int32_t, int32_t>, std::shared_ptr<PartitionProducers>> partitions_

@@ -36,13 +36,13 @@ class TransactionCoordinator {
 
   // Loads the state that earlier processes have stored, and writes any missing markers. The other
   // functions call it if necessary.
-  absl::Status Load() ABSL_LOCKS_EXCLUDED(load_mutex_, mutex_);
+  absl::Status Load() EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   // Returns why this log can have no transactions, if so. Clients receive that with the error
   // kUnsupported, because librdkafka retries every error that is not about authorization.
   std::optional<std::string> WhyUnsupported() const;
   static constexpr ErrorCode kUnsupported = ErrorCode::kTransactionalIdAuthorizationFailed;
   // Aborts timed-out transactions, and deletes unused transactional ids.
-  void Expire();
+  void Expire() EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   // Returns whether the state is loaded and has no transactional ids, so that Expire has nothing to
   // do.
   bool is_idle() const {
@@ -58,18 +58,24 @@ class TransactionCoordinator {
                   const internal::WriterIdentity& producer) const;
 
   // `version` is the request's API version.
-  InitProducerIdResponse Init(const InitProducerIdRequest& request, int16_t version);
+  InitProducerIdResponse Init(const InitProducerIdRequest& request, int16_t version)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   AddPartitionsToTxnResponse AddPartitions(const AddPartitionsToTxnRequest& request,
                                            int16_t version);
-  AddOffsetsToTxnResponse AddOffsets(const AddOffsetsToTxnRequest& request, int16_t version);
+  AddOffsetsToTxnResponse AddOffsets(const AddOffsetsToTxnRequest& request, int16_t version)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   // Adds the offsets to the transaction. They remain pending until the transaction ends.
   ErrorCode CommitOffsets(const TxnOffsetCommitRequest& request, int16_t version,
-                          const internal::OffsetCommits& commits);
-  EndTxnResponse End(const EndTxnRequest& request, int16_t version);
+                          const internal::OffsetCommits& commits) EVENTLOG_LOCKS(load_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  EndTxnResponse End(const EndTxnRequest& request, int16_t version) EVENTLOG_LOCKS(load_mutex_)
+      EVENTLOG_LOCKS(mutex_);
   // Lets an administrator end a hanging transaction.
   WriteTxnMarkersResponse WriteMarkers(const WriteTxnMarkersRequest& request);
-  DescribeTransactionsResponse Describe(const DescribeTransactionsRequest& request);
-  ListTransactionsResponse List(const ListTransactionsRequest& request);
+  DescribeTransactionsResponse Describe(const DescribeTransactionsRequest& request)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
+  ListTransactionsResponse List(const ListTransactionsRequest& request) EVENTLOG_LOCKS(load_mutex_)
+      EVENTLOG_LOCKS(mutex_);
 
   // Checks whether the producer may append to the partition now. Load must have returned. `version`
   // is that of the Produce request: from kProduceAdds on, the first batch adds the partition to the
@@ -98,26 +104,27 @@ class TransactionCoordinator {
   // the transaction's outcome is then decided, calls Finish. Finally persists the state, unless
   // `kept` is kInMemory.
   ErrorCode Change(const std::string& transactional_id, Persistence kept,
-                   absl::FunctionRef<ErrorCode(TransactionalId*)> change);
+                   absl::FunctionRef<ErrorCode(TransactionalId*)> change)
+      EVENTLOG_LOCKS(load_mutex_) EVENTLOG_LOCKS(mutex_);
   // Returns the partition's topic, or null if the partition does not exist.
   std::shared_ptr<internal::TopicState> FindTopicOf(const TopicPartition& partition) const;
   ErrorCode WriteMarker(const TopicPartition& partition, const internal::WriterIdentity& writer,
                         bool commits);
   // Deletes the transactional id, unless it has been used again since Expire selected it.
-  void Forget(const std::string& transactional_id);
+  void Forget(const std::string& transactional_id) EVENTLOG_LOCKS(mutex_);
   // If the transaction's outcome (commit or abort) is decided, persists the outcome and writes the
   // markers.
-  absl::Status Finish(const std::string& transactional_id, Entry* entry);
-  absl::Status StoreEnd(const std::string& transactional_id, Entry* entry);
+  absl::Status Finish(const std::string& transactional_id, Entry* entry) EVENTLOG_LOCKS(mutex_);
+  absl::Status StoreEnd(const std::string& transactional_id, Entry* entry) EVENTLOG_LOCKS(mutex_);
   absl::Status WriteMarkersOf(const TransactionalId& id);
-  absl::Status LoadIds();
+  absl::Status LoadIds() EVENTLOG_LOCKS(mutex_);
   // Finds the transactions that are open in the partitions, and adds each such partition to the
   // state of its transactional id. Aborts open transactions whose producer has no known
   // transactional id.
-  absl::Status FindOpen();
+  absl::Status FindOpen() EVENTLOG_LOCKS(mutex_);
   void Resume(const TopicPartition& partition, const internal::OpenTransaction& open,
-              std::vector<internal::WriterIdentity>* unknown);
-  TransactionalId Copy(const Entry& entry) const {
+              std::vector<internal::WriterIdentity>* unknown) EVENTLOG_LOCKS(mutex_);
+  TransactionalId Copy(const Entry& entry) const EVENTLOG_LOCKS(mutex_) {
     internal::MutexLock lock(&mutex_);
     return entry.id;
   }
