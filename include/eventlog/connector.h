@@ -186,7 +186,7 @@ struct ConnectorDescription {
 // CatchUp does the work on the calling thread, and advances the clock instead of waiting.
 //
 // In a shared log, a connector loses its name if its process misses an owner failover. It then
-// resumes at the stored position, or stops with kGroupActive if another connector has taken the name.
+// resumes at the stored position, or stops with kGroupActive if another connector has the name.
 //
 // A log opened with OpenMode::kReadOnly supports sinks whose target stores the offsets. Such a sink
 // can run concurrently with the process that writes the log, or later.

@@ -22,7 +22,8 @@ constexpr std::size_t kRequestParts = 128;
 }  // namespace
 
 absl::StatusOr<GuestSends::Pushed> GuestSends::Push(const TopicState& topic, int32_t partition,
-                                      const ProducerRecord& record, SendQueue::Send* send) {
+                                                    const ProducerRecord& record,
+                                                    SendQueue::Send* send) {
   MutexLock lock(&mutex_);
   if (queues_.empty() && !log_.role->is_guest()) return Pushed::kNo;
   if (is_closed_) return ClosedError("the log");

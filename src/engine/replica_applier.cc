@@ -50,6 +50,7 @@ absl::Status AddNew(const JournalFrame& frame, int64_t end_offset, LeaderRecords
 // local appends.
 void ReplicaApplier::SetFollows(bool follows) const {
   if (!follows) log_.offsets->NoteUseOfAll();  // groups may have been active on the old leader
+  log_.memberships->SetFollows(follows);
   log_.role->Set(follows ? Role::kFollower : Role::kWriter);
   const TopicManager::Guard no_topic_change(log_.topic_manager);
   for (const auto& partition : log_.topics->Partitions()) partition->SetFollows(follows);

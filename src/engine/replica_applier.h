@@ -27,6 +27,7 @@ struct ApplierEnvironment {
   const LogStorage* storage = nullptr;
   const OpenTopics* topics = nullptr;
   OffsetStore* offsets = nullptr;
+  Memberships* memberships = nullptr;
   Queues* queues = nullptr;
   CheckpointedTopics checkpointed = {};
   Checkpointer* checkpointer = nullptr;

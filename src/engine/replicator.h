@@ -31,6 +31,11 @@ class Replicator {
   absl::Status CheckInSync() const;
   // Like CheckInSync, if the topic's durability requires a follower.
   absl::Status CheckReplicated(const TopicState& topic) const;
+  // Fails with FailedPrecondition (kNotLeader) in a follower. Call it before a member is checked,
+  // because a promotion evicts stale members first and only then makes the log writable.
+  absl::Status CheckLeads() const {
+    return replicas_ == nullptr ? absl::OkStatus() : role_->CheckWritable();
+  }
   // See Replicas::OtherLeader.
   std::string OtherLeader() const {
     return role_->get() == Role::kFollower ? replicas_->OtherLeader() : std::string();

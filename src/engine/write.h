@@ -59,7 +59,7 @@ class BatchWrite {
 
  private:
   absl::Status AddRecords();
-  // Fences the write, if `member` is an exclusive consumer of a shared log.
+  // Fences the write, if `member` is an exclusive consumer that has a generation.
   absl::Status Admit(const ConsumerGroupMetadata& member);
   absl::Status AddCommit(const WriteBatchState::CommitEntry& entry);
   absl::Status AddExpectedVersions();

@@ -45,7 +45,7 @@ absl::Status Fences::CheckNotRevoked(const ConsumerGroupMetadata& member) const 
   MutexLock lock(&mutex_);
   if (!revoked_.contains(member.generation)) return absl::OkStatus();
   return MakeError(ErrorReason::kGroupActive,
-                   fmt::format("the write was rejected: its consumer lost group {} in an owner "
+                   fmt::format("the write was rejected: its consumer lost group {} in a "
                                "failover, and another may have processed the same records",
                                member.group));
 }

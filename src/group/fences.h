@@ -1,11 +1,12 @@
-// Rejects the writes of a group's former exclusive consumer in a shared log. Each such consumer has
-// its own generation, which its writes carry in their ConsumerGroupMetadata.
+// Rejects the writes of a group's former exclusive consumer in a shared or replicated log. Each
+// such consumer has its own generation, which its writes carry in their ConsumerGroupMetadata.
 //
 // A write is either rejected, or complete before the next consumer joins and reads its position:
 // - The owner process admits only the generation of the consumer that joined last.
 // - No consumer can join while an admitted write is in progress.
 // - A new owner knows nothing about earlier consumers. So a process whose consumer has missed a
-//   failover revokes that generation itself, and sends no write that carries it.
+//   failover revokes that generation itself, and sends no write that carries it. Likewise, a
+//   replica that becomes the leader revokes the generations that another leader has overtaken.
 #pragma once
 
 #include <atomic>
@@ -34,7 +35,7 @@ class Fences {
   // Keeps other consumers from joining a group until it is destroyed.
   using Admission = std::unique_ptr<std::atomic<int32_t>, EndWrite>;
 
-  // Whether the metadata belongs to an exclusive consumer of a shared log.
+  // Whether the metadata belongs to an exclusive consumer that has a generation.
   static bool AppliesTo(const ConsumerGroupMetadata& member) {
     return member.generation >= 0 && member.member_id.empty();
   }

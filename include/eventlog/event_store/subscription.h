@@ -44,6 +44,10 @@ class EventSubscription {
   // commit. Waits up to `timeout` if nothing was appended. Returns an empty page early if only
   // events that do not match were appended, so that the caller can commit the new checkpoint.
   // Cancelled (kWokenUp). After an error the page is empty and the checkpoint is unchanged.
+  //
+  // A subscription can lose its name in a failover (see Consumer::CheckMembership). Its commits are
+  // then rejected, and Poll resumes at the committed checkpoint. FailedPrecondition (kGroupActive):
+  // another subscription has taken the name, or `after` was set; the subscription has stopped.
   [[nodiscard]] absl::Status Poll(absl::Duration timeout, EventPage* page);
   // As Consumer::Wakeup.
   void Wakeup();

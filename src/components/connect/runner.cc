@@ -113,8 +113,7 @@ absl::Duration ConnectorRunner::BackoffAfter(const absl::Status& error) {
   }
   if (is_replaced_) {
     const absl::Status replaced = MakeError(
-        ErrorReason::kGroupActive,
-        "stopped: another connector has taken its name while this process missed an owner failover");
+        ErrorReason::kGroupActive, "stopped: another connector has taken its name in a failover");
     Enter(State::kClosed, replaced);
     Report(ToStd(replaced.message()));
     return absl::ZeroDuration();

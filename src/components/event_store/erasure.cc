@@ -96,7 +96,9 @@ absl::Status TryFinishErasures(Store* store, const ConsumerGroupMetadata& lock) 
                                         {kPositionHeader, std::to_string(view.last_erasure)},
                                         {kTombstonesHeader, std::to_string(tombstones_end)}})};
   WriteBatch fence;
-  return store->topic().Write({.records = {finished}, .with = &fence.ExpectMembership(lock)}).status();
+  return store->topic()
+      .Write({.records = {finished}, .with = &fence.ExpectMembership(lock)})
+      .status();
 }
 
 // Returns a lock that only avoids duplicate work. It is the membership of an exclusive group, which

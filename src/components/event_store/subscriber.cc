@@ -122,9 +122,7 @@ absl::Status Subscriber::KeepName() {
     if (options_.after.has_value() || ReasonOf(joined) == ErrorReason::kGroupActive) {
       stopped_ = internal::MakeError(
           ErrorReason::kGroupActive,
-          fmt::format("subscription {} has lost its name, because this process missed an owner "
-                      "failover; {}",
-                      Quoted(options_.name),
+          fmt::format("subscription {} has lost its name in a failover; {}", Quoted(options_.name),
                       joined.ok() ? "read the stored checkpoint again, and subscribe again"
                                   : "another subscription has taken it"));
       return stopped_;

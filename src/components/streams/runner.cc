@@ -103,8 +103,8 @@ absl::Status Runner::Rejoin() {
   is_replaced_ = ReasonOf(joined) == ErrorReason::kGroupActive;
   if (!is_replaced_) return joined;
   return MakeError(ErrorReason::kGroupActive,
-                   fmt::format("another instance of the streams application {} has started while "
-                               "this process missed an owner failover",
+                   fmt::format("another instance of the streams application {} has started during "
+                               "a failover",
                                options_.application_id));
 }
 

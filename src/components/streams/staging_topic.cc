@@ -249,7 +249,8 @@ absl::StatusOr<std::optional<PendingBlocks>> ReadProgress(Consumer* consumer, in
                            "the record is neither a fragment nor a valid progress record");
 }
 
-absl::Status PublishAndDelete(Log* log, const ConsumerGroupMetadata& group, const PlannedTopic& staging) {
+absl::Status PublishAndDelete(Log* log, const ConsumerGroupMetadata& group,
+                              const PlannedTopic& staging) {
   EVENTLOG_ASSIGN_OR_RETURN(const Watermarks ends, staging.topic.GetWatermarks(0));
   if (ends.log_start_offset == ends.high_watermark) return absl::OkStatus();
   EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer,

@@ -455,8 +455,9 @@ absl::Status RemoteOwner::GiveBack(const HeldRecord& job) {
 
 absl::StatusOr<std::vector<JobRange>> RemoteOwner::ListJobs(const JobQuery& query,
                                                             const TopicState& topic) {
-  EVENTLOG_ASSIGN_OR_RETURN(Reply reply, Change(multiprocess::ListJobs{RefOfTopic(topic), query}));
-  return std::move(reply.response->unfinished).value_or(std::vector<JobRange>());
+  absl::StatusOr<Reply> reply = Change(multiprocess::ListJobs{RefOfTopic(topic), query});
+  if (!reply.ok()) return reply.status();
+  return std::move(reply->response->unfinished).value_or(std::vector<JobRange>());
 }
 
 // If a failover interrupts the request, its retry does not count the jobs that were cancelled.
@@ -466,8 +467,9 @@ absl::StatusOr<int64_t> RemoteOwner::CancelJobs(std::string_view group,
                                                 absl::Span<const NamedJob> jobs) {
   const multiprocess::CancelJobs request = {
       std::string(group), RefOfTopic(*topic), partition, {jobs.begin(), jobs.end()}};
-  EVENTLOG_ASSIGN_OR_RETURN(const Reply reply, Change(request));
-  return reply.response->stored.empty() ? 0 : reply.response->stored.front();
+  const absl::StatusOr<Reply> reply = Change(request);
+  if (!reply.ok()) return reply.status();
+  return reply->response->stored.empty() ? 0 : reply->response->stored.front();
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

@@ -41,7 +41,8 @@ TEST_CASE("every public method returns all its documented errors and no others",
         ExpectOfOptions,         ExpectOfRecords,     ExpectOfKeys,         ExpectOfOffsets,
         ExpectOfGroups,          ExpectOfQueues,      ExpectOfProducers,    ExpectOfCallbacks,
         ExpectOfTimeouts,        ExpectOfPoisonedLog, ExpectOfBrokenDevice, ExpectOfFullDisk,
-        ExpectOfAcceptedRecords, ExpectOfReopening,   ExpectOfCorruption,   ExpectOfBackups}) {
+        ExpectOfAcceptedRecords, ExpectOfReopening,   ExpectOfCorruption,   ExpectOfBackups,
+        ExpectOfFailovers}) {
     scenario(&observed);
   }
   const DocumentedErrors documented = ReadDocumentedErrors(test::SourcePath(""));

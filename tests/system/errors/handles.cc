@@ -56,6 +56,8 @@ MethodResults CallEverything(Handles* handles) {
           {"Topic::DeleteRecords", topic.DeleteRecords(0, 0)},
           {"Topic::Compact", handles->compacted.Compact()},
           {"Consumer::Poll", consumer.Poll(absl::ZeroDuration(), &records)},
+          {"Consumer::CheckMembership", consumer.CheckMembership()},
+          {"Consumer::Rejoin", consumer.Rejoin()},
           {"Consumer::ReadyFd", consumer.ReadyFd().status()},
           {"Consumer::Commit", consumer.Commit()},
           {"Consumer::Commit", consumer.Commit(offsets)},

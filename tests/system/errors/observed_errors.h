@@ -34,6 +34,7 @@ void ExpectOfOptions(ObservedErrors* errors);
 void ExpectOfRecords(ObservedErrors* errors);
 void ExpectOfKeys(ObservedErrors* errors);
 void ExpectOfOffsets(ObservedErrors* errors);
+void ExpectOfFailovers(ObservedErrors* errors);
 void ExpectOfGroups(ObservedErrors* errors);
 void ExpectOfQueues(ObservedErrors* errors);
 void ExpectOfProducers(ObservedErrors* errors);

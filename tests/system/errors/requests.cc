@@ -1,6 +1,7 @@
 // Errors of invalid requests: names, options, records and groups.
 #include <limits>
 
+#include "core/multiprocess/processes.h"
 #include "eventlog/managed_topic.h"
 #include "support/catch.h"
 #include "support/worlds.h"
@@ -171,6 +172,21 @@ void ExpectOfKeys(ObservedErrors* errors) {
     errors->Expect("Topic::Compact", Reason::kUnknownTopic, deleted.Compact());
     errors->Expect("Topic::Compact", Reason::kInvalidOption, plain.Compact());
   }
+}
+
+void ExpectOfFailovers(ObservedErrors* errors) {
+  LateGuest two;
+  const ConsumerOptions options = {.group = "g", .topics = {"t"}};
+  Must(two.guest.OpenTopic("t"));
+  Consumer late = Must(two.guest.NewConsumer(options));
+  two.MissFailover();
+  const Consumer successor = two.TakeOver(options);
+  ConsumerRecords records;
+  Must(late.Poll(absl::ZeroDuration(), &records));
+  const ErrorReason active = ErrorReason::kGroupActive;
+  errors->Expect("Consumer::CheckMembership", active, late.CheckMembership());
+  errors->Expect("Consumer::Poll", active, late.Poll(absl::ZeroDuration(), &records));
+  errors->Expect("Consumer::Rejoin", active, late.Rejoin());
 }
 
 void ExpectOfGroups(ObservedErrors* errors) {
