@@ -60,14 +60,15 @@ void Filter(const std::function<bool(const RecordView&)>& filter, std::size_t be
 void PartitionFetcher::SetPosition(int64_t offset) {
   if (position_ == offset && position_epoch_ == partition()->leader_epoch()) return;
   position_ = offset;
-  position_epoch_ = partition()->leader_epoch();
+  position_epoch_ = IsAheadOfFollower(offset) ? -1 : partition()->leader_epoch();
   Forget();
 }
 
 bool PartitionFetcher::has_updates() const {
   if (!position_.has_value() || !topic()->CheckNotDeleted().ok()) return true;
+  if (*position_ > partition()->high_watermark()) return !IsAheadOfFollower(*position_);
   return position_epoch_ != partition()->leader_epoch() ||
-         *position_ > partition()->high_watermark() || *position_ < std::min(end(), visible_end());
+         *position_ < std::min(end(), visible_end());
 }
 
 bool PartitionFetcher::IsHidden(const BatchHeader& header) const {
@@ -115,8 +116,9 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
 absl::Status PartitionFetcher::CheckPosition() {
   const int32_t epoch = partition()->leader_epoch();
   if (epoch != position_epoch_ || *position_ > partition()->high_watermark()) {
-    EVENTLOG_RETURN_IF_ERROR(CheckNotTruncated(*position_, position_epoch_));
-    position_epoch_ = epoch;
+    const bool is_ahead = IsAheadOfFollower(*position_);
+    if (!is_ahead) EVENTLOG_RETURN_IF_ERROR(CheckNotTruncated(*position_, position_epoch_));
+    position_epoch_ = is_ahead ? -1 : epoch;
     Forget();
   }
   return absl::OkStatus();

@@ -70,7 +70,19 @@ bool PartitionOffsets::IsFromOtherRestore(int32_t leader_epoch, int32_t record_e
              leader_epoch, {partition()->leader_epoch(), record_epoch, engine.generation()});
 }
 
+bool PartitionOffsets::IsAheadOfFollower(int64_t offset) const {
+  return offset > partition()->high_watermark() &&
+         topic_->engine()->role().get() == Role::kFollower;
+}
+
 absl::Status PartitionOffsets::CheckNotTruncated(int64_t offset, int32_t leader_epoch) const {
+  if (IsAheadOfFollower(offset)) return absl::OkStatus();
+  // The offset may be newer than this process's view of the partition, and not lost.
+  Engine* const engine = topic_->engine();
+  const bool is_tailed = engine->is_guest() || engine->options().open_mode == OpenMode::kReadOnly;
+  if (offset > partition()->high_watermark() && is_tailed) {
+    EVENTLOG_RETURN_IF_ERROR(engine->role().tailer()->RefreshPartition(*topic_, number_));
+  }
   int64_t cut = std::min(offset, partition()->high_watermark());
   if (leader_epoch >= 0) {
     EVENTLOG_ASSIGN_OR_RETURN(cut, EndOfEpoch(leader_epoch, cut));

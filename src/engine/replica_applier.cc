@@ -1,5 +1,6 @@
 #include "engine/replica_applier.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -59,7 +60,11 @@ void ReplicaApplier::SetFollows(bool follows) const {
 // Stores the new leader epoch in the checkpoint before any record with that epoch is written (R15).
 absl::Status ReplicaApplier::BeginEpoch(int32_t leader_epoch) const {
   EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->RaiseLeaderEpoch(leader_epoch));
-  for (const auto& partition : log_.topics->Partitions()) partition->SetLeaderEpoch(leader_epoch);
+  // A former leader applies old entries again. If that lowered the epoch, its consumers would take
+  // the newer records that they have read for a truncation.
+  for (const auto& partition : log_.topics->Partitions()) {
+    partition->SetLeaderEpoch(std::max(leader_epoch, partition->leader_epoch()));
+  }
   return absl::OkStatus();
 }
 

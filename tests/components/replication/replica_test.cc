@@ -203,5 +203,51 @@ TEST_CASE("operations on a closed replica fail with kClosed", "[replication]") {
   CHECK(closed.leader().empty());
 }
 
+TEST_CASE("a consumer that was opened on a follower resumes at the former leader's offsets",
+          "[replication][promise:shared-fence]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica standby = machines.Open(&machines.disks[1], "b", "a");
+  const Topic topic = *leader.log().OpenTopic("t");
+  for (const char* value : {"a", "b"}) REQUIRE(topic.Append({.value = value}).ok());
+  machines.Run(leader, absl::Seconds(5));
+  auto consumer = standby.log().NewConsumer({.group = "g", .topics = {"t"}, .max_poll_records = 1});
+  ConsumerRecords records;
+  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  WriteBatch stale;
+  stale.CommitOffsets(consumer->GroupMetadata(), records.NextOffsets());
+  REQUIRE(leader.log().AlterOffsets("g", {{"t", 0, 2}}).ok());
+  REQUIRE(topic.Append({.value = "c"}).ok());
+  machines.Run(leader, absl::Seconds(5));
+  leader = Replica();
+  REQUIRE(standby.Promote().ok());
+
+  CHECK(ReasonOf(standby.log().Write(stale)) == ErrorReason::kGroupActive);
+  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  CHECK(records.revoked().size() == 1);
+  REQUIRE(consumer->Poll(absl::ZeroDuration(), &records).ok());
+  REQUIRE(records.size() == 1);
+  CHECK(records[0].value() == "c");
+  CHECK(consumer->Commit() == absl::OkStatus());
+}
+
+TEST_CASE("a consumer on a follower waits for records before the committed offset",
+          "[replication]") {
+  Machines machines;
+  Replica leader = machines.Open(&machines.disks[0], "a");
+  Replica follower = machines.Open(&machines.disks[1], "b", "a");
+  const Topic topic = *leader.log().OpenTopic("t");
+  // A follower that copies a log can also receive an offset before its records.
+  REQUIRE(leader.log().AlterOffsets("g", {{"t", 0, 1}}).ok());
+  machines.Run(leader, absl::Seconds(5));
+  auto consumer = follower.log().NewConsumer({.group = "g", .topics = {"t"}});
+  ConsumerRecords records;
+  CHECK(consumer->Poll(absl::Seconds(1), &records) == absl::OkStatus());
+  for (const char* value : {"a", "b"}) REQUIRE(topic.Append({.value = value}).ok());
+  REQUIRE(consumer->Poll(absl::Seconds(5), &records) == absl::OkStatus());
+  REQUIRE(records.size() == 1);
+  CHECK(records[0].value() == "b");
+}
+
 }  // namespace
 }  // namespace eventlog::test
