@@ -17,6 +17,15 @@ namespace {
 // Refresh at least this often, because a file change notification may be lost.
 constexpr absl::Duration kMaxRefreshInterval = absl::Milliseconds(200);
 
+// Whether an erasure or a compaction may replace segments of the partition.
+bool IsRewritable(const PartitionName& name, const inspect::LogMetadata& metadata) {
+  const CatalogTopic* const topic = metadata.FindTopic(name.topic_id);
+  if (name.is_managed || topic == nullptr) return name.is_managed;
+  return std::any_of(topic->configs.begin(), topic->configs.end(), [](const auto& config) {
+    return config.first == "cleanup.policy" && config.second != "delete";
+  });
+}
+
 }  // namespace
 
 PartitionTailer::PartitionTailer(std::shared_ptr<inspect::LogMetadata> metadata, FileCache* files,
@@ -154,10 +163,10 @@ absl::Status PartitionTailer::Refresh(Followed* followed) {
     const bool is_as_before = followed->damaged_at == metadata_->checkpoint_version();
     return is_as_before ? absl::OkStatus() : Open(followed);
   }
-  // An erasure replaces segments and then makes a checkpoint. Open descriptors and cached batches
-  // would still return the erased records, so list the segments again.
-  const bool may_be_erased =
-      followed->shown->name().is_managed && followed->checkpoint != metadata_->checkpoint_version();
+  // Erase and Compact replace segments and then make a checkpoint. Open descriptors, the tail and
+  // cached batches would still return the removed records, so list the segments again.
+  const bool may_be_erased = followed->checkpoint != metadata_->checkpoint_version() &&
+                             IsRewritable(followed->shown->name(), *metadata_);
   if (may_be_erased) followed->sealed_end = -1;
   followed->checkpoint = metadata_->checkpoint_version();
   const absl::Status refreshed = std::exchange(followed->has_failed, false) || may_be_erased

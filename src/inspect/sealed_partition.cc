@@ -82,6 +82,12 @@ absl::StatusOr<bool> SealedPartition::LoadOnce() {
   return true;
 }
 
+int64_t SealedPartition::rewritten_end_offset() const {
+  const auto last = std::find_if(segments_.rbegin(), segments_.rend(),
+                                 [](const SegmentFile& segment) { return segment.name.pass > 0; });
+  return last == segments_.rend() ? 0 : last->end_offset;
+}
+
 // Whether the checkpoint was replaced since the files were listed.
 absl::StatusOr<bool> SealedPartition::HasChanged() {
   EVENTLOG_RETURN_IF_ERROR(metadata_->Refresh());

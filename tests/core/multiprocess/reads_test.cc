@@ -205,5 +205,21 @@ TEST_CASE("a guest reads the same as the owner after every kind of change", "[sh
   }
 }
 
+TEST_CASE("a guest does not return records that Compact has removed", "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const Topic topic = Must(owner.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
+  Values expected;
+  for (const char* value : {"a", "b", "c", "d"}) {
+    Must(topic.Append({.key = "k", .value = value}));
+    expected.emplace_back(value);
+    CHECK(ReadTopic(&guest, "t") == expected);
+    Must(topic.Compact());
+    expected = {value};
+    CHECK(ReadTopic(&guest, "t") == expected);
+  }
+}
+
 }  // namespace
 }  // namespace eventlog::test
