@@ -10,6 +10,10 @@
 
 namespace eventlog::inline v1::internal {
 
+bool SharedLog::is_replicated() const {
+  return HandleAccess::State(log_)->storage().kind() == LogKind::kReplicated;
+}
+
 ConnectorList* SharedLog::connectors() { return HandleAccess::State(log_)->connectors(); }
 
 std::vector<std::string> SharedLog::ConsumerGroups() {

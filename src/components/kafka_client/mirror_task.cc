@@ -103,7 +103,7 @@ absl::Status MirrorTask::Connect() {
   EVENTLOG_RETURN_IF_ERROR(reader.Read(-1, &positions_));
   // Fail if a mirror of another log uses this name. Check before calling Init, which would fence
   // that mirror.
-  if (!positions_.log().empty() && positions_.log() != log_->cluster_id()) {
+  if (!AreOwnPositions()) {
     return absl::FailedPreconditionError(fmt::format(
         "the cluster already has a mirror named {} that belongs to another log", options_.name));
   }
@@ -149,8 +149,21 @@ bool MirrorTask::IsTopicError(const absl::Status& error) const {
   }
 }
 
+bool MirrorTask::AreOwnPositions() const {
+  if (positions_.log().empty() || positions_.log() == log_->cluster_id()) return true;
+  if (!log_.is_replicated()) return false;
+  // Each replica has its own log ID, but their topics have the same IDs.
+  const auto is_own = [this](const auto& mapping) {
+    const absl::StatusOr<TopicDescription> local = log_->DescribeTopic(mapping.first.topic);
+    return local.ok() && local->topic_id == mapping.second.topic_id;
+  };
+  const auto& mappings = positions_.mappings();
+  return mappings.empty() || std::any_of(mappings.begin(), mappings.end(), is_own);
+}
+
 absl::Status MirrorTask::CheckNoNewerMirror(int64_t end) {
-  if (!is_fenced_) return absl::OkStatus();
+  // Among replicas, the newer mirror was that of a former leader, and has stopped.
+  if (!is_fenced_ || log_.is_replicated()) return absl::OkStatus();
   if (end != std::exchange(newest_end_, end)) grown_at_ = Now();
   if (Now() - grown_at_ < kHeartbeatTimeout) {
     return absl::AbortedError(

@@ -58,6 +58,8 @@ class MirrorTask final : public SinkTask {
   // Returns Aborted while a newer mirror with this name is active. `end` is the end offset of the
   // positions topic.
   absl::Status CheckNoNewerMirror(int64_t end);
+  // Whether the positions in the cluster were stored by a mirror of this log or of its replicas.
+  bool AreOwnPositions() const;
   // Checks that mirroring of this partition can resume: the cluster still has the records that were
   // copied, and the log still has the next offset. Seeks `reader` to that offset.
   absl::Status PreparePartition(const TopicPartition& partition, Consumer* reader);
