@@ -144,6 +144,8 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   SqliteOutbox outbox;
   outbox.state_ = std::make_unique<State>(log);
   State& state = *outbox.state_;
+  const absl::Status writable = log.CheckWritable();
+  if (ReasonOf(writable) == ErrorReason::kReadOnly) return writable;
   // Hold the name while the position is compared with the database. A running relay would advance
   // both, which looks like a restore.
   EVENTLOG_ASSIGN_OR_RETURN(Consumer name, log.NewConsumer({.group = options.name}));
@@ -153,7 +155,9 @@ absl::StatusOr<SqliteOutbox> SqliteOutbox::Open(Log& log, const SqliteOutboxOpti
   // Use half of the size limit of Log::Write, and leave the rest for the log's overhead.
   auto source = std::make_unique<OutboxSource>(options, state.log->options().max_write_bytes / 2,
                                                state.relay);
-  const absl::Status started = source->Start(position);
+  // A follower's position may be stale. Its connector checks the position at a promotion.
+  const bool follows = ReasonOf(writable) == ErrorReason::kNotLeader;
+  const absl::Status started = source->Start(follows ? "" : position);
   EVENTLOG_RETURN_IF_ERROR(name.CheckMembership());
   EVENTLOG_RETURN_IF_ERROR(started);
   EVENTLOG_RETURN_IF_ERROR(name.Close());
