@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "base/text.h"
 #include "fmt/format.h"
+#include "kafka/request/follower.h"
 #include "kafka/security/sasl.h"
 
 namespace eventlog::inline v1::kafka {
@@ -60,8 +61,8 @@ void Authorize(bool is_asked, Group* group) {
 
 // Maps a commit error to a code that Kafka's coordinators return. Java consumers throw a fatal
 // exception on any other code.
-ErrorCode CodeOfCommit(const absl::Status& status) {
-  const ErrorCode code = CodeOf(status);
+ErrorCode CodeOfCommit(const absl::Status& status, internal::Engine* engine) {
+  const ErrorCode code = CodeOfChange(status, engine);
   switch (code) {
     case ErrorCode::kNonEmptyGroup:
       return ErrorCode::kUnknownMemberId;
@@ -244,7 +245,8 @@ OffsetCommitResponse Groups::Commit(const OffsetCommitRequest& request, ErrorCod
     // consumers count as members.
     const bool is_member = request.generation_id >= 0;
     return CodeOfCommit(is_member ? engine_->groups()->Commit(commits)
-                                  : engine_->groups()->Alter(commits.group, commits.offsets));
+                                  : engine_->groups()->Alter(commits.group, commits.offsets),
+                        engine_);
   });
 }
 

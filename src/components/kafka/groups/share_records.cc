@@ -15,6 +15,7 @@
 #include "eventlog/status_macros.h"
 #include "format/record.h"
 #include "kafka/protocol/batch.h"
+#include "kafka/request/follower.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
@@ -197,7 +198,7 @@ std::vector<ErrorCode> ShareRecords::Settle(const std::vector<Settled>& partitio
           engine_->queues(), {partition.of.topic, partition.of.queue, offset, partition.holder},
           DeadLetterTopicFor(partition.of.queue->key.group), "rejected by a client");
     }
-    codes[i] = CodeOf(status);
+    codes[i] = CodeOfChange(status, engine_);
   }
   return codes;
 }
@@ -431,7 +432,7 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
   const auto records =
       internal::ShareAcquirer(engine_, from, retries, dead_letter_topic, engine_->log_time().Now())
           .Take({holder}, source.max_records, &batches, room);
-  taken.error_code = CodeOf(records.status());
+  taken.error_code = CodeOfChange(records.status(), engine_);
   if (!records.ok() || records->empty()) return taken;
   for (const ShareRange& record : *records) taken.locks.Lock(record.begin, lock_end);
   taken.acquired = AcquiredOf(*records);

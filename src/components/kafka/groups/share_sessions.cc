@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "kafka/request/follower.h"
 #include "kafka/security/sasl.h"
 #include "kafka/topics/known_configs.h"
 
@@ -316,7 +317,7 @@ void ShareSessions::OpenTopics(const std::shared_ptr<Waiting>& fetch) {
           return Try(fetch);
         }
         ShareFetchResponse failed;
-        failed.error_code = CodeOf(status);
+        failed.error_code = CodeOfChange(status, engine_);
         fetch->exchange.Answer(std::move(failed));
       });
 }

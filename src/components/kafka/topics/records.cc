@@ -13,6 +13,7 @@
 #include "format/record.h"
 #include "format/record_views.h"
 #include "kafka/protocol/batch.h"
+#include "kafka/request/follower.h"
 #include "kafka/topics/topic_configs.h"
 
 namespace eventlog::inline v1::kafka {
@@ -233,12 +234,9 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
   if (const ErrorCode code = found.Check(partition.index); code != ErrorCode::kNone) {
     return refuse(code, "the topic has no such partition");
   }
-  // A client would retry kNotLeaderOrFollower here until it times out, because this server names
-  // itself as the leader of every partition.
   if (const std::string leader = engine_->replicator().OtherLeader(); !leader.empty()) {
-    return refuse(ErrorCode::kPolicyViolation,
-                  "this server's log is a follower of the replica at " + leader +
-                      "; produce to the server of the leader");
+    return refuse(kFollowerError, "this server's log is a follower of the replica at " + leader +
+                                      "; produce to the server of the leader");
   }
   if (!partition.records.has_value()) {
     return refuse(ErrorCode::kInvalidRecord, "the request has no records for this partition");
