@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "support/catch.h"
+#include "base/assert.h"
 
 namespace eventlog::test {
 
@@ -20,7 +20,7 @@ class Socket {
     to.sin_family = AF_INET;
     to.sin_port = htons(static_cast<uint16_t>(std::stoi(address.substr(address.find(':') + 1))));
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    REQUIRE(connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
+    EVENTLOG_ASSERT(connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
     timeval timeout = {10, 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   }
@@ -28,7 +28,7 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  void Write(std::string_view bytes) { REQUIRE(TryWrite(bytes)); }
+  void Write(std::string_view bytes) { EVENTLOG_ASSERT(TryWrite(bytes)); }
   // Returns false if the server has closed the connection.
   bool TryWrite(std::string_view bytes) {
     return send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==

@@ -123,11 +123,60 @@ integer, and i64 a signed 64-bit one. A uuid has 16 bytes.
     return page
 
 
+def modes() -> str:
+    """The table that the campaign in tests/system/modes checks."""
+    page = """# Supported modes
+
+This page shows which features work in each mode of a log. A [campaign](../reliability.md#campaigns) checks every cell
+while it kills and suspends processes.
+
+| Mode | Log |
+|---|---|
+| memory | Opened with `memory` |
+| disk | Opened by one process, with a `directory` |
+| owner, guest | The first and any further process of a [shared log](../howto/other-process.md) |
+| read-only | Opened with [`OpenMode::kReadOnly`](../howto/other-process.md#read-only-access) |
+| leader, follower | A [replica](../replication.md) |
+| restored | [Restored](../backup.md) from a backup that lacks the newest records |
+
+## Features
+
+- **yes**: the feature works.
+- **read**: reading works, and changes are rejected.
+- **standby**: the component can be started, and runs once the replica is the leader.
+- **no**: the feature is rejected.
+- **fault**: the feature works, except for a [known fault](#errors-and-known-faults).
+
+"""
+    names = ["memory", "disk", "owner", "guest", "read-only", "leader", "follower", "restored"]
+    page += f"| Feature | {' | '.join(names)} |\n|---{'|---' * len(names)}|\n"
+    exceptions = ""
+    text = (ROOT / "tests/system/modes/supported_modes.txt").read_text()
+    for feature, lines in re.findall(r"^(\w.*)\n((?:  .*\n)*)", text, re.MULTILINE):
+        supports = dict.fromkeys(names, "yes")
+        for line in lines.splitlines():
+            mode, support, error, note = [field.strip() for field in (line + "|").split("|")][:4]
+            supports[mode] = support
+            if note or (mode, error) not in (("read-only", "READ_ONLY"), ("follower", "NOT_LEADER")):
+                exceptions += f"| {feature} | {mode} | {error and f'`{error}`'} | {note} |\n"
+        page += f"| {feature} | {' | '.join(supports.values())} |\n"
+    return page + """
+## Errors and known faults
+
+A read-only log rejects with `READ_ONLY`, and a follower with `NOT_LEADER`, except as listed here. An error is an
+[`ErrorReason`](../operations.md#errors), a status code, or the error that a Kafka client receives.
+
+| Feature | Mode | Error | Note |
+|---|---|---|---|
+""" + exceptions
+
+
 def rows(first: str, others: list[str]) -> str:
     return "".join(f"| {first if i == 0 else ''} | {other} |\n" for i, other in enumerate(others))
 
 
-for name, text in {"layouts.md": layouts(), "options.md": options(), "promises.md": promises()}.items():
+PAGES = {"layouts.md": layouts(), "modes.md": modes(), "options.md": options(), "promises.md": promises()}
+for name, text in PAGES.items():
     page = ROOT / "docs/reference" / name
     if "--check" not in sys.argv:
         page.write_text(text)

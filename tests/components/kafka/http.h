@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "support/catch.h"
 #include "support/socket.h"
 
 namespace eventlog::inline v1::kafka {

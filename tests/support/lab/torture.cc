@@ -30,6 +30,8 @@
 #include "support/lab/random_history.h"
 #include "support/lab/scenarios.h"
 #include "support/lab/shared_memory.h"
+#include "support/memory_directory.h"
+#include "system/modes/campaign.h"
 #include "system/syscalls/syscall_faults.h"
 
 namespace eventlog::test {
@@ -47,8 +49,10 @@ struct Stats {
   int64_t ext4_cuts = 0;
   int64_t backups = 0;
   int64_t failovers = 0;
+  int64_t mode_faults = 0;
   VersionChanges upgrades;
   VersionChanges downgrades;
+  modes::Coverage mode_coverage;
 };
 
 struct Place {
@@ -149,6 +153,15 @@ std::string RestorePoints(uint64_t seed, const Place& place, Stats* stats) {
 }
 #endif
 
+#ifdef EVENTLOG_HAS_MODES
+std::string CombineFeatures(uint64_t seed, const Place& place, Stats* stats) {
+  const auto plan = modes::Plan::FromSeed(
+      seed, fmt::format("{}/modes-{}", seed % 4 == 0 ? place.disk : place.memory, seed));
+  stats->mode_faults += std::ssize(plan.faults);
+  return modes::RunCampaign(plan, &stats->mode_coverage);
+}
+#endif
+
 std::string FailOver(uint64_t seed, const Place& place, const std::string& old_worker,
                      Stats* stats) {
   FailoverStats found = {.upgrades = stats->upgrades, .downgrades = stats->downgrades};
@@ -219,20 +232,14 @@ std::vector<Campaign> Campaigns() {
       {"cuts", "backups", &Stats::backups, BackUpUnderMixedLoad},
       {"points", "restores", &Stats::backups, RestorePoints},
 #endif
+#ifdef EVENTLOG_HAS_MODES
+      {"modes", "faults", &Stats::mode_faults, CombineFeatures},
+#endif
       {"shared", "failovers", &Stats::failovers, KillOwners},
       {"upgrade", "failovers", &Stats::failovers, MixVersions},
       {"damage", "corruptions", &Stats::corruptions, DamageFiles},
       {"ext4", "ext4 cuts", &Stats::ext4_cuts, CrashExt4},
   };
-}
-
-// Minimum free space in /dev/shm. A slice would fill a smaller one, as is common in containers.
-constexpr uintmax_t kEnoughMemoryBytes = 256 << 20;
-
-bool IsRoomy(const char* directory) {
-  std::error_code unknown;
-  const auto space = std::filesystem::space(directory, unknown);
-  return access(directory, W_OK) == 0 && !unknown && space.available >= kEnoughMemoryBytes;
 }
 
 volatile sig_atomic_t interrupted = 0;
@@ -245,7 +252,8 @@ class Torture {
     if (commit != nullptr) commit_ = commit;
     const char* const temporary = getenv("TMPDIR");
     place_.disk = MakeDirectory(temporary != nullptr ? temporary : "/tmp");
-    place_.memory = IsRoomy("/dev/shm") ? MakeDirectory("/dev/shm") : place_.disk;
+    const std::optional<std::string> memory = MemoryDirectory();
+    place_.memory = memory.has_value() ? MakeDirectory(*memory) : place_.disk;
   }
 
   // Returns the number of violations.
@@ -332,6 +340,9 @@ void Torture::PrintTable() const {
     fmt::print("failovers from the {} version: {} after SIGKILL, {} after Close\n", direction,
                changes.after_kill, changes.after_close);
   }
+#ifdef EVENTLOG_HAS_MODES
+  if (stats_->mode_faults > 0) fmt::print("{}", stats_->mode_coverage.ToString());
+#endif
 }
 
 int Torture::Run(absl::Duration time) {

@@ -1,0 +1,79 @@
+// A sample of the campaign that covers every cell of the table. `./dev torture --only modes` runs
+// random combinations.
+#include "support/catch.h"
+#include "support/memory_directory.h"
+#include "support/temp_dir.h"
+#include "system/modes/campaign.h"
+
+namespace eventlog::test::modes {
+namespace {
+
+struct Rows {
+  const char* first;
+  const char* last;
+};
+constexpr Rows kCore = {"Append and poll", "Metrics"};
+constexpr Rows kComponents = {"Backup", "Outbox"};
+constexpr Rows kKafka = {"Kafka mirror", "Kafka share groups"};
+
+std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
+  if (const auto memory = MemoryDirectory()) setenv("TMPDIR", memory->c_str(), /*overwrite=*/0);
+  const TempDir directory;
+  Coverage coverage;
+  return RunCampaign(
+      Plan::WithAllFaults(deployment, rows.first, rows.last, seed, directory / "run"), &coverage);
+}
+
+TEST_CASE("the sample has every feature") {
+  std::vector<std::size_t> features;
+  for (const Rows& rows : {kCore, kComponents, kKafka}) {
+    const Plan plan = Plan::WithAllFaults(Deployment::kMemory, rows.first, rows.last, 1, "");
+    features.insert(features.end(), plan.features.begin(), plan.features.end());
+  }
+  CHECK(features.size() == Features().size());
+}
+
+TEST_CASE("the core works in a memory log") { CHECK(Run(Deployment::kMemory, kCore, 1) == ""); }
+
+TEST_CASE("the core works on disk and after a restore") {
+  CHECK(Run(Deployment::kDisk, kCore, 2) == "");
+}
+
+TEST_CASE("the core works in a shared log") { CHECK(Run(Deployment::kShared, kCore, 3) == ""); }
+
+TEST_CASE("the core works in replicas") { CHECK(Run(Deployment::kReplicated, kCore, 4) == ""); }
+
+TEST_CASE("the components work in a memory log") {
+  CHECK(Run(Deployment::kMemory, kComponents, 5) == "");
+}
+
+TEST_CASE("the components work on disk and after a restore") {
+  CHECK(Run(Deployment::kDisk, kComponents, 6) == "");
+}
+
+TEST_CASE("the components work in a shared log") {
+  CHECK(Run(Deployment::kShared, kComponents, 7) == "");
+}
+
+TEST_CASE("the components work in replicas") {
+  CHECK(Run(Deployment::kReplicated, kComponents, 8) == "");
+}
+
+TEST_CASE("Kafka clients work with a memory log") {
+  CHECK(Run(Deployment::kMemory, kKafka, 9) == "");
+}
+
+TEST_CASE("Kafka clients work on disk and after a restore") {
+  CHECK(Run(Deployment::kDisk, kKafka, 10) == "");
+}
+
+TEST_CASE("Kafka clients work with a shared log") {
+  CHECK(Run(Deployment::kShared, kKafka, 11) == "");
+}
+
+TEST_CASE("Kafka clients work with replicas") {
+  CHECK(Run(Deployment::kReplicated, kKafka, 12) == "");
+}
+
+}  // namespace
+}  // namespace eventlog::test::modes
