@@ -88,7 +88,7 @@ class RandomHistory {
   Connector sink_;
 };
 
-TEST_CASE("connectors deliver each record once and in order under random faults") {
+TEST_CASE("connectors deliver each record once and in order under random faults", "[once]") {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     INFO("seed " << seed);
     RandomHistory history(seed);

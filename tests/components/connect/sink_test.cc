@@ -300,7 +300,8 @@ TEST_CASE("a sink blocks with an error if its target's offset is beyond the end 
   CHECK(world.target.Values() == Strings{"3"});
 }
 
-TEST_CASE("a sink fails instead of skipping new records whose offsets a restored log has reused") {
+TEST_CASE("a sink fails instead of skipping new records whose offsets a restored log has reused",
+          "[not-leader]") {
   const TempDir directory;
   ManualClock clock;
   Target target;

@@ -8,7 +8,7 @@ namespace {
 using Survival = SimulatedDisk::Survival;
 
 TEST_CASE_METHOD(ShippedLog, "power loss in the store keeps the last or the next point",
-                 "[backup]") {
+                 "[backup][once]") {
   SimulatedDisk store_disk;
   FaultFileSystem calls(&store_disk);
   ContinuousBackupOptions options = BackupOptions();

@@ -123,7 +123,7 @@ class BackupHistory : ShippedLog {
 };
 
 TEST_CASE("every retained point of a random history restores the log's state at its time",
-          "[backup]") {
+          "[backup][once]") {
   for (uint64_t seed = 1; seed <= FromEnvironment("EVENTLOG_SEEDS", 6); ++seed) {
     INFO("seed " << seed);
     BackupHistory(seed).Run();

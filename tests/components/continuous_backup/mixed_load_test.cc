@@ -11,7 +11,7 @@ namespace eventlog::test {
 namespace {
 
 TEST_CASE("restore points are consistent while the writer and the backup are killed",
-          "[backup][promise:point-in-time]") {
+          "[backup][promise:point-in-time][once]") {
   const std::string parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
   MixedPointStats stats;
   const std::string violation = RunMixedPoints(

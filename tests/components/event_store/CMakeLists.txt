@@ -3,3 +3,4 @@ eventlog_test(event_store
   processes_test.cc subscription_test.cc)
 target_link_libraries(event_store_tests PRIVATE
   eventlog_event_store eventlog_replication eventlog_lab)
+eventlog_permute(event_store tiny guest leader)

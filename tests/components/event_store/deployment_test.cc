@@ -62,7 +62,7 @@ Image WriteGoldenStore() {
   return image;
 }
 
-TEST_CASE("the golden event store opens with its index, snapshot and command IDs") {
+TEST_CASE("the golden event store opens with its index, snapshot and command IDs", "[not-leader]") {
   MemoryFileSystem disk;
   for (auto [path, file] :
        Must(SerdeFor<Image>::Deserialize(Golden("event_store", ToBytes(WriteGoldenStore()))))) {

@@ -76,7 +76,7 @@ struct StoreWithSecrets {
   int64_t last = 0;
 };
 
-TEST_CASE("recovery finishes an erasure after a power loss or a kill at any call") {
+TEST_CASE("recovery finishes an erasure after a power loss or a kill at any call", "[once]") {
   StoreWithSecrets secrets;
   std::vector<std::unique_ptr<SimulatedDisk>> crashes;
   secrets.faults.Intercept([&](const FaultFileSystem::Call& call) {
@@ -102,7 +102,8 @@ TEST_CASE("recovery finishes an erasure after a power loss or a kill at any call
   CHECK(finished + 12 > crashes.size());
 }
 
-TEST_CASE("an erasure that runs out of space hides its events, and the next one finishes it") {
+TEST_CASE("an erasure that runs out of space hides its events, and the next one finishes it",
+          "[not-leader]") {
   StoreWithSecrets secrets;
   const EventStore& store = secrets.open.store;
   int drafts_left = GENERATE(0, 1, 2, 3);
@@ -136,14 +137,15 @@ struct InterruptedNotebook {
   }
 };
 
-TEST_CASE("a load that overlaps an erasure saves no snapshot") {
+TEST_CASE("a load that overlaps an erasure saves no snapshot", "[not-leader]") {
   StoreWithSecrets secrets;
   InterruptedNotebook::hook = [&] { Must(secrets.open.Other().Erase({.tag = "ann"})); };
   Must(Aggregates<InterruptedNotebook>(secrets.open.store, {1, "2"}).Load("mixed"));
   CHECK(FilesWithSecret(secrets.disk) == Texts());
 }
 
-TEST_CASE("every subscription receives an erasure notice in order, and the stream starts anew") {
+TEST_CASE("every subscription receives an erasure notice in order, and the stream starts anew",
+          "[not-leader]") {
   const OpenStore open;
   open.Add("a", "0");
   const int64_t version = open.Add("a", "1");
@@ -158,7 +160,7 @@ TEST_CASE("every subscription receives an erasure notice in order, and the strea
   CHECK(PollOnce(&rebuilt) == Texts{"-a", "2"});
 }
 
-TEST_CASE("an erasure keeps more command IDs than fit into one write") {
+TEST_CASE("an erasure keeps more command IDs than fit into one write", "[not-leader]") {
   SimulatedDisk disk;
   const OpenStore open(LogOn(&disk));
   const auto id = [](int i) { return std::string(1000, 'c') + std::to_string(i); };
@@ -168,7 +170,7 @@ TEST_CASE("an erasure keeps more command IDs than fit into one write") {
   CHECK(FilesWithSecret(disk) == Texts());
 }
 
-TEST_CASE("many erasures of recent events leave few segments") {
+TEST_CASE("many erasures of recent events leave few segments", "[not-leader][not-tiny]") {
   SimulatedDisk disk;
   const OpenStore open(LogOn(&disk));
   for (int i = 0; i < 60; ++i) {
@@ -182,7 +184,7 @@ TEST_CASE("many erasures of recent events leave few segments") {
   CHECK(ReadAll(open.store).size() == 60);
 }
 
-TEST_CASE("the next backup after an erasure replaces the erased events") {
+TEST_CASE("the next backup after an erasure replaces the erased events", "[not-leader]") {
   StoreWithSecrets secrets;
   Must(secrets.open.log.Backup("backup"));
   Must(secrets.open.log.Close());
@@ -201,7 +203,7 @@ TEST_CASE("the next backup after an erasure replaces the erased events") {
   secrets.CheckHidden(OpenStore({.directory = "restored", .file_system = &secrets.disk}));
 }
 
-TEST_CASE("an erasure does not conceal lost events from the next backup") {
+TEST_CASE("an erasure does not conceal lost events from the next backup", "[not-leader]") {
   StoreWithSecrets secrets;
   Must(secrets.open.log.Backup("backup"));
   Must(Must(ManagedTopic::Open(secrets.open.log, "events")).Erase({0}));
@@ -209,7 +211,7 @@ TEST_CASE("an erasure does not conceal lost events from the next backup") {
   CHECK(ReasonOf(secrets.open.log.Backup("backup")) == ErrorReason::kDurableDataMissing);
 }
 
-TEST_CASE("an erasure reaches a snapshot that lookups no longer find") {
+TEST_CASE("an erasure reaches a snapshot that lookups no longer find", "[not-leader]") {
   SimulatedDisk disk;
   OpenStore open(LogOn(&disk));
   open.Add("a", "SECRET");
@@ -222,7 +224,7 @@ TEST_CASE("an erasure reaches a snapshot that lookups no longer find") {
   CHECK(FilesWithSecret(disk) == Texts());
 }
 
-TEST_CASE("an erasure is complete after either topic of the store was deleted") {
+TEST_CASE("an erasure is complete after either topic of the store was deleted", "[not-leader]") {
   StoreWithSecrets secrets;
   const std::string topic = GENERATE("events", "events.snapshots");
   Must(secrets.open.log.DeleteTopic(topic));
@@ -230,7 +232,7 @@ TEST_CASE("an erasure is complete after either topic of the store was deleted") 
   CHECK(FilesWithSecret(secrets.disk) == Texts());
 }
 
-TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it") {
+TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it", "[not-leader]") {
   StoreWithSecrets secrets;
   int rewrites = 0;
   secrets.faults.Intercept([&](const FaultFileSystem::Call& call) {
@@ -249,7 +251,8 @@ TEST_CASE("EraseAll rewrites each segment once, and Open does not wait for it") 
   secrets.CheckHidden(secrets.open);
 }
 
-TEST_CASE("an erasure is unfinished as long as a replaced segment cannot be deleted") {
+TEST_CASE("an erasure is unfinished as long as a replaced segment cannot be deleted",
+          "[not-leader]") {
   StoreWithSecrets secrets;
   const std::string partition = GENERATE("1-0", "2-0");
   secrets.faults.Intercept([partition](const FaultFileSystem::Call& call) {
@@ -288,7 +291,8 @@ TEST_CASE("guests and read-only logs drop their cached copies of erased events")
   }
 }
 
-TEST_CASE("a read in a read-only log outlasts erasures of other events, but not of its own") {
+TEST_CASE("a read in a read-only log outlasts erasures of other events, but not of its own",
+          "[not-leader]") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()});
   writer.Add("a", "kept");
@@ -316,7 +320,7 @@ TEST_CASE("a read in a read-only log outlasts erasures of other events, but not 
   CHECK(seen == (last.tag == "other" ? Texts{"kept", "early", "late", "late"} : Texts{"kept"}));
 }
 
-TEST_CASE("a read-only log never combines an erasure with an earlier head") {
+TEST_CASE("a read-only log never combines an erasure with an earlier head", "[not-leader]") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()}, kSmallSegments);
   int holder = 0;
@@ -343,7 +347,7 @@ TEST_CASE("a read-only log never combines an erasure with an earlier head") {
   CHECK(seen == Texts{std::to_string(holder)});
 }
 
-TEST_CASE("a read-only log uses the snapshots that an erasure has not deleted") {
+TEST_CASE("a read-only log uses the snapshots that an erasure has not deleted", "[not-leader]") {
   const TempDir directory;
   const OpenStore writer({.directory = directory.path()});
   const auto load = [](const OpenStore& open, const std::string& stream) {

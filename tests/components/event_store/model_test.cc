@@ -116,7 +116,7 @@ class StoreModel {
   std::map<std::string, int64_t> commands_;
 };
 
-TEST_CASE("queries, conditions, command IDs and erasures agree with a model") {
+TEST_CASE("queries, conditions, command IDs and erasures agree with a model", "[once]") {
   const std::string kind = GENERATE("memory", "disk", "compressed", "shared");
   const uint64_t seed = FromEnvironment("EVENTLOG_SEED", 1);
   CAPTURE(kind, seed);

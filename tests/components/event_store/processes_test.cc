@@ -153,7 +153,8 @@ void CheckHistory(const EventStore& store, const Progress& progress) {
   }
 }
 
-TEST_CASE("killed writers overbook nothing and repeat nothing, and a rebuild equals the live run") {
+TEST_CASE("killed writers overbook nothing and repeat nothing, and a rebuild equals the live run",
+          "[once]") {
   const TempDir directory;
   Must(OpenStore({.directory = directory.path(), .background_thread = false},
                  {.topic = {.segment_bytes = 1 << 20, .batch_bytes = 4 << 10}})

@@ -13,6 +13,7 @@ eventlog_test(kafka
 add_dependencies(kafka_tests eventlog_tool)
 target_link_libraries(kafka_tests PRIVATE
   eventlog_lab eventlog::kafka eventlog_connect ZLIB::ZLIB snappy zstd)
+eventlog_permute(kafka tiny leader disk)
 
 find_program(KCAT kcat)
 if(KCAT)

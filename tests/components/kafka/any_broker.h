@@ -68,6 +68,7 @@ class AnyBroker {
   }
   // Waits until the coordinators are ready. Call it before group and transaction requests.
   void AwaitCoordinators() {
+    if (log_.has_value()) return;  // only Apache Kafka needs time for that
     for (const CoordinatorType type : {CoordinatorType::kGroup, CoordinatorType::kTransaction}) {
       FindCoordinatorRequest request;
       request.key_type = type;

@@ -294,7 +294,7 @@ TEST_CASE("a share group delivers smaller batches of records that were released 
 }
 
 TEST_CASE("FindCoordinator rejects unknown key types and malformed share group keys",
-          "[kafka][as-kafka]") {
+          "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   const auto find = [&](int8_t type, const std::string& key, int16_t version) {
@@ -329,7 +329,8 @@ TEST_CASE("committing offset -1 or -2 moves a group to the end or the beginning"
   CHECK(position_after(-2) == 0);
 }
 
-TEST_CASE("the heartbeat interval is short only while a rebalance is in progress", "[kafka]") {
+TEST_CASE("the heartbeat interval is short only while a rebalance is in progress",
+          "[kafka][not-disk][not-leader]") {
   AnyBroker broker;
   broker.CreateTopic("beats", 2);
   Member first(&broker, "beating", kFirst);

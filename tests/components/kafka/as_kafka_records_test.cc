@@ -100,7 +100,8 @@ ErrorCode CodeOfProduce(AnyBroker* broker, const std::string& topic, const std::
 
 }  // namespace
 
-TEST_CASE("only the first batch of a fetch may exceed its limits", "[kafka][as-kafka]") {
+TEST_CASE("only the first batch of a fetch may exceed its limits",
+          "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.CreateTopic("limits", 2);
   const std::string batch = BatchOf({std::string(1000, 'x')});
@@ -156,7 +157,7 @@ TEST_CASE("Produce accepts multi-frame gzip and zstd, but not multi-frame or lin
   CHECK(send(Codec::kLz4, LinkedLz4) == ErrorCode::kUnknownServerError);
 }
 
-TEST_CASE("records may have timestamps before 1970", "[kafka][as-kafka]") {
+TEST_CASE("records may have timestamps before 1970", "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.CreateTopic("old");
   constexpr int64_t kYear1 = -62'135'596'800'000;
@@ -203,7 +204,7 @@ TEST_CASE("a request with a future leader epoch fails with UNKNOWN_LEADER_EPOCH"
 }
 
 TEST_CASE("the internal offsets and transaction topics can be fetched by topic id",
-          "[kafka][as-kafka]") {
+          "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("read");
@@ -257,7 +258,7 @@ TEST_CASE("InitProducerId gives every idempotent producer a unique id", "[kafka]
 }
 
 TEST_CASE("a fenced producer receives an error code that its API version supports",
-          "[kafka][as-kafka]") {
+          "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("fences");
@@ -288,7 +289,8 @@ TEST_CASE("a fenced producer receives an error code that its API version support
   }
 }
 
-TEST_CASE("the first batch of a transactional producer must have sequence 0", "[kafka][as-kafka]") {
+TEST_CASE("the first batch of a transactional producer must have sequence 0",
+          "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
   broker.CreateTopic("sequences");

@@ -155,7 +155,8 @@ TEST_CASE("broker and group configs can be described and altered", "[kafka]") {
   CHECK(joined.heartbeat_interval_ms == 70);
 }
 
-TEST_CASE("only a memory log accepts group timeouts below Kafka's minimum", "[kafka]") {
+TEST_CASE("only a memory log accepts group timeouts below Kafka's minimum",
+          "[kafka][not-disk][not-leader]") {
   const test::TempDir directory;
   const auto set = [](Log log) {
     const KafkaServer server = *KafkaServer::Start(log);
@@ -195,7 +196,7 @@ TEST_CASE("Produce rejects a batch larger than max.message.bytes", "[kafka]") {
   CHECK(produce(2'000'000) == ErrorCode::kMessageTooLarge);
 }
 
-TEST_CASE("a LogAppendTime topic stamps records with their arrival time", "[kafka]") {
+TEST_CASE("a LogAppendTime topic stamps records with their arrival time", "[kafka][not-leader]") {
   Administrator admin;
   CHECK(admin.ChangeTopic("message.timestamp.type", "LogAppendTime") == ErrorCode::kNone);
   const int64_t before_ms = absl::ToUnixMillis(absl::Now());

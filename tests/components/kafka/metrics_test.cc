@@ -24,7 +24,8 @@ test::Samples Scrape(const std::string& address) {
 
 }  // namespace
 
-TEST_CASE("GET /metrics returns the log's metrics, or 503 once it is closed", "[kafka]") {
+TEST_CASE("GET /metrics returns the log's metrics, or 503 once it is closed",
+          "[kafka][not-leader][not-tiny]") {
   const test::TempDir directory;
   Log log = *Log::Open({.directory = directory / "log"});
   const KafkaServer server = *KafkaServer::Start(log);

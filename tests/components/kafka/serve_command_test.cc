@@ -109,7 +109,7 @@ TEST_CASE("serve prints one line for a corrupt segment that clients fetch", "[ka
   CHECK_THAT(lines[0], Catch::Contains("corruption in t-0: " + FirstSegment(log)));
 }
 
-TEST_CASE("records that serve has acknowledged survive SIGKILL", "[kafka]") {
+TEST_CASE("records that serve has acknowledged survive SIGKILL", "[kafka][not-leader]") {
   const TempDir directory;
   int64_t acked = 0;
   for (int round = 0; round < 5; ++round) {

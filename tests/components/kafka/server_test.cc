@@ -236,7 +236,7 @@ TEST_CASE("produced data that exceeds retention_bytes triggers retention before 
   CHECK(topic.GetWatermarks(0)->log_start_offset > 0);
 }
 
-TEST_CASE("an idempotent producer's sequence numbers survive a restart", "[kafka]") {
+TEST_CASE("an idempotent producer's sequence numbers survive a restart", "[kafka][not-leader]") {
   const test::TempDir directory;
   const auto in_a_new_process = [&](const auto& use) {
     Service service({.directory = directory.path()});
@@ -259,7 +259,7 @@ TEST_CASE("an idempotent producer's sequence numbers survive a restart", "[kafka
   });
 }
 
-TEST_CASE("Fetch returns a compressed batch exactly as it was produced", "[kafka]") {
+TEST_CASE("Fetch returns a compressed batch exactly as it was produced", "[kafka][not-leader]") {
   Service service;
   const Topic topic = *service.log.CreateTopic("t");
   REQUIRE(topic.Append({.value = "first"}).ok());
@@ -475,7 +475,8 @@ TEST_CASE("clients can see __consumer_offsets but cannot modify it", "[kafka]") 
         ErrorCode::kInvalidTopic);
 }
 
-TEST_CASE("partitions cannot be reassigned to other brokers or directories", "[kafka]") {
+TEST_CASE("partitions cannot be reassigned to other brokers or directories",
+          "[kafka][not-disk][not-leader]") {
   Service service;
   REQUIRE(service.log.CreateTopic("t").ok());
   Client client(service.server.address());

@@ -396,7 +396,7 @@ TEST_CASE("share.auto.offset.reset determines where a share group starts", "[kaf
   CHECK(begins_with("latest").empty());
 }
 
-TEST_CASE("only the first batch of a share fetch may exceed its limit", "[kafka]") {
+TEST_CASE("only the first batch of a share fetch may exceed its limit", "[kafka][not-leader]") {
   OneMember one;
   Client producer(one.broker.address());
   const std::string batch = BatchOf({std::string(1000, 'x')});

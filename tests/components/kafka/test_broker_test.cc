@@ -291,7 +291,7 @@ TEST_CASE("recorded Produce requests include their records, and Reset recreates 
 }
 
 TEST_CASE("Reset responds to a waiting Fetch without records, and keeps the connection",
-          "[kafka]") {
+          "[kafka][not-disk][not-leader]") {
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
   Client client(broker->address());
   client.Send(FetchFrom("t", 0, /*max_wait_ms=*/60'000), 11);
@@ -364,7 +364,7 @@ TEST_CASE("with several brokers, only the coordinator serves a group, and it can
 }
 
 TEST_CASE("each broker lists only the groups, transactions and partitions that it hosts",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   const auto cluster = *TestBroker::Start({}, {{"t", {.partitions = 2}}}, 3);
   Client first(cluster->address());
   OffsetCommitRequest commit;

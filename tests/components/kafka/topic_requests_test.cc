@@ -93,7 +93,7 @@ TEST_CASE("GET /records honors the partition, offset and limit parameters", "[ka
 }
 
 TEST_CASE("a GET /records response that fails midway is invalid JSON, so it cannot look complete",
-          "[kafka]") {
+          "[kafka][once]") {
   TestBroker broker;
   constexpr int kRecords = 32;
   const std::string value(1'000'000, 'v');
@@ -158,7 +158,7 @@ TEST_CASE("invalid HTTP topic requests fail with a status and a message that nam
   CHECK(broker.Records("t").empty());
 }
 
-TEST_CASE("appends without a Kafka client honor max.message.bytes", "[kafka]") {
+TEST_CASE("appends without a Kafka client honor max.message.bytes", "[kafka][once]") {
   TestBroker broker;
   Ask(broker, "POST /topics", R"({"name": "t", "configs": {"max.message.bytes": 20000000}})");
   const std::string value(17 << 20, 'v');  // also more than LogOptions::max_write_bytes
@@ -177,7 +177,8 @@ TEST_CASE("appends without a Kafka client honor max.message.bytes", "[kafka]") {
   Ask(broker, "POST /topics/small", large + R"(, "force": true})");
 }
 
-TEST_CASE("an HTTP append to a LogAppendTime topic has that timestamp type", "[kafka]") {
+TEST_CASE("an HTTP append to a LogAppendTime topic has that timestamp type",
+          "[kafka][not-leader]") {
   const TestBroker broker;
   Ask(broker, "POST /topics",
       R"({"name": "t", "configs": {"message.timestamp.type": "LogAppendTime"}})");

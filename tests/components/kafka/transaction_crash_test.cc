@@ -197,12 +197,12 @@ class History {
 
 }  // namespace
 
-TEST_CASE("transactions are atomic after a crash at any file system call", "[kafka]") {
+TEST_CASE("transactions are atomic after a crash at any file system call", "[kafka][once]") {
   CHECK(History().Run() == "");
 }
 
 TEST_CASE("a backup contains each concurrent transaction completely or not at all",
-          "[kafka][promise:backup]") {
+          "[kafka][promise:backup][once]") {
   CHECK(History().BackUp() == "");
 }
 

@@ -125,7 +125,7 @@ int64_t CommittedOffset(Client* client, bool require_stable, ErrorCode* code) {
 }  // namespace
 
 TEST_CASE("read_committed consumers see the start of an open transaction as the end offset",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   const Topic topic = *log.CreateTopic("t");
   KafkaServer server = *KafkaServer::Start(log);
@@ -144,7 +144,7 @@ TEST_CASE("read_committed consumers see the start of an open transaction as the 
   CHECK(*consumer.Lag() == 0);
 }
 
-TEST_CASE("read_committed consumers see only committed transactions", "[kafka]") {
+TEST_CASE("read_committed consumers see only committed transactions", "[kafka][not-leader]") {
   const test::TempDir directory;
   const bool memory = GENERATE(true, false);
   Log log =
@@ -175,7 +175,7 @@ TEST_CASE("read_committed consumers see only committed transactions", "[kafka]")
   CHECK(AbortedFrom(producer.client(), 7, &stable).empty());
 }
 
-TEST_CASE("TestBroker::Records returns only committed records", "[kafka]") {
+TEST_CASE("TestBroker::Records returns only committed records", "[kafka][not-leader]") {
   TestBroker broker;
   broker.CreateTopic("t");
   Producer producer(broker.address(), "p");
@@ -189,7 +189,7 @@ TEST_CASE("TestBroker::Records returns only committed records", "[kafka]") {
   CHECK(records[0].value == "good");
 }
 
-TEST_CASE("consume --isolation-level selects committed or all records", "[kafka]") {
+TEST_CASE("consume --isolation-level selects committed or all records", "[kafka][not-leader]") {
   const test::TempDir directory;
   const std::string path = directory / "log";
   {
@@ -216,7 +216,8 @@ TEST_CASE("consume --isolation-level selects committed or all records", "[kafka]
   CHECK(test::RunTool({"consume", path, "t", "--isolation-level", "none"}).exit_code == 2);
 }
 
-TEST_CASE("a read-only log sees only committed transactions with read_committed", "[kafka]") {
+TEST_CASE("a read-only log sees only committed transactions with read_committed",
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   Log log = *Log::Open({.directory = directory.path()});
   const Topic topic = *log.CreateTopic("t");
@@ -245,7 +246,8 @@ TEST_CASE("a read-only log sees only committed transactions with read_committed"
   CHECK(All(&reader) == "bad good plain open ");
 }
 
-TEST_CASE("a transaction's offsets are committed only if the transaction commits", "[kafka]") {
+TEST_CASE("a transaction's offsets are committed only if the transaction commits",
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
@@ -263,7 +265,8 @@ TEST_CASE("a transaction's offsets are committed only if the transaction commits
   }
 }
 
-TEST_CASE("a transaction commits its offsets even after the clock was set back", "[kafka]") {
+TEST_CASE("a transaction commits its offsets even after the clock was set back",
+          "[kafka][not-leader]") {
   ManualClock clock;
   Log log = *Log::Open({.memory = true, .clock = &clock});
   REQUIRE(log.CreateTopic("t").ok());
@@ -283,7 +286,7 @@ TEST_CASE("a transaction commits its offsets even after the clock was set back",
 }
 
 TEST_CASE("a fenced producer cannot write records, commit offsets or end its transaction",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
@@ -303,7 +306,7 @@ TEST_CASE("a fenced producer cannot write records, commit offsets or end its tra
 }
 
 TEST_CASE("InitProducerId rejects a fenced producer and accepts a retry by the current one",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   KafkaServer server = *KafkaServer::Start(log);
   const Producer zombie(server.address(), "p");
@@ -330,7 +333,7 @@ TEST_CASE("InitProducerId rejects a fenced producer and accepts a retry by the c
 }
 
 TEST_CASE("invalid partitions and offsets are rejected without failing the transaction",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   {
     Log log = *Log::Open({.directory = directory.path()});
@@ -359,7 +362,7 @@ TEST_CASE("invalid partitions and offsets are rejected without failing the trans
 }
 
 TEST_CASE("WriteTxnMarkers rejects invalid partitions and succeeds if no transaction is open",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   {
     Log log = *Log::Open({.directory = directory.path()});
@@ -385,7 +388,7 @@ TEST_CASE("WriteTxnMarkers rejects invalid partitions and succeeds if no transac
   CHECK(Log::Open({.directory = directory.path()}).ok());
 }
 
-TEST_CASE("recovery finds open transactions, also with kSkipDamaged", "[kafka]") {
+TEST_CASE("recovery finds open transactions, also with kSkipDamaged", "[kafka][not-leader]") {
   const test::TempDir directory;
   const test::TempDir killed;  // the files as a killed process leaves them
   const RecoveryMode mode = GENERATE(RecoveryMode::kRefuse, RecoveryMode::kSkipDamaged);
@@ -403,7 +406,7 @@ TEST_CASE("recovery finds open transactions, also with kSkipDamaged", "[kafka]")
 }
 
 TEST_CASE("an idempotent producer's retry after a failed fsync does not duplicate its batch",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   FaultFileSystem disk(FileSystem::Posix());
   Log log = *Log::Open({.directory = directory.path(), .file_system = &disk});
@@ -425,7 +428,7 @@ TEST_CASE("an idempotent producer's retry after a failed fsync does not duplicat
 }
 
 TEST_CASE("EndTxn can be retried after a lost response, but only with the same outcome",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   KafkaServer server = *KafkaServer::Start(log);
@@ -441,7 +444,8 @@ TEST_CASE("EndTxn can be retried after a lost response, but only with the same o
   CHECK(Committed(&log) == "a ");
 }
 
-TEST_CASE("missing markers of a transaction are written before the next one begins", "[kafka]") {
+TEST_CASE("missing markers of a transaction are written before the next one begins",
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   FaultFileSystem disk(FileSystem::Posix());
   Log log = *Log::Open({.directory = directory.path(), .file_system = &disk});
@@ -472,7 +476,7 @@ TEST_CASE("missing markers of a transaction are written before the next one begi
   CHECK(Committed(&log) == "a ");
 }
 
-TEST_CASE("a transaction is aborted when it exceeds its timeout", "[kafka]") {
+TEST_CASE("a transaction is aborted when it exceeds its timeout", "[kafka][not-leader]") {
   TestBroker broker;
   REQUIRE(broker.log().CreateTopic("t").ok());
   Producer producer(broker.address(), "p");
@@ -484,7 +488,8 @@ TEST_CASE("a transaction is aborted when it exceeds its timeout", "[kafka]") {
   CHECK(producer.End(/*commits=*/true) != ErrorCode::kNone);
 }
 
-TEST_CASE("an open transaction can be committed or aborted after a restart", "[kafka]") {
+TEST_CASE("an open transaction can be committed or aborted after a restart",
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   const bool commits = GENERATE(true, false);
   const auto in_a_new_process = [&](const auto& use) {
@@ -519,7 +524,7 @@ TEST_CASE("an open transaction can be committed or aborted after a restart", "[k
       [&](Log* log, const std::string&) { CHECK(Committed(log) == (commits ? "a " : "")); });
 }
 
-TEST_CASE("a read_committed share group skips aborted records", "[kafka]") {
+TEST_CASE("a read_committed share group skips aborted records", "[kafka][not-leader]") {
   TestBroker broker;
   REQUIRE(broker.log().CreateTopic("t").ok());
   Producer producer(broker.address(), "p");
@@ -537,7 +542,7 @@ TEST_CASE("a read_committed share group skips aborted records", "[kafka]") {
   CHECK(member.Take(10, 20) == std::vector<int64_t>{2});
 }
 
-TEST_CASE("compaction removes the records of aborted transactions", "[kafka]") {
+TEST_CASE("compaction removes the records of aborted transactions", "[kafka][not-leader]") {
   const test::TempDir directory;
   Log log = *Log::Open({.directory = directory.path()});
   Topic topic = *log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
@@ -554,7 +559,7 @@ TEST_CASE("compaction removes the records of aborted transactions", "[kafka]") {
 }
 
 TEST_CASE("a producer can continue after its batches were compacted and the server restarted",
-          "[kafka]") {
+          "[kafka][not-leader]") {
   const test::TempDir directory;
   Log log = *Log::Open({.directory = directory.path()});
   Topic topic = *log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
@@ -581,7 +586,8 @@ TEST_CASE("a producer can continue after its batches were compacted and the serv
   CHECK(send(2) == ErrorCode::kNone);
 }
 
-TEST_CASE("a sink connector delivers only committed records and then reports no lag", "[kafka]") {
+TEST_CASE("a sink connector delivers only committed records and then reports no lag",
+          "[kafka][not-leader]") {
   Log log = *Log::Open({.memory = true});
   REQUIRE(log.CreateTopic("t").ok());
   const KafkaServer server = *KafkaServer::Start(log);
@@ -598,7 +604,8 @@ TEST_CASE("a sink connector delivers only committed records and then reports no 
   CHECK(sink.Describe().lag == 0);
 }
 
-TEST_CASE("a transactional producer continues after a reset, without its earlier work", "[kafka]") {
+TEST_CASE("a transactional producer continues after a reset, without its earlier work",
+          "[kafka][not-leader]") {
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
   Producer producer(broker->address(), "tx");
   const auto count_ids = [&producer] {

@@ -5,6 +5,7 @@ eventlog_test(streams
   staging_test.cc topics_test.cc window_bounds_test.cc windows_test.cc)
 target_link_libraries(streams_tests PRIVATE
   eventlog_streams eventlog_replication eventlog_lab absl::btree absl::flat_hash_set)
+eventlog_permute(streams tiny guest leader)
 if(NOT EVENTLOG_TEST_CORE_ONLY)
   add_subdirectory(handover)
   add_subdirectory(judge)

@@ -202,7 +202,8 @@ TEST_CASE("Streams dead-letters many large records despite a small write size li
   CHECK(ReadRecords(&small.log, "dead").size() == 21);
 }
 
-TEST_CASE("Streams writes the results that precede a bad record, even if the disk was full first") {
+TEST_CASE("Streams writes the results that precede a bad record, even if the disk was full first",
+          "[not-leader]") {
   MemoryFileSystem disk;
   FaultFileSystem calls(&disk);
   ManualClock clock;

@@ -62,7 +62,7 @@ TEST_CASE("Suppress emits a windowed result with its original bounds when the in
   CHECK(ReadLines<int64_t>(&driver, "out") == Lines{"1h=3"});
 }
 
-TEST_CASE("buffered results that exceed one write call each function once per record") {
+TEST_CASE("buffered results that exceed one write call each function once per record", "[once]") {
   Log log = OpenLog({.memory = true, .max_write_bytes = 256 << 10, .max_record_bytes = 16 << 10});
   const Topic in = *log.OpenTopic("in");
   for (const char* topic : {"other", "out"}) REQUIRE(log.OpenTopic(topic).ok());

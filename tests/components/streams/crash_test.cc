@@ -75,7 +75,7 @@ std::vector<Crash> CrashesOf(const Input& input, int32_t threads, Clock* clock, 
   return crashes;
 }
 
-TEST_CASE("a crash before any file system call does not change the Streams results") {
+TEST_CASE("a crash before any file system call does not change the Streams results", "[once]") {
   const int32_t threads = GENERATE(0, 4);
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const Input input = RandomInput(seed, 5, 30, kBegin, absl::Seconds(15));
@@ -95,7 +95,7 @@ TEST_CASE("a crash before any file system call does not change the Streams resul
 
 // File system calls fail at random, either with a full disk or with an I/O error that requires
 // Reopen.
-TEST_CASE("intermittent disk errors do not change the Streams results") {
+TEST_CASE("intermittent disk errors do not change the Streams results", "[once]") {
   const uint64_t first = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   int errors = 0;
   for (uint64_t seed = first; seed < first + 20; ++seed) {
@@ -129,7 +129,7 @@ TEST_CASE("intermittent disk errors do not change the Streams results") {
   CHECK(errors > 20);
 }
 
-TEST_CASE("backlog and live processing produce identical results") {
+TEST_CASE("backlog and live processing produce identical results", "[once]") {
   const int32_t partitions = GENERATE(1, 3, 8);
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const Input input = RandomInput(seed, 900, 1, kBegin);
@@ -192,7 +192,7 @@ TEST_CASE("Streams in a guest of a shared log produces the same results across a
   CHECK(DifferenceByKey(Undisturbed(input), guest.Read()) == "");
 }
 
-TEST_CASE("Streams neither loses nor duplicates results when it is killed repeatedly") {
+TEST_CASE("Streams neither loses nor duplicates results when it is killed repeatedly", "[once]") {
   const uint64_t seed = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   const bool is_in_order = GENERATE(false, true);
   const Input input = RandomInput(seed, 60, 20, kBegin, absl::Seconds(is_in_order ? 0 : 15));

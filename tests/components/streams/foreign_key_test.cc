@@ -70,7 +70,7 @@ TEST_CASE("an error in a foreign-key joiner stops Streams, and a restart retries
 }
 
 // With random timestamps, partitions overtake each other, so only the final state is deterministic.
-TEST_CASE("a foreign-key join converges to the join of the tables and leaks no state") {
+TEST_CASE("a foreign-key join converges to the join of the tables and leaks no state", "[once]") {
   const bool is_self_join = GENERATE(false, true);
   const bool is_inner = GENERATE(false, true);
   std::mt19937 random(GENERATE(1U, 2U, 3U, 4U, 5U));

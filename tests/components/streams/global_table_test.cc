@@ -47,7 +47,8 @@ TEST_CASE("a stream joins a global table by a derived key and keeps its own key"
   CHECK_THAT(shop.builder.Describe(), Catch::Contains("1 for global store"));
 }
 
-TEST_CASE("a global table is fully loaded before the first record, also after a restart") {
+TEST_CASE("a global table is fully loaded before the first record, also after a restart",
+          "[once]") {
   Log log = OpenLog({.memory = true});
   const Topic products = *log.OpenTopic("products", {.partitions = 5});
   const Topic orders = *log.OpenTopic("orders", {.partitions = 2});
@@ -72,7 +73,7 @@ TEST_CASE("a global table is fully loaded before the first record, also after a 
   }
 }
 
-TEST_CASE("a record sees a global table entry that was written just before it") {
+TEST_CASE("a record sees a global table entry that was written just before it", "[once]") {
   Log log = OpenLog({.memory = true});
   const Topic products = *log.OpenTopic("products", {.partitions = 3});
   const Topic orders = *log.OpenTopic("orders", {.partitions = 2});

@@ -43,7 +43,7 @@ int64_t CountOf(const Streams& streams, const CountProgram& program, const Text&
   return store->Get(key)->value_or(0);
 }
 
-TEST_CASE("Streams resumes where it stopped, with any number of threads") {
+TEST_CASE("Streams resumes where it stopped, with any number of threads", "[once]") {
   const int threads = GENERATE(0, 1, 4);
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   for (int run = 0; run < 3; ++run) {

@@ -65,7 +65,7 @@ TEST_CASE("Streams on a follower serves queries and starts processing after prom
 }
 
 // An instance may miss a period as follower entirely, if it falls between two of its iterations.
-TEST_CASE("Streams processes each record exactly once across repeated leader changes") {
+TEST_CASE("Streams processes each record exactly once across repeated leader changes", "[once]") {
   const uint64_t first = FromEnvironment("EVENTLOG_STREAMS_SEED", 1);
   for (uint64_t seed = first; seed < first + 10; ++seed) {
     INFO("seed " << seed);

@@ -175,7 +175,7 @@ TEST_CASE("a window store keeps one value per key and time until its retention e
   CHECK(Shown(driver.streams().Store(seen)->FetchAll(At(0), At(99))) == Lines{"a@30=1", "b@71=1"});
 }
 
-TEST_CASE("GetAll and scans return a consistent snapshot during concurrent updates") {
+TEST_CASE("GetAll and scans return a consistent snapshot during concurrent updates", "[once]") {
   Log log = OpenLog({.memory = true});
   const Topic in = *log.OpenTopic("homes", {.partitions = 1});
   REQUIRE(log.OpenTopic("towns", {.partitions = 8}).ok());

@@ -226,14 +226,16 @@ int RecoverFromEachCrash(FanOut kind, const Durabilities& durabilities = {}) {
   return with_staged_records;
 }
 
-TEST_CASE("results that span several writes are written exactly once after a crash at any write") {
+TEST_CASE("results that span several writes are written exactly once after a crash at any write",
+          "[once]") {
   const FanOut kind = GENERATE(FanOut::kWindows, FanOut::kSessions, FanOut::kFlatMap, FanOut::kJoin,
                                FanOut::kForeignKeyJoin, FanOut::kPunctuator);
   INFO("topology " << static_cast<int>(kind));
   CHECK(RecoverFromEachCrash(kind) > 10);
 }
 
-TEST_CASE("staged results are written exactly once after a crash with process durability") {
+TEST_CASE("staged results are written exactly once after a crash with process durability",
+          "[once]") {
   const Durabilities durabilities =
       GENERATE(Durabilities{Durability::kProcess, Durability::kProcess},
                Durabilities{Durability::kDisk, Durability::kProcess},
@@ -390,7 +392,8 @@ TEST_CASE("an application stages results even if its ID cannot be part of a topi
   CHECK(*run.log.ListTopics() == Lines{"many", "out", "trigger"});
 }
 
-TEST_CASE("results that span several writes are written exactly once after a disk error") {
+TEST_CASE("results that span several writes are written exactly once after a disk error",
+          "[once]") {
   using Fault = FaultFileSystem::Fault;
   const Fault fault = GENERATE(Fault::kDiskFull, Fault::kIoError);
   const StreamsBuilder topology = FanOutTopology(FanOut::kPunctuator);

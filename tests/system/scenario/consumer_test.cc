@@ -463,7 +463,8 @@ TEST_CASE("auto-commit runs while Poll is blocked", "[scenario]") {
   CHECK(committed);
 }
 
-TEST_CASE("a failed auto-commit is reported, and Close still closes the consumer", "[scenario]") {
+TEST_CASE("a failed auto-commit is reported, and Close still closes the consumer",
+          "[scenario][not-leader]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   ManualClock clock;
@@ -549,7 +550,7 @@ TEST_CASE("a group that was inactive when partitions were added reads them from 
 }
 
 TEST_CASE("Poll reports kLogTruncated after a truncation until the consumer seeks",
-          "[scenario][promise:cut-position]") {
+          "[scenario][promise:cut-position][not-leader]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   LogOptions options;

@@ -48,7 +48,8 @@ TEST_CASE("acknowledged records of disk topics survive repeated power loss",
   CHECK(log.recovery_report().cut.empty());
 }
 
-TEST_CASE("power loss discards unsynced records even if Close is called afterwards", "[scenario]") {
+TEST_CASE("power loss discards unsynced records even if Close is called afterwards",
+          "[scenario][not-leader]") {
   Place place(World::kMemoryFileSystem);
   {
     Log log = OpenLog(place.options());
@@ -168,7 +169,7 @@ TEST_CASE("an atomic write survives power loss completely or not at all",
 }
 
 TEST_CASE("the recovery report and the observer describe what recovery found",
-          "[scenario][promise:recovery-report]") {
+          "[scenario][promise:recovery-report][not-guest]") {
   Place place(World::kDirectory);
   std::vector<std::string> events;
   LogOptions options = place.options();
@@ -202,7 +203,7 @@ TEST_CASE("the recovery report and the observer describe what recovery found",
   CHECK(log.recovery_report().text.find("1 records were replayed") != std::string::npos);
 }
 
-TEST_CASE("a log with one durable record uses at most 1 MiB of disk", "[scenario]") {
+TEST_CASE("a log with one durable record uses at most 1 MiB of disk", "[scenario][not-leader]") {
   Place place(World::kDirectory);
   const auto bytes_on_disk = [&] {
     int64_t bytes = 0;

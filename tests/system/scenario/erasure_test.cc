@@ -94,7 +94,7 @@ struct SecretLog {
 };
 
 TEST_CASE("no file contains removed records after Compact, DeleteTopic or DeleteRecords",
-          "[scenario][promise:erasure]") {
+          "[scenario][promise:erasure][not-leader]") {
   const World where = GENERATE(World::kMemoryFileSystem, World::kDirectory);
   SecretLog world(where, GENERATE(Durability::kDisk, Durability::kProcess));
   if (GENERATE(false, true)) world.Reopen();
@@ -116,7 +116,7 @@ TEST_CASE("no file contains removed records after Compact, DeleteTopic or Delete
 }
 
 TEST_CASE("erasure is complete and loses nothing during concurrent appends and reads",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
   SecretLog world(World::kDirectory, durability);
   REQUIRE(world.log.DeleteTopic("keys").ok());
@@ -154,7 +154,7 @@ TEST_CASE("erasure is complete and loses nothing during concurrent appends and r
 }
 
 TEST_CASE("a power loss at any point of an erasure loses no record, and a retry completes it",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   for (int64_t last_call = 1;; ++last_call) {
     INFO("power loss at call " << last_call);
     SecretLog world(World::kMemoryFileSystem);
@@ -178,7 +178,7 @@ TEST_CASE("a power loss at any point of an erasure loses no record, and a retry 
 }
 
 TEST_CASE("DeleteTopic succeeds on a full disk, and erasing its data is reported and retried",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   SecretLog world(World::kMemoryFileSystem);
   world.FillDisk();
   REQUIRE(world.log.DeleteTopic("keys").ok());
@@ -192,7 +192,7 @@ TEST_CASE("DeleteTopic succeeds on a full disk, and erasing its data is reported
 }
 
 TEST_CASE("Compact returns an error if it cannot erase the removed records from every file",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   SecretLog world(World::kMemoryFileSystem);
   REQUIRE(world.keys.Append({.key = "ann"}).ok());
   SECTION("a journal file") { world.FillDisk(); }
@@ -208,7 +208,7 @@ TEST_CASE("Compact returns an error if it cannot erase the removed records from 
   CHECK(world.WithSecret() == Paths());
 }
 
-TEST_CASE("max.compaction.lag.ms erases a deleted value in an idle log", "[scenario]") {
+TEST_CASE("max.compaction.lag.ms erases a deleted value in an idle log", "[scenario][not-leader]") {
   SecretLog world(World::kMemoryFileSystem);
   REQUIRE(world.log.AlterTopic("keys", {.configs = {{"max.compaction.lag.ms", "3600000"}}}).ok());
   REQUIRE(world.keys.Append({.key = "ann"}).ok());
@@ -220,7 +220,7 @@ TEST_CASE("max.compaction.lag.ms erases a deleted value in an idle log", "[scena
 }
 
 TEST_CASE("max.compaction.lag.ms erases a value from disk even if retention deleted it first",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   SecretLog world(World::kMemoryFileSystem);
   const TopicOptions options = {.configs = {{"cleanup.policy", "compact,delete"},
                                             {"segment.ms", "60000"},
@@ -233,7 +233,7 @@ TEST_CASE("max.compaction.lag.ms erases a value from disk even if retention dele
 }
 
 TEST_CASE("deleting many topics in a row overwrites the journal only for the first one",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   SecretLog world(World::kMemoryFileSystem);
   for (int i = 0; i < 20; ++i) {
     REQUIRE(world.log.OpenTopic(std::to_string(i))->Append({.value = kSecret}).ok());
@@ -250,7 +250,8 @@ TEST_CASE("deleting many topics in a row overwrites the journal only for the fir
   CHECK(world.WithSecret() == Paths());
 }
 
-TEST_CASE("a guest's repeated DeleteTopic completes an interrupted erasure", "[scenario]") {
+TEST_CASE("a guest's repeated DeleteTopic completes an interrupted erasure",
+          "[scenario][not-leader]") {
   SecretLog world(World::kDirectory);
   world.FillDisk();
   REQUIRE(world.log.DeleteTopic("keys").ok());

@@ -50,7 +50,7 @@ struct FaultyLog {
 const absl::Status kBroken = absl::InternalError("the device is broken");
 
 TEST_CASE("after a journal I/O error, all appends fail until Reopen",
-          "[scenario][promise:failed-sync][rule:R19]") {
+          "[scenario][promise:failed-sync][rule:R19][not-leader]") {
   const std::string call = GENERATE("SyncData", "WriteAt");
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
@@ -107,7 +107,7 @@ TEST_CASE("after a journal I/O error, all appends fail until Reopen",
 }
 
 TEST_CASE("after a segment I/O error, all appends fail until Reopen",
-          "[scenario][promise:failed-sync][rule:R20]") {
+          "[scenario][promise:failed-sync][rule:R20][not-leader]") {
   const std::string call = GENERATE("SyncData", "WriteAt");
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
@@ -132,7 +132,8 @@ TEST_CASE("after a segment I/O error, all appends fail until Reopen",
   CHECK(found.size() <= 5);  // the failed append may or may not be stored
 }
 
-TEST_CASE("a failed fsync is never silently retried", "[scenario][promise:failed-sync][rule:R20]") {
+TEST_CASE("a failed fsync is never silently retried",
+          "[scenario][promise:failed-sync][rule:R20][not-leader]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
@@ -155,7 +156,7 @@ TEST_CASE("a failed fsync is never silently retried", "[scenario][promise:failed
   CHECK(ReasonOf(topic->Append({.value = "v"}).status()) == ErrorReason::kPoisoned);
 }
 
-TEST_CASE("a failed Reopen leaves the log poisoned but readable", "[scenario]") {
+TEST_CASE("a failed Reopen leaves the log poisoned but readable", "[scenario][not-leader]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "kept"}).ok());
@@ -178,7 +179,7 @@ TEST_CASE("a failed Reopen leaves the log poisoned but readable", "[scenario]") 
 }
 
 TEST_CASE("a full disk is a retriable error that does not poison the log",
-          "[scenario][promise:full-disk]") {
+          "[scenario][promise:full-disk][not-leader]") {
   const std::string call = GENERATE("Allocate", "WriteAt", "OpenFile");
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t", {.partitions = 2, .segment_bytes = 64 << 10});
@@ -257,7 +258,8 @@ TEST_CASE("a failed Open releases the directory lock", "[scenario]") {
   }
 }
 
-TEST_CASE("a catalog write with an unknown outcome poisons the log until Reopen", "[scenario]") {
+TEST_CASE("a catalog write with an unknown outcome poisons the log until Reopen",
+          "[scenario][not-leader]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "v"}).ok());
@@ -302,7 +304,8 @@ std::future<absl::Status> StartWrite(Log* log, const WriteBatch& batch) {
 // Two writes share a journal group, and only one needs its fsync. That write hides its `process`
 // topics until the fsync. If these include all topics of the other write, Reopen drops both writes.
 // Otherwise some records were already visible, and Reopen keeps both.
-TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write", "[scenario]") {
+TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write",
+          "[scenario][not-leader]") {
   const bool is_synced_first = GENERATE(false, true);
   const bool hides_all = GENERATE(false, true);
   FaultyLog faulty;
@@ -349,7 +352,8 @@ TEST_CASE("an acknowledged write survives the failed fsync of a concurrent write
 }
 
 // The rejected records are still in the journal file, and its next fsync makes them durable.
-TEST_CASE("records rejected by a failed fsync never reappear after later records", "[scenario]") {
+TEST_CASE("records rejected by a failed fsync never reappear after later records",
+          "[scenario][not-leader]") {
   FaultyLog faulty;
   auto topic = faulty.log.OpenTopic("t");
   REQUIRE(topic->Append({.value = "first"}).ok());

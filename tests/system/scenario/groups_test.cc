@@ -35,7 +35,7 @@ absl::Status Poll(Consumer* consumer, ConsumerRecords* records) {
   return consumer->Poll(absl::ZeroDuration(), records);
 }
 
-TEST_CASE("group members with the uniform assignor share the partitions", "[scenario]") {
+TEST_CASE("group members with the uniform assignor share the partitions", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 4, 8);
@@ -190,7 +190,8 @@ TEST_CASE("with the until option, a pattern subscription reads only topics that 
   CHECK(records.caught_up());
 }
 
-TEST_CASE("members with different subscriptions share only their common topics", "[scenario]") {
+TEST_CASE("members with different subscriptions share only their common topics",
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   for (const char* const name : {"a", "b"}) REQUIRE(log.OpenTopic(name, {.partitions = 4}).ok());
@@ -212,7 +213,8 @@ TEST_CASE("members with different subscriptions share only their common topics",
   CHECK(all.Assignment().size() == 4);
 }
 
-TEST_CASE("a group with kLatest reset loses no records when a new member joins", "[scenario]") {
+TEST_CASE("a group with kLatest reset loses no records when a new member joins",
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = MakeTopic(&log, 2, 4);

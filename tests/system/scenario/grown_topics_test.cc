@@ -190,7 +190,7 @@ TEST_CASE("Latest finds a key whose partition changed, even if it is the only su
 }
 
 TEST_CASE("compaction keeps a tombstone while another partition has a value for its key",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0, 2});
   const std::string new_key = KeyIn({1, 2});
@@ -337,7 +337,8 @@ TEST_CASE("retention.bytes never exposes a key's older value in another partitio
   CHECK(world.Latest(key).offset == kNoValue);
 }
 
-TEST_CASE("conditional appends skip offsets that the key has in a former partition", "[scenario]") {
+TEST_CASE("conditional appends skip offsets that the key has in a former partition",
+          "[scenario][not-leader]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0, 2});
   const std::string other = KeyIn({1, 2});
@@ -363,7 +364,7 @@ TEST_CASE("conditional appends skip offsets that the key has in a former partiti
 }
 
 TEST_CASE("a write with ExpectVersion skips an offset that the key has in a former partition",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0, 2});
   world.Append({.key = key, .value = "old"});
@@ -448,7 +449,7 @@ TEST_CASE("a history that returns to a partition is grouped by its records' part
   CHECK(sizes == std::vector<std::size_t>{1, 1, 2});
 }
 
-TEST_CASE("a conditional append skips any number of colliding offsets", "[scenario]") {
+TEST_CASE("a conditional append skips any number of colliding offsets", "[scenario][once]") {
   GrowingLog world(World::kMemoryFileSystem);
   const std::string key = KeyIn({0, 2});
   for (int i = 0; i < 1500; ++i) world.Append({.key = key, .value = "old"});
@@ -465,7 +466,7 @@ TEST_CASE("a conditional append skips any number of colliding offsets", "[scenar
 
 TEST_CASE(
     "a conditional append that was routed before partitions were added skips colliding offsets",
-    "[scenario]") {
+    "[scenario][not-leader]") {
   GrowingLog world(AnyWorld());
   const std::string key = KeyIn({0, 2, 0});
   world.Append({.key = key, .value = "a"});
@@ -484,7 +485,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a version from Latest is valid for an append that names the key's partition",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   GrowingLog world(AnyWorld());
   const int32_t home = GENERATE(0, 1);
   const std::string key = KeyIn({home});
@@ -543,7 +544,7 @@ TEST_CASE("an application can use one key independently in each partition", "[sc
 }
 
 TEST_CASE("concurrent conditional increments all succeed after partitions are added",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   GrowingLog world(World::kMemoryFileSystem);
   constexpr int kKeys = 12;
   constexpr int kRounds = 20;

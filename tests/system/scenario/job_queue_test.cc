@@ -200,7 +200,8 @@ TEST_CASE("a failed cancellation leaves the job and its backoff unchanged", "[sc
   CHECK(queue.Count().value() == JobCounts{.delayed = 1, .waiting = 1});
 }
 
-TEST_CASE("a stale or malformed job ID is an error, and cancels nothing", "[scenario]") {
+TEST_CASE("a stale or malformed job ID is an error, and cancels nothing",
+          "[scenario][not-leader]") {
   Jobs jobs(World::kDirectory);
   const std::string backup = jobs.place.directory() + "-backup";
   REQUIRE(jobs.log.Backup(backup).ok());

@@ -372,7 +372,7 @@ TEST_CASE("records are readable by offset and timestamp across rolled segments",
   }
 }
 
-TEST_CASE("a log with a hundred topics works with max_open_files = 16", "[scenario]") {
+TEST_CASE("a log with a hundred topics works with max_open_files = 16", "[scenario][once]") {
   // Use fewer topics on a real disk, where durably creating a thousand directories is slow.
   const World world = AnyDisk();
   const int topics = world == World::kDirectory ? 10 : 100;

@@ -131,7 +131,7 @@ struct KeyedLog {
 };
 
 TEST_CASE("History reads only the matching records from disk, not their whole batches",
-          "[scenario]") {
+          "[scenario][not-tiny]") {
   KeyedLog keyed(GENERATE(as<int64_t>{}, 1 << 20, 64 << 20));
   keyed.Append(40'000, 100, [](int64_t offset) { return offset % 1000; });
   keyed.Reopen();
@@ -144,7 +144,7 @@ TEST_CASE("History reads only the matching records from disk, not their whole ba
 }
 
 TEST_CASE("repeated key lookups in the active segment read single records, not whole batches",
-          "[scenario]") {
+          "[scenario][not-tiny]") {
   KeyedLog keyed(64 << 20);
   const auto round_robin = [](int64_t offset) { return offset % 1000; };
   keyed.Append(5000, 100, round_robin);
@@ -292,7 +292,8 @@ TEST_CASE("a failed merge of key summaries leaves no file and is retried", "[sce
   CHECK(keyed.Files(kSummary).size() == 1);
 }
 
-TEST_CASE("the in-memory key table stays bounded even if maintenance never runs", "[scenario]") {
+TEST_CASE("the in-memory key table stays bounded even if maintenance never runs",
+          "[scenario][not-tiny]") {
   KeyedLog keyed(64 << 20);
   Must(keyed.topic.Latest("absent"));  // appends now fill the key table
   keyed.Append(600'000, 0, [](int64_t offset) { return offset; });
@@ -458,7 +459,7 @@ class RandomKeyedLog {
 };
 
 TEST_CASE("key lookups match a reference model under random operations and corrupt indexes",
-          "[scenario][promise:key-history]") {
+          "[scenario][promise:key-history][once]") {
   const uint32_t seed = GENERATE(range(1u, 9u));
   RandomKeyedLog log(seed, /*compacted=*/seed % 2 == 0);
   for (int step = 0; step < 120; ++step) {

@@ -288,7 +288,8 @@ TEST_CASE("kNoRecord conflicts with any record of the key, even a tombstone", "[
         2);
 }
 
-TEST_CASE("History across many segments matches a full scan", "[scenario][promise:key-history]") {
+TEST_CASE("History across many segments matches a full scan",
+          "[scenario][promise:key-history][once]") {
   Place place(AnyWorld());
   std::mt19937 random(GENERATE(1u, 2u, 3u));
   Log log = OpenLog(place.options());

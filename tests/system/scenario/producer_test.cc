@@ -172,7 +172,7 @@ TEST_CASE("Flush ignores linger and returns after all callbacks have run", "[sce
   CHECK(producer->Flush(absl::ZeroDuration()).ok());  // nothing is in flight
 }
 
-TEST_CASE("a full batch is sent immediately while other batches linger", "[scenario]") {
+TEST_CASE("a full batch is sent immediately while other batches linger", "[scenario][not-guest]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto full = log.OpenTopic("full", {.batch_bytes = 1024, .linger = absl::Hours(1)});
@@ -191,7 +191,8 @@ TEST_CASE("a full batch is sent immediately while other batches linger", "[scena
   CHECK(slow_results.size() == 1);
 }
 
-TEST_CASE("a record's callback runs when its linger time has elapsed", "[scenario]") {
+TEST_CASE("a record's callback runs when its linger time has elapsed",
+          "[scenario][not-leader][not-tiny]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -217,7 +218,8 @@ TEST_CASE("a record's callback runs when its linger time has elapsed", "[scenari
   CHECK(clock.Monotonic() <= absl::Seconds(10));
 }
 
-TEST_CASE("a lingering record becomes visible when an Append makes it durable", "[scenario]") {
+TEST_CASE("a lingering record becomes visible when an Append makes it durable",
+          "[scenario][not-tiny]") {
   ManualClock clock;
   SlowLog slow(/*background=*/false, &clock);
   REQUIRE(slow.log.AlterTopic("t", {.linger = absl::Seconds(5)}).ok());
@@ -501,7 +503,7 @@ TEST_CASE("Producer reports a full disk and recovers when space is available",
 }
 
 TEST_CASE("a poisoned log fails all pending sends, and Producer works again after Reopen",
-          "[scenario][promise:refused-records]") {
+          "[scenario][promise:refused-records][not-leader]") {
   SlowLog slow(/*background=*/GENERATE(true, false));
   const std::string call = GENERATE("SyncData", "WriteAt");
   auto lazy = slow.log.OpenTopic("lazy", {.linger = absl::Hours(1)});
@@ -535,7 +537,7 @@ TEST_CASE("a poisoned log fails all pending sends, and Producer works again afte
   CHECK(values[static_cast<std::size_t>(slow.results.placed().back().offset)] == "after");
 }
 
-TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scenario]") {
+TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scenario][not-guest]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});

@@ -214,7 +214,7 @@ TEST_CASE("a released job is redelivered with exponential backoff", "[scenario]"
 }
 
 TEST_CASE("a rejected or repeatedly failing job is dead-lettered with headers that give the cause",
-          "[scenario]") {
+          "[scenario][not-tiny]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();
@@ -325,7 +325,8 @@ TEST_CASE("wait_for_timestamp delivers each job at its timestamp", "[scenario]")
   CHECK(Take(&queue, &job, absl::Hours(9)) == "");
 }
 
-TEST_CASE("a job that is never completed does not block the other jobs", "[scenario]") {
+TEST_CASE("a job that is never completed does not block the other jobs",
+          "[scenario][not-guest][not-leader]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeJobs(&log, 0, {.durability = Durability::kProcess});

@@ -212,7 +212,8 @@ TEST_CASE("a read-only log tracks compaction, key lookups and record deletion", 
   CHECK(ReasonOf(consumer->Poll(absl::ZeroDuration(), &records)) == ErrorReason::kBelowLogStart);
 }
 
-TEST_CASE("a key lookup in a read-only log does not try to seal its batches", "[scenario]") {
+TEST_CASE("a key lookup in a read-only log does not try to seal its batches",
+          "[scenario][not-leader]") {
   Place place(World::kDirectory);
   LogOptions options = place.options();
   options.background_thread = false;
@@ -274,7 +275,7 @@ TEST_CASE("a read-only log reports kDirectoryNotFound when the log is deleted", 
 }
 
 TEST_CASE("in a read-only log, corruption fails reads of that partition only, until a repair",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   Place place(World::kDirectory);
   {
     Log log = OpenLog(place.options());

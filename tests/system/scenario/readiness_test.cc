@@ -82,7 +82,8 @@ TEST_CASE("ReadyFd is readable while Poll has records to return", "[scenario]") 
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("ReadyFd reflects records that were appended before it was first called", "[scenario]") {
+TEST_CASE("ReadyFd reflects records that were appended before it was first called",
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t");
@@ -112,7 +113,7 @@ TEST_CASE("ReadyFd ignores paused partitions", "[scenario]") {
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("ReadyFd reflects only the current assignment", "[scenario]") {
+TEST_CASE("ReadyFd reflects only the current assignment", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.assignment = {{"t", 0}}});
   watched.Append(1);
@@ -136,7 +137,7 @@ TEST_CASE("ReadyFd is not readable for records after the until position", "[scen
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("ReadyFd becomes readable when partitions are added", "[scenario]") {
+TEST_CASE("ReadyFd becomes readable when partitions are added", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   REQUIRE(watched.consumer.Pause({{"t", 0}}).ok());
@@ -164,7 +165,7 @@ TEST_CASE("ReadyFd remains readable while an error persists", "[scenario]") {
   CHECK(ReasonOf(watched.consumer.ReadyFd().status()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("ReadyFd keeps working after Reopen", "[scenario]") {
+TEST_CASE("ReadyFd keeps working after Reopen", "[scenario][not-leader]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   LogOptions options;

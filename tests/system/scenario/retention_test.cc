@@ -300,7 +300,7 @@ TEST_CASE("retention enabled on an existing topic deletes old records while appe
   CHECK(world.end() - world.start() < 24);
 }
 
-TEST_CASE("a log without retention schedules no retention checks", "[scenario]") {
+TEST_CASE("a log without retention schedules no retention checks", "[scenario][not-leader]") {
   RetentionLog world(AnyWorld(), {});
   world.Append(1);
   world.Pass(absl::Hours(1));
@@ -439,7 +439,7 @@ TEST_CASE("DeleteRecords and retention delete nothing while the checkpoint canno
   CHECK(world.Offsets().empty());
 }
 
-TEST_CASE("a poisoned log deletes no records", "[scenario]") {
+TEST_CASE("a poisoned log deletes no records", "[scenario][not-leader]") {
   RetentionLog world(World::kMemoryFileSystem, {.retention = absl::Hours(1)});
   world.Append(3);
   world.disk.Intercept([](const FaultFileSystem::Call& call) {

@@ -69,7 +69,7 @@ TEST_CASE("a healthy log reports no storage errors", "[scenario]") {
 }
 
 TEST_CASE("a full disk is counted and reported for appends, commits and topic changes",
-          "[scenario]") {
+          "[scenario][not-leader]") {
   ObservedLog observed;
   const Topic topic = *observed.log.OpenTopic("t");
   REQUIRE(topic.Append({.value = "v"}).ok());

@@ -100,7 +100,7 @@ class WorkerPool {
 };
 
 TEST_CASE("many workers share a queue and finish each job exactly once",
-          "[stress][promise:one-worker]") {
+          "[stress][promise:one-worker][once]") {
   const auto threads = FromEnvironment("EVENTLOG_STRESS_THREADS", 8);
   const auto jobs = FromEnvironment("EVENTLOG_STRESS_JOBS", 5000);
   Place place(GENERATE(World::kMemoryLog, World::kDirectory));
