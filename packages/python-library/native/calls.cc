@@ -1,6 +1,7 @@
 #include "calls.h"
 
 #include <chrono>
+#include <exception>
 #include <thread>
 
 #include "eventlog/errors.h"
@@ -45,12 +46,24 @@ bool GilRelease::GivesUp() {
 
 // At shutdown, Python unwinds daemon threads that request the GIL, which would abort the process
 // inside a destructor. Sleep until the exit instead, as Python itself does from 3.14 on.
+[[noreturn]] static void SleepUntilExit() {
+  for (;;) std::this_thread::sleep_for(std::chrono::hours(1));
+}
+
 void GilRelease::Retake() {
   try {
     PyEval_RestoreThread(thread_);
   } catch (...) {
-    for (;;) std::this_thread::sleep_for(std::chrono::hours(1));
+    SleepUntilExit();
   }
+}
+
+void CatchThreadExits() {
+  // The unwinding is not a C++ exception, so the pointer is null.
+  nb::register_exception_translator([](const std::exception_ptr& exception, void* /*payload*/) {
+    if (exception == nullptr) SleepUntilExit();
+    std::rethrow_exception(exception);
+  });
 }
 
 }  // namespace eventlog::python

@@ -29,6 +29,9 @@ nb::str ToText(std::string_view bytes);
 nb::object ToException(const absl::Status& error);
 // Raises that exception unless the status is OK.
 void Check(const absl::Status& status);
+// Keeps the process from crashing if the interpreter's shutdown ends a daemon thread in Python code
+// that a binding has called. Call it once.
+void CatchThreadExits();
 template <typename T>
 T Check(absl::StatusOr<T> result) {
   Check(result.status());

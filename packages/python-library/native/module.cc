@@ -14,6 +14,7 @@
 NB_MODULE(_core, module) {
   using namespace eventlog::python;
   nb::set_leak_warnings(false);  // daemon threads and forked children never free their objects
+  CatchThreadExits();
   module.attr("VERSION") = EVENTLOG_VERSION;
   BindProcess(module);
   BindRecords(module);
