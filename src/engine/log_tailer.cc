@@ -62,6 +62,16 @@ absl::Status LogTailer::RunMaintenance() {
 
 absl::Status LogTailer::Refresh() {
   const TopicManager::Guard no_topic_change(log_.topic_manager);
+  // The writer may delete the records of an internal topic while they are being read. It has then
+  // made a newer checkpoint, which has their state.
+  for (int attempt = 0; attempt < kMaxReadAttempts; ++attempt) {
+    absl::Status refreshed = RefreshOnce(no_topic_change);
+    if (ReasonOf(refreshed) != ErrorReason::kBelowLogStart) return refreshed;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogTailer::RefreshOnce(const TopicManager::Guard& no_topic_change) {
   EVENTLOG_RETURN_IF_ERROR(partitions_->Refresh());
   EVENTLOG_RETURN_IF_ERROR(AdoptCatalog(no_topic_change));
   if (auto checkpoint = partitions_->TakeNewCheckpoint(); checkpoint.has_value()) {
@@ -74,8 +84,7 @@ absl::Status LogTailer::Refresh() {
         EVENTLOG_RETURN_IF_ERROR(each->Load(&*checkpoint, &is_ahead));
     }
   }
-  const absl::Status caught_up = CatchUp(log_.checkpointed);
-  return ReasonOf(caught_up) == ErrorReason::kBelowLogStart ? absl::OkStatus() : caught_up;
+  return CatchUp(log_.checkpointed);
 }
 
 absl::Status LogTailer::RefreshTopics() {

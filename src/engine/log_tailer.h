@@ -59,6 +59,7 @@ class LogTailer final : public Tailer {
   LogTailer(const TailerEnvironment& environment, std::unique_ptr<PartitionTailer> partitions);
   bool has_background_thread() const { return *log_.options->background_thread; }
   void TailWriter();
+  absl::Status RefreshOnce(const TopicManager::Guard& no_topic_change);
   absl::Status AdoptCatalog(const TopicManager::Guard& no_topic_change);
 
   const TailerEnvironment log_;

@@ -121,6 +121,8 @@ absl::Status PartitionTailer::RefreshOnce(const Key& first, const Key& last) {
   for (auto next = followed_.lower_bound(first); next != followed_.end() && next->first <= last;) {
     const auto entry = next++;
     if (IsCurrent(entry->first, entry->second)) continue;
+    // A caller that names a topic needs its current end, even if a notification is still pending.
+    if (first.first == last.first) entry->second.files_changed = true;
     if (!Refresh(&entry->second).ok()) followed_.erase(entry);
   }
   return absl::OkStatus();
