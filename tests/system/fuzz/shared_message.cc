@@ -55,7 +55,11 @@ class FuzzedOwner {
     guest.Take(std::move(report));
     jobs.Dispatch(absl::ZeroDuration());
     guest.TakeNotification();
-    guest.TakeJobs({.consumer = 1, .number = 1});
+    internal::ShareConsumerState* const worker = guest.FindWorker(1);
+    if (worker == nullptr) return;
+    ConsumerRecords records;
+    const absl::Status polled = worker->PollOnce(&records, internal::DeadLetters::kWrite);
+    guest.DeliverJobs({.consumer = 1, .number = 1}, polled, records);
   }
 
  private:

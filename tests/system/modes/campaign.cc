@@ -57,7 +57,8 @@ absl::Status Supervisor::Run() {
   EVENTLOG_RETURN_IF_ERROR(AwaitProgress());
   for (const Fault fault : plan_.faults) {
     history_ += fmt::format(", {}", kFaultNames[static_cast<std::size_t>(fault)]);
-    EVENTLOG_RETURN_IF_ERROR(RunFor(0, 60));
+    ++facts_->round;
+    EVENTLOG_RETURN_IF_ERROR(RunFor(20, 80));
     EVENTLOG_RETURN_IF_ERROR(Inject(fault));
     EVENTLOG_RETURN_IF_ERROR(AwaitProgress());
     Count(fault);

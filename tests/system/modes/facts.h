@@ -87,7 +87,7 @@ struct TargetFacts {
 };
 
 struct Facts {
-  std::atomic<int64_t> round;  // increases after each fault
+  std::atomic<int64_t> round;  // increases before and after each fault
   std::atomic<int64_t> restores;
   std::atomic<int64_t> clock_offset_seconds;
   std::atomic<bool> has_violation;

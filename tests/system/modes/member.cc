@@ -50,9 +50,9 @@ class WorkloadRunner {
     for (absl::Status opened; !(opened = workload_->Open()).ok(); absl::SleepFor(kBackoff)) {
       report_.last_error.Set(opened.ToString());
     }
-    while (!this_member->must_close) {
+    for (Pacer pacer(&facts_); !this_member->must_close;) {
       const bool has_changed = Step();
-      absl::SleepFor(has_changed ? absl::Microseconds(rng_.Below(10'000)) : kBackoff);
+      pacer.Pause(has_changed ? absl::Microseconds(rng_.Below(10'000)) : kBackoff);
     }
   }
 

@@ -13,7 +13,8 @@ struct Rows {
   const char* last;
 };
 constexpr Rows kCore = {"Append and poll", "Metrics"};
-constexpr Rows kComponents = {"Backup", "Outbox"};
+constexpr Rows kBackups = {"Backup", "Continuous backup"};
+constexpr Rows kComponents = {"Event store", "Outbox"};
 constexpr Rows kKafka = {"Kafka mirror", "Kafka share groups"};
 
 std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
@@ -26,7 +27,7 @@ std::string Run(Deployment deployment, Rows rows, uint64_t seed) {
 
 TEST_CASE("the sample has every feature") {
   std::vector<std::size_t> features;
-  for (const Rows& rows : {kCore, kComponents, kKafka}) {
+  for (const Rows& rows : {kCore, kBackups, kComponents, kKafka}) {
     const Plan plan = Plan::WithAllFaults(Deployment::kMemory, rows.first, rows.last, 1, "");
     features.insert(features.end(), plan.features.begin(), plan.features.end());
   }
@@ -42,6 +43,12 @@ TEST_CASE("the core works on disk and after a restore") {
 TEST_CASE("the core works in a shared log") { CHECK(Run(Deployment::kShared, kCore, 3) == ""); }
 
 TEST_CASE("the core works in replicas") { CHECK(Run(Deployment::kReplicated, kCore, 4) == ""); }
+
+TEST_CASE("backups work or are rejected in every deployment") {
+  const Deployment deployment = GENERATE(Deployment::kMemory, Deployment::kDisk,
+                                         Deployment::kShared, Deployment::kReplicated);
+  CHECK(Run(deployment, kBackups, 13) == "");
+}
 
 TEST_CASE("the components work in a memory log") {
   CHECK(Run(Deployment::kMemory, kComponents, 5) == "");

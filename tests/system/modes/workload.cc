@@ -1,10 +1,24 @@
 #include "system/modes/workload.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "absl/time/clock.h"
 #include "base/assert.h"
 #include "base/error.h"
 #include "fmt/format.h"
 
 namespace eventlog::test::modes {
+
+void Pacer::Pause(absl::Duration pause) {
+  absl::SleepFor(pause);
+  // The pauses grow from the 40th step on, up to 200 ms.
+  for (int64_t left = std::min<int64_t>(++steps_ - 40, 40); left > 0 && facts_.round == round_;
+       --left) {
+    absl::SleepFor(absl::Milliseconds(5));
+  }
+  if (const int64_t round = facts_.round; std::exchange(round_, round) != round) steps_ = 0;
+}
 
 bool Workload::is_current() const {
   return member_.plan().deployment != Deployment::kReplicated && member_.mode() != Mode::kReadOnly;

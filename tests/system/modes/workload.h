@@ -17,6 +17,21 @@
 
 namespace eventlog::test::modes {
 
+// Runs a loop at full speed around each fault, and slowly while the run waits for other workloads.
+// Otherwise a busy machine would accumulate data, which makes every check slower still.
+class Pacer {
+ public:
+  explicit Pacer(const Facts* facts) : facts_(*facts) {}
+
+  // Sleeps for `pause`, or longer if the current round has already had many steps.
+  void Pause(absl::Duration pause);
+
+ private:
+  const Facts& facts_;
+  int64_t round_ = 0;
+  int64_t steps_ = 0;  // in this round
+};
+
 class Workload {
  public:
   Workload(MemberLog* member, WorkloadFacts* facts, uint64_t seed)

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "eventlog/connector.h"
 #include "eventlog/kafka_mirror.h"
 #include "eventlog/sqlite_outbox.h"
@@ -29,14 +28,14 @@ absl::Status StatusOf(const ConnectorDescription& described, std::optional<Holde
 // Produces one endless lane.
 class CountingSource final : public SourceTask {
  public:
-  explicit CountingSource(SeriesFacts* facts) : facts_(*facts) {}
+  CountingSource(SeriesFacts* facts, Pacer pacer) : facts_(*facts), pacer_(pacer) {}
 
   absl::Status Start(std::string_view position) override {
     next_.number = position.empty() ? 0 : std::stoll(std::string(position));
     return absl::OkStatus();
   }
   absl::Status Poll(absl::Duration /*timeout*/, SourceRecords* out) override {
-    absl::SleepFor(absl::Milliseconds(3));
+    pacer_.Pause(absl::Milliseconds(3));
     out->records.push_back({.topic = "sourced", .key = next_.key(), .value = next_.value()});
     out->position = std::to_string(++next_.number);
     return absl::OkStatus();
@@ -48,6 +47,7 @@ class CountingSource final : public SourceTask {
 
  private:
   SeriesFacts& facts_;
+  Pacer pacer_;
   Item next_;
 };
 
@@ -64,8 +64,10 @@ class Sources final : public Workload {
     if (!connector_.has_value()) {
       EVENTLOG_RETURN_IF_ERROR(YieldToGuests());
       EVENTLOG_ASSIGN_OR_RETURN(
-          connector_, Connector::Start(log_, std::make_unique<CountingSource>(&facts_.series[0]),
-                                       {.name = "source", .retry_backoff = kRetryBackoff}));
+          connector_,
+          Connector::Start(
+              log_, std::make_unique<CountingSource>(&facts_.series[0], Pacer(&member_.facts())),
+              {.name = "source", .retry_backoff = kRetryBackoff}));
     }
     return StatusOf(connector_->Describe(), &connector_);
   }
@@ -95,7 +97,7 @@ class OffsetSink final : public SinkTask {
     const int64_t first = records.front().offset;
     // After a restore, the target does not know where the group continues.
     const bool has_gap = first > next && (next > 0 || facts_.restores == 0);
-    const int64_t allowed = stores_offsets_ ? 0 : 4 * facts_.round;
+    const int64_t allowed = stores_offsets_ ? 0 : 2 * facts_.round;
     if (has_gap || (first < next && ++target_.repeated_puts > allowed)) {
       return Violation(fmt::format("the sink received offset {} instead of {}", first, next));
     }

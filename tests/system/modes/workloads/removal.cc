@@ -50,7 +50,8 @@ class Retention final : public Workload {
                       .segment_bytes = 64 << 10});
   }
   absl::Status Change() override {
-    return topic_.Append({.value = std::string(kRecordBytes, 'r')}).status();
+    const std::string value(kRecordBytes, 'r');
+    return topic_.AppendAll({{.value = value}, {.value = value}});
   }
   absl::StatusOr<int64_t> Check() override {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t start, CheckRetained(log_, topic_, 0));
