@@ -207,6 +207,7 @@ TEST_CASE("the internal offsets and transaction topics can be fetched by topic i
           "[kafka][as-kafka][not-leader]") {
   AnyBroker broker;
   broker.AwaitCoordinators();
+  broker.InitProducer("creates-the-topic");
   broker.CreateTopic("read");
   OffsetCommitRequest commit;
   commit.group_id = "reader";

@@ -202,7 +202,8 @@ TEST_CASE("maintenance compacts a topic automatically once enough of it is dirty
   CHECK(world.Description().compaction.records_removed > 0);
 }
 
-TEST_CASE("compaction keeps records that are younger than min.compaction.lag.ms", "[scenario]") {
+TEST_CASE("compaction keeps records that are younger than min.compaction.lag.ms",
+          "[scenario][not-leader]") {
   CompactedLog world(AnyWorld(), {{"min.compaction.lag.ms", "3600000"}});
   world.AppendMany(5000, 20);
   world.Pass(absl::Minutes(50));

@@ -75,7 +75,7 @@ TEST_CASE("group members with the uniform assignor share the partitions", "[scen
 }
 
 TEST_CASE("a group cannot have both an exclusive consumer and consumers with the uniform assignor",
-          "[scenario]") {
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   MakeTopic(&log, 2, 0);
@@ -94,7 +94,8 @@ TEST_CASE("a group cannot have both an exclusive consumer and consumers with the
         ErrorReason::kInvalidOption);
 }
 
-TEST_CASE("added partitions are assigned to the members with the fewest partitions", "[scenario]") {
+TEST_CASE("added partitions are assigned to the members with the fewest partitions",
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic topic = MakeTopic(&log, 1, 0);
@@ -137,7 +138,7 @@ std::vector<std::string> ValuesOf(const ConsumerRecords& records) {
 }
 
 TEST_CASE("a pattern subscription tracks the topics that match it",
-          "[scenario][promise:added-partitions]") {
+          "[scenario][promise:added-partitions][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   // Without a group, in an exclusive group, and in a shared group.
@@ -175,7 +176,7 @@ TEST_CASE("a pattern subscription tracks the topics that match it",
 }
 
 TEST_CASE("with the until option, a pattern subscription reads only topics that already exist",
-          "[scenario]") {
+          "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   ConsumerRecords records;
@@ -241,7 +242,7 @@ TEST_CASE("a group with kLatest reset loses no records when a new member joins",
 }
 
 TEST_CASE("a group with kLatest reset reads added partitions from their first record",
-          "[scenario][promise:added-partitions]") {
+          "[scenario][promise:added-partitions][not-guest]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   Log log = OpenLog({.directory = "log", .file_system = &files});
@@ -276,7 +277,7 @@ TEST_CASE("a group with kLatest reset reads added partitions from their first re
   }
 }
 
-TEST_CASE("DescribeGroup reports the members and the lag", "[scenario]") {
+TEST_CASE("DescribeGroup reports the members and the lag", "[scenario][not-guest]") {
   Place place(AnyWorld());
   ManualClock clock;
   LogOptions options = place.options();

@@ -468,7 +468,7 @@ TEST_CASE("workers can still accept their jobs after the ShareConsumer is closed
   queue.Close();
 }
 
-TEST_CASE("a queue's ReadyFd is readable when a job is available", "[scenario]") {
+TEST_CASE("a queue's ReadyFd is readable when a job is available", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Log log = OpenLog(place.options());
   const Topic jobs = MakeJobs(&log, 0);

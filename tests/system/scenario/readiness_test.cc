@@ -56,7 +56,7 @@ struct Watched {
   int fd = -1;
 };
 
-TEST_CASE("ReadyFd is readable while Poll has records to return", "[scenario]") {
+TEST_CASE("ReadyFd is readable while Poll has records to return", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.topics = {"t"}, .max_poll_records = 2});
   CHECK_FALSE(watched.ready());
@@ -97,7 +97,7 @@ TEST_CASE("ReadyFd reflects records that were appended before it was first calle
   CHECK_FALSE(IsReadable(*lost->ReadyFd()));
 }
 
-TEST_CASE("ReadyFd ignores paused partitions", "[scenario]") {
+TEST_CASE("ReadyFd ignores paused partitions", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   REQUIRE(watched.consumer.Pause({{"t", 1}}).ok());
@@ -129,7 +129,7 @@ TEST_CASE("ReadyFd reflects only the current assignment", "[scenario][not-guest]
   CHECK_FALSE(watched.ready());
 }
 
-TEST_CASE("ReadyFd is not readable for records after the until position", "[scenario]") {
+TEST_CASE("ReadyFd is not readable for records after the until position", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options(), {.topics = {"t"}, .until = OffsetSpec::Latest()});
   watched.Append();
@@ -150,7 +150,7 @@ TEST_CASE("ReadyFd becomes readable when partitions are added", "[scenario][not-
   CHECK(watched.Poll() == 1);
 }
 
-TEST_CASE("ReadyFd remains readable while an error persists", "[scenario]") {
+TEST_CASE("ReadyFd remains readable while an error persists", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   const bool close = GENERATE(true, false);
@@ -165,7 +165,7 @@ TEST_CASE("ReadyFd remains readable while an error persists", "[scenario]") {
   CHECK(ReasonOf(watched.consumer.ReadyFd().status()) == ErrorReason::kClosed);
 }
 
-TEST_CASE("ReadyFd keeps working after Reopen", "[scenario][not-leader]") {
+TEST_CASE("ReadyFd keeps working after Reopen", "[scenario][not-leader][not-guest]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);
   LogOptions options;
@@ -190,7 +190,7 @@ TEST_CASE("ReadyFd keeps working after Reopen", "[scenario][not-leader]") {
   CHECK(watched.Poll() == 1);
 }
 
-TEST_CASE("Poll returns kWokenUp once after any number of Wakeup calls", "[scenario]") {
+TEST_CASE("Poll returns kWokenUp once after any number of Wakeup calls", "[scenario][not-guest]") {
   Place place(AnyWorld());
   Watched watched(place.options());
   watched.Append();
@@ -329,7 +329,7 @@ void AppendInRhythm(const Topic& topic, int count, const std::atomic<int>& seen,
 }
 
 TEST_CASE("an epoll loop on ReadyFd sleeps between records and misses none",
-          "[scenario][promise:wake-ups]") {
+          "[scenario][promise:wake-ups][not-guest]") {
   const World world = AnyWorld();
   Place place(world);
   Log log = OpenLog(place.options());
@@ -361,7 +361,7 @@ TEST_CASE("an epoll loop on ReadyFd sleeps between records and misses none",
   close(epoll_fd);
 }
 
-TEST_CASE("a forked child does not affect the parent's ReadyFd", "[scenario]") {
+TEST_CASE("a forked child does not affect the parent's ReadyFd", "[scenario][not-guest]") {
   Place place(AnyWorld());
   std::optional<Watched> watched(std::in_place, place.options());
   const int wrong = RunInChild([&] {

@@ -578,7 +578,7 @@ int64_t RunRound(World world, absl::Duration time, uint64_t seed) {
 }
 
 TEST_CASE("readers receive the written records or a documented error under any concurrent load",
-          "[stress]") {
+          "[stress][not-leader]") {
   const absl::Duration time = absl::Seconds(FromEnvironment("EVENTLOG_STRESS_SECONDS", 2));
   uint64_t seed = FromEnvironment("EVENTLOG_STRESS_SEED", std::random_device()());
   // Run in rounds to bound memory: every offset is remembered until its log is verified.
