@@ -33,12 +33,12 @@ eventlog_package_test("a shared library that links eventlog exports none of its 
   -DPROJECT=shared_library)
 eventlog_package_test("pkg-config provides all dependencies" pkg_config)
 
-# This test compiles the library again, so make that fast: no optimization, precompiled headers, and
-# the compiler cache if there is one.
-eventlog_package_test("FetchContent works with the host's own Abseil" project
-  -DPROJECT=fetch_content -DCCACHE=${EVENTLOG_CCACHE})
-set_tests_properties("package: FetchContent works with the host's own Abseil" PROPERTIES
-  FIXTURES_REQUIRED "" PROCESSORS 2 TIMEOUT 1800)
+# This test compiles the library again, so it runs only in `./dev systems subproject`.
+set(name "package: FetchContent works with the host's own Abseil")
+add_test(NAME ${name} CONFIGURATIONS systems
+  COMMAND ${CMAKE_COMMAND} ${fixed} -DPROJECT=fetch_content -DCCACHE=${EVENTLOG_CCACHE}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/project.cmake)
+set_tests_properties(${name} PROPERTIES LABELS package TIMEOUT 1800)
 
 # fmt 9 and later can build the library. To test one: -DEVENTLOG_OWN_FMT=<the parent of its fmt/>.
 set(EVENTLOG_OWN_FMT "" CACHE PATH "Headers of another fmt, with which a test builds everything")
