@@ -239,9 +239,11 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
     return absl::UnavailableError("another process opened the log during the read; retry");
   }
   const int64_t sealed_end = stored.sealed().end_offset();
-  WrittenPartition written = {.leader_epoch = metadata_->checkpoint().leader_epoch,
-                              .log_start_offset = stored.log_start_offset(),
-                              .end_offset = stored.end_offset()};
+  // Reads return whole batches, so the end must not lie inside a rewritten segment.
+  WrittenPartition written = {
+      .leader_epoch = metadata_->checkpoint().leader_epoch,
+      .log_start_offset = stored.log_start_offset(),
+      .end_offset = std::max(stored.end_offset(), stored.sealed().rewritten_end_offset())};
   for (const auto& extent : extents) {
     written.segments.push_back({extent.name, extent.end_offset, extent.end_position});
   }

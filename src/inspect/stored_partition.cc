@@ -85,7 +85,6 @@ void StoredPartition::FindEnd(int64_t known_end) {
 int64_t StoredPartition::FindDurableEnd(int64_t known_end) {
   const int64_t sealed_end = sealed_.end_offset();
   int64_t end = tail_->EndFrom(key(), std::max(known_end, sealed_.proven_end_offset()));
-  if (end < sealed_end) end = tail_->EndFrom(key(), std::max(end, sealed_.rewritten_end_offset()));
   // Records that bypassed the journal are known to be durable if a journal frame starts at a higher
   // offset, because the writer syncs them before it writes that frame (R6).
   while (end < sealed_end) {

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "fmt/format.h"
 #include "system/modes/workload.h"
@@ -28,8 +29,10 @@ bool IsTransient(const absl::Status& status, Deployment deployment) {
     case ErrorReason::kNotHeld:
       return deployment == Deployment::kShared || deployment == Deployment::kReplicated;
     case ErrorReason::kNotLeader:
-    case ErrorReason::kTimedOut:
       return deployment == Deployment::kReplicated;
+    case ErrorReason::kTimedOut:  // in a guest, if its records were deleted during a failover
+      return deployment == Deployment::kReplicated ||
+             absl::StrContains(status.message(), "have since been deleted");
     default:
       return absl::IsUnavailable(status);  // an external system, or a Kafka client
   }
