@@ -1,4 +1,4 @@
-// Lets the test suite run an unchanged test on another kind of log (tests/support/permutations.cc).
+// Lets the test suite run an unchanged test on another kind of log (tests/support/permutations).
 // They are set before any log is opened, and never in an application.
 #pragma once
 

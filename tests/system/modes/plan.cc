@@ -49,7 +49,7 @@ Plan WithSizes(Deployment deployment, uint64_t seed, std::string directory, Rng*
                 .durability = OneOf(rng, {Durability::kDisk, Durability::kProcess}),
                 .compression_type = OneOf(rng, {CompressionType::kNone, CompressionType::kLz4}),
                 .segment_bytes = OneOf(rng, {64 << 10, 64 << 10, 64 << 20}),
-                .batch_bytes = OneOf(rng, {1 << 10, 64 << 10})};
+                .batch_bytes = OneOf(rng, {1 << 10, 16 << 10})};
   return plan;
 }
 

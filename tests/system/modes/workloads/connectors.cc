@@ -200,8 +200,9 @@ class Mirrors final : public Workload {
     EVENTLOG_ASSIGN_OR_RETURN(cluster_, Log::Open({.directory = member_.plan().cluster_directory(),
                                                    .open_mode = OpenMode::kReadOnly}));
     // A transaction copies one poll, which may be one batch. With small ones, it would fall behind.
-    EVENTLOG_RETURN_IF_ERROR(OpenTopic(names_[0], &topics_[0], {.batch_bytes = 64 << 10}));
-    return OpenTopic(names_[1], &topics_[1], {.batch_bytes = 64 << 10});
+    const TopicOptions sizes = {.segment_bytes = 1 << 20, .batch_bytes = 64 << 10};
+    EVENTLOG_RETURN_IF_ERROR(OpenTopic(names_[0], &topics_[0], sizes));
+    return OpenTopic(names_[1], &topics_[1], sizes);
   }
   absl::Status Change() override {
     for (const std::size_t i : {0U, 1U}) EVENTLOG_RETURN_IF_ERROR(Feed(&writers_[i], topics_[i]));

@@ -6,7 +6,7 @@
 //   leader   the leader of a replicated log
 //   disk     a log in a temporary directory instead of a memory log
 //
-// A log whose options rule out the permutation is opened as usual. README.md explains how to
+// A log whose options rule out the permutation is opened as usual. tests/README.md explains how to
 // exclude a test.
 #include <stdio.h>
 #include <stdlib.h>
