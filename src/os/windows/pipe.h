@@ -52,7 +52,7 @@ class Pipe final : public Waitable, public std::enable_shared_from_this<Pipe> {
   Pipe(int fd, int listener_fd) : fd_(fd), listener_fd_(listener_fd) {}
   static absl::StatusOr<std::shared_ptr<Pipe>> Adopt(OwnedDescriptor handle, int listener_fd);
   static void CALLBACK OnCompletion(DWORD error, DWORD bytes, OVERLAPPED* overlapped);
-  void Complete(const Operation& operation, DWORD error, DWORD bytes) EVENTLOG_LOCKS(mutex_);
+  void Complete(const Operation& operation, DWORD error, DWORD bytes);
   void OnConnected(decltype(&GetNamedPipeClientProcessId) get_peer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReadAhead() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
