@@ -12,6 +12,7 @@
 #include "engine/call.h"
 #include "engine/topic_state.h"
 #include "multiprocess/protocol/request_traits.h"
+#include "partition/append_wait.h"
 
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
@@ -48,6 +49,11 @@ class AdminRequestVisitor {
   absl::Status operator()(const DeleteRecords& request) {
     EVENTLOG_ASSIGN_OR_RETURN(const Topic topic, HandleOf(request.topic));
     const EventQueue::Tap tap(&response_->events);
+    absl::Status deleted = topic.DeleteRecords(request.partition, request.offset);
+    if (ReasonOf(deleted) != ErrorReason::kBeyondHighWatermark) return deleted;
+    // A guest can see a record shortly before this process has advanced the high watermark.
+    EVENTLOG_RETURN_IF_ERROR(AwaitPendingAppends(
+        engine_->storage().journal(), HandleAccess::State(topic)->partition(request.partition)));
     return topic.DeleteRecords(request.partition, request.offset);
   }
   absl::Status operator()(const CompactTopic& request) {
