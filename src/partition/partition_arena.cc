@@ -9,6 +9,14 @@
 
 namespace eventlog::inline v1::internal {
 
+// The whole capacity is reserved in the segment. A chunk as large as the segment would therefore
+// roll it for every batch, however few records the batch has.
+std::size_t Partition::ChunkCapacity(const PartitionConfig& config) {
+  const std::size_t most = std::clamp(static_cast<std::size_t>(config.segment_bytes / 4),
+                                      Arena::kSmallChunkBytes, Arena::kLargeChunkBytes);
+  return std::min(static_cast<std::size_t>(config.batch_bytes), most);
+}
+
 std::unique_ptr<ArenaChunk> Partition::BeginChunk(int64_t base_timestamp_ms) {
   ArenaChunkHeader header;
   header.topic_id = name_.topic_id;
@@ -73,7 +81,7 @@ absl::Status Partition::ReserveForChunk() {
   {
     MutexLock lock(&mutex_);
     config = config_;
-    bytes += tail_.bytes() + std::min<int64_t>(config.batch_bytes, Arena::kLargeChunkBytes);
+    bytes += tail_.bytes() + static_cast<int64_t>(ChunkCapacity(config));
     base_offset = tail_.empty() ? ends_.log_end() : tail_.oldest().base_offset();
     if (!tail_.empty()) append_ms = tail_.oldest().append_ms();
   }

@@ -89,6 +89,17 @@ TEST_CASE("full arena batches are written to the segment together", "[partition]
   CHECK(fixture.Read(partition.get()) == Values(static_cast<int>(count), 1000));
 }
 
+TEST_CASE("small arena batches share a segment that is no larger than batch_bytes", "[partition]") {
+  MappedFixture fixture;
+  fixture.config.segment_bytes = fixture.config.batch_bytes;
+  const auto partition = fixture.Make(0, fixture.config);
+  for (int i = 0; i < 20; ++i) {
+    REQUIRE(fixture.Append(partition, Values(1, 10, i)).ok());
+    REQUIRE(partition->SealAll().ok());
+  }
+  CHECK(partition->segments().size() == 1);
+}
+
 TEST_CASE("a record too large for an arena chunk uses the journal and stays in order",
           "[partition]") {
   MappedFixture fixture;
