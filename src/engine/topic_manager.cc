@@ -397,6 +397,7 @@ void TopicManager::AdoptRemoval(TopicState* topic) const {
   log_.topics->Remove(*topic);
   // The files are not removed, because they belong to the writer.
   for (const auto& partition : topic->partitions()) partition->Delete().IgnoreError();
+  if (log_.role->is_guest()) log_.sender->ScheduleAll();  // fails the records that still linger
 }
 
 absl::Status TopicManager::AdoptTopics(const std::vector<CatalogTopic>& topics, OnTopic on_topic) {

@@ -25,6 +25,7 @@
 #include "engine/recovery.h"
 #include "engine/replicator.h"
 #include "engine/role.h"
+#include "engine/sender.h"
 #include "engine/unpublished_topics.h"
 #include "group/share_groups.h"
 
@@ -46,6 +47,7 @@ struct TopicEnvironment {
   BackgroundTasks* tasks = nullptr;
   Eraser* eraser = nullptr;
   Compactor* compactor = nullptr;
+  Sender* sender = nullptr;
   // Creates the state of a topic, without partitions.
   std::function<std::shared_ptr<TopicState>(const CatalogTopic&)> new_topic = {};
 };

@@ -537,7 +537,7 @@ TEST_CASE("a poisoned log fails all pending sends, and Producer works again afte
   CHECK(values[static_cast<std::size_t>(slow.results.placed().back().offset)] == "after");
 }
 
-TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scenario][not-guest]") {
+TEST_CASE("deleting a topic fails its pending sends with kUnknownTopic", "[scenario]") {
   Place place(GENERATE(World::kMemoryFileSystem, World::kDirectory));
   Log log = OpenLog(place.options());
   auto topic = log.OpenTopic("t", {.linger = absl::Hours(1)});
