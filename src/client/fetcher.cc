@@ -88,7 +88,12 @@ absl::StatusOr<bool> PartitionFetcher::Fetch(const FetchLimits& limits,
   const int64_t no_end = std::numeric_limits<int64_t>::max();
   const bool only_committed = isolation_level_ == IsolationLevel::kReadCommitted;
   const int64_t until = std::min(until_.value_or(no_end), only_committed ? visible_end() : no_end);
-  // Deliver the buffered batches first, because reading may block or fail.
+  // Deliver the buffered batches first, because reading may block or fail. They must not outlive a
+  // deletion or an erasure of their records.
+  if (*position_ < partition()->log_start_offset() ||
+      rewrite_version_ != partition()->rewrite_version()) {
+    DropBatches();
+  }
   if (batches_.empty()) EVENTLOG_RETURN_IF_ERROR(FillBatches(limits.fetch_bytes));
   const int64_t before = *position_;
   FetchLimits left = limits;
@@ -138,6 +143,7 @@ void PartitionFetcher::Forget() {
 
 absl::Status PartitionFetcher::FillBatches(int64_t max_bytes) {
   const int64_t bytes = std::min(fetch_bytes_, max_bytes);
+  rewrite_version_ = partition()->rewrite_version();
   for (;;) {
     EVENTLOG_RETURN_IF_ERROR(partition()->Read(*position_, bytes, &cursor_, &batches_));
     // Another thread may have published a newer epoch since CheckPosition. If its records were

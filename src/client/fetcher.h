@@ -101,6 +101,7 @@ class PartitionFetcher : public PartitionOffsets {
   FetchCursor cursor_;
   int64_t fetch_bytes_ = kFirstFetchBytes;  // size of the next read
   std::vector<StoredBatch> batches_;        // read but not fully delivered
+  uint64_t rewrite_version_ = 0;            // of the partition, before batches_ were read
   std::size_t current_ = 0;                 // the first batch with undelivered records
   // The encoded records of the current batch that are not delivered yet. Exception: if the batch
   // comes with already decoded views (StoredBatch::views), this covers the whole batch until its

@@ -221,5 +221,21 @@ TEST_CASE("a guest does not return records that Compact has removed", "[shared]"
   }
 }
 
+TEST_CASE("a guest's consumer that lags does not return records that Compact has removed",
+          "[shared]") {
+  const SharedLogDir place;
+  Log owner = place.Open();
+  Log guest = place.Open();
+  const Topic topic = Must(owner.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
+  Must(topic.AppendAll(std::vector<ProducerRecord>(10, {.key = "k", .value = "old"})));
+  Must(topic.Append({.key = "k", .value = "new"}));
+  Consumer consumer = Must(guest.NewConsumer({.topics = {"t"}, .max_poll_records = 1}));
+  ConsumerRecords records;
+  Must(consumer.Poll(absl::ZeroDuration(), &records));
+  Must(topic.Compact());
+  Must(consumer.Poll(kLong, &records));
+  CHECK(ValuesOf(records) == Values{"new"});
+}
+
 }  // namespace
 }  // namespace eventlog::test

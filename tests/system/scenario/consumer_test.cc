@@ -56,6 +56,31 @@ std::vector<int64_t> PollToTheEnd(Consumer* consumer) {
 using Offsets = std::vector<int64_t>;
 using ByPartition = std::map<int32_t, Offsets>;
 
+TEST_CASE("a Poll returns the recent records of many small batches", "[scenario][not-tiny]") {
+  Place place(AnyWorld());
+  Log log = OpenLog(place.options());
+  const Durability durability = GENERATE(Durability::kDisk, Durability::kProcess);
+  const Topic topic = *log.OpenTopic("t", {.durability = durability, .batch_bytes = 1 << 10});
+  Consumer consumer = *log.NewConsumer({.topics = {"t"}});
+  Fill(topic, 30);
+  const std::size_t from_segment = PollNow(&consumer)[0].size();  // the rest is still in memory
+  CHECK(from_segment + PollNow(&consumer)[0].size() == 30);
+}
+
+TEST_CASE("a consumer does not return removed records from a batch that it has begun",
+          "[scenario]") {
+  Place place(AnyWorld());
+  Log log = OpenLog(place.options());
+  const bool compacts = GENERATE(false, true);
+  const Topic topic = *log.OpenTopic(
+      "t", {.cleanup_policy = compacts ? CleanupPolicy::kCompact : CleanupPolicy::kDelete});
+  REQUIRE(topic.AppendAll(std::vector<ProducerRecord>(5, {.key = "k", .value = "v"})).ok());
+  Consumer consumer = *log.NewConsumer({.topics = {"t"}, .max_poll_records = 1});
+  CHECK(PollNow(&consumer)[0] == Offsets{0});
+  REQUIRE((compacts ? topic.Compact() : topic.DeleteRecords(0, 4)).ok());
+  CHECK(PollToTheEnd(&consumer) == Offsets{4});
+}
+
 TEST_CASE("Poll skips a paused partition and reports caught_up despite its unread records",
           "[scenario]") {
   Place place(AnyWorld());
