@@ -214,16 +214,13 @@ void ConsumerRegistry::Refuse(Registration* consumer, const absl::Status& why) {
 
 void ConsumerRegistry::NoteMissedFailover() {
   MutexLock lock(&mutex_);
-  ExpireExclusiveMembers();
+  ExpireMembers();
 }
 
-void ConsumerRegistry::ExpireExclusiveMembers() {
+void ConsumerRegistry::ExpireMembers() {
   for (const auto& [id, consumer] : consumers_) {
     const std::optional<MemberState>& member = consumer->state_.member;
-    if (consumer->state_.is_new || !member.has_value() ||
-        member->assignor != Assignor::kExclusive) {
-      continue;
-    }
+    if (consumer->state_.is_new || !member.has_value()) continue;
     Refuse(consumer, MakeError(ErrorReason::kGroupActive,
                                "the consumer has lost group " + member->group +
                                    ", because this process missed an owner failover"));
@@ -244,11 +241,10 @@ void ConsumerRegistry::Leave() {
 void ConsumerRegistry::BecomeOwner(bool keeps_partitions) {
   MutexLock lock(&mutex_);
   presence_.reset();
-  if (!keeps_partitions) ExpireExclusiveMembers();
+  if (!keeps_partitions) ExpireMembers();
   for (const auto& [id, consumer] : consumers_) {
     if (consumer->state_.is_new)
       Refuse(consumer, absl::UnavailableError("this process became the owner during the call"));
-    if (consumer->member_ != nullptr && !keeps_partitions) consumer->member_->LoseAll();
   }
   jobs_.ClaimIn(engine_);
   confirmed_.NotifyAll();

@@ -91,8 +91,8 @@ class ConsumerRegistry {
   // Applies a notification from the owner. `looked` is the result of loading the committed offsets
   // that its assignment changes depend on. If it is an error, the affected consumers fail with it.
   void Apply(const Notification& notification, const absl::Status& looked);
-  // Called when this guest has missed a failover. Its exclusive consumers lose their groups,
-  // because other consumers may have had them in the meantime.
+  // Called when this guest has missed a failover. Its consumers lose their groups, because other
+  // consumers may have had their partitions in the meantime. They rejoin with new member IDs.
   void NoteMissedFailover();
   void EndSession();
   // Called when the log closes, so that a new owner does not wait for this guest.
@@ -109,7 +109,7 @@ class ConsumerRegistry {
   // Asks the monitor thread to send the pending changes, and waits briefly for the owner to confirm
   // them. Does not wait for an owner that is known to be unresponsive.
   void AwaitReported() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void ExpireExclusiveMembers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ExpireMembers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Refuse(Registration* consumer, const absl::Status& why)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status AwaitConfirmed(const Registration& consumer) EVENTLOG_LOCKS(mutex_);

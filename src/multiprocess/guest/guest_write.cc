@@ -35,7 +35,7 @@ void GuestWrite::SetRecord(std::size_t index, const TopicState& topic, ProducerR
 
 absl::Status GuestWrite::PrepareFor(Revision revision, const Fences& fences) {
   auto& write = std::get<WriteElements>(request_);
-  for (const ConsumerGroupMetadata& member : members_) {
+  for (const ConsumerGroupMetadata& member : fencing_.members) {
     EVENTLOG_RETURN_IF_ERROR(fences.CheckNotRevoked(member));
   }
   for (std::size_t i = 0; i < size_; ++i) {
@@ -44,8 +44,9 @@ absl::Status GuestWrite::PrepareFor(Revision revision, const Fences& fences) {
     const absl::Status allowed = fences.CheckNotRevoked(commit->group);
     if (!allowed.ok()) return WithFailedIndex(allowed, i);
   }
-  write.members.reset();
-  if (!members_.empty() && revision >= Revision::kFencing) write.members.emplace(members_);
+  write.fencing.reset();
+  const bool has_checks = !fencing_.members.empty() || !fencing_.topics.empty();
+  if (has_checks && revision >= Revision::kFencing) write.fencing.emplace(fencing_);
   return absl::OkStatus();
 }
 

@@ -30,7 +30,7 @@ class GuestWrite {
   void SetRecord(std::size_t index, const TopicState& topic, ProducerRecord record,
                  int32_t partition);
 
-  void SetMembers(std::vector<ConsumerGroupMetadata> members) { members_ = std::move(members); }
+  void SetFencing(WriteElements::Fencing fencing) { fencing_ = std::move(fencing); }
 
   // Fails like Fences::CheckNotRevoked. Omits the checks that the owner does not support.
   absl::Status PrepareFor(Revision revision, const Fences& fences);
@@ -41,7 +41,7 @@ class GuestWrite {
  private:
   const std::size_t size_;
   Request request_;
-  std::vector<ConsumerGroupMetadata> members_;
+  WriteElements::Fencing fencing_;
   // For each version check that follows the caller's elements, the index of its record.
   std::vector<std::size_t> checked_records_;
 };

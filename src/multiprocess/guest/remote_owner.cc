@@ -227,8 +227,11 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
     if (!refused.ok()) return WithFailedIndex(refused, entry.element);
     write.SetRecord(entry.element, *entry.topic, record, entry.topic->Route(record));
   }
+  WriteElements::Fencing fencing = {batch.members()};
   for (const auto& entry : batch.commits()) {
     write.Set(entry.element, WriteElements::Commit{entry.group, entry.offset});
+    const int32_t topic_id = engine_->memberships()->TopicReadBy(entry.group, entry.offset.topic);
+    if (topic_id != 0) fencing.topics.push_back({entry.offset.topic, topic_id});
   }
   for (const auto& entry : batch.versions()) {
     const absl::Status refused = engine_->topics().CheckContains(entry.topic.get());
@@ -245,7 +248,7 @@ absl::StatusOr<GuestWrite> RemoteOwner::ElementsOf(const WriteBatchState& batch)
     write.Set(managed->element,
               WriteElements::Managed{RefOfTopic(*managed->topic), managed->condition});
   }
-  write.SetMembers(batch.members());
+  write.SetFencing(std::move(fencing));
   return write;
 }
 
@@ -259,7 +262,7 @@ absl::Status RemoteOwner::Write(const WriteBatchState& batch,
 absl::Status RemoteOwner::SendWrite(GuestWrite* write, std::vector<RecordMetadata>* metadata,
                                     WaitPolicy wait_policy) {
   constexpr std::size_t kOwnParts = 2;  // for the offset commits and the accepted jobs
-  const auto& [wall_ms, elements, members] = std::get<WriteElements>(write->request());
+  const auto& [wall_ms, elements, fencing] = std::get<WriteElements>(write->request());
   std::map<std::pair<int32_t, int32_t>, int64_t> next_offsets;  // by topic id and partition
   for (const WriteElements::Element& element : elements) {
     const auto* const record = std::get_if<WriteElements::Record>(&element);

@@ -83,7 +83,8 @@ auto FieldsOf(Wire, WriteElements::Commit& m) { return std::tie(m.group, m.offse
 auto FieldsOf(Wire, WriteElements::Version& m) { return std::tie(m.topic, m.key, m.version); }
 auto FieldsOf(Wire, ManagedCondition& m) { return std::tie(m.from, m.selectors); }
 auto FieldsOf(Wire, WriteElements::Managed& m) { return std::tie(m.topic, m.condition); }
-auto FieldsOf(Wire, WriteElements& m) { return std::tie(m.wall_ms, m.elements, m.members); }
+auto FieldsOf(Wire, WriteElements::Fencing& m) { return std::tie(m.members, m.topics); }
+auto FieldsOf(Wire, WriteElements& m) { return std::tie(m.wall_ms, m.elements, m.fencing); }
 auto FieldsOf(Wire, CountStored& m) { return std::tie(m.parts); }
 auto FieldsOf(Wire, OpenTopic& m) { return std::tie(m.name, m.options, m.must_be_new, m.uuid); }
 auto FieldsOf(Wire, AlterTopic& m) { return std::tie(m.topic, m.options); }

@@ -201,10 +201,14 @@ struct WriteElements {
     TopicRef topic = {};
     ManagedCondition condition = {};
   };
+  struct Fencing {
+    std::vector<ConsumerGroupMetadata> members = {};  // WriteBatch::ExpectMembership
+    std::vector<TopicRef> topics = {};                // must exist; see Memberships::TopicReadBy
+  };
   using Element = std::variant<Record, Commit, Version, JobRef, Managed>;
   int64_t wall_ms = 0;
   std::vector<Element> elements = {};
-  Extension<std::vector<ConsumerGroupMetadata>> members = {};  // WriteBatch::ExpectMembership
+  Extension<Fencing> fencing = {};
 };
 
 struct CountStored {

@@ -11,6 +11,7 @@ namespace {
 
 const ConsumerOptions kSubscribed = {.group = "g", .topics = {"in"}};
 const ConsumerOptions kAssigned = {.group = "g", .assignment = {{"in", 0}}};
+const ConsumerOptions kUniform = {.group = "g", .topics = {"in"}, .assignor = Assignor::kUniform};
 
 // The write of the exactly-once loop, for the next records.
 WriteBatch PollIntoBatch(Log& log, Consumer& consumer) {
@@ -54,8 +55,7 @@ TEST_CASE("a closed consumer can write only until another joins its group", "[sh
 TEST_CASE("ExpectMembership rejects the write of a member that has left its group", "[shared]") {
   TwoProcesses two;
   Put(two.log, "a");
-  Consumer member =
-      Must(two.log.NewConsumer({.group = "g", .topics = {"in"}, .assignor = Assignor::kUniform}));
+  Consumer member = Must(two.log.NewConsumer(kUniform));
   two.FailOverIfSuccessor();
   WriteBatch batch;
   batch.Append(Must(two.log.OpenTopic("out")), {.value = "v"});
@@ -133,6 +133,41 @@ TEST_CASE("a consumer that missed a failover rejoins at the committed offset", "
   CheckError(two.guest.Write(stale), ErrorReason::kGroupActive);
   CheckError(two.owner.NewConsumer(options).status(), ErrorReason::kGroupActive);
   CHECK(ReadTopic(&two.guest, "out") == Values{"a", "b"});
+}
+
+TEST_CASE("a member that missed a failover does not regain its partitions in the next one",
+          "[shared]") {
+  LateGuest two;
+  Put(two.guest, "a");
+  Consumer member = Must(two.guest.NewConsumer(kUniform));
+  const WriteBatch stale = PollIntoBatch(two.guest, member);
+  two.MissFailover([](Log& log) {
+    Consumer other = Must(log.NewConsumer(kUniform));
+    Must(log.Write(PollIntoBatch(log, other)));
+  });
+  CheckError(two.guest.Write(stale), ErrorReason::kGroupActive);
+  Must(two.owner.Close());
+  two.owner = two.place.Open();
+  Put(two.guest, "b");
+  CheckError(two.guest.Write(stale), ErrorReason::kGroupActive);
+  Must(two.guest.Write(PollIntoBatch(two.guest, member)));
+  CheckError(two.guest.Write(stale), ErrorReason::kGroupActive);
+  CHECK(ReadTopic(&two.guest, "out") == Values{"a", "b"});
+}
+
+TEST_CASE("an offset in a deleted topic is not committed to its successor", "[shared]") {
+  TwoProcesses two;
+  Put(two.log, "old");
+  Consumer consumer = Must(two.log.NewConsumer(GENERATE(kSubscribed, kAssigned)));
+  const WriteBatch batch = PollIntoBatch(two.log, consumer);
+  two.FailOverIfSuccessor();
+  Must(two.other.DeleteTopic("in"));
+  CheckError(two.log.Write(batch), ErrorReason::kUnknownTopic);
+  Put(two.other, "new");
+  CheckError(two.log.Write(batch), ErrorReason::kUnknownTopic);
+  const TopicPartitionOffset offset = {"in", 0, 1};
+  CheckError(consumer.Commit({&offset, 1}), ErrorReason::kUnknownTopic);
+  CHECK(Must(two.other.CommittedOffsets("g")).empty());
 }
 
 TEST_CASE("a consumer that was replaced during a failover stops until Rejoin succeeds",

@@ -23,27 +23,27 @@ void AddSharedSeeds(std::map<std::string, Corpus>* corpora) {
       1000,
       {WriteElements::Record{topic, record}, WriteElements::Commit{{"g"}, offset},
        WriteElements::Version{topic, "k", 0}, job}};
-  for (const Request& request : std::vector<Request>{
-           AppendRecords{1000, {{topic, 0, {record, record}}}},
-           write,
-           CountStored{{{0, 1, 0, topic.id, 0}}},
-           OpenTopic{"u", {.partitions = 2}},
-           AlterTopic{topic, {.retention = absl::Hours(1)}},
-           DeleteTopic{topic},
-           DeleteRecords{topic, 0, 1},
-           CompactTopic{topic},
-           AlterOffsets{"g", {offset}},
-           DeleteGroup{"g"},
-           DescribeGroup{"g"},
-           RunMaintenance{absl::Seconds(1)},
-           ReleaseJob{job},
-           RejectJob{job, "dead", "why"},
-           GiveBackJob{job},
-           ListJobs{topic, {"w", 0, 0, 10, 10}},
-           CancelJobs{"w", topic, 0, {{0, "id"}}},
-           EraseRecords{topic, {0}},
-           WriteElements{1000, {WriteElements::Managed{topic, {0, {{1, 2}}}}}},
-           WriteElements{1000, {}, std::vector<ConsumerGroupMetadata>{{"g", 1}}}}) {
+  for (const Request& request :
+       std::vector<Request>{AppendRecords{1000, {{topic, 0, {record, record}}}},
+                            write,
+                            CountStored{{{0, 1, 0, topic.id, 0}}},
+                            OpenTopic{"u", {.partitions = 2}},
+                            AlterTopic{topic, {.retention = absl::Hours(1)}},
+                            DeleteTopic{topic},
+                            DeleteRecords{topic, 0, 1},
+                            CompactTopic{topic},
+                            AlterOffsets{"g", {offset}},
+                            DeleteGroup{"g"},
+                            DescribeGroup{"g"},
+                            RunMaintenance{absl::Seconds(1)},
+                            ReleaseJob{job},
+                            RejectJob{job, "dead", "why"},
+                            GiveBackJob{job},
+                            ListJobs{topic, {"w", 0, 0, 10, 10}},
+                            CancelJobs{"w", topic, 0, {{0, "id"}}},
+                            EraseRecords{topic, {0}},
+                            WriteElements{1000, {WriteElements::Managed{topic, {0, {{1, 2}}}}}},
+                            WriteElements{1000, {}, WriteElements::Fencing{{{"g", 1}}, {topic}}}}) {
     add(0, request);
   }
   const std::vector<RegistrationState> consumers = {

@@ -29,6 +29,9 @@ class ConsumerGroups final : public Workload {
                                                              .max_poll_records = 16,
                                                              .assignor = member_.plan().assignor}));
     }
+    if (fenced_.has_value() && log_.Write(*fenced_).ok()) {
+      return Violation("a write was accepted after it had been fenced");
+    }
     const absl::Status written = Write();
     // A rejected consumer has lost its group and rejoins, or has skipped the polled records.
     if (!written.ok() && ReasonOf(written) != ErrorReason::kGroupActive) {
@@ -47,7 +50,10 @@ class ConsumerGroups final : public Workload {
     if (records_.empty()) return absl::OkStatus();
     WriteBatch batch;
     for (const RecordView& record : records_) batch.Append(output_, record);
-    return log_.Write(batch.CommitOffsets(consumer_->GroupMetadata(), records_.NextOffsets()));
+    batch.CommitOffsets(consumer_->GroupMetadata(), records_.NextOffsets());
+    absl::Status written = log_.Write(batch);
+    if (ReasonOf(written) == ErrorReason::kGroupActive) fenced_ = std::move(batch);
+    return written;
   }
 
   Topic input_;
@@ -56,6 +62,7 @@ class ConsumerGroups final : public Workload {
   SeriesReader reader_{&facts_.series[0], "copier.out"};
   std::optional<Consumer> consumer_;
   ConsumerRecords records_;
+  std::optional<WriteBatch> fenced_;
 };
 
 // Creates the worker on the first call, and polls it.
