@@ -314,7 +314,7 @@ class Log:
 
     def _check_keeps_groups(self) -> None:
         if self._is_read_only:
-            raise Error('a log with mode="read" cannot commit offsets: use Log.read', "READ_ONLY")
+            raise Error('a log with mode="read" has no consumers or queues: read it with Log.read', "READ_ONLY")
 
 
 def open(

@@ -49,7 +49,7 @@ Plan WithSizes(Deployment deployment, uint64_t seed, std::string directory, Rng*
                 .durability = OneOf(rng, {Durability::kDisk, Durability::kProcess}),
                 .compression_type = OneOf(rng, {CompressionType::kNone, CompressionType::kLz4}),
                 .segment_bytes = OneOf(rng, {64 << 10, 64 << 10, 64 << 20}),
-                .batch_bytes = OneOf(rng, {1 << 10, 16 << 10})};
+                .batch_bytes = OneOf(rng, {1 << 10, 64 << 10})};
   return plan;
 }
 
@@ -88,7 +88,9 @@ Plan Plan::FromSeed(uint64_t seed, std::string directory) {
   Shuffle(&rng, &plan.features);
   plan.features.resize(2 + rng.Below(6));
   const std::vector<Fault> faults = FaultsOf(deployment);
+  plan.faults = faults;
   while (plan.faults.size() < 8) plan.faults.push_back(faults[rng.Below(faults.size())]);
+  Shuffle(&rng, &plan.faults);
   return plan;
 }
 

@@ -52,7 +52,7 @@ std::unique_ptr<Workload> NewWorkload(const WorkloadRequest& request) {
   std::unique_ptr<Workload> workload;
   for (const auto make : {NewRecordWorkload, NewGroupWorkload, NewRemovalWorkload,
                           NewBackupWorkload, NewEventStoreWorkload, NewStreamsWorkload,
-                          NewConnectorWorkload, NewKafkaWorkload, NewShareGroupWorkload}) {
+                          NewConnectorWorkload, NewKafkaWorkload, NewKafkaRequestWorkload}) {
     if (workload == nullptr) workload = make(request);
   }
   EVENTLOG_ASSERT(workload != nullptr);  // every row of the table needs a workload

@@ -92,7 +92,7 @@ std::unique_ptr<Workload> NewEventStoreWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewStreamsWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewConnectorWorkload(const WorkloadRequest& request);
 std::unique_ptr<Workload> NewKafkaWorkload(const WorkloadRequest& request);
-std::unique_ptr<Workload> NewShareGroupWorkload(const WorkloadRequest& request);
+std::unique_ptr<Workload> NewKafkaRequestWorkload(const WorkloadRequest& request);
 
 std::unique_ptr<Workload> NewWorkload(const WorkloadRequest& request);
 

@@ -316,8 +316,15 @@ void ShareSessions::OpenTopics(const std::shared_ptr<Waiting>& fetch) {
           AddPartitions(fetch.get());
           return Try(fetch);
         }
+        // librdkafka reports only the errors of partitions to the application.
         ShareFetchResponse failed;
-        failed.error_code = CodeOfChange(status, engine_);
+        for (const auto& topic : fetch->request.topics) {
+          auto& answer = failed.topics.emplace_back();
+          answer.topic_id = topic.topic_id;
+          for (const auto& partition : topic.partitions) {
+            answer.partitions.push_back({partition.index, CodeOfChange(status, engine_)});
+          }
+        }
         fetch->exchange.Answer(std::move(failed));
       });
 }

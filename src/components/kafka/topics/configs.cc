@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "kafka/request/follower.h"
 #include "kafka/topics/known_configs.h"
 #include "net/address.h"
 
@@ -272,7 +273,8 @@ Configs::Outcome Configs::ApplyToTopic(const std::string& topic, const std::vect
                                 configs, &options));
   if (status.ok() && !validate_only) status = engine_->topic_manager()->AlterTopic(topic, options);
   const bool is_invalid = absl::IsInvalidArgument(status);
-  return {is_invalid ? ErrorCode::kInvalidConfig : CodeOf(status), std::string(status.message())};
+  return {is_invalid ? ErrorCode::kInvalidConfig : CodeOfChange(status, engine_),
+          std::string(status.message())};
 }
 
 ListConfigResourcesResponse Configs::List(const ListConfigResourcesRequest& request,

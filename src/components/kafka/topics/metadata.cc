@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kafka/request/follower.h"
+
 namespace eventlog::inline v1::kafka {
 namespace {
 
@@ -52,7 +54,9 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
   if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create) {
     auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
-    found.error_code = CodeOf(created.status());
+    found.error_code = CodeOfChange(created.status(), engine_);
+    // In metadata, producers retry the usual error of a follower until they time out.
+    if (found.error_code == kFollowerError) found.error_code = ErrorCode::kTopicAuthorizationFailed;
     if (created.ok()) found.topic = *std::move(created);
   }
   topic.error_code = found.error_code;

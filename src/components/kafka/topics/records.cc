@@ -356,9 +356,10 @@ DeleteRecordsResponse Records::DeleteRecords(const DeleteRecordsRequest& request
         answer.error_code = ErrorCode::kOffsetOutOfRange;
         continue;
       }
-      answer.error_code = CodeOf(engine_->Mutate([&](auto& mutations) {
+      const absl::Status deleted = engine_->Mutate([&](auto& mutations) {
         return mutations.DeleteRecords(*found.topic, partition.index, before);
-      }));
+      });
+      answer.error_code = CodeOfChange(deleted, engine_);
       answer.low_watermark = of->log_start_offset();
     }
   }

@@ -5,16 +5,15 @@
 #include <set>
 #include <utility>
 
+#include "kafka/request/follower.h"
 #include "kafka/topics/configs.h"
 #include "kafka/topics/topic_configs.h"
 
 namespace eventlog::inline v1::kafka {
 namespace {
 
-// Like CodeOf, but replaces kInvalidRequest with `invalid`, Kafka's specific code for the
-// operation.
-ErrorCode CodeOfChange(const absl::Status& status, ErrorCode invalid) {
-  const ErrorCode code = CodeOf(status);
+// Replaces kInvalidRequest with `invalid`, Kafka's specific code for the operation.
+ErrorCode Specific(ErrorCode code, ErrorCode invalid) {
   return code == ErrorCode::kInvalidRequest ? invalid : code;
 }
 
@@ -93,7 +92,7 @@ CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request
     }
     CreateTopicsResponse::Topic refused;
     refused.name = std::move(answer.name);
-    refused.error_code = CodeOfChange(topic.status(), ErrorCode::kInvalidConfig);
+    refused.error_code = Specific(CodeOfChange(topic.status(), engine_), ErrorCode::kInvalidConfig);
     refused.error_message = MessageOf(topic.status());
     answer = std::move(refused);
   }
@@ -166,7 +165,7 @@ DeleteTopicsResponse::Result TopicAdmin::DeleteTopic(const DeleteTopicsRequest::
   result.name = *found.topic->name();
   result.topic_id = IdOf(*found.topic);
   const absl::Status status = engine_->topic_manager()->DeleteTopic(*found.topic->name());
-  result.error_code = CodeOf(status);
+  result.error_code = CodeOfChange(status, engine_);
   result.error_message = MessageOf(status);
   return result;
 }
@@ -201,7 +200,7 @@ CreatePartitionsResponse::Result TopicAdmin::AddPartitions(
   if (validate_only) return result;
   const absl::Status status =
       engine_->topic_manager()->AlterTopic(wanted.name, {.partitions = wanted.count});
-  result.error_code = CodeOfChange(status, ErrorCode::kInvalidPartitions);
+  result.error_code = Specific(CodeOfChange(status, engine_), ErrorCode::kInvalidPartitions);
   result.error_message = MessageOf(status);
   return result;
 }

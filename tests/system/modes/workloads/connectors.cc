@@ -199,10 +199,8 @@ class Mirrors final : public Workload {
   absl::Status Open() override {
     EVENTLOG_ASSIGN_OR_RETURN(cluster_, Log::Open({.directory = member_.plan().cluster_directory(),
                                                    .open_mode = OpenMode::kReadOnly}));
-    // A transaction copies one poll, which may be one batch. With small ones, it would fall behind.
-    const TopicOptions sizes = {.segment_bytes = 1 << 20, .batch_bytes = 64 << 10};
-    EVENTLOG_RETURN_IF_ERROR(OpenTopic(names_[0], &topics_[0], sizes));
-    return OpenTopic(names_[1], &topics_[1], sizes);
+    EVENTLOG_RETURN_IF_ERROR(OpenTopic(names_[0], &topics_[0]));
+    return OpenTopic(names_[1], &topics_[1]);
   }
   absl::Status Change() override {
     for (const std::size_t i : {0U, 1U}) EVENTLOG_RETURN_IF_ERROR(Feed(&writers_[i], topics_[i]));

@@ -1,5 +1,5 @@
-// The workload of Kafka share groups. It sends the requests itself, because the librdkafka of
-// Debian has no share consumer.
+// Kafka workloads that send their requests themselves. The librdkafka of Debian has no share
+// consumer, and does not report why it could not create a topic.
 #include <librdkafka/rdkafka.h>
 
 #include <optional>
@@ -8,6 +8,8 @@
 
 #include "components/kafka/connection.h"
 #include "fmt/format.h"
+#include "kafka/protocol/admin_messages.h"
+#include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/share_messages.h"
 #include "system/modes/workload.h"
 
@@ -18,10 +20,46 @@ namespace {
 template <typename Response>
 absl::Status ErrorIn(const Response& response) {
   if (response.error_code == kafka::ErrorCode::kNone) return absl::OkStatus();
-  return absl::UnavailableError(fmt::format(
-      "{}: {}", rd_kafka_err2name(static_cast<rd_kafka_resp_err_t>(response.error_code)),
-      response.error_message.value_or("")));
+  return absl::UnavailableError(
+      fmt::format("{}: in a response",
+                  rd_kafka_err2name(static_cast<rd_kafka_resp_err_t>(response.error_code))));
 }
+
+// Creates a topic as a producer does, and deletes it again.
+class KafkaTopics final : public Workload {
+ public:
+  using Workload::Workload;
+
+  absl::Status Open() override { return absl::OkStatus(); }
+  absl::Status Change() override {
+    EVENTLOG_ASSIGN_OR_RETURN(const std::string address, member_.KafkaAddress());
+    kafka::TestConnection connection(address);
+    const std::string name = fmt::format("kafka.created-{}", rng_.Next());
+    const auto created = connection.TryCall<kafka::MetadataResponse>(
+        kafka::MetadataRequest{.topics = {{{.name = name}}}}, 9);
+    if (!created.has_value()) return absl::UnavailableError("the server has disconnected");
+    EVENTLOG_RETURN_IF_ERROR(ErrorIn(created->topics.at(0)));
+    EVENTLOG_RETURN_IF_ERROR(CheckExists(name, true));
+    const auto deleted = connection.TryCall<kafka::DeleteTopicsResponse>(
+        kafka::DeleteTopicsRequest{.topic_names = {name}}, 4);
+    if (!deleted.has_value()) return absl::UnavailableError("the server has disconnected");
+    EVENTLOG_RETURN_IF_ERROR(ErrorIn(deleted->results.at(0)));
+    ++topics_;
+    return CheckExists(name, false);
+  }
+  absl::StatusOr<int64_t> Check() override { return topics_; }
+
+ private:
+  absl::Status CheckExists(const std::string& name, bool exists) {
+    if (!is_current()) return absl::OkStatus();
+    const absl::Status found = log_.DescribeTopic(name).status();
+    if (!found.ok() && !absl::IsNotFound(found)) return found;
+    if (found.ok() == exists) return absl::OkStatus();
+    return Violation(fmt::format("{} was not {}", name, exists ? "created" : "deleted"));
+  }
+
+  int64_t topics_ = 0;
+};
 
 // An offset below the group's start offset is finished, and must never be delivered again.
 class KafkaShareGroups final : public Workload {
@@ -61,7 +99,8 @@ class KafkaShareGroups final : public Workload {
     request.member_id = "member";
     const std::optional<Response> response = connection_->TryCall<Response>(request, 1);
     if (!response.has_value()) return absl::UnavailableError("the server has disconnected");
-    EVENTLOG_RETURN_IF_ERROR(ErrorIn(*response));
+    // Clients retry an error of the whole response without reporting it, so it matches no cell.
+    if (!ErrorIn(*response).ok()) return absl::UnavailableError("the request has failed");
     return *response;
   }
 
@@ -117,8 +156,10 @@ class KafkaShareGroups final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> NewShareGroupWorkload(const WorkloadRequest& request) {
-  return request.feature == "Kafka share groups" ? request.New<KafkaShareGroups>() : nullptr;
+std::unique_ptr<Workload> NewKafkaRequestWorkload(const WorkloadRequest& request) {
+  if (request.feature == "Kafka topic creation") return request.New<KafkaTopics>();
+  if (request.feature == "Kafka share groups") return request.New<KafkaShareGroups>();
+  return nullptr;
 }
 
 }  // namespace eventlog::test::modes
