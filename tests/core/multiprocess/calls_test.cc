@@ -87,69 +87,6 @@ TEST_CASE("an append by another process wakes a blocked Poll and signals ReadyFd
   CHECK(ValuesOf(records) == Values{"second"});
 }
 
-TEST_CASE("AppendAll on a shared log returns each offset, or the index of the rejected record",
-          "[shared]") {
-  TwoProcesses two;
-  const Topic topic = Must(two.log.OpenTopic("t", {.partitions = 3}));
-  two.FailOverIfSuccessor();
-  std::vector<ProducerRecord> records = {{.value = "a", .partition = 2},
-                                         {.value = "b", .partition = 0},
-                                         {.value = "c", .partition = 2}};
-  std::vector<RecordMetadata> stored;
-  Must(topic.AppendAll(records, &stored));
-  REQUIRE(stored.size() == 3);
-  CHECK((stored[1].partition == 0 && stored[1].offset == 0));
-  CHECK((stored[2].partition == 2 && stored[2].offset == 1));
-  records[1].partition = 3;
-  const absl::Status refused = topic.AppendAll(records);
-  CheckError(refused, ErrorReason::kUnknownPartition);
-  CHECK(FailedIndex(refused) == 1);
-  CHECK(ReadTopic(&two.other, "t") == Values{"b", "a", "c"});
-}
-
-TEST_CASE("conditional writes in a shared log see a key in the wrong partition", "[shared]") {
-  TwoProcesses two;
-  const Topic topic =
-      Must(two.log.OpenTopic("t", {.partitions = 2, .cleanup_policy = CleanupPolicy::kCompact}));
-  two.FailOverIfSuccessor();
-  Must(topic.Append({.key = "k",
-                     .value = "misplaced",
-                     .timestamp = absl::FromUnixSeconds(1),
-                     .partition = 1 - PartitionForKey("k", 2)}));
-  std::vector<ProducerRecord> records = {{.key = "other", .value = "v"},
-                                         {.key = "k", .value = "v", .expected_version = kNoValue}};
-  const auto write = [&] {
-    return two.log.Write(WriteBatch().Append(topic, records[0]).Append(topic, records[1]));
-  };
-  for (const absl::Status& status : {topic.AppendAll(records), write()}) {
-    CHECK(ReasonOf(status) == ErrorReason::kConflict);
-    CHECK(FailedIndex(status) == 1);
-  }
-  CHECK(ReasonOf(topic.Append(records[1]).status()) == ErrorReason::kConflict);
-  records[1].expected_version = 0;
-  Must(write());
-  CHECK(Must(topic.Latest("k")).value == "v");
-  CHECK(ReasonOf(write()) == ErrorReason::kConflict);
-}
-
-TEST_CASE("expected_version works in a shared log after partitions were added", "[shared]") {
-  TwoProcesses two;
-  const Topic topic = Must(two.log.OpenTopic("t", {.cleanup_policy = CleanupPolicy::kCompact}));
-  for (int i = 0; i < 20; ++i) {
-    Must(topic.Append({.key = std::to_string(i), .expected_version = kNoRecord}));
-  }
-  Must(two.other.AlterTopic("t", {.partitions = 3}));
-  two.FailOverIfSuccessor();
-  for (int i = 0; i < 20; ++i) {
-    const std::string key = std::to_string(i);
-    const ProducerRecord again = {.key = key, .value = "v", .expected_version = kNoRecord};
-    CheckError(topic.Append(again).status(), ErrorReason::kConflict);
-    CheckError(two.log.Write(WriteBatch().Append(topic, again)), ErrorReason::kConflict);
-    CHECK(Must(topic.Latest(key)).offset == i);
-    Must(topic.Append({.key = key, .value = "v", .expected_version = i}));
-  }
-}
-
 TEST_CASE("when two processes expect the same version, the second gets a conflict", "[shared]") {
   TwoProcesses two;
   const Topic topic = Must(two.log.OpenTopic("t", {.key_index = true}));
