@@ -1,9 +1,5 @@
 // Tests how commands that modify a log open it.
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <filesystem>
 #include <string>
@@ -14,6 +10,7 @@
 #include "eventlog/log.h"
 #include "support/catch.h"
 #include "support/child_report.h"
+#include "support/deny_system_call.h"
 #include "support/worlds.h"
 
 namespace eventlog::test {
@@ -56,17 +53,6 @@ class RunningCommand {
   int out_[2] = {};
   pid_t pid_ = 0;
 };
-
-// Makes the system call fail with `error` in this process and its children. Irreversible.
-void DenySystemCall(uint32_t number, uint32_t error) {
-  sock_filter filter[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
-                          BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1),
-                          BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | error),
-                          BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
-  const sock_fprog program = {std::size(filter), filter};
-  EVENTLOG_ASSERT(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-                  prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0);
-}
 
 TEST_CASE("an application joins a log that a running consume command opened first", "[cli]") {
   const int signal_number = GENERATE(SIGTERM, SIGKILL);
@@ -116,7 +102,7 @@ TEST_CASE("a command opens the log exclusively if it cannot share it", "[cli]") 
   const TempDir directory;
   const std::string path = directory / "log";
   const std::string printed = ReportOfChild([&] {
-    DenySystemCall(std::get<0>(denied), std::get<1>(denied));
+    EVENTLOG_ASSERT(DenySystemCall(std::get<0>(denied), std::get<1>(denied)));
     const ToolResult produced = RunTool({"produce", path, "t"}, "a\n");
     const ToolResult consumed = RunTool({"consume", path, "t", "--group", "g"});
     return produced.err + consumed.err + consumed.out;
@@ -131,7 +117,7 @@ TEST_CASE("a command that cannot join the owner reports the cause", "[cli]") {
   owner.Write("a\n");
   REQUIRE(owner.ReadLine() == "0 0");
   const std::string printed = ReportOfChild([&] {
-    DenySystemCall(SYS_connect, EACCES);
+    EVENTLOG_ASSERT(DenySystemCall(SYS_connect, EACCES));
     return RunTool({"topic", "delete", path, "t"}).err;
   });
   CHECK_THAT(printed, Catch::Contains("SELinux"));

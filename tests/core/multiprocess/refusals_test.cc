@@ -1,7 +1,5 @@
 // Tests the errors for configurations and environments in which a log cannot be shared.
 #include <fcntl.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -19,6 +17,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "format/file_names.h"
 #include "support/child_report.h"
+#include "support/deny_system_call.h"
 #include "support/no_threads.h"
 
 namespace eventlog::test {
@@ -221,13 +220,7 @@ TEST_CASE("a guest's append above the owner's size limits fails with kRecordTooL
 TEST_CASE("opening a shared log reports a file system that does not support sockets", "[shared]") {
   const SharedLogDir place;
   const std::string report = OpenInChild(place.options(), [] {
-    sock_filter refuse_bind[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
-                                 BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_bind, 0, 1),
-                                 BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EOPNOTSUPP),
-                                 BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
-    const sock_fprog program = {std::size(refuse_bind), refuse_bind};
-    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-    if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) _exit(77);
+    if (!DenySystemCall(SYS_bind, EOPNOTSUPP)) _exit(77);
   });
   if (report == " exited with 77") return;  // seccomp is unavailable in an emulator
   CHECK_THAT(report, Catch::Contains("NOT_ON_THIS_FILE_SYSTEM") &&

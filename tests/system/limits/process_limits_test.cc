@@ -1,4 +1,4 @@
-// RLIMIT_FSIZE, which raises SIGXFSZ, RLIMIT_NOFILE and RLIMIT_NPROC, in a child process.
+// RLIMIT_FSIZE, which raises SIGXFSZ, RLIMIT_NOFILE, RLIMIT_NPROC and seccomp, in a child process.
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -7,6 +7,7 @@
 
 #include "support/catch.h"
 #include "support/child_report.h"
+#include "support/deny_system_call.h"
 #include "support/no_threads.h"
 #include "support/temp_dir.h"
 #include "system/limits/limited_log.h"
@@ -22,6 +23,15 @@ void Limit(__rlimit_resource_t resource, rlim_t soft) {
 }
 
 }  // namespace
+
+TEST_CASE("logs get distinct IDs in a sandbox that forbids getrandom", "[limits]") {
+  CHECK(ReportOfChild([] {
+          EVENTLOG_ASSERT(DenySystemCall(SYS_getrandom, ENOSYS));
+          const auto id = [] { return std::string(Log::Open({.memory = true})->cluster_id()); };
+          const std::string first = id();
+          return first == id() ? first : "";
+        }) == "");
+}
 
 TEST_CASE("RLIMIT_FSIZE behaves like a full disk and never raises a signal",
           "[limits][promise:process-limits]") {
