@@ -239,7 +239,9 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
     return absl::UnavailableError("another process opened the log during the read; retry");
   }
   const int64_t sealed_end = stored.sealed().end_offset();
-  // Reads return whole batches, so the end must not lie inside a rewritten segment.
+  // Reads return whole batches, so the end must not lie inside a rewritten segment, or inside a
+  // batch from the arena that Extents() has found sealed.
+  if (stored.MayBeInArena()) stored.ExtendFromTail();
   WrittenPartition written = {
       .leader_epoch = metadata_->checkpoint().leader_epoch,
       .log_start_offset = stored.log_start_offset(),

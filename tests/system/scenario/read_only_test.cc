@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/child_process.h"
@@ -368,6 +369,36 @@ TEST_CASE("a read-only log creates no files", "[scenario]") {
   CHECK(reader.OpenTopic("t")->Latest("k")->value == "9");
   REQUIRE(reader.Close().ok());
   CHECK(list() == before);
+}
+
+TEST_CASE("a read-only log reads a batch that is sealed while it lists the segments",
+          "[scenario][once]") {
+  const TempDir directory;
+  ManualClock clock;
+  Log writer = OpenLog({.directory = directory.path(), .clock = &clock});
+  const Topic topic =
+      *writer.OpenTopic("t", {.durability = Durability::kProcess, .segment_bytes = 64 << 10});
+  const auto append_and_seal = [&](const std::string& value) {
+    REQUIRE(topic.Append({.value = value}).ok());
+    clock.Advance(absl::Minutes(1));
+    REQUIRE(writer.RunMaintenance().ok());
+  };
+  append_and_seal(std::string(60'000, 'x'));
+  REQUIRE(topic.Append({.value = "a"}).ok());  // in the arena, for the second segment
+  FaultFileSystem files(FileSystem::Posix());
+  bool has_changed = false;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.path.ends_with("00000000.log") && !std::exchange(has_changed, true)) {
+      append_and_seal("b");
+      REQUIRE(topic.DeleteRecords(0, 1).ok());
+    }
+    return absl::OkStatus();
+  });
+  Log reader = OpenLog({.directory = directory.path(),
+                        .open_mode = OpenMode::kReadOnly,
+                        .background_thread = false,
+                        .file_system = &files});
+  CHECK(ReadTopic(&reader, "t") == std::vector<std::string>{"a", "b"});
 }
 
 }  // namespace
