@@ -11,7 +11,7 @@ namespace eventlog::inline v1::internal {
 
 // The whole capacity is reserved in the segment. A chunk as large as the segment would therefore
 // roll it for every batch, however few records the batch has.
-std::size_t Partition::ChunkCapacity(const PartitionConfig& config) {
+std::size_t ChunkCapacity(const PartitionConfig& config) {
   const std::size_t most = std::clamp(static_cast<std::size_t>(config.segment_bytes / 4),
                                       Arena::kSmallChunkBytes, Arena::kLargeChunkBytes);
   return std::min(static_cast<std::size_t>(config.batch_bytes), most);
