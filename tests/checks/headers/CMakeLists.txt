@@ -5,8 +5,8 @@
 find_program(EVENTLOG_GCC g++)
 find_program(EVENTLOG_CLANG NAMES clang++-14 clang++)
 get_target_property(absl_includes absl::status INTERFACE_INCLUDE_DIRECTORIES)
-set(strict -std=c++20 -fsyntax-only -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Wshadow
-    -Werror -I${PROJECT_SOURCE_DIR}/include)
+set(strict -std=c++20 -Wall -Wextra -Wpedantic -Wconversion -Wold-style-cast -Wshadow -Werror
+    -I${PROJECT_SOURCE_DIR}/include)
 foreach(directory IN LISTS absl_includes)
   if(directory AND NOT directory STREQUAL "/usr/include")
     list(APPEND strict -isystem ${directory})
@@ -42,34 +42,44 @@ function(eventlog_compile_test name)
   set_tests_properties("client: ${name}" PROPERTIES LABELS client TIMEOUT 300)
 endfunction()
 
+file(CONFIGURE OUTPUT empty.cc CONTENT "")
 foreach(compiler EVENTLOG_GCC EVENTLOG_CLANG)
   if(NOT ${compiler})
     continue()
   endif()
   string(REPLACE EVENTLOG_ "" short ${compiler})
+  # ccache remembers the programs that compile. The others share a precompiled header.
+  set(check ${CMAKE_CXX_COMPILER_LAUNCHER} ${${compiler}} ${strict} -fsyntax-only)
+  set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/${short}.h)
+  file(CONFIGURE OUTPUT ${precompiled} CONTENT "#include \"eventlog/eventlog.h\"\n")
+  set(name "eventlog/eventlog.h can be precompiled with ${short}")
+  eventlog_compile_test(${name}
+    ${${compiler}} ${strict} -x c++-header ${precompiled} -o ${precompiled}.gch)
+  set_tests_properties("client: ${name}" PROPERTIES FIXTURES_SETUP precompiled_${short})
+
   foreach(header IN LISTS headers)
     eventlog_compile_test("${header} compiles alone with ${short}"
-      ${${compiler}} ${strict} -include ${header} -x c++ /dev/null)
+      ${check} -include ${header} empty.cc)
   endforeach()
   eventlog_compile_test("the headers compile without exceptions with ${short}"
-    ${${compiler}} ${strict} -fno-exceptions -fno-rtti -include eventlog/eventlog.h
-            -x c++ /dev/null)
+    ${check} -fno-exceptions -fno-rtti -include eventlog/eventlog.h empty.cc)
 
   foreach(program IN LISTS programs internal_programs)
     get_filename_component(program_name ${program} NAME_WE)
     file(STRINGS ${program} expected LIMIT_COUNT 1)
-    set(command ${${compiler}} ${strict} ${CMAKE_CURRENT_SOURCE_DIR}/${program})
+    set(arguments ${CMAKE_CURRENT_SOURCE_DIR}/${program})
     if(program IN_LIST internal_programs)
-      list(APPEND command ${internal})
+      list(APPEND arguments ${internal})
     endif()
     if(expected STREQUAL "// compiles")
-      eventlog_compile_test("${program_name} compiles with ${short}" ${command})
+      eventlog_compile_test("${program_name} compiles with ${short}" ${check} ${arguments})
     elseif(expected MATCHES "^// error: (.*)$" OR
            (short STREQUAL "CLANG" AND expected MATCHES "^// error .clang.: (.*)$"))
       string(REPLACE "|" "|error: [^\n]*" reasons "error: [^\n]*${CMAKE_MATCH_1}")
-      eventlog_compile_test("${program_name} is rejected by ${short}" ${command})
+      eventlog_compile_test("${program_name} is rejected by ${short}"
+        ${${compiler}} ${strict} -fsyntax-only -include ${precompiled} ${arguments})
       set_tests_properties("client: ${program_name} is rejected by ${short}" PROPERTIES
-        PASS_REGULAR_EXPRESSION "${reasons}")
+        PASS_REGULAR_EXPRESSION "${reasons}" FIXTURES_REQUIRED precompiled_${short})
     elseif(NOT expected MATCHES "^// error .clang.: ")
       message(FATAL_ERROR "${program}: the first line must be `compiles` or `error: <regex>`")
     endif()

@@ -37,7 +37,7 @@ group.consumer.heartbeat.interval.ms=100
 group.consumer.assignment.interval.ms=0
 EOF
 kafka() {
-  exec java -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$libs/*" "$@"
+  exec java -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xverify:none -cp "$libs/*" "$@"
 }
 (kafka kafka.tools.StorageTool format -t AAAAAAAAQACAAAAAAAAAAA -c "$work/server.properties") \
   >"$work/broker.log" 2>&1

@@ -120,8 +120,9 @@ class ApacheKafka {
   }
 
   pid_t Run(std::vector<std::string> command) const {
-    command.insert(command.begin(), {EVENTLOG_JAVA, "-Xmx512m", "-XX:TieredStopAtLevel=1",
-                                     "-XX:+UseSerialGC", "-cp", EVENTLOG_APACHE_KAFKA "/libs/*"});
+    command.insert(command.begin(),
+                   {EVENTLOG_JAVA, "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                    "-Xverify:none", "-cp", EVENTLOG_APACHE_KAFKA "/libs/*"});
     std::vector<char*> words;
     for (std::string& word : command) words.push_back(word.data());
     words.push_back(nullptr);

@@ -158,13 +158,15 @@ TEST_CASE("guests' connections use at most a quarter of the owner's descriptors"
   CHECK(ReadTopic(&guests.back(), "t").size() == 1 + kGuests * 40 * 20);
 }
 
+absl::Status IdleWithFewDescriptors(Log* log, const ChildWithLog::Idle& idle) {
+  EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("t")->Append({.value = "v"}));
+  const ScopedLimit few(RLIMIT_NOFILE, static_cast<rlim_t>(OpenDescriptors("self") + 24));
+  return idle();
+}
+
 TEST_CASE("an owner with few descriptors serves every guest that it admits", "[shared]") {
   const SharedLogDir place;
-  ChildWithLog owner(place.options(), [](Log* log, const ChildWithLog::Idle& idle) {
-    EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("t")->Append({.value = "v"}));
-    const ScopedLimit few(RLIMIT_NOFILE, static_cast<rlim_t>(OpenDescriptors("self") + 24));
-    return idle();
-  });
+  ChildWithLog owner(place.options(), IdleWithFewDescriptors);
   owner.Begin();
   std::list<Log> guests;
   absl::StatusOr<Log> opened;
@@ -193,11 +195,7 @@ TEST_CASE("an owner with few descriptors serves every guest that it admits", "[s
 
 TEST_CASE("guests that write continuously take turns with an owner's few connections", "[shared]") {
   const SharedLogDir place;
-  ChildWithLog owner(place.options(), [](Log* log, const ChildWithLog::Idle& idle) {
-    EVENTLOG_RETURN_IF_ERROR(log->OpenTopic("t")->Append({.value = "v"}));
-    const ScopedLimit few(RLIMIT_NOFILE, static_cast<rlim_t>(OpenDescriptors("self") + 24));
-    return idle();
-  });
+  ChildWithLog owner(place.options(), IdleWithFewDescriptors);
   owner.Begin();
   std::list<Log> guests;
   for (auto opened = Log::Open(place.options()); opened.ok(); opened = Log::Open(place.options())) {

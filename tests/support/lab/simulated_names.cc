@@ -105,9 +105,13 @@ absl::Status SimulatedNames::Sync(const std::string& path) {
     if (change.removed.directory == number) change.removed = {};
     if (change.added.directory == number) change.added = {};
   }
-  std::erase_if(changes_, [](const Change& change) {
-    return change.removed.directory < 0 && change.added.directory < 0;
+  bool has_changed_directory = false;
+  std::erase_if(changes_, [&](const Change& change) {
+    const bool is_durable = change.removed.directory < 0 && change.added.directory < 0;
+    has_changed_directory = has_changed_directory || (is_durable && IsDirectory(change.node));
+    return is_durable;
   });
+  if (!has_changed_directory) return absl::OkStatus();
   const std::set<int64_t> reached = ReachableEver();
   std::erase_if(directories_, [&](const auto& entry) { return !reached.contains(entry.first); });
   return absl::OkStatus();

@@ -1,5 +1,7 @@
 # Tests of `import eventlog`: each file runs with each Python, which needs requirements.txt.
-set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=1)
+# The tests start thousands of interpreters, which cache their bytecode outside the source tree.
+set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python
+  PYTHONPYCACHEPREFIX=${CMAKE_CURRENT_BINARY_DIR}/bytecode)
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so

@@ -11,7 +11,7 @@ with_java() {
   # Delete the local state, so that Kafka Streams must restore what eventlog has stored.
   rm -rf "$scratch/java"
   mkdir "$scratch/java"
-  "$tool" serve "$1" -- java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC \
+  "$tool" serve "$1" -- java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xverify:none \
     "-Djava.io.tmpdir=$scratch/java" -cp "$(cat "$work/classpath")" Handover "$scratch/java" \
     >"$work/java.log" 2>&1 || { tail "$work/java.log" && exit 1; }
 }

@@ -9,7 +9,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 "$program" "$work/records" "$work/eventlog" "$seed" "$count"
-java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Djava.io.tmpdir=$scratch" \
+java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xverify:none "-Djava.io.tmpdir=$scratch" \
   -cp "$(cat "$work/classpath")" Judge "$work/records" "$work/kafka" 2>"$work/java.log" ||
   { tail "$work/java.log" && exit 1; }
 if ! diff "$work/kafka" "$work/eventlog" >"$work/differences"; then
