@@ -81,6 +81,12 @@ class JobQueueState {
     }
   }
 
+  absl::Status CheckWritable() const {
+    const Call call(topic_->engine());
+    EVENTLOG_RETURN_IF_ERROR(call.status());
+    return topic_->engine()->Mutate([](auto& mutations) { return mutations.CheckWritable(); });
+  }
+
   absl::StatusOr<int64_t> Cancel(int32_t partition, absl::Span<const NamedJob> jobs) const {
     const Call call(topic_->engine());
     EVENTLOG_RETURN_IF_ERROR(call.status());
@@ -251,6 +257,8 @@ absl::StatusOr<bool> JobQueue::Cancel(std::string_view id) const {
 absl::StatusOr<int64_t> JobQueue::Purge() const {
   constexpr std::size_t kJobsPerWrite = 2000;
   if (state_ == nullptr) return ClosedJobQueue();
+  // A follower or a read-only log may see no jobs although the writer has some.
+  EVENTLOG_RETURN_IF_ERROR(state_->CheckWritable());
   EVENTLOG_ASSIGN_OR_RETURN(const std::vector<int64_t> ends, state_->Ends());
   int64_t purged = 0;
   for (int32_t partition = 0; partition < std::ssize(ends); ++partition) {
