@@ -2,12 +2,14 @@
 #include <sys/stat.h>
 #include <zstd.h>
 
+#include <atomic>
 #include <thread>
 
 #include "components/kafka/client.h"
 #include "components/kafka/requests.h"
 #include "eventlog/errors.h"
 #include "eventlog/kafka_server.h"
+#include "eventlog/testing/fault_file_system.h"
 #include "eventlog/testing/manual_clock.h"
 #include "format/record.h"
 #include "kafka/protocol/admin_messages.h"
@@ -88,6 +90,25 @@ TEST_CASE("Fetch returns the first batch even if max_bytes is 0", "[kafka]") {
   FetchRequest request = FetchFrom("t", 0, /*max_wait_ms=*/60'000);
   request.topics[0].partitions[0].max_bytes = 0;
   CHECK(ValuesOf(client.Call<FetchResponse>(request, 11)) == "a ");
+}
+
+TEST_CASE("Fetch returns no record twice if a compaction merges its batches", "[kafka][once]") {
+  const test::TempDir directory;
+  FaultFileSystem files(FileSystem::Posix());
+  std::atomic<bool> has_compacted = false;
+  Service service({.directory = directory.path(), .file_system = &files});
+  const Topic topic = *service.log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
+  for (const char* value : {"old", "a"}) REQUIRE(topic.Append({.key = "a", .value = value}).ok());
+  REQUIRE(topic.Compact().ok());
+  for (const char* value : {"old", "b"}) REQUIRE(topic.Append({.key = "b", .value = value}).ok());
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    const bool reads_segment = call.name == "ReadAt" && call.path.ends_with(".log");
+    return reads_segment && !has_compacted.exchange(true) ? topic.Compact() : absl::OkStatus();
+  });
+  Client client(service.server.address());
+  CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a ");
+  files.Heal();
+  CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a b ");
 }
 
 TEST_CASE("Produce to a replicated topic without replicas fails with NOT_ENOUGH_REPLICAS",

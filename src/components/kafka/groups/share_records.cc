@@ -227,11 +227,16 @@ class ShareRecords::Batches final : public internal::ShareReader {
   // Returns the concatenated batches that contain an acquired record.
   std::string Join() const {
     std::string all;
-    for (const auto& [offset, batch] : added_) all += batch;
+    for (const auto& [offset, batch] : added_) all += batch.bytes;
     return all;
   }
 
  private:
+  struct Added {
+    int64_t base_offset = 0;
+    std::string bytes = {};  // in wire format
+  };
+
   // Returns the offset of the first record at or after `offset`, or nullopt. Fast when the offsets
   // of successive calls increase.
   absl::StatusOr<std::optional<int64_t>> Find(int64_t offset) {
@@ -269,15 +274,21 @@ class ShareRecords::Batches final : public internal::ShareReader {
     if (current_ < batches_.size()) left_ = batches_[current_].records;
   }
   // Adds the batch of the record that Find last returned to the response. Returns false if it does
-  // not fit.
+  // not fit, or overlaps another batch of the response.
   bool AddBatch() {
     const internal::StoredBatch& batch = batches_[current_];
-    if (added_.contains(batch.header.base_offset)) return true;
+    const internal::BatchHeader& header = batch.header;
     const auto size = static_cast<int64_t>(BatchBytes(batch));
+    // An earlier read may have returned the same batch, or only some of its records.
+    const auto known = added_.upper_bound(header.base_offset);
+    if (known != added_.end() && known->second.base_offset < header.next_offset()) {
+      return known->first == header.next_offset() && std::ssize(known->second.bytes) == size;
+    }
     const bool is_first = limits_.allow_oversized && bytes_ == 0;
     if (bytes_ + size > limits_.max_bytes && !is_first) return false;
     bytes_ += size;
-    AppendBatch(batch, &added_[batch.header.base_offset]);
+    Added& added = added_[header.next_offset()] = {header.base_offset};
+    AppendBatch(batch, &added.bytes);
     return true;
   }
 
@@ -286,10 +297,10 @@ class ShareRecords::Batches final : public internal::ShareReader {
   internal::FetchCursor cursor_;
   std::vector<internal::StoredBatch> batches_;
   std::size_t current_ = 0;
-  std::string_view left_;                 // unread part of the current batch
-  int64_t next_ = 0;                      // offset after the last decoded record
-  std::map<int64_t, std::string> added_;  // wire-format batches by base offset
-  int64_t bytes_ = 0;                     // total size of added_
+  std::string_view left_;           // unread part of the current batch
+  int64_t next_ = 0;                // offset after the last decoded record
+  std::map<int64_t, Added> added_;  // by the offset after the batch
+  int64_t bytes_ = 0;               // total size of added_
 };
 
 absl::Status ShareRecords::Open(const std::string& group, const internal::TopicState& topic,

@@ -208,6 +208,10 @@ bool Fetches::ReadFrom(const TopicFinder::Found& found, const FetchRequest::Part
     if (bytes == 0) answer->error_code = CodeOf(status);
     while (!batches.empty() && batches.back().header.base_offset >= end) batches.pop_back();
     if (batches.empty()) break;
+    // Since the previous read, its last records may have been sealed or compacted into a larger
+    // batch. Clients skip only the records below the fetch offset, so leave it to the next fetch.
+    const internal::StoredBatch& first = batches.front();
+    if (bytes > 0 && first.position >= 0 && first.header.base_offset < offset) break;
     const int64_t before = bytes;
     const auto has_no_room = [&room, &bytes](const internal::StoredBatch& batch) {
       const auto more = static_cast<int64_t>(BatchBytes(batch));
