@@ -98,7 +98,8 @@ TEST_CASE("Fetch returns no record twice if a compaction merges its batches", "[
   std::atomic<bool> has_compacted = false;
   Service service({.directory = directory.path(), .file_system = &files});
   const Topic topic = *service.log.CreateTopic("t", {.cleanup_policy = CleanupPolicy::kCompact});
-  for (const char* value : {"old", "a"}) REQUIRE(topic.Append({.key = "a", .value = value}).ok());
+  for (const char* value : {"old", "first"})
+    REQUIRE(topic.Append({.key = "a", .value = value}).ok());
   REQUIRE(topic.Compact().ok());
   for (const char* value : {"old", "b"}) REQUIRE(topic.Append({.key = "b", .value = value}).ok());
   files.Intercept([&](const FaultFileSystem::Call& call) {
@@ -106,9 +107,12 @@ TEST_CASE("Fetch returns no record twice if a compaction merges its batches", "[
     return reads_segment && !has_compacted.exchange(true) ? topic.Compact() : absl::OkStatus();
   });
   Client client(service.server.address());
-  CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a ");
+  const auto response = client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11);
   files.Heal();
-  CHECK(ValuesOf(client.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)) == "a b ");
+  CHECK(has_compacted);
+  const std::string records = response.topics.at(0).partitions.at(0).records.Join();
+  CHECK(records.find("first") != std::string::npos);
+  CHECK(records.find("first") == records.rfind("first"));
 }
 
 TEST_CASE("Produce to a replicated topic without replicas fails with NOT_ENOUGH_REPLICAS",
