@@ -170,8 +170,9 @@ absl::Status CommittedRecords::Begin() {
   EVENTLOG_RETURN_IF_ERROR(consumer_.Assign({{topic_, partition_}}));
   if (offset_ == 0) return absl::OkStatus();
   const absl::Status moved = consumer_.Seek(OffsetSpec::At(offset_));
-  const std::optional<int64_t> nearest = ActualOffset(moved);
-  return nearest.has_value() ? consumer_.Seek(OffsetSpec::At(*nearest)) : moved;
+  // Do not seek to the log start offset in the error, because it may have advanced again.
+  if (ReasonOf(moved) == ErrorReason::kBelowLogStart) return consumer_.Seek(OffsetSpec::Earliest());
+  return ActualOffset(moved).has_value() ? consumer_.Seek(OffsetSpec::Latest()) : moved;
 }
 
 absl::Status VisitCommitted(const std::shared_ptr<internal::Engine>& engine,
