@@ -1,6 +1,6 @@
 # Tests of `import eventlog`: each file runs with each Python, which needs requirements.txt.
 # The tests start thousands of interpreters, which cache their bytecode outside the source tree.
-set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python
+set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=
   PYTHONPYCACHEPREFIX=${CMAKE_CURRENT_BINARY_DIR}/bytecode)
 if(EVENTLOG_SANITIZE STREQUAL "address")
   # Python is not instrumented, and never frees some of its memory.
