@@ -50,9 +50,10 @@ absl::Status SeekToOffset(int64_t offset, Consumer* consumer) {
   for (const TopicPartition& partition : consumer->Assignment()) {
     absl::Status moved = consumer->Seek(partition, OffsetSpec::At(offset));
     found = found || moved.ok();
-    if (const auto nearest = ActualOffset(moved); nearest.has_value()) {
+    if (ActualOffset(moved).has_value()) {
       missing = moved;
-      moved = consumer->Seek(partition, OffsetSpec::At(*nearest));
+      const bool is_deleted = ReasonOf(moved) == ErrorReason::kBelowLogStart;
+      moved = consumer->Seek(partition, is_deleted ? OffsetSpec::Earliest() : OffsetSpec::Latest());
     }
     EVENTLOG_RETURN_IF_ERROR(moved);
   }
