@@ -208,6 +208,8 @@ TEST_CASE("the SQLite outbox reads the new database when the file at its path is
   // Replace it with an empty database.
   const Host empty(directory / "empty.db");
   std::filesystem::rename(directory / "empty.db", path);
+  // SQLite would apply the old database's WAL, which exists if "b" was not checkpointed.
+  for (const char* suffix : {"-shm", "-wal"}) std::filesystem::remove(path + suffix);
   AwaitError(*outbox, "the database is older");
   std::filesystem::remove(path);
   AwaitError(*outbox, "cannot open the database");
