@@ -109,9 +109,24 @@ TEST_CASE("a blocked Poll uses no CPU time", "[scenario]") {
   CHECK(burned < 0.1);
 }
 
+// A spinning thread reads the clock continuously, however little CPU time it receives.
+struct CountingClock final : Clock {
+  absl::Time Now() override { return System()->Now(); }
+  absl::Duration Monotonic() override {
+    if (std::this_thread::get_id() == thread) ++reads;
+    return System()->Monotonic();
+  }
+
+  const std::thread::id thread = std::this_thread::get_id();
+  int64_t reads = 0;
+};
+
 TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario]") {
   Place place(AnyWorld());
-  Log log = OpenLog(place.options());
+  CountingClock clock;
+  LogOptions options = place.options();
+  options.clock = &clock;
+  Log log = OpenLog(std::move(options));
   auto topic = log.OpenTopic("t", {.partitions = 3});
   auto consumer = log.NewConsumer({.topics = {"t"}, .tuning = {.spin = absl::Milliseconds(200)}});
   ConsumerRecords records;
@@ -121,9 +136,9 @@ TEST_CASE("Poll spins for the configured time and then sleeps", "[scenario]") {
     return CpuSeconds() - before;
   };
   CHECK(burned_by(absl::Milliseconds(100)) < 0.15);
-  const double burned = burned_by(absl::Milliseconds(700));
-  CHECK(burned > 0.02);  // of 0.2 s; allows for a busy machine
-  CHECK(burned < 0.4);
+  clock.reads = 0;
+  CHECK(burned_by(absl::Milliseconds(700)) < 0.4);
+  CHECK(clock.reads > 50);
   CHECK(records.caught_up());
 }
 
