@@ -638,7 +638,8 @@ TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any orde
     std::optional<ConsumerRecords> records;
     REQUIRE(consumer->ReadyFd().ok());
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records.emplace()).ok());
-    bool right = records->size() > 5;
+    REQUIRE_FALSE(records->empty());
+    bool right = true;
     for (const int which : order) {
       if (which == 0) log.reset();
       if (which == 1) topic.reset();
