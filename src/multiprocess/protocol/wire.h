@@ -140,7 +140,7 @@ class WireReader {
   }
   template <typename T>
   void Get(Extension<T>& value) {
-    if (from_.remaining() > 0) Get(value.emplace());
+    if (from_.remaining() > 0) Get(value.emplace(T()));
   }
   template <typename... Kinds>
   void Get(std::variant<Kinds...>& value) {
