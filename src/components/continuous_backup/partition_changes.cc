@@ -97,7 +97,11 @@ absl::StatusOr<PartitionCheckpoint> FindCursor(const ChangesRequest& request) {
   if (offset >= entry.end_offset) return entry;
   EVENTLOG_ASSIGN_OR_RETURN(auto names, ListSegments(request.file_system, request.cut->directory));
   std::erase_if(names, [offset](const SegmentName& name) { return name.base_offset > offset; });
-  if (names.empty()) return absl::NotFoundError(request.cut->directory + ": a segment is missing");
+  if (names.empty()) {
+    // The offset distinguishes two concurrent deletions from one loss (see RetryWhileChanging).
+    return absl::NotFoundError(request.cut->directory + ": no segment has offset " +
+                               std::to_string(offset));
+  }
   if (names.back().is_replacement()) return NeedsBase();
   const int64_t base_offset = names.back().base_offset;
   return PartitionCheckpoint{.segment_base_offset = base_offset,
