@@ -625,7 +625,8 @@ TEST_CASE("Poll reports kLogTruncated after a truncation until the consumer seek
   CHECK(PollToTheEnd(&*next).size() == static_cast<std::size_t>(added));
 }
 
-TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any order", "[scenario]") {
+TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any order",
+          "[scenario][not-tiny]") {
   const World world = AnyWorld();
   std::array<int, 4> order = {0, 1, 2, 3};
   do {
@@ -638,8 +639,7 @@ TEST_CASE("Log, Topic, Consumer and ConsumerRecords may be destroyed in any orde
     std::optional<ConsumerRecords> records;
     REQUIRE(consumer->ReadyFd().ok());
     REQUIRE(consumer->Poll(absl::ZeroDuration(), &records.emplace()).ok());
-    REQUIRE_FALSE(records->empty());
-    bool right = true;
+    bool right = records->size() > 5;
     for (const int which : order) {
       if (which == 0) log.reset();
       if (which == 1) topic.reset();
