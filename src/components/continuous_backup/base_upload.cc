@@ -59,13 +59,15 @@ absl::Status BaseUpload::AddPartition(const CutSource& source, LogCut* cut, cons
   partition.end_offset = contents.end_offset;
   const CatalogTopic& topic = *FindCatalogTopic(cut->metadata.catalog, key.first);
   for (const SegmentExtent& segment : contents.segments) {
+    const bool is_short_lived = IsReservedTopic(topic.name) || segment.name.is_replacement() ||
+                                &segment == &contents.segments.back();
     segments->push_back({.id = {key, segment.name},
                          .path = SegmentPath(partition.directory, segment.name),
                          .identity = partition.identity,
                          .offset = segment.name.base_offset,
                          .end_position = segment.bytes,
                          .end_offset = segment.end_offset,
-                         .is_internal = IsReservedTopic(topic.name)});
+                         .is_short_lived = is_short_lived});
   }
   const PartitionCheckpoint& entry = changes_.checkpoint->partitions.emplace_back(
       EntryOfCopy(key, partition.checkpoint, contents));
@@ -125,9 +127,10 @@ void BaseUpload::AddGaps(const Gap& segment) {
   if (rest.position == 0 || rest.offset < rest.end_offset) gaps_.push_back(std::move(rest));
 }
 
-// The log soon deletes the segments of internal topics, and often those of its newest topics.
+// Short-lived segments come first, and among them those of the newest topics.
 absl::Status BaseUpload::OrderGaps() {
-  std::stable_partition(gaps_.begin(), gaps_.end(), [](const Gap& gap) { return gap.is_internal; });
+  std::stable_partition(gaps_.begin(), gaps_.end(),
+                        [](const Gap& gap) { return gap.is_short_lived; });
   for (std::size_t i = 0; i < std::min(gaps_.size(), kMaxOpenSegments); ++i) {
     EVENTLOG_ASSIGN_OR_RETURN(gaps_[i].file,
                               file_system_->OpenFile(gaps_[i].path, FileSystem::Open::kReadOnly));
@@ -210,7 +213,10 @@ absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance(int64_t after_point) {
   std::string chunk;
   std::vector<std::pair<Gap, SegmentPiece>> read;  // each gap is advanced past its piece
   for (const Gap& gap : gaps_) {
-    if (!read.empty() && (!is_small(gap) || std::ssize(chunk) >= kChunkBytes)) break;
+    // One outdated piece invalidates its chunk, so short-lived pieces do not share one with others.
+    const bool fits = is_small(gap) && std::ssize(chunk) < kChunkBytes &&
+                      gap.is_short_lived == gaps_.front().is_short_lived;
+    if (!read.empty() && !fits) break;
     Gap rest = gap;
     const auto piece = ReadPiece(&rest, &chunk);
     if (absl::IsNotFound(piece.status())) return Outcome::kOutdated;

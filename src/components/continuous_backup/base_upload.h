@@ -48,8 +48,8 @@ class BaseUpload {
     int64_t offset = 0;
     int64_t end_position = 0;
     std::optional<int64_t> end_offset;  // set if the gap reaches the end of the segment
-    bool is_internal = false;
-    std::shared_ptr<File> file;  // if it is kept open, so that its deletion does no harm
+    bool is_short_lived = false;  // the log is likely to extend, rewrite or delete the segment
+    std::shared_ptr<File> file;   // if it is kept open, so that its deletion does no harm
   };
 
   BaseUpload(FileSystem* file_system, ChunkInventory* inventory)

@@ -196,6 +196,22 @@ TEST_CASE_METHOD(ShippedLog, "erased events are in no later point, and expire fr
   CHECK_FALSE(StoreContains("SECRET"));
 }
 
+TEST_CASE_METHOD(ShippedLog, "an erasure does not upload unchanged small segments again",
+                 "[backup][not-tiny]") {
+  const EventStore events = Must(EventStore::Open(log, "events"));
+  const Topic topic = Must(log.OpenTopic("small", {.segment_bytes = 64 << 10}));
+  for (int i = 0; i < 100; ++i) Must(topic.Append({.value = std::string(30'000, 'v')}));
+  for (int erasure = 0; erasure < 4; ++erasure) {
+    Must(events.Append({{.stream = "ann", .type = "T", .data = "SECRET"}}));
+    Must(topic.Append({.value = "v"}));
+    Must(events.Erase({.stream = "ann"}));
+    store->put_bytes = 0;
+    Ship();
+    if (erasure > 0) CHECK(store->put_bytes < 300'000);
+  }
+  CHECK(RestoredState() == StateOf(&log));
+}
+
 TEST_CASE_METHOD(ShippedLog, "a deleted topic expires from the store of an idle log", "[backup]") {
   Append("kept");
   Append("SECRET", 1, "gone");
