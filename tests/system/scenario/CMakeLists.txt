@@ -4,4 +4,5 @@ eventlog_test(scenario
   job_queue_test.cc journeys_test.cc key_lookups_test.cc keys_test.cc lost_jobs_test.cc
   polling_test.cc producer_test.cc queues_test.cc read_only_test.cc readiness_test.cc
   retention_test.cc storage_errors_test.cc writer_restart_test.cc)
-eventlog_permute(scenario tiny guest leader)
+eventlog_permute(scenario tiny guest leader
+  SPLIT compaction_test consumer_test grown_topics_test job_queue_test polling_test)
