@@ -157,6 +157,9 @@ std::string RestorePoints(uint64_t seed, const Place& place, Stats* stats) {
 std::string CombineFeatures(uint64_t seed, const Place& place, Stats* stats) {
   const auto plan = modes::Plan::FromSeed(
       seed, fmt::format("{}/modes-{}", seed % 4 == 0 ? place.disk : place.memory, seed));
+  // Until every combination is checked, most plans that would check no new one are skipped.
+  const modes::Coverage& coverage = stats->mode_coverage;
+  if (seed % 5 != 0 && !coverage.IsComplete() && !coverage.IsExtendedBy(plan)) return "";
   stats->mode_faults += std::ssize(plan.faults);
   return modes::RunCampaign(plan, &stats->mode_coverage);
 }

@@ -6,6 +6,34 @@
 
 namespace eventlog::test::modes {
 
+std::optional<int64_t> Coverage::FewestChecks(std::size_t feature, Mode mode) const {
+  if (Features()[feature].in(mode).support == Cell::Support::kFault) return std::nullopt;
+  int64_t fewest = INT64_MAX;
+  for (std::size_t fault = 0; fault < kFaultNames.size(); ++fault) {
+    if (!Applies(static_cast<Fault>(fault), mode)) continue;
+    fewest = std::min(fewest, counts_[feature][static_cast<std::size_t>(mode)][fault]);
+  }
+  return fewest;
+}
+
+bool Coverage::IsExtendedBy(const Plan& plan) const {
+  for (const std::size_t feature : plan.features) {
+    for (const Mode mode : plan.modes()) {
+      if (FewestChecks(feature, mode) == 0) return true;
+    }
+  }
+  return false;
+}
+
+bool Coverage::IsComplete() const {
+  for (std::size_t feature = 0; feature < Features().size(); ++feature) {
+    for (std::size_t mode = 0; mode < kModeNames.size(); ++mode) {
+      if (FewestChecks(feature, static_cast<Mode>(mode)) == 0) return false;
+    }
+  }
+  return true;
+}
+
 std::string Coverage::ToString() const {
   std::string text = fmt::format("{:<22}", "fewest checks by fault");
   for (const std::string_view mode : kModeNames) text += fmt::format("{:>10}", mode);
@@ -14,19 +42,13 @@ std::string Coverage::ToString() const {
   for (std::size_t feature = 0; feature < Features().size(); ++feature) {
     text += fmt::format("\n{:<22}", Features()[feature].name);
     for (std::size_t mode = 0; mode < kModeNames.size(); ++mode) {
-      if (Features()[feature].cells[mode].support == Cell::Support::kFault) {
-        text += fmt::format("{:>10}", "-");
-        continue;
-      }
-      int64_t fewest = INT64_MAX;
-      for (std::size_t fault = 0; fault < kFaultNames.size(); ++fault) {
+      const auto fewest = FewestChecks(feature, static_cast<Mode>(mode));
+      text += fmt::format("{:>10}", fewest.has_value() ? std::to_string(*fewest) : "-");
+      for (std::size_t fault = 0; fewest.has_value() && fault < kFaultNames.size(); ++fault) {
         if (!Applies(static_cast<Fault>(fault), static_cast<Mode>(mode))) continue;
-        const int64_t count = counts_[feature][mode][fault];
-        fewest = std::min(fewest, count);
         ++combinations;
-        seen += count > 0 ? 1 : 0;
+        seen += counts_[feature][mode][fault] > 0 ? 1 : 0;
       }
-      text += fmt::format("{:>10}", fewest);
     }
   }
   return text + fmt::format("\n{} of {} combinations of feature, mode and fault were checked\n",

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "system/modes/plan.h"
@@ -17,10 +18,16 @@ class Coverage {
   void Count(std::size_t feature, Mode mode, Fault fault) {
     ++counts_[feature][static_cast<std::size_t>(mode)][static_cast<std::size_t>(fault)];
   }
+  // Whether the plan could check a combination that has not been checked.
+  bool IsExtendedBy(const Plan& plan) const;
+  bool IsComplete() const;
   // Returns a table with each cell's count under its least frequent fault, and a summary line.
   std::string ToString() const;
 
  private:
+  // Returns the count under the least frequent fault, or nothing for a cell with a known fault.
+  std::optional<int64_t> FewestChecks(std::size_t feature, Mode mode) const;
+
   using ByFault = std::array<int64_t, kFaultNames.size()>;
   std::array<std::array<ByFault, kModeNames.size()>, kMaxFeatures> counts_ = {};
 };

@@ -110,6 +110,13 @@ std::size_t Plan::members() const {
   return kMembers[static_cast<std::size_t>(deployment)];
 }
 
+std::vector<Mode> Plan::modes() const {
+  if (deployment == Deployment::kMemory) return {Mode::kMemory};
+  if (deployment == Deployment::kDisk) return {Mode::kDisk, Mode::kRestored, Mode::kReadOnly};
+  if (deployment == Deployment::kShared) return {Mode::kOwner, Mode::kGuest, Mode::kReadOnly};
+  return {Mode::kLeader, Mode::kFollower};
+}
+
 bool Plan::IsReadOnly(std::size_t member) const {
   return (deployment == Deployment::kDisk || deployment == Deployment::kShared) &&
          member == members() - 1;

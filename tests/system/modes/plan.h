@@ -45,6 +45,8 @@ struct Plan {
                             uint64_t seed, std::string directory);
 
   std::size_t members() const;
+  // Returns the modes that the members can be in.
+  std::vector<Mode> modes() const;
   bool IsReadOnly(std::size_t member) const;
   std::string log_directory() const { return directory + "/log"; }
   std::string cluster_directory() const { return directory + "/cluster"; }
