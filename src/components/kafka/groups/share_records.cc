@@ -431,8 +431,9 @@ ShareRecords::Taken ShareRecords::TakeFrom(const Source& source, internal::Share
   const internal::Call call(engine_);
   absl::Status status = call.status();
   if (status.ok()) status = from.topic->CheckNotDeleted();
+  if (status.ok()) status = engine_->role().CheckWritable();  // even if no record is available
   if (!status.ok()) {
-    taken.error_code = CodeOf(status);
+    taken.error_code = CodeOfChange(status, engine_);
     return taken;
   }
   const internal::ShareRetries retries = {.backoff_ms = kBackoffAfterErrorMs,
