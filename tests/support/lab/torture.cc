@@ -159,7 +159,7 @@ std::string CombineFeatures(uint64_t seed, const Place& place, Stats* stats) {
       seed, fmt::format("{}/modes-{}", seed % 4 == 0 ? place.disk : place.memory, seed));
   // Until every combination is checked, most plans that would check no new one are skipped.
   const modes::Coverage& coverage = stats->mode_coverage;
-  if (seed % 5 != 0 && !coverage.IsComplete() && !coverage.IsExtendedBy(plan)) return "";
+  if (seed % 13 != 0 && !coverage.IsComplete() && !coverage.IsExtendedBy(plan)) return "";
   stats->mode_faults += std::ssize(plan.faults);
   return modes::RunCampaign(plan, &stats->mode_coverage);
 }

@@ -66,7 +66,13 @@ absl::Status Members::Close(std::size_t member) {
   return Await([&] { return pids_[member] == 0 ? "" : fmt::format("Close in member {}", member); });
 }
 
-void Members::Suspend(std::size_t member) { kill(pids_[member], SIGSTOP); }
+// Waits until every thread has stopped. One that still ran could take over the log from a killed
+// owner, and then hold its lock while it is suspended.
+void Members::Suspend(std::size_t member) {
+  kill(pids_[member], SIGSTOP);
+  siginfo_t state = {};
+  waitid(P_PID, static_cast<id_t>(pids_[member]), &state, WSTOPPED | WEXITED | WNOWAIT);
+}
 
 void Members::Resume(std::size_t member) { kill(pids_[member], SIGCONT); }
 
