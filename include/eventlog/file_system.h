@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,10 @@ class File {
   // that was written before the call, through any File of the same file. After an error it is
   // unknown which unsynced data is on the device, and a later success does not prove that it is.
   [[nodiscard]] virtual absl::Status SyncData() = 0;
+
+  // Starts writing unsynced data to the device without waiting for it, so that a later SyncData has
+  // less to write. Makes nothing durable; SyncData reports any error. The default does nothing.
+  virtual void StartWriteback() {}
 
   // Returns the size of the file, including allocated space.
   [[nodiscard]] virtual absl::StatusOr<int64_t> Size() = 0;
@@ -121,6 +126,12 @@ class FileSystem {
   // another user.
   [[nodiscard]] virtual absl::StatusOr<std::unique_ptr<File>> LockDirectory(
       const std::string& path) = 0;
+
+  // Returns the space that is available for new data in a directory, or nullopt if it is unknown,
+  // which is the default. The log uses it to limit the size of its journal.
+  [[nodiscard]] virtual std::optional<int64_t> FreeBytes(const std::string& /*directory*/) {
+    return std::nullopt;
+  }
 
   // Returns the operating system's file system. It creates files with mode 0600 and directories
   // with mode 0700, and its descriptors are closed by exec(2). A directory is locked through a file

@@ -21,7 +21,8 @@ BackgroundTasks::BackgroundTasks(const TasksEnvironment& environment)
       checkpoint_task_(log_.scheduler->Add([this] { MakeCheckpoint(); })),
       seal_task_(log_.scheduler->Add([this] { SealAged(); })),
       journal_task_(log_.scheduler->Add([this] { MaintainJournal(); })),
-      keys_task_(log_.scheduler->Add([this] { IndexKeys(); })) {}
+      keys_task_(log_.scheduler->Add([this] { IndexKeys(); })),
+      writeback_task_(log_.scheduler->Add([this] { log_.storage->files()->StartWriteback(); })) {}
 
 // The journal itself never rejects records for being full. Its size is bounded only because every
 // append first calls this function.
@@ -33,9 +34,11 @@ absl::Status BackgroundTasks::BeforeAppend() {
     ScheduleAfterRoll();
     return absl::OkStatus();
   }
-  if (journal()->IsFull())
-    EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->FreeJournal(/*only_if_full=*/true));
-  if (journal()->WantsCheckpoint() || journal()->WantsSpare()) {
+  const JournalFiles& files = journal()->files();
+  if (journal()->IsFull() || files.MustReuse()) {
+    EVENTLOG_RETURN_IF_ERROR(log_.checkpointer->FreeFullJournal());
+  }
+  if (log_.checkpointer->IsJournalAtTarget() || files.WantsSpare()) {
     log_.scheduler->Schedule(journal_task_, absl::ZeroDuration());
   }
   ScheduleAging();
@@ -77,13 +80,17 @@ void BackgroundTasks::ScheduleAfterRoll() {
 }
 
 void BackgroundTasks::MakeCheckpoint() {
-  // Retry after a full disk.
-  if (!log_.checkpointer->Make().ok() && !log_.health->poisoned()) ScheduleCheckpoint();
+  // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle. Appends
+  // schedule no checkpoint while the seal task is pending, which may be longer than the interval.
+  const bool again = !log_.checkpointer->Make().ok() ||
+                     journal()->files().bytes() > kSmallJournalBytes ||
+                     (!log_.options->memory && aging_scheduled_.load());
+  if (again && !log_.health->poisoned()) ScheduleCheckpoint();
 }
 
 void BackgroundTasks::MaintainJournal() {
   if (log_.health->poisoned()) return;
-  static_cast<void>(log_.checkpointer->FreeJournal(/*only_if_full=*/false));
+  static_cast<void>(log_.checkpointer->FreeJournalAtTarget());
   journal()->PrepareSpare();
 }
 

@@ -1,5 +1,5 @@
-// The tasks that follow appends: sealing old batches, making checkpoints, preparing journal files
-// and indexing keys. They run on the background thread or in RunMaintenance.
+// The tasks that follow appends: writeback, sealing old batches, making checkpoints, preparing
+// journal files and indexing keys. They run on the background thread or in RunMaintenance.
 #pragma once
 
 #include <atomic>
@@ -44,6 +44,7 @@ class BackgroundTasks {
     log_.scheduler->Schedule(checkpoint_task_, log_.options->tuning.checkpoint_interval);
   }
   void ScheduleKeyIndexing() { log_.scheduler->Schedule(keys_task_, absl::ZeroDuration()); }
+  void ScheduleWriteback() { log_.scheduler->Schedule(writeback_task_, absl::ZeroDuration()); }
 
  private:
   Journal* journal() const { return log_.storage->journal(); }
@@ -61,6 +62,7 @@ class BackgroundTasks {
   const Scheduler::TaskId seal_task_;
   const Scheduler::TaskId journal_task_;
   const Scheduler::TaskId keys_task_;
+  const Scheduler::TaskId writeback_task_;
   std::atomic<bool> aging_scheduled_{false};
   std::atomic<bool> written_since_aging_{false};
 };

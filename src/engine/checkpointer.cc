@@ -11,6 +11,14 @@
 #include "partition/carry_over.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kClosedJournalBytes = 1 << 20;
+
+}  // namespace
+
+Checkpointer::Checkpointer(CheckpointerEnvironment environment)
+    : log_(std::move(environment)), target_(log_.options->tuning.journal_bytes, Now()) {}
 
 void Checkpointer::OpenFile() {
   file_ = std::make_unique<ReplacedFile>(log_.storage->monitored_files(),
@@ -29,14 +37,36 @@ absl::Status Checkpointer::Make() {
 absl::Status Checkpointer::MakeWith(absl::Span<const LogStart> log_starts) {
   if (!log_.role->writes_files()) return ReadOnlyError();
   MutexLock lock(&mutex_);
-  return MakeLocked(/*max_carried_bytes=*/0, log_starts);
+  return MakeLocked(Purpose::kOrdinary, log_starts);
 }
 
-absl::Status Checkpointer::FreeJournal(bool only_if_full) {
+absl::Status Checkpointer::MakeLast() {
   MutexLock lock(&mutex_);
-  const bool due = only_if_full ? journal()->IsFull() : journal()->WantsCheckpoint();
-  if (!due) return absl::OkStatus();  // another thread's checkpoint has freed the space
-  return MakeLocked(journal()->max_carried_bytes(), {});
+  return MakeLocked(Purpose::kClose, {});
+}
+
+absl::Status Checkpointer::FreeFullJournal() {
+  MutexLock lock(&mutex_);
+  if (journal()->IsFull()) return MakeLocked(Purpose::kFreeJournal, {});
+  if (!journal()->files().MustReuse()) return absl::OkStatus();  // another thread has freed it
+  absl::Status freed = MakeLocked(Purpose::kFreeJournal, {});
+  if (!IsRefusal(freed)) return freed;
+  journal()->NoteReuseAttempt();  // the current file may still have room for records
+  return absl::OkStatus();
+}
+
+absl::Status Checkpointer::FreeJournalAtTarget() {
+  MutexLock lock(&mutex_);
+  const JournalFiles& files = journal()->files();
+  const bool is_due = IsJournalAtTarget() &&
+                      target_.NeedsCheckpoint(files.live_bytes(), files.limit_bytes(), Now());
+  return is_due ? MakeLocked(Purpose::kFreeJournal, {}) : absl::OkStatus();
+}
+
+int64_t Checkpointer::JournalBytesAfter(Purpose purpose) {
+  if (purpose == Purpose::kClose) return kClosedJournalBytes;
+  const bool is_idle = purpose == Purpose::kOrdinary && target_.LowerIfIdle(Now());
+  return is_idle ? kSmallJournalBytes : INT64_MAX;
 }
 
 // Fsyncs the journal and marks the position at which recovery will start. Then seals the records
@@ -63,9 +93,13 @@ absl::StatusOr<Journal::Mark> Checkpointer::MarkAndSeal(
 // 4. Fsync the segments and directories.
 // 5. Replace the checkpoint file.
 // 6. Free the journal files before the marked position.
-absl::Status Checkpointer::MakeLocked(int64_t max_carried_bytes,
-                                      absl::Span<const LogStart> log_starts) {
+absl::Status Checkpointer::MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts) {
   EVENTLOG_RETURN_IF_ERROR(log_.health->Check());
+  const absl::Duration begun = Now();
+  const int64_t max_carried_bytes =
+      purpose == Purpose::kFreeJournal ? journal()->max_carried_bytes() : 0;
+  const int64_t journal_bytes = JournalBytesAfter(purpose);
+  journal()->PrepareShrink(journal_bytes);
   Checkpoint checkpoint;
   for (CheckpointedTopic* each : log_.checkpointed) each->Snapshot(&checkpoint);
   const std::vector<std::shared_ptr<Partition>> partitions = log_.topics->Partitions();
@@ -92,6 +126,7 @@ absl::Status Checkpointer::MakeLocked(int64_t max_carried_bytes,
   EVENTLOG_RETURN_IF_ERROR(journal()->NoteWatermarks());  // R22
   EVENTLOG_RETURN_IF_ERROR(Replace(checkpoint));
   journal()->FreeBelow(mark);
+  target_.NoteCheckpoint(begun, Now());
   bool may_compact = false;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const bool has_more = partitions[i]->NoteCheckpoint(checkpoint.partitions[i]);
@@ -100,7 +135,7 @@ absl::Status Checkpointer::MakeLocked(int64_t max_carried_bytes,
   if (may_compact) log_.schedule_compaction();
   // Do not delete free journal files if this checkpoint was made because the journal was filling
   // up. The ongoing writes will reuse them.
-  if (max_carried_bytes == 0) journal()->Shrink();
+  if (purpose != Purpose::kFreeJournal) journal()->Shrink(journal_bytes);
   for (const LogStart& start : log_starts) start.partition->SetLogStart(start.offset);
   for (const LogStart& start : internal_starts) {
     start.partition->SetLogStart(start.offset);

@@ -18,6 +18,7 @@
 #include "engine/open_topics.h"
 #include "engine/role.h"
 #include "io/durable_file.h"
+#include "journal/journal_target.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -49,19 +50,24 @@ class Checkpointer {
     const MutexLock lock_;
   };
 
-  explicit Checkpointer(CheckpointerEnvironment environment) : log_(std::move(environment)) {}
+  explicit Checkpointer(CheckpointerEnvironment environment);
 
   // Makes a checkpoint. In a memory log, only deletes old records of the internal topics. Fails
   // with PermissionDenied (kReadOnly) if this process does not write the files.
   absl::Status Make() EVENTLOG_LOCKS(mutex_);
   // Like Make, for a caller that holds a Guard. Not for memory logs.
   absl::Status MakeGuarded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    return MakeLocked(/*max_carried_bytes=*/0, {});
+    return MakeLocked(Purpose::kOrdinary, {});
   }
-  // Makes a checkpoint to free journal space, if the journal requests one. With `only_if_full`,
-  // does so only if the journal is full. Partitions with few new records are not sealed; their
-  // records are written to the journal again (see partition/carry_over.h).
-  absl::Status FreeJournal(bool only_if_full) EVENTLOG_LOCKS(mutex_);
+  // Like Make, and also deletes most of the journal's files. For a log that is closing.
+  absl::Status MakeLast() EVENTLOG_LOCKS(mutex_);
+  // Makes a checkpoint if the journal is full, or must reuse a file because it cannot grow.
+  // Partitions with few new records are not sealed; their records are written to the journal again
+  // (see partition/carry_over.h). Fails for lack of space only if the journal is full.
+  absl::Status FreeFullJournal() EVENTLOG_LOCKS(mutex_);
+  bool IsJournalAtTarget() const { return target_.IsReached(journal()->files().live_bytes()); }
+  // If the journal is at its target size, raises the target or makes such a checkpoint.
+  absl::Status FreeJournalAtTarget() EVENTLOG_LOCKS(mutex_);
   // Makes the new log start offsets durable and visible, then deletes the segments below them
   // (R12).
   absl::Status DeleteBelow(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
@@ -84,10 +90,15 @@ class Checkpointer {
   void Adopt(const Checkpoint& checkpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
  private:
+  enum class Purpose { kOrdinary, kFreeJournal, kClose };
+
+  absl::Duration Now() const { return log_.options->clock->Monotonic(); }
   Journal* journal() const { return log_.storage->journal(); }
   absl::Status MakeWith(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
-  absl::Status MakeLocked(int64_t max_carried_bytes, absl::Span<const LogStart> log_starts)
+  absl::Status MakeLocked(Purpose purpose, absl::Span<const LogStart> log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the size to which the journal shrinks after the checkpoint.
+  int64_t JournalBytesAfter(Purpose purpose) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<Journal::Mark> MarkAndSeal(
       const std::vector<std::shared_ptr<Partition>>& partitions, int64_t max_carried_bytes);
   absl::Status Replace(const Checkpoint& checkpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -102,6 +113,7 @@ class Checkpointer {
 
   const CheckpointerEnvironment log_;
   Mutex mutex_;
+  JournalTarget target_;                // changed under mutex_
   std::unique_ptr<ReplacedFile> file_;  // used under mutex_, or by the thread that opens the log
   std::atomic<uint64_t> generation_{0};
   int32_t leader_epoch_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -30,6 +30,7 @@ struct CompactorEnvironment {
   const LogStorage* storage = nullptr;
   Checkpointer* checkpointer = nullptr;
   Eraser* eraser = nullptr;
+  PartitionEvents* partition_events = nullptr;
 };
 
 // Thread-safe. Lock order: call_mutex_, the Checkpointer's lock, mutex_.
@@ -62,6 +63,7 @@ class Compactor {
   std::unique_ptr<Compaction> NewCompaction(const std::shared_ptr<Partition>& partition,
                                             bool everything) const;
   void DoStep() EVENTLOG_LOCKS(mutex_);
+  absl::Duration DelayAfterStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const CompactorEnvironment log_;
   const Scheduler::TaskId task_;
@@ -70,6 +72,8 @@ class Compactor {
   Mutex mutex_;                                                  // one step at a time
   std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null if idle
   bool is_called_ ABSL_GUARDED_BY(mutex_) = false;  // running_ was started by Compact()
+  // The bytes that the background thread may compact without a delay. Negative while it is idle.
+  int64_t credit_bytes_ ABSL_GUARDED_BY(mutex_) = -1;
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -34,6 +34,7 @@ struct SenderEnvironment {
   const LogRole* role = nullptr;
   const LogStorage* storage = nullptr;
   const OpenTopics* topics = nullptr;
+  std::function<void()> after_task = {};  // see Scheduler
 };
 
 // Thread-safe. Lock order: mutex_, then ProducerState::mutex_.

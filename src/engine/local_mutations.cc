@@ -105,6 +105,7 @@ absl::Status LocalMutations::EraseRecords(const TopicState& topic,
 
 absl::Status LocalMutations::RunMaintenance(absl::Duration budget) const {
   if (log_.role->get() == Role::kReader) return log_.role->tailer()->RunMaintenance();
+  log_.sender->RunDue(budget);
   log_.scheduler->RunDue(budget);
   return log_.health->Check();
 }

@@ -13,6 +13,7 @@
 #include "engine/retention_manager.h"
 #include "engine/role.h"
 #include "engine/scheduler.h"
+#include "engine/sender.h"
 #include "engine/topic_manager.h"
 #include "engine/write.h"
 
@@ -23,6 +24,7 @@ struct MutationsEnvironment {
   WriteEnvironment writes = {};
   const Health* health = nullptr;
   Scheduler* scheduler = nullptr;
+  Sender* sender = nullptr;
   const LogRole* role = nullptr;
   TopicManager* topic_manager = nullptr;
   RetentionManager* retention = nullptr;

@@ -34,7 +34,8 @@ void LogStorage::Open(std::unique_ptr<FileSystem> own_file_system) {
   // the application, the journal and files that are being replaced.
   const std::size_t available = DescriptorLimit() / 2;
   files_ = std::make_unique<FileCache>(monitored, std::min(max_open_files, available),
-                                       std::min(kDirtyFilesFactor * max_open_files, available));
+                                       std::min(kDirtyFilesFactor * max_open_files, available),
+                                       options.memory ? nullptr : log_.schedule_writeback);
   batches_ = std::make_unique<BatchCache>(options.tuning.cache_bytes);
   key_indexes_ = std::make_unique<KeyIndexCache>(kKeyIndexCacheBytes);
   key_records_ = std::make_unique<KeyRecordCache>(options.tuning.cache_bytes / kKeyRecordsPart);

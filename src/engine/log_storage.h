@@ -32,6 +32,7 @@ struct StorageEnvironment {
   Notifier* notifier = nullptr;
   Replicas* replicas = nullptr;  // null unless the log is replicated
   std::function<void()> schedule_key_indexing = {};
+  std::function<void()> schedule_writeback = {};
 };
 
 // The shared memory through which the owner of a shared log informs its guests.

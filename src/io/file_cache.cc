@@ -1,17 +1,27 @@
 #include "io/file_cache.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/error.h"
 #include "io/free_descriptors.h"
 
 namespace eventlog::inline v1::internal {
+namespace {
+
+constexpr int64_t kWritebackBytes = 2 << 20;
+// For smaller amounts, rewriting the file's last page would be a large part of the I/O.
+constexpr int64_t kMinFileWritebackBytes = 64 << 10;
+
+}  // namespace
 
 FileCache::FileCache(FileSystem* file_system, std::size_t max_open_files,
-                     std::size_t max_dirty_files)
+                     std::size_t max_dirty_files, std::function<void()> schedule_writeback)
     : file_system_(file_system),
       max_open_files_(max_open_files),
-      max_dirty_files_(max_dirty_files) {}
+      max_dirty_files_(max_dirty_files),
+      schedule_writeback_(std::move(schedule_writeback)) {}
 
 absl::StatusOr<std::shared_ptr<File>> FileCache::Open(const std::string& path) {
   MutexLock lock(&mutex_);
@@ -53,6 +63,41 @@ void FileCache::MarkDirty(const std::string& path) {
   if (named.second.file != nullptr) Touch(&named);
 }
 
+void FileCache::NoteWritten(const std::string& path, int64_t bytes) {
+  if (schedule_writeback_ == nullptr) return;
+  {
+    MutexLock lock(&mutex_);
+    const auto found = entries_.find(path);
+    if (found == entries_.end()) return;
+    found->second.new_bytes += bytes;
+    new_bytes_ += bytes;
+    if (new_bytes_ < kWritebackBytes) return;
+    new_bytes_ = 0;
+  }
+  schedule_writeback_();
+}
+
+void FileCache::StartWriteback() {
+  std::vector<std::string> paths;
+  {
+    MutexLock lock(&mutex_);
+    for (const Named* named : dirty_) {
+      if (named->second.new_bytes >= kMinFileWritebackBytes) paths.push_back(named->first);
+    }
+  }
+  for (const std::string& path : paths) {
+    std::shared_ptr<File> file;  // one at a time, because a file in use cannot be evicted
+    {
+      MutexLock lock(&mutex_);
+      const auto found = entries_.find(path);
+      if (found == entries_.end()) continue;
+      found->second.new_bytes = 0;
+      file = found->second.file;
+    }
+    if (file != nullptr) file->StartWriteback();
+  }
+}
+
 absl::Status FileCache::Sync(const std::string& path) {
   MutexLock lock(&mutex_);
   return SyncEntry(path);
@@ -67,10 +112,12 @@ bool FileCache::IsDirty(const std::string& path) const {
 }
 
 void FileCache::Forget(const std::string& path) {
+  std::shared_ptr<File> file;  // closed without the lock: that frees a deleted file, which is slow
   MutexLock lock(&mutex_);
   const auto found = entries_.find(path);
   if (found == entries_.end()) return;
   Unlink(&found->second);
+  file = std::move(found->second.file);
   entries_.erase(found);
   sync_ended_.NotifyAll();
 }
@@ -173,6 +220,7 @@ absl::Status FileCache::SyncEntry(const std::string& path) {
   // Keep the file dirty if a caller is using it, because that caller may write after this fsync.
   entry.dirty = entry.file.use_count() > 1;
   entry.syncing = true;
+  new_bytes_ -= std::min(new_bytes_, std::exchange(entry.new_bytes, 0));
   const std::shared_ptr<File> file = entry.file;
   mutex_.Unlock();
   absl::Status status = AsFailure(file->SyncData());

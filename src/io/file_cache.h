@@ -10,6 +10,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <string>
@@ -26,8 +28,10 @@ namespace eventlog::inline v1::internal {
 class FileCache {
  public:
   // The cache normally keeps at most `max_open_files` open. To avoid the fsync that evicting a
-  // dirty file requires, it may grow up to `max_dirty_files`.
-  FileCache(FileSystem* file_system, std::size_t max_open_files, std::size_t max_dirty_files);
+  // dirty file requires, it may grow up to `max_dirty_files`. `schedule_writeback` requests a call
+  // of StartWriteback, and may be empty.
+  FileCache(FileSystem* file_system, std::size_t max_open_files, std::size_t max_dirty_files,
+            std::function<void()> schedule_writeback = {});
 
   // Returns the file, opening it for reading and writing if necessary. Keep the pointer for one
   // operation only: a file that is in use cannot be evicted, so the cache may exceed its limit.
@@ -40,6 +44,11 @@ class FileCache {
   // Marks `path` as having unsynced bytes. Call it before the write, while holding the pointer that
   // Open returned.
   void MarkDirty(const std::string& path);
+  // Counts bytes that were written to `path`, and schedules writeback after every 2 MiB.
+  void NoteWritten(const std::string& path, int64_t bytes);
+  // Starts writeback of the files that have many new bytes. Otherwise a checkpoint would write a
+  // minute's data at once, and delay every other fsync on the device. Blocks if the device is busy.
+  void StartWriteback();
   // Fsyncs `path` if it is dirty, and otherwise returns OK immediately. Every write that completed
   // before the call is then durable. If another caller is using the file, it remains marked dirty
   // until the next Sync.
@@ -67,6 +76,7 @@ class FileCache {
     // Null if the file is closed. The entry then exists only to record `failure` or `dirty`.
     std::shared_ptr<File> file;
     bool dirty = false;
+    int64_t new_bytes = 0;                    // written since the last fsync or writeback
     bool syncing = false;                     // a thread is in SyncData, without the mutex
     absl::Status failure = absl::OkStatus();  // sticky error of an earlier fsync
     LruList* recent = nullptr;                // clean_ or dirty_; null if the file is closed
@@ -101,11 +111,13 @@ class FileCache {
   FileSystem* const file_system_;
   const std::size_t max_open_files_;
   const std::size_t max_dirty_files_;
+  const std::function<void()> schedule_writeback_;
   mutable Mutex mutex_;
   CondVar sync_ended_;
   std::unordered_map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
   LruList clean_ ABSL_GUARDED_BY(mutex_);  // each open file is in exactly one of these lists
   LruList dirty_ ABSL_GUARDED_BY(mutex_);
+  int64_t new_bytes_ ABSL_GUARDED_BY(mutex_) = 0;  // unsynced, since writeback was last scheduled
 };
 
 }  // namespace eventlog::inline v1::internal

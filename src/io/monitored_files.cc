@@ -44,6 +44,7 @@ class MonitoredFile final : public File {
   absl::Status SyncData() override {
     return Monitor(errors_, [&] { return inner_->SyncData(); });
   }
+  void StartWriteback() override { inner_->StartWriteback(); }
   absl::StatusOr<int64_t> Size() override {
     return Monitor(errors_, [&] { return inner_->Size(); });
   }
@@ -88,6 +89,9 @@ class MonitoredFiles final : public FileSystem {
   }
   absl::StatusOr<std::unique_ptr<File>> LockDirectory(const std::string& path) override {
     return Monitor(errors_, [&] { return inner_->LockDirectory(path); });
+  }
+  std::optional<int64_t> FreeBytes(const std::string& directory) override {
+    return inner_->FreeBytes(directory);
   }
 
  private:

@@ -45,6 +45,9 @@ class SwitchedFiles final : public FileSystem {
   absl::StatusOr<std::unique_ptr<File>> LockDirectory(const std::string& path) override {
     return now()->LockDirectory(path);
   }
+  std::optional<int64_t> FreeBytes(const std::string& directory) override {
+    return now()->FreeBytes(directory);
+  }
 
  private:
   FileSystem* now() const { return now_.load(); }

@@ -135,23 +135,21 @@ class Journal {
   // bulk writes.
   SyncTimes* sync_times() { return &sync_times_; }
 
-  // WantsCheckpoint returns whether a checkpoint would free enough journal space to be worthwhile.
-  // IsFull returns whether a checkpoint is required before more records are accepted.
-  bool WantsCheckpoint() const { return files_.live_bytes() > max_bytes_ / 2; }
+  const JournalFiles& files() const { return files_; }
+  // Returns whether a checkpoint is required before more records are accepted.
   bool IsFull() const { return files_.live_bytes() > max_bytes_; }
   // Returns the maximum number of bytes that a checkpoint may journal again instead of sealing them
   // (see CarryOver). The limit keeps this work small relative to the space that a checkpoint frees
   // and the time that it takes.
   int64_t max_carried_bytes() const { return std::min(max_bytes_ / 4, kMaxCarriedBytes); }
-  bool WantsSpare() const { return files_.WantsSpare(); }
   // PrepareSpare creates the next journal file in advance. PrepareRoom creates a file for a group
   // of `group_bytes`, if none is large enough. A lack of disk space or file descriptors is ignored.
   void PrepareSpare() { PoisonOnIoError(files_.PrepareSpare()); }
   void PrepareRoom(int64_t group_bytes) { PoisonOnIoError(files_.PrepareRoom(group_bytes)); }
-  // Deletes the extra journal files, beyond max_bytes, that a burst of writes has created. Call it
-  // after FreeBelow.
-  void Shrink() { PoisonOnIoError(files_.Shrink()); }
   // See the JournalFiles methods of the same names. An I/O error poisons the log.
+  void NoteReuseAttempt() { files_.NoteReuseAttempt(); }
+  void PrepareShrink(int64_t bytes) { files_.PrepareShrink(bytes); }
+  void Shrink(int64_t bytes) { PoisonOnIoError(files_.Shrink(bytes)); }
   void MarkStale() { files_.MarkStale(); }
   absl::Status EraseStale() {
     absl::Status erased = files_.EraseStale();

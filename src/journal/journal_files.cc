@@ -84,8 +84,11 @@ absl::Status JournalFiles::Open(const Uuid& log_id) {
     position_ = 0;
     covered_ = 0;
     must_leave_ = false;
-    UpdateCounters();
+    max_next_bytes_ = INT64_MAX;
+    was_growth_refused_ = false;
+    was_reuse_attempted_ = false;
   }
+  UpdateSpaceLimit();
   if (const auto files = Entries(); !listed.ok() || listed->files != files) {
     // Sync the files before listing them. A crash during the creation of the log may have left them
     // unsynced.
@@ -202,14 +205,15 @@ int64_t JournalFiles::NextFileBytes(int64_t at_least) const {
   int64_t largest = kFirstJournalFileBytes / 2;
   for (const auto& file : files_) largest = std::max(largest, file->bytes);
   // Limit the file size, because recovery rejects journal files larger than kMaxJournalFileBytes.
+  const int64_t most = std::min(max_bytes_ / 4, space_limit_ - TotalBytes());
   const int64_t doubled =
-      std::min({largest * 2, std::max(kFirstJournalFileBytes, max_bytes_ / 4), kMaxGroupBytes});
+      std::min({largest * 2, std::max(kFirstJournalFileBytes, most), kMaxGroupBytes});
   return RoundUp(std::max(doubled, at_least), kJournalBlockBytes);
 }
 
-JournalFiles::JournalFile* JournalFiles::FindFree(int64_t bytes) {
+JournalFiles::JournalFile* JournalFiles::FindFree(int64_t bytes, int64_t max_file_bytes) {
   for (const auto& file : files_) {
-    if (IsFree(*file) && file->bytes >= bytes) return file.get();
+    if (IsFree(*file) && file->bytes >= bytes && file->bytes <= max_file_bytes) return file.get();
   }
   return nullptr;
 }
@@ -220,23 +224,27 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
     MutexLock lock(&mutex_);
     number = next_number_;
   }
-  EVENTLOG_ASSIGN_OR_RETURN(JournalFile made, Make(number, bytes));
+  absl::StatusOr<JournalFile> made = Make(number, bytes);
   JournalFile* added = nullptr;
   {
     MutexLock lock(&mutex_);
-    next_number_ = number + 1;
-    files_.push_back(std::make_unique<JournalFile>(std::move(made)));
-    added = files_.back().get();
+    was_growth_refused_ = IsDiskFull(made.status());
+    if (made.ok()) {
+      next_number_ = number + 1;
+      files_.push_back(std::make_unique<JournalFile>(*std::move(made)));
+      added = files_.back().get();
+    }
     UpdateCounters();
   }
+  if (added == nullptr) return made.status();
   KeepReserve();
   return added;
 }
 
-absl::Status JournalFiles::FindNext(int64_t bytes) {
+absl::Status JournalFiles::FindNext(int64_t bytes, int64_t max_file_bytes) {
   {
     MutexLock lock(&mutex_);
-    JournalFile* const free = FindFree(bytes);
+    JournalFile* const free = FindFree(bytes, max_file_bytes);
     next_ = free != nullptr && !free->is_stale && free->file != nullptr ? free : nullptr;
     if (next_ != nullptr) return absl::OkStatus();
   }
@@ -245,8 +253,8 @@ absl::Status JournalFiles::FindNext(int64_t bytes) {
   int64_t file_bytes = 0;
   {
     MutexLock lock(&mutex_);
-    next = FindFree(bytes);
-    file_bytes = NextFileBytes(bytes);
+    next = FindFree(bytes, max_file_bytes);
+    file_bytes = std::max(bytes, std::min(NextFileBytes(bytes), max_file_bytes));
   }
   if (next == nullptr) {
     EVENTLOG_ASSIGN_OR_RETURN(next, AddFile(file_bytes));
@@ -328,23 +336,27 @@ bool JournalFiles::ReserveInCurrent(int64_t bytes) {
   // further groups to it, so that Shrink can remove it.
   const bool used_up = position_ > 0 && current_->bytes > max_bytes_;
   if (used_up || start + RoundUp(bytes, kJournalBlockBytes) > current_->bytes) return false;
+  live_bytes_.store(live_bytes() + start - position_, std::memory_order_relaxed);
   position_ = start;
-  UpdateCounters();
   return true;
 }
 
 absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed) {
   *left = false;
   *sync_failed = false;
+  int64_t max_file_bytes = 0;
   {
     MutexLock lock(&mutex_);
-    const bool leaves = std::exchange(must_leave_, false) && current_->is_stale;
+    max_file_bytes = std::exchange(max_next_bytes_, INT64_MAX);
+    const bool leaves = (std::exchange(must_leave_, false) && current_->is_stale) ||
+                        current_->bytes > max_file_bytes;
     if (!leaves && ReserveInCurrent(bytes)) return absl::OkStatus();
   }
-  if (absl::Status found = FindNext(RoundUp(bytes, kJournalBlockBytes) + kJournalBlockBytes);
-      !found.ok()) {
-    // The switch may have been requested only for an erasure. If the disk is too full for a new
-    // file, keep using the current one, so that appends do not fail.
+  UpdateSpaceLimit();
+  const int64_t needed = RoundUp(bytes, kJournalBlockBytes) + kJournalBlockBytes;
+  if (absl::Status found = FindNext(needed, max_file_bytes); !found.ok()) {
+    // The switch may have been requested only to erase or shrink the journal. If the disk is too
+    // full for a new file, keep using the current one, so that appends do not fail.
     MutexLock lock(&mutex_);
     return IsRefusal(found) && ReserveInCurrent(bytes) ? absl::OkStatus() : found;
   }
@@ -360,6 +372,8 @@ absl::Status JournalFiles::Reserve(int64_t bytes, bool* left, bool* sync_failed)
   position_ = 0;
   covered_ = 0;
   fresh_block_ = false;
+  was_growth_refused_ = false;
+  was_reuse_attempted_ = false;
   UpdateCounters();
   return absl::OkStatus();
 }
@@ -387,7 +401,10 @@ absl::Status JournalFiles::Write(std::string_view group, uint64_t sequence, bool
   last_place_ = {current_->number, at};
   current_->last_sequence = sequence;
   position_ = end;
-  UpdateCounters();
+  live_bytes_.store(live_bytes() + end - at, std::memory_order_relaxed);
+  // The other counters change only when the position passes the middle of the file.
+  const int64_t middle = current_->bytes / 2;
+  if (at - kJournalBlockBytes < middle && middle <= end) UpdateCounters();
   return absl::OkStatus();
 }
 
@@ -430,12 +447,34 @@ void JournalFiles::FreeBelow(uint64_t sequence, const JournalPosition& place) {
   UpdateCounters();
 }
 
-bool JournalFiles::WantsSpareLocked() const {
-  if (current_ == nullptr || position_ < current_->bytes / 2) return false;
-  for (const auto& file : files_) {
-    if (IsFree(*file)) return false;
+int64_t JournalFiles::bytes() const {
+  MutexLock lock(&mutex_);
+  return TotalBytes();
+}
+
+int64_t JournalFiles::limit_bytes() const {
+  MutexLock lock(&mutex_);
+  return std::min(max_bytes_, space_limit_);
+}
+
+// The journal and its reserve, which has the same size, may use an eighth of the space that is
+// available to them. They never grow by more than half of the free space.
+void JournalFiles::UpdateSpaceLimit() {
+  const std::optional<int64_t> free = file_system_->FreeBytes(log_directory_);
+  MutexLock lock(&mutex_);
+  space_limit_ = INT64_MAX;
+  if (free.has_value()) {
+    const int64_t total = TotalBytes();
+    const int64_t share = std::max(kSmallJournalBytes, *free / 16 + total / 8);
+    space_limit_ = std::min(share, total + *free / 4) / kJournalBlockBytes * kJournalBlockBytes;
   }
-  return TotalBytes() + NextFileBytes(0) <= max_bytes_;
+  UpdateCounters();
+}
+
+void JournalFiles::NoteReuseAttempt() {
+  MutexLock lock(&mutex_);
+  was_reuse_attempted_ = true;
+  UpdateCounters();
 }
 
 int64_t JournalFiles::TotalBytes() const {
@@ -445,20 +484,29 @@ int64_t JournalFiles::TotalBytes() const {
 }
 
 void JournalFiles::UpdateCounters() {
-  int64_t live = position_ - covered_;
+  int64_t older_bytes = 0;
+  bool has_free = false;
   for (const auto& file : files_) {
-    if (file.get() != current_ && file->last_sequence != 0) live += file->bytes;
+    if (file.get() != current_ && file->last_sequence != 0) older_bytes += file->bytes;
+    has_free = has_free || IsFree(*file);
   }
-  live_bytes_.store(live, std::memory_order_relaxed);
-  wants_spare_.store(WantsSpareLocked(), std::memory_order_relaxed);
+  live_bytes_.store(older_bytes + position_ - covered_, std::memory_order_relaxed);
+  const bool needs_next = !has_free && current_ != nullptr && position_ >= current_->bytes / 2;
+  const int64_t grown = needs_next ? TotalBytes() + NextFileBytes(0) : 0;
+  wants_spare_.store(needs_next && grown <= std::min(max_bytes_, space_limit_),
+                     std::memory_order_relaxed);
+  const bool cannot_grow = was_growth_refused_ || grown > space_limit_;
+  must_reuse_.store(cannot_grow && older_bytes > 0 && !was_reuse_attempted_,
+                    std::memory_order_relaxed);
 }
 
 absl::Status JournalFiles::PrepareSpare() {
   MutexLock making(&make_mutex_);
+  if (WantsSpare()) UpdateSpaceLimit();
   int64_t bytes = 0;
   {
     MutexLock lock(&mutex_);
-    if (!WantsSpareLocked()) return absl::OkStatus();
+    if (!WantsSpare()) return absl::OkStatus();
     bytes = NextFileBytes(0);
   }
   return AddFile(bytes).status();
@@ -475,9 +523,9 @@ absl::Status JournalFiles::PrepareRoom(int64_t group_bytes) {
   return AddFile(bytes).status();
 }
 
-std::vector<std::unique_ptr<JournalFiles::JournalFile>> JournalFiles::TakeSurplus() {
+std::vector<std::unique_ptr<JournalFiles::JournalFile>> JournalFiles::TakeSurplus(int64_t bytes) {
   std::vector<std::unique_ptr<JournalFile>> surplus;
-  while (TotalBytes() > max_bytes_) {
+  while (TotalBytes() > bytes) {
     auto largest = files_.end();
     for (auto file = files_.begin(); file != files_.end(); ++file) {
       if (!IsFree(**file)) continue;
@@ -490,12 +538,19 @@ std::vector<std::unique_ptr<JournalFiles::JournalFile>> JournalFiles::TakeSurplu
   return surplus;
 }
 
-absl::Status JournalFiles::Shrink() {
+void JournalFiles::PrepareShrink(int64_t bytes) {
+  MutexLock lock(&mutex_);
+  if (TotalBytes() > bytes && current_->bytes > bytes / 2) max_next_bytes_ = bytes / 4;
+}
+
+absl::Status JournalFiles::Shrink(int64_t bytes) {
   MutexLock making(&make_mutex_);
+  UpdateSpaceLimit();
   std::vector<std::unique_ptr<JournalFile>> surplus;
   {
     MutexLock lock(&mutex_);
-    surplus = TakeSurplus();
+    surplus = TakeSurplus(std::min({bytes, max_bytes_, space_limit_}));
+    UpdateCounters();
   }
   if (surplus.empty()) {
     KeepReserve();  // recreate the reserve file if ReleaseReserve has deleted it

@@ -36,6 +36,8 @@ struct JournalPosition {
 };
 
 inline constexpr int64_t kFirstJournalFileBytes = 256 << 10;
+// The size to which the journal of an idle log shrinks. It may also have this size on a small disk.
+inline constexpr int64_t kSmallJournalBytes = 4 << 20;
 inline constexpr int64_t kMaxJournalListBytes = 16 << 20;
 
 // Only the group commit leader may call these methods, except for those marked "Any thread".
@@ -80,10 +82,13 @@ class JournalFiles {
   bool WantsSpare() const { return wants_spare_.load(std::memory_order_relaxed); }
   // Any thread: creates a new file if no existing file has room for a group of this size.
   absl::Status PrepareRoom(int64_t group_bytes) EVENTLOG_LOCKS(mutex_);
-  // Any thread: deletes free files, largest first, while the total size exceeds max_bytes, and
-  // resizes the reserve file to match. Call it after FreeBelow, to release the space that a burst
-  // of writes has used.
-  absl::Status Shrink() EVENTLOG_LOCKS(mutex_);
+  // Any thread: makes the next group go to a small file, if the current file would keep
+  // Shrink(bytes) from reaching its goal. Call it before a checkpoint.
+  void PrepareShrink(int64_t bytes) EVENTLOG_LOCKS(mutex_);
+  // Any thread: deletes free files, largest first, while the total size exceeds `bytes` or
+  // limit_bytes(), and resizes the reserve file to match. Call it after FreeBelow, to release the
+  // space that a burst of writes has used.
+  absl::Status Shrink(int64_t bytes = INT64_MAX) EVENTLOG_LOCKS(mutex_);
   // Any thread: marks the contents of all files for erasure. The next group goes to another file,
   // if there is space for one, so that the next checkpoint frees all stale files.
   void MarkStale();
@@ -96,6 +101,15 @@ class JournalFiles {
   bool CloseOtherFile();
   // Any thread: returns the number of journal bytes that no checkpoint covers yet.
   int64_t live_bytes() const { return live_bytes_.load(std::memory_order_relaxed); }
+  // Any thread: returns the size of all files.
+  int64_t bytes() const EVENTLOG_LOCKS(mutex_);
+  // Any thread: returns the size up to which the journal should grow: max_bytes, or less if disk
+  // space is short.
+  int64_t limit_bytes() const EVENTLOG_LOCKS(mutex_);
+  // Any thread: whether the next file will soon be needed, the disk has no space to spare for it,
+  // and a checkpoint would free one. After NoteReuseAttempt, false until the current file changes.
+  bool MustReuse() const { return must_reuse_.load(std::memory_order_relaxed); }
+  void NoteReuseAttempt() EVENTLOG_LOCKS(mutex_);
 
  private:
   struct JournalFile {
@@ -116,10 +130,13 @@ class JournalFiles {
   }
   int64_t TotalBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   int64_t RoomLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Removes the largest free files from files_ until the remaining ones total at most max_bytes.
-  std::vector<std::unique_ptr<JournalFile>> TakeSurplus() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Sets next_ to a file with room for `bytes`.
-  absl::Status FindNext(int64_t bytes) EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(make_mutex_);
+  // Removes the largest free files from files_ until the remaining ones total at most `bytes`.
+  std::vector<std::unique_ptr<JournalFile>> TakeSurplus(int64_t bytes)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Sets next_ to a file with room for `bytes`. Unless that requires more, its size is at most
+  // `max_file_bytes`.
+  absl::Status FindNext(int64_t bytes, int64_t max_file_bytes) EVENTLOG_LOCKS(mutex_)
+      EVENTLOG_LOCKS(make_mutex_);
   absl::Status OpenAgain(JournalFile* file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(make_mutex_)
       EVENTLOG_LOCKS(mutex_);
   // Zeroes the file if it is marked for erasure and is free.
@@ -134,10 +151,11 @@ class JournalFiles {
   std::vector<JournalListEntry> Entries() const EVENTLOG_LOCKS(mutex_);
   void KeepReserve() EVENTLOG_LOCKS(mutex_);
   int64_t NextFileBytes(int64_t at_least) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  JournalFile* FindFree(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool WantsSpareLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Updates live_bytes_ and wants_spare_, which every append reads. Call it after each change of
-  // the files or positions.
+  JournalFile* FindFree(int64_t bytes, int64_t max_file_bytes)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void UpdateSpaceLimit() EVENTLOG_LOCKS(mutex_);
+  // Updates the atomics that every append reads. Call it after each change of the files or
+  // positions.
   void UpdateCounters() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   FileSystem* const file_system_;
@@ -160,8 +178,16 @@ class JournalFiles {
   int64_t covered_ ABSL_GUARDED_BY(mutex_) = 0;
   // Set by MarkStale: write the next group to another file if possible.
   bool must_leave_ ABSL_GUARDED_BY(mutex_) = false;
-  std::atomic<int64_t> live_bytes_{0};    // written under mutex_
-  std::atomic<bool> wants_spare_{false};  // written under mutex_
+  // Set by PrepareShrink: write the next group to a file of at most this size if possible.
+  int64_t max_next_bytes_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;
+  int64_t space_limit_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;  // the size that the disk can spare
+  // These two are reset when the current file changes.
+  bool was_growth_refused_ ABSL_GUARDED_BY(mutex_) = false;
+  bool was_reuse_attempted_ ABSL_GUARDED_BY(mutex_) = false;
+  // Written under mutex_.
+  std::atomic<int64_t> live_bytes_{0};
+  std::atomic<bool> wants_spare_{false};
+  std::atomic<bool> must_reuse_{false};
 };
 
 }  // namespace eventlog::inline v1::internal

@@ -382,7 +382,7 @@ void SharedProcess::Stop(absl::Duration timeout) {
     while (sends->Close()) sends->Run();
     link_.Close(timeout);
   };
-  sends->Close() ? engine_->scheduler()->RunAlone(close) : close();
+  sends->Close() ? engine_->sender()->RunAlone(close) : close();
   consumers_.NoteClosing();
   engine_->gate()->Shut(ClosedError("the log"), absl::ZeroDuration());  // aborts slow requests
   StopThread();

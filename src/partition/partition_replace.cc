@@ -23,13 +23,11 @@ std::vector<std::shared_ptr<Segment>> Partition::ReplaceableSegments() const {
 
 absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment>> old,
                                         const std::shared_ptr<Segment>& replacement) {
-  {
-    MutexLock segment_lock(&segment_mutex_);
-    EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
-    const absl::Status replaced = segments_.Replace(old, replacement);
-    if (absl::IsNotFound(replaced)) return replaced;
-    if (!replaced.ok()) return SegmentFailed(replaced);
-  }
+  MutexLock maintenance_lock(&maintenance_mutex_);
+  EVENTLOG_RETURN_IF_ERROR(environment_.health->Check());
+  absl::Status replaced = segments_.Replace(old, replacement);
+  if (absl::IsNotFound(replaced)) return replaced;
+  if (!replaced.ok()) return SegmentFailed(replaced);
   {
     // Discard the key table if it covers the replaced segments. Compaction may have removed a key's
     // newest record, if that was a tombstone or belonged to an aborted transaction.
@@ -38,15 +36,9 @@ absl::Status Partition::ReplaceSegments(absl::Span<const std::shared_ptr<Segment
                          (!keys_->is_complete || keys_->table.begin() < old.back()->next_offset());
     if (has_old) keys_.reset();
   }
-  // Delete without the lock, because deleting a large file is slow. If a file cannot be deleted,
-  // RemoveBelowLogStart or the next recovery retries.
-  std::vector<std::shared_ptr<Segment>> left;
-  for (const auto& segment : old) {
-    if (!segment->Remove().ok()) left.push_back(segment);
-  }
+  // If a file cannot be deleted, RemoveBelowLogStart or the next recovery retries.
+  segments_.DeleteRemoved().IgnoreError();
   ScheduleKeyIndexing();
-  MutexLock segment_lock(&segment_mutex_);
-  segments_.NoteRemoval(left);
   return absl::OkStatus();
 }
 

@@ -38,34 +38,25 @@ void Partition::RestorePlaceholder() {
 }
 
 absl::Status Partition::RemoveBelowLogStart() {
-  int64_t bytes = 0;
-  int count = 0;
-  absl::Status status;
+  MutexLock maintenance_lock(&maintenance_mutex_);
+  std::vector<std::shared_ptr<Segment>> removed;
   {
     MutexLock segment_lock(&segment_mutex_);
-    status = segments_.RemoveLeftFiles();
+    removed = segments_.RemoveBelow(log_start_offset());
   }
-  for (;;) {
-    int64_t removed_bytes = 0;
-    // Lock once per file, so that appends can proceed between the removals.
-    MutexLock segment_lock(&segment_mutex_);
-    const absl::Status removed = segments_.RemoveOldestBelow(log_start_offset(), &removed_bytes);
-    status.Update(removed);  // a failure does not stop the other removals
-    if (removed.ok() && removed_bytes == 0) break;
-    bytes += removed_bytes;
-    count += removed.ok() ? 1 : 0;
-  }
-  if (count > 0) {
-    RestorePlaceholder();
-    ScheduleKeyIndexing();
-    environment_.events->Push(
-        {.kind = LogEvent::Kind::kRetained,
-         .topic = name_.topic,
-         .partition = name_.identity.partition,
-         .bytes = bytes,
-         .message = fmt::format("deleted {} segments below offset {}", count, log_start_offset())});
-  }
-  return status;
+  absl::Status deleted = segments_.DeleteRemoved();
+  if (removed.empty()) return deleted;
+  RestorePlaceholder();
+  ScheduleKeyIndexing();
+  int64_t bytes = 0;
+  for (const auto& segment : removed) bytes += segment->end_position();
+  environment_.events->Push({.kind = LogEvent::Kind::kRetained,
+                             .topic = name_.topic,
+                             .partition = name_.identity.partition,
+                             .bytes = bytes,
+                             .message = fmt::format("deleted {} segments below offset {}",
+                                                    removed.size(), log_start_offset())});
+  return deleted;
 }
 
 }  // namespace eventlog::inline v1::internal

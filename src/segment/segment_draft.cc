@@ -9,6 +9,7 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
+constexpr int64_t kWritebackBytes = 2 << 20;
 constexpr std::size_t kWriteBytes = 256 << 10;  // size of the write buffer
 
 }  // namespace
@@ -32,7 +33,10 @@ absl::Status SegmentDraft::Write(std::string_view bytes) {
   } else {
     EVENTLOG_RETURN_IF_ERROR(file_->WriteAt(position_, {bytes}));
   }
+  const int64_t before = position_;
   position_ += static_cast<int64_t>(bytes.size());
+  // One fsync of a whole segment would delay the journal's fsyncs.
+  if (before / kWritebackBytes != position_ / kWritebackBytes) file_->StartWriteback();
   return absl::OkStatus();
 }
 

@@ -74,6 +74,8 @@ class FaultFileSystem final : public FileSystem {
   absl::Status Remove(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<File>> LockDirectory(const std::string& path) override;
+  // Like File::StartWriteback, this call is neither counted nor intercepted.
+  std::optional<int64_t> FreeBytes(const std::string& directory) override;
 
  private:
   struct State;

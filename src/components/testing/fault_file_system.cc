@@ -100,6 +100,7 @@ class FaultFileSystem::FaultFile final : public File {
     EVENTLOG_RETURN_IF_ERROR(state_->Before("SyncData", path_));
     return inner_->SyncData();
   }
+  void StartWriteback() override { inner_->StartWriteback(); }
   absl::StatusOr<int64_t> Size() override {
     EVENTLOG_RETURN_IF_ERROR(state_->Before("Size", path_));
     return inner_->Size();
@@ -197,6 +198,9 @@ absl::Status FaultFileSystem::SyncDirectory(const std::string& path) {
 absl::StatusOr<std::unique_ptr<File>> FaultFileSystem::LockDirectory(const std::string& path) {
   EVENTLOG_RETURN_IF_ERROR(state_->Before("LockDirectory", path));
   return inner_->LockDirectory(path);
+}
+std::optional<int64_t> FaultFileSystem::FreeBytes(const std::string& directory) {
+  return inner_->FreeBytes(directory);
 }
 
 }  // namespace eventlog::inline v1

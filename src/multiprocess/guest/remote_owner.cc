@@ -364,6 +364,7 @@ absl::Status RemoteOwner::RunMaintenance(absl::Duration budget) {
     // Leave the gate while running this process's tasks. The send task may wait for the owner, and
     // a thread that waits inside the gate would block a failover.
     const Gate::Outside outside(engine_->gate());
+    engine_->sender()->RunDue(budget);
     engine_->scheduler()->RunDue(budget);
   }
   return ReportEvents(Change(multiprocess::RunMaintenance{budget}));

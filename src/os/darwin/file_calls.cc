@@ -67,6 +67,8 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* /*may_share_blocks
   return -1;
 }
 
+void StartFileWriteback(int /*fd*/) {}  // macOS has no such call
+
 int DropFileCache(int fd) {
   struct stat status;
   if (fstat(fd, &status) != 0) return -1;

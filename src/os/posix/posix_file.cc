@@ -102,6 +102,8 @@ absl::StatusOr<int64_t> PosixFile::Size() {
   return status.st_size;
 }
 
+void PosixFile::StartWriteback() { StartFileWriteback(fd_.get()); }
+
 absl::Status PosixFile::DropCache() {
   return DropFileCache(fd_.get()) == 0 ? absl::OkStatus() : Error("advise");
 }

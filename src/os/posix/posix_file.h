@@ -31,6 +31,7 @@ class PosixFile final : public File {
   absl::Status Allocate(int64_t offset, int64_t bytes) override;
   absl::Status Truncate(int64_t bytes) override;
   absl::Status SyncData() override;
+  void StartWriteback() override;
   absl::StatusOr<int64_t> Size() override;
   absl::Status DropCache() override;
   absl::StatusOr<absl::Span<char>> MapShared(int64_t bytes) override;

@@ -121,6 +121,16 @@ class PosixFileSystem final : public FileSystem {
     return LockPosixDirectory(at.directory_fd, at.path, path);
   }
 
+  std::optional<int64_t> FreeBytes(const std::string& directory) override {
+    const Place at = Find(directory);
+    struct statvfs system;
+    const int result = at.directory_fd == AT_FDCWD ? statvfs(at.path, &system)
+                                                   : fstatvfs(at.directory_fd, &system);
+    // A file system without a size limit reports no blocks.
+    if (result != 0 || system.f_blocks == 0) return std::nullopt;
+    return static_cast<int64_t>(system.f_bavail) * static_cast<int64_t>(system.f_frsize);
+  }
+
  private:
   // Arguments for the *at system calls. `path` points into the argument of Find.
   struct Place {

@@ -103,6 +103,13 @@ class WindowsFileSystem final : public FileSystem {
     return std::make_unique<WindowsFile>(std::move(file), path, writable);
   }
 
+  std::optional<int64_t> FreeBytes(const std::string& given) override {
+    const std::wstring native = NativePath(Resolve(given));
+    ULARGE_INTEGER available;
+    if (!GetDiskFreeSpaceExW(native.c_str(), &available, nullptr, nullptr)) return std::nullopt;
+    return static_cast<int64_t>(available.QuadPart);
+  }
+
   absl::Status CreateDirectory(const std::string& given) override {
     const std::string path = Resolve(given);
     EVENTLOG_RETURN_IF_ERROR(CheckNotDevice(path));

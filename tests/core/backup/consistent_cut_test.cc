@@ -29,13 +29,14 @@
 namespace eventlog::internal {
 namespace {
 
-enum class Route { kAppend, kBulk, kKafkaBatch };
+enum class Route { kAppend, kBulk, kKafkaBatch, kSmallKafkaBatch };
 
 // Each call appends one record, which takes the given route to the disk.
 void AppendBy(Route route, const Log& log, const Topic& topic) {
-  const std::string value(route == Route::kBulk ? Partition::kBulkBytes : 1, 'v');
+  const bool is_large = route == Route::kBulk || route == Route::kKafkaBatch;
+  const std::string value(is_large ? Partition::kBulkBytes : 1, 'v');
   const ProducerRecord record = {.value = value};
-  if (route != Route::kKafkaBatch) {
+  if (route == Route::kAppend || route == Route::kBulk) {
     REQUIRE(topic.Append(record).ok());
     return;
   }
@@ -110,7 +111,8 @@ class InterleavedBackups {
 
 TEST_CASE("if a backup contains an offset commit, it contains the records appended before it",
           "[backup]") {
-  const auto route = GENERATE(Route::kAppend, Route::kBulk, Route::kKafkaBatch);
+  const auto route =
+      GENERATE(Route::kAppend, Route::kBulk, Route::kKafkaBatch, Route::kSmallKafkaBatch);
   const auto durability = GENERATE(Durability::kDisk, Durability::kProcess);
   InterleavedBackups backups;
   Log& log = backups.log();
@@ -148,7 +150,7 @@ TEST_CASE("if a backup contains a bulk write, it contains earlier ones to other 
 
 TEST_CASE("if a backup contains a job's acceptance, it contains the records appended before it",
           "[backup]") {
-  const auto route = GENERATE(Route::kAppend, Route::kKafkaBatch);
+  const auto route = GENERATE(Route::kAppend, Route::kKafkaBatch, Route::kSmallKafkaBatch);
   const bool checkpoints = GENERATE(false, true);
   InterleavedBackups backups;
   Log& log = backups.log();
@@ -379,7 +381,7 @@ TEST_CASE("a backup finishes even if old segments are deleted during every copy"
   CHECK(deletions == 2);
 }
 
-TEST_CASE("Kafka batches to a single partition write no watermark notes to the journal",
+TEST_CASE("large Kafka batches to a single partition write no watermark notes to the journal",
           "[backup]") {
   MemoryFileSystem memory;
   FaultFileSystem files(&memory);

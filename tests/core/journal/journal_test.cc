@@ -222,7 +222,7 @@ TEST_CASE("creating a spare journal file poisons the log on an I/O error, not on
   const bool full = GENERATE(true, false);
   JournalFixture fixture;
   fixture.Write(0, true, 200 << 10);
-  REQUIRE(fixture.journal.WantsSpare());
+  REQUIRE(fixture.journal.files().WantsSpare());
   fixture.disk.FailNext(
       "WriteAt", full ? FaultFileSystem::Fault::kDiskFull : FaultFileSystem::Fault::kIoError);
   fixture.journal.PrepareSpare();

@@ -42,7 +42,7 @@ TEST_CASE("every public method returns all its documented errors and no others",
         ExpectOfGroups,          ExpectOfQueues,      ExpectOfProducers,    ExpectOfCallbacks,
         ExpectOfTimeouts,        ExpectOfPoisonedLog, ExpectOfBrokenDevice, ExpectOfFullDisk,
         ExpectOfAcceptedRecords, ExpectOfReopening,   ExpectOfCorruption,   ExpectOfBackups,
-        ExpectOfFailovers}) {
+        ExpectOfFailovers,       ExpectWithoutThreads}) {
     scenario(&observed);
   }
   const DocumentedErrors documented = ReadDocumentedErrors(test::SourcePath(""));

@@ -13,6 +13,7 @@
 #include "eventlog/testing/fault_file_system.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/no_threads.h"
 #include "support/worlds.h"
 #include "system/errors/handles.h"
 #include "system/errors/observed_errors.h"
@@ -52,6 +53,17 @@ void ExpectInForkedChild(ObservedErrors* errors) {
       if (wrong == 0) errors->Note(method, "FailedPrecondition", "kForked");
     }
   }
+}
+
+void ExpectWithoutThreads(ObservedErrors* errors) {
+  const int wrong = RunInChild([] {
+    Place place(World::kMemoryFileSystem);
+    Log log = *Log::Open(place.options());
+    AllowNoFurtherThread();
+    return absl::IsResourceExhausted(log.NewProducer().status()) ? 0 : 1;
+  });
+  CHECK(wrong == 0);
+  if (wrong == 0) errors->Note("Log::NewProducer", "ResourceExhausted", "");
 }
 
 namespace {

@@ -50,7 +50,8 @@ void ObservedErrors::Expect(const std::string& method, absl::StatusCode code,
 
 void ObservedErrors::Note(const std::string& method, const std::string& code,
                           const std::string& reason) {
-  given_[method].insert({code, reason});
+  given_[method].insert(code);
+  if (!reason.empty()) given_[method].insert(reason);
 }
 
 }  // namespace eventlog::test

@@ -16,7 +16,7 @@ class ObservedErrors {
   // Like the above, for an error that has a code but no eventlog reason.
   void Expect(const std::string& method, absl::StatusCode code, const absl::Status& status);
 
-  // Records an error that a child process has checked.
+  // Records an error that a child process has checked. `reason` may be empty.
   void Note(const std::string& method, const std::string& code, const std::string& reason);
 
   const DocumentedErrors& given() const { return given_; }
@@ -28,6 +28,7 @@ class ObservedErrors {
 // The scenarios, by subject. Each creates its own logs.
 void ExpectOfClosedHandles(ObservedErrors* errors);
 void ExpectInForkedChild(ObservedErrors* errors);
+void ExpectWithoutThreads(ObservedErrors* errors);
 void ExpectOfOpening(ObservedErrors* errors);
 void ExpectOfNames(ObservedErrors* errors);
 void ExpectOfOptions(ObservedErrors* errors);

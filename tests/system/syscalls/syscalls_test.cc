@@ -92,7 +92,6 @@ TEST_CASE("every libc file function that the library uses is wrapped for fault i
                             "preadv2",
                             "writev",
                             "pwritev2",
-                            "sync_file_range",
                             "sync",
                             "truncate",
                             "posix_fallocate",

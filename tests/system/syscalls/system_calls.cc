@@ -24,11 +24,12 @@
 namespace eventlog::test {
 namespace {
 
-constexpr std::array<std::string_view, 24> kCounted = {
-    "open",      "openat",        "pread",     "pwrite",    "pwritev", "fdatasync",
-    "fsync",     "fallocate",     "ftruncate", "fstat",     "fstatfs", "fcntl",
-    "faccessat", "posix_fadvise", "mkdirat",   "fdopendir", "readdir", "renameat",
-    "renameat2", "linkat",        "unlinkat",  "syncfs",    "fstatat", "fstatvfs"};
+constexpr std::array<std::string_view, 25> kCounted = {
+    "open",      "openat",  "pread",     "pwrite",        "pwritev",
+    "fdatasync", "fsync",   "fallocate", "ftruncate",     "fstat",
+    "fstatfs",   "fcntl",   "faccessat", "posix_fadvise", "mkdirat",
+    "fdopendir", "readdir", "renameat",  "renameat2",     "linkat",
+    "unlinkat",  "syncfs",  "fstatat",   "fstatvfs",      "sync_file_range"};
 
 struct State {
   std::atomic<bool> counting{false};
@@ -185,6 +186,7 @@ int __real_linkat(int from_directory, const char* from, int to_directory, const 
                   int flags);
 int __real_unlinkat(int directory, const char* path, int flags);
 int __real_syncfs(int fd);
+int __real_sync_file_range(int fd, off_t offset, off_t bytes, unsigned int flags);
 
 int __wrap_open(const char* path, int flags, ...) {
   va_list rest;
@@ -302,6 +304,10 @@ int __wrap_unlinkat(int directory, const char* path, int flags) {
 }
 int __wrap_syncfs(int fd) {
   return CallWithFault("syncfs", [&] { return __real_syncfs(fd); });
+}
+int __wrap_sync_file_range(int fd, off_t offset, off_t bytes, unsigned int flags) {
+  return CallWithFault("sync_file_range",
+                       [&] { return __real_sync_file_range(fd, offset, bytes, flags); });
 }
 
 }  // extern "C"

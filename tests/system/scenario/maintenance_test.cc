@@ -1,0 +1,151 @@
+// Tests that appends and sends do not wait for maintenance, and that maintenance keeps up with
+// them.
+#include <atomic>
+#include <functional>
+#include <future>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "eventlog/testing/fault_file_system.h"
+#include "eventlog/testing/manual_clock.h"
+#include "support/catch.h"
+#include "support/forwarding_files.h"
+#include "support/held_calls.h"
+#include "support/worlds.h"
+
+namespace eventlog::test {
+namespace {
+
+const std::string kLarge(10'000, 'v');
+
+// Returns whether every kind of write succeeds while a call of the file system is held.
+bool WritesContinue(Log* log, const Topic& bulk, HeldCalls* disk, const Topic& orders) {
+  disk->AwaitCall();
+  auto writes = std::async(std::launch::async, [&] {
+    absl::Status status = orders.Append({.value = "v"}).status();
+    // This needs new arena chunks and a new segment.
+    for (int i = 0; i < 30; ++i) status.Update(bulk.Append({.key = "k", .value = kLarge}).status());
+    Producer producer = *log->NewProducer();
+    status.Update(producer.Send(orders, {.value = "v"}));
+    status.Update(producer.Flush());
+    return status.ok();
+  });
+  const bool has_finished = writes.wait_for(std::chrono::minutes(1)) == std::future_status::ready;
+  disk->Release();
+  return writes.get() && has_finished;
+}
+
+TEST_CASE("appends and sends continue during a checkpoint's fsync", "[scenario][once]") {
+  HeldCalls disk;
+  Log log = OpenLog({.directory = "log",
+                     .file_system = disk.files(),
+                     .tuning = {.checkpoint_interval = absl::Milliseconds(10)}});
+  const Topic bulk =
+      *log.OpenTopic("bulk", {.durability = Durability::kProcess, .segment_bytes = 64 << 10});
+  const Topic orders = *log.OpenTopic("orders");
+  disk.Hold("SyncData", ".log");
+  REQUIRE(bulk.Append({.value = "v"}).ok());
+  CHECK(WritesContinue(&log, bulk, &disk, orders));
+}
+
+TEST_CASE("appends and sends continue while segments are deleted or replaced", "[scenario][once]") {
+  const bool compacts = GENERATE(false, true);
+  const std::string call = compacts ? GENERATE("Rename", "Remove") : "Remove";
+  HeldCalls disk;
+  Log log = OpenLog({.directory = "log", .file_system = disk.files()});
+  const Topic bulk = *log.OpenTopic(
+      "bulk", {.durability = Durability::kProcess,
+               .segment_bytes = 64 << 10,
+               .cleanup_policy = compacts ? CleanupPolicy::kCompact : CleanupPolicy::kDelete});
+  const Topic orders = *log.OpenTopic("orders");
+  for (int i = 0; i < 30; ++i) REQUIRE(bulk.Append({.key = "k", .value = kLarge}).ok());
+  disk.Hold(call, call == "Rename" ? ".log.tmp" : "00000000000000000000.index");
+  auto removed = std::async(std::launch::async,
+                            [&] { return compacts ? bulk.Compact() : bulk.DeleteRecords(0, 30); });
+  CHECK(WritesContinue(&log, bulk, &disk, orders));
+  CHECK(removed.get().ok());
+}
+
+class WritebackCounter final : public ForwardingFiles {
+ public:
+  using ForwardingFiles::ForwardingFiles;
+
+  absl::StatusOr<std::unique_ptr<File>> OpenFile(const std::string& path, Open how) override {
+    struct Counted final : ForwardingFile {
+      using ForwardingFile::ForwardingFile;
+      void StartWriteback() override { ++*count; }
+      int* count = nullptr;
+    };
+    auto inner = ForwardingFiles::OpenFile(path, how);
+    if (!inner.ok()) return inner;
+    auto file = std::make_unique<Counted>(*std::move(inner));
+    file->count = &writebacks;
+    return file;
+  }
+
+  int writebacks = 0;
+};
+
+TEST_CASE("the writeback of segments starts long before a checkpoint", "[scenario][once]") {
+  const int32_t partitions = GENERATE(1, 16);
+  MemoryFileSystem memory;
+  WritebackCounter files(&memory);
+  ManualClock clock;
+  Log log = OpenLog({.directory = "log", .clock = &clock, .file_system = &files});
+  const Topic topic =
+      *log.OpenTopic("t", {.partitions = partitions, .durability = Durability::kProcess});
+  for (int i = 0; i < 1200; ++i) {
+    REQUIRE(topic.Append({.value = kLarge, .partition = i % partitions}).ok());
+    REQUIRE(log.RunMaintenance().ok());
+    if (i == 100) CHECK(files.writebacks == 0);
+  }
+  CHECK(files.writebacks >= std::max(4, partitions));
+}
+
+TEST_CASE("background compaction keeps up with a fast writer", "[scenario][once]") {
+  MemoryFileSystem memory;
+  ManualClock clock;
+  Log log = OpenLog({.directory = "log",
+                     .clock = &clock,
+                     .file_system = &memory,
+                     .tuning = {.checkpoint_interval = absl::Milliseconds(30)}});
+  const Topic topic = *log.OpenTopic("t", {.durability = Durability::kProcess,
+                                           .segment_bytes = 2 << 20,
+                                           .cleanup_policy = CleanupPolicy::kCompact});
+  for (int tick = 0; tick < 64; ++tick) {  // 128 MB in one second
+    absl::Status appended;
+    for (int i = 0; i < 200; ++i) {
+      appended.Update(topic.Append({.key = std::to_string(i % 50), .value = kLarge}).status());
+    }
+    REQUIRE(appended.ok());
+    clock.Advance(absl::Seconds(1) / 64);
+    REQUIRE(log.RunMaintenance().ok());
+  }
+  CHECK(ReadTopic(&log, "t").size() < 3000);
+}
+
+TEST_CASE("checkpoints follow an interval that is shorter than batch_age", "[scenario][once]") {
+  MemoryFileSystem memory;
+  FaultFileSystem files(&memory);
+  ManualClock clock;
+  bool has_checkpoint = false;
+  files.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name == "Rename" && absl::StrContains(call.path, "checkpoint")) has_checkpoint = true;
+    return absl::OkStatus();
+  });
+  Log log = OpenLog({.directory = "log",
+                     .clock = &clock,
+                     .file_system = &files,
+                     .tuning = {.checkpoint_interval = absl::Seconds(1)}});
+  const Topic topic = *log.OpenTopic("t");
+  for (int second = 0; second < 5; ++second) {
+    has_checkpoint = false;
+    REQUIRE(topic.Append({.value = "v"}).ok());
+    clock.Advance(absl::Seconds(1));
+    REQUIRE(log.RunMaintenance().ok());
+    CHECK(has_checkpoint);
+  }
+}
+
+}  // namespace
+}  // namespace eventlog::test
