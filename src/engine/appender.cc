@@ -40,15 +40,29 @@ absl::StatusOr<int64_t> Appender::Append(const TopicState& topic, int32_t partit
 absl::StatusOr<int64_t> Appender::AppendEncoded(const TopicState& topic, int32_t partition,
                                                 const EncodedBatch& batch,
                                                 const LogMoment& now) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const Appended appended, BeginEncoded(topic, partition, batch, now));
+  EVENTLOG_RETURN_IF_ERROR(AwaitAppend(journal(), topic.partition(partition), appended));
+  const absl::Status replicated = log_.replicator->CheckReplicated(topic);
+  if (!replicated.ok()) return WithActualOffset(replicated, appended.first_offset);
+  return appended.first_offset;
+}
+
+absl::StatusOr<Appended> Appender::BeginEncoded(const TopicState& topic, int32_t partition,
+                                                const EncodedBatch& batch, const LogMoment& now,
+                                                const Appended& after) const {
   EVENTLOG_RETURN_IF_ERROR(topic.CheckNotDeleted());
-  // Records are replicated through the journal, which does not accept encoded batches.
-  if (log_.storage->kind() == LogKind::kReplicated) {
-    return Append(topic, partition,
-                  ToProducerRecords(batch.records, batch.header.base_timestamp_ms), now);
-  }
   EVENTLOG_RETURN_IF_ERROR(log_.replicator->AwaitReplicas(topic));
   EVENTLOG_RETURN_IF_ERROR(EnsureJournalSpace());
-  return topic.partition(partition)->AppendEncoded(batch, now);
+  Partition* const target = topic.partition(partition).get();
+  if (log_.storage->kind() != LogKind::kReplicated) return target->AppendEncoded(batch, now, after);
+  // A follower may lack the client's codec, so a replicated log stores the uncompressed records.
+  if (!HasClientFields(batch.header)) {
+    return target->Append(ToProducerRecords(batch.records, batch.header.base_timestamp_ms), now);
+  }
+  EncodedBatch plain = {.header = batch.header, .records = batch.records};
+  plain.header.attributes &= kAppendTime;
+  plain.header.kafka_crc = 0;
+  return target->AppendEncoded(plain, now, after);
 }
 
 absl::StatusOr<Appended> Appender::BeginAppend(const TopicState& topic, int32_t partition,

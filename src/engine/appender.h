@@ -50,6 +50,11 @@ class Appender {
   // Like Append, for a batch that a Kafka client has already encoded.
   absl::StatusOr<int64_t> AppendEncoded(const TopicState& topic, int32_t partition,
                                         const EncodedBatch& batch, const LogMoment& now) const;
+  // Like AppendEncoded, but may return before the batch is acknowledged. The caller then waits with
+  // AwaitResolved, and calls Replicator::CheckReplicated. Fails if `after` was rolled back.
+  absl::StatusOr<Appended> BeginEncoded(const TopicState& topic, int32_t partition,
+                                        const EncodedBatch& batch, const LogMoment& now,
+                                        const Appended& after = {}) const;
   // Like Append, for several partitions of one topic. Sets first_offset in each part.
   absl::Status AppendToSeveral(const TopicState& topic, absl::Span<WritePart> parts,
                                const Expectations& expectations, const LogMoment& now) const;

@@ -19,8 +19,24 @@ namespace {
 struct LeaderRecords {
   std::shared_ptr<TopicState> topic;
   std::vector<ProducerRecord> records;
+  // The batches of Kafka clients among them, by the index of their first record.
+  std::map<std::size_t, EncodedBatch> batches;
   int32_t leader_epoch = 0;
 };
+
+// Adds one part for each batch of a Kafka client, and one for each run of other records.
+void AddParts(const LeaderRecords& from, int32_t partition, std::vector<WritePart>* parts) {
+  for (std::size_t at = 0; at < from.records.size(); at += parts->back().records.size()) {
+    const auto next = from.batches.lower_bound(at);
+    const std::size_t plain = (next == from.batches.end() ? from.records.size() : next->first) - at;
+    const EncodedBatch* const encoded = plain == 0 ? &next->second : nullptr;
+    const auto count = plain == 0 ? static_cast<std::size_t>(encoded->header.record_count) : plain;
+    parts->push_back({.partition = from.topic->partition(partition),
+                      .records = absl::MakeSpan(from.records).subspan(at, count),
+                      .leader_epoch = from.leader_epoch,
+                      .encoded = encoded});
+  }
+}
 
 // Decodes the frame's records into *to, skipping those below `end_offset`, which the partition
 // already has.
@@ -30,6 +46,9 @@ absl::Status AddNew(const JournalFrame& frame, int64_t end_offset, LeaderRecords
                      fmt::format("topic {}: the leader's records continue at offset {}, but this "
                                  "replica ends at offset {}",
                                  *to->topic->name(), frame.first_offset, end_offset));
+  }
+  if (auto batch = BatchOfFrame(frame); batch.has_value() && frame.first_offset == end_offset) {
+    to->batches.emplace(to->records.size(), *std::move(batch));
   }
   std::string_view left = frame.records;
   for (int64_t offset = frame.first_offset; offset < frame.end_offset(); ++offset) {
@@ -92,11 +111,7 @@ absl::Status ReplicaApplier::Apply(const std::vector<JournalFrame>& frames) cons
     EVENTLOG_RETURN_IF_ERROR(AddNew(frame, end_offset, &to));
   }
   std::vector<WritePart> parts;
-  for (const auto& [key, each] : records) {
-    if (each.records.empty()) continue;
-    parts.push_back({each.topic->partition(key.second), each.records});
-    parts.back().leader_epoch = each.leader_epoch;
-  }
+  for (const auto& [key, each] : records) AddParts(each, key.second, &parts);
   if (parts.empty()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(log_.tasks->BeforeAppend());
   const auto write =

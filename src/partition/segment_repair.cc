@@ -355,6 +355,11 @@ absl::Status AppendFiller(SegmentSet* segments, int64_t from, int64_t to,
 
 absl::StatusOr<int64_t> ReplayFrame(const JournalFrame& frame, int64_t from, int64_t to,
                                     int64_t batch_bytes, int64_t now_ms, Tail* tail) {
+  const auto batch = BatchOfFrame(frame);
+  if (batch.has_value() && from <= frame.first_offset && frame.end_offset() <= to) {
+    tail->AppendEncoded(*batch, OpenBatch::Route::kJournal, now_ms);
+    return frame.record_count;
+  }
   int64_t replayed = 0;
   std::string_view left = frame.records;
   for (int64_t offset = frame.first_offset; offset < std::min(to, frame.end_offset()); ++offset) {

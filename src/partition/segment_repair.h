@@ -28,6 +28,7 @@ absl::Status AppendFiller(SegmentSet* segments, int64_t from, int64_t to,
                           const PartitionConfig& config, uint64_t identity_seed, int64_t now_ms);
 
 // Appends the frame's records with offsets in [from, to) to `tail`, which re-encodes them (R5).
+// A Kafka client's batch keeps its producer fields.
 // Returns the number of records appended, or DataLoss (kCorruptData).
 absl::StatusOr<int64_t> ReplayFrame(const JournalFrame& frame, int64_t from, int64_t to,
                                     int64_t batch_bytes, int64_t now_ms, Tail* tail);

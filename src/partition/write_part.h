@@ -20,6 +20,8 @@ struct WritePart {
   std::shared_ptr<const AppendRollback> rollback = {};  // set by Partition::AppendTogether
   int32_t leader_epoch = -1;   // the leader replica's epoch on a follower; otherwise -1
   Receipt* receipt = nullptr;  // set if a guest sent the records; for AppendTogether
+  // On a follower: the batch of a Kafka client that has the records. Not owned.
+  const EncodedBatch* encoded = nullptr;
 
   // Returns the handle to wait on after Partition::AppendTogether.
   Appended appended() const {

@@ -26,6 +26,8 @@ struct StoredBatch {
   // Decoded views of all records in the batch, without their topic and partition. Empty unless
   // BatchCache has already decoded the records.
   absl::Span<const RecordView> views = {};
+  // The body of a Kafka client's compressed batch that is still in memory.
+  std::string_view compressed = {};
 };
 
 struct BatchRange {

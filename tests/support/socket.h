@@ -59,6 +59,7 @@ class Socket {
     return bytes;
   }
   // Returns whether the server closes the connection without sending anything.
+  void EndWriting() { shutdown(fd_, SHUT_WR); }
   bool IsClosed() { return Read(1).empty(); }
 
  private:

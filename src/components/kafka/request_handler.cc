@@ -16,21 +16,13 @@ namespace {
 
 constexpr absl::Duration kExpiryInterval = absl::Seconds(1);
 
-bool HasFailed(const ProduceResponse& response) {
-  return std::any_of(response.topics.begin(), response.topics.end(), [](const auto& topic) {
-    return std::any_of(topic.partitions.begin(), topic.partitions.end(), [](const auto& partition) {
-      return partition.error_code != ErrorCode::kNone;
-    });
-  });
-}
-
-// Whether the request is small and needs no fsync, replication or transaction.
+// Whether the request is small, and begins without replication or a transaction.
 bool IsQuick(const ProduceRequest& request, TopicFinder* topics) {
   constexpr std::size_t kFewBytes = 64 << 10;
   std::size_t bytes = 0;
   for (const auto& topic : request.topics) {
     const auto found = topics->Find(topic).topic;
-    if (found == nullptr || found->NeedsSync() || found->needs_replicas()) return false;
+    if (found == nullptr || found->needs_replicas()) return false;
     for (const auto& partition : topic.partitions) {
       if (partition.records.has_value()) bytes += partition.records->bytes.size();
     }
@@ -93,6 +85,7 @@ RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Lo
       admin_(engine_.get(), &topics_, &placeholder_topics_, num_partitions),
       transactions_(engine_.get(), &producers_),
       records_(engine_.get(), &topics_, &producers_, &transactions_),
+      produce_commits_(engine_.get(), loop),
       fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
       groups_(engine_.get(), &topics_, &configs_, &acls_, &transactions_, loop),
       live_members_(&topics_),
@@ -120,6 +113,7 @@ absl::Status RequestHandler::Secure(const KafkaSecurityOptions& options) {
 
 void RequestHandler::Clear() {
   empty_fetches_.clear();
+  produce_commits_.Clear();
   drain_.End();
   AbandonRequests();
 }
@@ -547,12 +541,13 @@ void RequestHandler::Produce(Exchange exchange) {
   const bool is_quick = IsQuick(request, &topics_);
   auto produce = [this, request = std::move(request), version, pin]() mutable -> Completion {
     if (faults_ != nullptr) former_topics_.Prepare(&request);
-    ProduceResponse response = records_.Produce(request, version, pin);
-    if (request.acks != 0) return RespondWith(std::move(response));
-    // With acks=0 there is no response, so closing the connection is the only way to signal an
-    // error.
-    return [has_failed = HasFailed(response)](Exchange unanswered) {
-      has_failed ? unanswered.Close() : unanswered.Finish();
+    PendingProduce pending = records_.Produce(request, version, pin);
+    const bool is_acknowledged = pending.IsAcknowledged();
+    if (is_acknowledged) pending.Finish(absl::OkStatus());
+    return [this, is_acknowledged, acks = request.acks,
+            begun = std::move(pending)](Exchange unanswered) mutable {
+      is_acknowledged ? AnswerProduce(std::move(unanswered), acks, std::move(begun.response()))
+                      : produce_commits_.Add(std::move(unanswered), acks, std::move(begun));
     };
   };
   Offload(std::move(exchange), std::move(produce), is_quick);

@@ -30,6 +30,7 @@
 #include "kafka/topics/metadata.h"
 #include "kafka/topics/placeholder_topics.h"
 #include "kafka/topics/placement.h"
+#include "kafka/topics/produce_commits.h"
 #include "kafka/topics/records.h"
 #include "kafka/topics/topic_admin.h"
 #include "kafka/transactions/producers.h"
@@ -161,6 +162,7 @@ class RequestHandler {
   Producers producers_;
   TransactionCoordinator transactions_;
   Records records_;
+  ProduceCommits produce_commits_;
   Fetches fetches_;
   Groups groups_;
   LiveMembers live_members_;    // for tests only

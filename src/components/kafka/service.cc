@@ -82,6 +82,7 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   sockets.max_idle = kMaxIdle;
   sockets.tls = options.tls;
   sockets.max_login = kMaxLogin;
+  sockets.may_overlap = IsProduceRequest;
   if (MustLogIn(options.security)) {
     sockets.new_session = [] { return std::make_shared<Login>(); };
   }

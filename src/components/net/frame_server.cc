@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <cstring>
+#include <list>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -19,6 +20,7 @@ namespace eventlog::inline v1::net {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
+constexpr std::size_t kMaxUnanswered = 64;
 // Maximum frame size for an unauthenticated client.
 constexpr std::size_t kMaxUnauthenticatedBytes = RequestMemory::kFreeBytes;
 // How long a client may pause in the middle of a frame.
@@ -72,13 +74,14 @@ struct FrameServer::State {
   std::unique_ptr<Loop::Planned> stale_check;
 };
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public FrameReader, public std::enable_shared_from_this<Connection> {
  public:
   Connection(std::unique_ptr<Link> link, Peer peer,
              const std::shared_ptr<FrameServer::State>& server)
       : link_(std::move(link)), server_(server), peer_(std::move(peer)) {}
 
   void Start() {
+    peer_.reader = weak_from_this();
     LimitLogin();
     link_->Greet([self = shared_from_this()](bool is_open, std::size_t) {
       self->is_new_ = false;
@@ -88,9 +91,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Close() {
     if (link_ != nullptr) link_->Close();
   }
+  void ReadAhead() override {
+    input_ = Input::kMayRead;
+    Advance();
+  }
   bool IsStale(absl::Duration now, absl::Duration max_idle) const {
-    const bool in_frame = admitted_ > 0 || is_new_;
-    return waits_for_client_ && now - last_progress_ > (in_frame ? kMaxPause : max_idle);
+    const bool in_frame = input_ == Input::kReading && (admitted_ > 0 || is_new_);
+    const bool waits_for_client =
+        in_frame || is_writing_ || (input_ == Input::kReading && requests_.empty());
+    return waits_for_client && now - last_progress_ > (in_frame ? kMaxPause : max_idle);
   }
   // Reads the next request frame as soon as memory is available for it.
   void ReadFrame();
@@ -102,11 +111,22 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void End();
 
  private:
+  // A frame that was passed to the handler, until its response is sent.
+  struct Request {
+    std::size_t admitted = 0;  // memory reserved for the frame, until the handler replies
+    bool is_unauthenticated = false;
+    bool has_reply = false;
+    std::optional<Answer> response = {};
+  };
+  // The state of the receiving direction. From kPaused on, it waits until all responses are sent.
+  enum class Input { kReading, kMayRead, kPaused, kHasFrame, kHasHttp, kEnded };
+
   // A response that the handler has not sent yet. If the handler destroys it without sending, the
   // connection is closed, because the client would otherwise wait forever.
   class PendingReply {
    public:
-    explicit PendingReply(std::shared_ptr<Connection> to) : to_(std::move(to)) {}
+    PendingReply(std::shared_ptr<Connection> to, Request* request)
+        : to_(std::move(to)), request_(request) {}
     ~PendingReply() {
       const auto server = to_ == nullptr ? nullptr : to_->server_.lock();
       if (server != nullptr) server->loop->Post([to = std::move(to_)] { to->End(); });
@@ -114,11 +134,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     PendingReply(PendingReply&&) = default;
     PendingReply& operator=(PendingReply&&) = delete;
     void Complete(std::optional<Answer> response) {
-      std::exchange(to_, nullptr)->Reply(std::move(response));
+      std::exchange(to_, nullptr)->Reply(request_, std::move(response));
     }
 
    private:
     std::shared_ptr<Connection> to_;
+    Request* request_;
   };
 
   // Creates the session, if sessions are enabled, and starts the authentication timeout.
@@ -128,11 +149,20 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
   bool is_unauthenticated() const { return trust() == Session::Trust::kUnauthenticated; }
   void ReadLength();
+  void OnFrameRead();
+  void SetInput(Input input) {
+    input_ = input;
+    Advance();
+  }
+  // Sends the responses that are due, and continues the input if it may.
+  void Advance();
   void Handle();
   void HandOver();
-  void Reply(std::optional<Answer> response);
-  void Write();
-  void OnResponseSent();  // called once the response is sent
+  void Reply(Request* request, std::optional<Answer> response);
+  // Starts sending the oldest request's response.
+  void Send();
+  void Write(const Answer& response);
+  void OnResponseSent();
   void GiveBackUnsent();
   Link::Progress NotingProgress() {
     return [this] { last_progress_ = Now(); };  // the pending I/O callback keeps `this` alive
@@ -144,10 +174,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::array<char, kLengthBytes> length_ = {};
   std::size_t frame_bytes_ = 0;
   std::shared_ptr<char[]> frame_;
-  std::optional<Answer> response_;
-  std::size_t admitted_ = 0;  // memory reserved for the request frame
-  std::size_t unsent_ = 0;    // size of the response, until it is fully sent
-  bool waits_for_client_ = true;
+  std::size_t admitted_ = 0;  // memory reserved for frame_
+  Input input_ = Input::kReading;
+  std::list<Request> requests_;  // oldest first
+  std::array<char, kLengthBytes> response_length_ = {};
+  std::size_t unsent_ = 0;  // size of the response, until it is fully sent
+  bool is_writing_ = false;
+  bool has_ended_ = false;
   bool is_new_ = true;                     // the TLS handshake is still in progress
   bool is_unauthenticated_frame_ = false;  // frame was read before authentication
   std::unique_ptr<Loop::Planned> login_end_;
@@ -166,17 +199,19 @@ void Connection::LimitLogin() {
 }
 
 void Connection::ReadLength() {
-  waits_for_client_ = true;
+  input_ = Input::kReading;
   last_progress_ = Now();
   const auto on_done = [self = shared_from_this()](bool is_open, std::size_t) {
     const auto server = self->server_.lock();
-    if (server == nullptr || !is_open) return self->End();
-    if (server->options.http != nullptr && IsHttp(self->length_)) return self->HandOver();
+    if (server == nullptr || !is_open) return self->SetInput(Input::kEnded);
+    if (server->options.http != nullptr && IsHttp(self->length_)) {
+      return self->SetInput(Input::kHasHttp);
+    }
     self->frame_bytes_ = LoadLength(self->length_);
     self->is_unauthenticated_frame_ = self->is_unauthenticated();
     const std::size_t most = self->is_unauthenticated_frame_ ? kMaxUnauthenticatedBytes
                                                              : server->options.max_frame_bytes;
-    if (self->frame_bytes_ > most) return self->End();
+    if (self->frame_bytes_ > most) return self->SetInput(Input::kEnded);
     self->ReadFrame();
   };
   link_->Read(absl::MakeSpan(length_), on_done, nullptr);
@@ -184,7 +219,7 @@ void Connection::ReadLength() {
 
 void Connection::ReadFrame() {
   const auto server = server_.lock();
-  if (server == nullptr) return End();
+  if (server == nullptr || has_ended_) return End();
   if (!server->memory->Take(frame_bytes_, [self = shared_from_this()] { self->ReadFrame(); }))
     return;
   admitted_ = frame_bytes_;
@@ -194,23 +229,47 @@ void Connection::ReadFrame() {
   // iteration of the event loop.
   const absl::Span<char> buffer(frame_.get(), frame_bytes_);
   const std::size_t read = link_->TryRead(buffer);
-  if (read == frame_bytes_) return Handle();
+  if (read == frame_bytes_) return OnFrameRead();
   const auto handle = [self = shared_from_this()](bool is_open, std::size_t) {
-    is_open ? self->Handle() : self->End();
+    is_open ? self->OnFrameRead() : self->SetInput(Input::kEnded);
   };
   link_->Read(buffer.subspan(read), handle, NotingProgress());
 }
 
-void Connection::Handle() {
-  waits_for_client_ = false;
+void Connection::OnFrameRead() {
   const auto server = server_.lock();
-  if (server == nullptr) return End();
+  if (server == nullptr || has_ended_) return End();
+  const auto& may_overlap = server->options.may_overlap;
+  if (requests_.empty() || (may_overlap && may_overlap({frame_.get(), frame_bytes_}))) {
+    return Handle();
+  }
+  input_ = Input::kHasFrame;
+}
+
+void Connection::Advance() {
+  while (!has_ended_ && !is_writing_ && !requests_.empty() && requests_.front().has_reply) Send();
+  const auto server = server_.lock();
+  if (server == nullptr || has_ended_) return End();
+  if (!requests_.empty()) {
+    const bool has_room = requests_.size() < kMaxUnanswered && !server->memory->is_full();
+    if (input_ == Input::kMayRead && has_room) ReadLength();
+    return;
+  }
+  if (input_ == Input::kEnded || trust() == Session::Trust::kRefused) return End();
+  if (input_ == Input::kHasFrame) return Handle();
+  if (input_ == Input::kHasHttp) return HandOver();
+  if (input_ != Input::kReading) ReadLength();
+}
+
+void Connection::Handle() {
+  input_ = Input::kPaused;
+  const auto server = server_.lock();
+  requests_.push_back({std::exchange(admitted_, 0), is_unauthenticated_frame_});
   const std::string_view bytes(frame_.get(), frame_bytes_);
   server->handler(
       peer_, {bytes, std::move(frame_)},
-      [pending = PendingReply(shared_from_this())](std::optional<Answer> response) mutable {
-        pending.Complete(std::move(response));
-      });
+      [pending = PendingReply(shared_from_this(), &requests_.back())](
+          std::optional<Answer> response) mutable { pending.Complete(std::move(response)); });
 }
 
 void Connection::HandOver() {
@@ -223,49 +282,58 @@ void Connection::HandOver() {
                               server->memory);
 }
 
-void Connection::Reply(std::optional<Answer> response) {
-  const auto server = server_.lock();
-  if (server == nullptr || !response.has_value()) return End();
-  server->memory->GiveBack(std::exchange(admitted_, 0));
-  if (response->size() == 0 && !is_unauthenticated_frame_) return ReadLength();
-  response_ = std::move(response);
-  unsent_ = response_->size();
-  server->unsent += unsent_;
-  waits_for_client_ = true;
-  last_progress_ = Now();
-  server->BoundUnsent();
-  const uint32_t length = __builtin_bswap32(static_cast<uint32_t>(unsent_));
-  std::memcpy(length_.data(), &length, sizeof length);
-  Write();
+void Connection::Reply(Request* request, std::optional<Answer> response) {
+  request->has_reply = true;
+  request->response = std::move(response);
+  const std::size_t admitted = std::exchange(request->admitted, 0);
+  if (const auto server = server_.lock()) server->memory->GiveBack(admitted);
+  Advance();
 }
 
-void Connection::Write() {
-  std::vector<std::string_view> pieces = {{length_.data(), length_.size()}};
-  const std::string_view own = response_->own;
+void Connection::Send() {
+  const auto server = server_.lock();
+  const Request& request = requests_.front();
+  if (server == nullptr || !request.response.has_value()) return End();
+  last_progress_ = Now();
+  if (request.response->size() == 0 && !request.is_unauthenticated) return requests_.pop_front();
+  is_writing_ = true;
+  unsent_ = request.response->size();
+  server->unsent += unsent_;
+  server->BoundUnsent();
+  const uint32_t length = __builtin_bswap32(static_cast<uint32_t>(unsent_));
+  std::memcpy(response_length_.data(), &length, sizeof length);
+  Write(*request.response);
+}
+
+void Connection::Write(const Answer& response) {
+  std::vector<std::string_view> pieces = {{response_length_.data(), response_length_.size()}};
+  const std::string_view own = response.own;
   std::size_t at = 0;
-  for (const Answer::Insert& insert : response_->inserts) {
+  for (const Answer::Insert& insert : response.inserts) {
     pieces.push_back(own.substr(at, insert.at - at));
     pieces.push_back(insert.what.bytes);
     at = insert.at;
   }
   pieces.push_back(own.substr(at));
   std::size_t sent = link_->TryWrite(pieces);
-  if (sent == length_.size() + unsent_) return OnResponseSent();
+  if (sent == kLengthBytes + unsent_) return OnResponseSent();
   for (std::string_view& piece : pieces) {
     const std::size_t gone = std::min(sent, piece.size());
     piece.remove_prefix(gone);
     sent -= gone;
   }
   const auto on_done = [self = shared_from_this()](bool is_open, std::size_t) {
-    is_open ? self->OnResponseSent() : self->End();
+    if (!is_open) return self->End();
+    self->OnResponseSent();
+    self->Advance();
   };
   link_->Write(pieces, on_done, NotingProgress());
 }
 
 void Connection::OnResponseSent() {
-  response_.reset();
+  is_writing_ = false;
+  requests_.pop_front();
   GiveBackUnsent();
-  trust() == Session::Trust::kRefused ? End() : ReadLength();
 }
 
 void Connection::GiveBackUnsent() {
@@ -273,11 +341,14 @@ void Connection::GiveBackUnsent() {
 }
 
 void Connection::End() {
+  has_ended_ = true;
   Close();
   GiveBackUnsent();
   const auto server = server_.lock();
   if (server == nullptr) return;
-  server->memory->GiveBack(std::exchange(admitted_, 0));
+  std::size_t admitted = std::exchange(admitted_, 0);
+  for (Request& request : requests_) admitted += std::exchange(request.admitted, 0);
+  server->memory->GiveBack(admitted);
   const bool is_first_end = server->connections.erase(shared_from_this()) > 0;
   if (is_first_end && server->options.on_close) server->options.on_close(peer_.connection);
 }

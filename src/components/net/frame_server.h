@@ -1,5 +1,7 @@
 // TCP server for length-prefixed frames: a 32-bit big-endian length, followed by that many bytes.
-// Each connection is served sequentially: the response is sent before the next frame is read.
+// Each connection is served sequentially: the response is sent before the next frame is read,
+// unless the handler calls FrameReader::ReadAhead. Responses are always sent in the order of the
+// frames.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -31,6 +34,18 @@ class Session {
   virtual Trust trust() const = 0;
 };
 
+// Reads the frames of one connection.
+class FrameReader {
+ public:
+  // Reads the next frame although the last one has no response yet. It is passed to the handler at
+  // once if FrameServerOptions::may_overlap allows that, and otherwise after all responses. Call it
+  // on the loop thread, before replying to the last frame. At most 64 frames are unanswered.
+  virtual void ReadAhead() = 0;
+
+ protected:
+  ~FrameReader() = default;
+};
+
 // The numeric addresses of both ends of a connection.
 struct Peer {
   std::string host = {};
@@ -41,6 +56,7 @@ struct Peer {
   std::size_t listener = 0;
   uint64_t connection = 0;                // unique connection ID
   std::shared_ptr<Session> session = {};  // null if all clients are trusted
+  std::weak_ptr<FrameReader> reader = {};
 };
 
 struct FrameServerOptions {
@@ -62,6 +78,8 @@ struct FrameServerOptions {
   // their first four bytes: an HTTP method, read as a frame length, would be about a gigabyte. Must
   // outlive the FrameServer. If null, only frames are served.
   HttpServer* http = nullptr;
+  // Whether a frame may be handled while earlier ones are unanswered. If null, none may.
+  std::function<bool(std::string_view frame)> may_overlap = {};
   // Called when a connection has closed. May be null.
   std::function<void(uint64_t connection)> on_close = {};
 };

@@ -18,6 +18,7 @@ class RequestMemory {
   explicit RequestMemory(std::size_t most) : most_(most) {}
 
   std::size_t most() const { return most_; }
+  bool is_full() const { return taken_ >= most_; }
   // Reserves `bytes` of the budget. Returns false if too little remains. In that case `again`,
   // unless it is null, is called when memory is released, so that the caller can retry.
   bool Take(std::size_t bytes, absl::AnyInvocable<void()> again) {

@@ -2,6 +2,7 @@
 // processes of a campaign. Tests use Client.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,6 +27,9 @@ class TestConnection : public test::Socket {
     Encoder header(&frame, 0, false);
     int16_t key = Request::kApi.key;
     int32_t correlation_id = ++correlation_id_;
+    bool has_response = true;
+    if constexpr (requires { request.acks; }) has_response = request.acks != 0;
+    if (has_response) unanswered_.push_back(correlation_id);
     std::string client = "test";
     header(key, version, correlation_id, client);
     if (flexible) frame.push_back(0);
@@ -45,7 +49,9 @@ class TestConnection : public test::Socket {
     Decoder header(frame, 0, false);
     int32_t correlation_id = 0;
     header(correlation_id);
-    EVENTLOG_ASSERT(correlation_id == correlation_id_);
+    if (unanswered_.empty()) unanswered_.push_back(correlation_id_);  // the test wrote raw bytes
+    EVENTLOG_ASSERT(correlation_id == unanswered_.front());
+    unanswered_.pop_front();
     const bool flexible = version >= api.flexible_from;
     const bool tagged = flexible && api.key != api::kApiVersions.key;
     Decoder body(header.left().substr(tagged ? 1 : 0), version, flexible);
@@ -62,6 +68,7 @@ class TestConnection : public test::Socket {
 
  private:
   int32_t correlation_id_ = 0;
+  std::deque<int32_t> unanswered_;
 };
 
 }  // namespace eventlog::kafka

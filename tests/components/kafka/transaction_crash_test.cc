@@ -128,7 +128,7 @@ class History {
                     producer_.producer_epoch, true));
         ProduceRequest request = ProduceTo(topic, *batch);
         request.transactional_id = "p";
-        const auto response = endpoint_.records.Produce(request, 12, batch);
+        const auto response = endpoint_.records.Produce(request, 12, batch).response();
         REQUIRE(response.topics.at(0).partitions.at(0).error_code == ErrorCode::kNone);
       }
     }

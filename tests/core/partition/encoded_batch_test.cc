@@ -45,6 +45,15 @@ class ClientsBatch {
   std::shared_ptr<const std::string> body_;
 };
 
+absl::StatusOr<int64_t> Append(PartitionFixture* fixture,
+                               const std::shared_ptr<internal::Partition>& partition,
+                               const internal::EncodedBatch& batch) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto appended,
+                            partition->AppendEncoded(batch, fixture->time.Now()));
+  EVENTLOG_RETURN_IF_ERROR(internal::AwaitAppend(&fixture->journal, partition, appended));
+  return appended.first_offset;
+}
+
 }  // namespace
 
 TEST_CASE("a Kafka client's batch is stored in append order with its bytes and producer ID intact",
@@ -56,9 +65,9 @@ TEST_CASE("a Kafka client's batch is stored in append order with its bytes and p
   const auto partition = fixture.Make(0, config);
   const ClientsBatch sent({"b", "c"});
   REQUIRE(fixture.Append(partition, {"a"}).ok());
-  CHECK(partition->AppendEncoded(sent.batch(), fixture.time.Now()).value() == 1);
+  CHECK(Append(&fixture, partition, sent.batch()).value() == 1);
   REQUIRE(fixture.Append(partition, {"d"}).ok());
-  CHECK(partition->AppendEncoded(sent.batch(2), fixture.time.Now()).value() == 4);
+  CHECK(Append(&fixture, partition, sent.batch(2)).value() == 4);
   const std::vector<std::string> all = {"a", "b", "c", "d", "b", "c"};
   CHECK(PartitionFixture::Read(partition.get()) == all);
 
@@ -85,11 +94,11 @@ TEST_CASE("a Kafka client's batch rolls a segment that is full or old", "[partit
   const auto partition = fixture.Make(0, config);
   const ClientsBatch large({std::string(600, 'v')});
   const ClientsBatch small({"v"});
-  CHECK(partition->AppendEncoded(large.batch(0), fixture.time.Now()).value() == 0);
-  CHECK(partition->AppendEncoded(large.batch(1), fixture.time.Now()).value() == 1);
+  CHECK(Append(&fixture, partition, large.batch(0)).value() == 0);
+  CHECK(Append(&fixture, partition, large.batch(1)).value() == 1);
   CHECK(partition->segments().size() == 2);
   fixture.clock.Advance(absl::Hours(8 * 24));
-  CHECK(partition->AppendEncoded(small.batch(2), fixture.time.Now()).value() == 2);
+  CHECK(Append(&fixture, partition, small.batch(2)).value() == 2);
   CHECK(partition->segments().size() == 3);
   CHECK(PartitionFixture::Read(partition.get()).size() == 3);
 }
@@ -97,18 +106,19 @@ TEST_CASE("a Kafka client's batch rolls a segment that is full or old", "[partit
 TEST_CASE("a Kafka client's batch is acknowledged only after its fsync", "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
-  int64_t seen = 0;
-  fixture.disk.Intercept([&](const FaultFileSystem::Call&) {
-    seen = std::max(seen, partition->high_watermark());
+  int64_t seen = -1;
+  fixture.disk.Intercept([&](const FaultFileSystem::Call& call) {
+    if (call.name == "SyncData") seen = std::max(seen, partition->high_watermark());
     return absl::OkStatus();
   });
-  const ClientsBatch sent({"a"});
-  REQUIRE(partition->AppendEncoded(sent.batch(), fixture.time.Now()).ok());
+  const ClientsBatch sent({std::string(GENERATE(1U, 300'000U), 'a')});
+  REQUIRE(Append(&fixture, partition, sent.batch()).ok());
   CHECK(seen == 0);
   CHECK(partition->high_watermark() == 1);
 }
 
-TEST_CASE("a Kafka client's batch that fails on a full disk leaves no records", "[partition]") {
+TEST_CASE("a Kafka client's large batch that fails on a full disk leaves no records",
+          "[partition]") {
   PartitionFixture fixture;
   const auto partition = fixture.Make(0);
   REQUIRE(fixture.Append(partition, {"a"}).ok());
@@ -117,12 +127,13 @@ TEST_CASE("a Kafka client's batch that fails on a full disk leaves no records", 
     if (!full || call.name != "Allocate") return absl::OkStatus();
     return internal::MakeError(ErrorReason::kDiskFull, "full");
   });
-  const ClientsBatch sent({"b"});
-  const auto refused = partition->AppendEncoded(sent.batch(), fixture.time.Now());
+  const std::string large(internal::Partition::kBulkBytes, 'b');
+  const ClientsBatch sent({large});
+  const auto refused = Append(&fixture, partition, sent.batch());
   CHECK(ReasonOf(refused.status()) == ErrorReason::kDiskFull);
   full = false;
-  CHECK(partition->AppendEncoded(sent.batch(), fixture.time.Now()).value() == 1);
-  CHECK(PartitionFixture::Read(partition.get()) == std::vector<std::string>{"a", "b"});
+  CHECK(Append(&fixture, partition, sent.batch()).value() == 1);
+  CHECK(PartitionFixture::Read(partition.get()) == std::vector<std::string>{"a", large});
 }
 
 TEST_CASE("a power loss at any point keeps a Kafka client's batch completely or not at all",
@@ -140,7 +151,7 @@ TEST_CASE("a power loss at any point keeps a Kafka client's batch completely or 
       if (left-- == 0) fixture.memory.CutPower();
       return left < 0 ? absl::InternalError("no power") : absl::OkStatus();
     });
-    const bool acknowledged = partition->AppendEncoded(sent.batch(), fixture.time.Now()).ok();
+    const bool acknowledged = Append(&fixture, partition, sent.batch()).ok();
     const bool was_cut = left < 0;
     fixture.disk.Intercept(nullptr);
     if (!was_cut) fixture.memory.CutPower();

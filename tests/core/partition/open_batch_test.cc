@@ -17,6 +17,10 @@ void Add(OpenBatch* batch, const std::string& value, int64_t timestamp_ms = 1000
   batch->Append(record, timestamp_ms);
 }
 
+std::string_view RecordsOf(const OpenBatch& batch) {
+  return {batch.buffer()->bytes(), batch.bytes()};
+}
+
 OpenBatch Batch(int64_t base_offset, int32_t leader_epoch) {
   return {base_offset, 1000, leader_epoch, 1, std::make_shared<internal::TailBuffer>(4096)};
 }
@@ -35,7 +39,7 @@ TEST_CASE("OpenBatch encodes records consecutively, relative to its base offset 
   Add(&batch, "b", 1500);
   Add(&batch, "c", 900);
   CHECK(batch.end_offset() == 10);
-  CHECK(ValuesOf(batch.records()) == std::vector<std::string>{"a", "b", "c"});
+  CHECK(ValuesOf(RecordsOf(batch)) == std::vector<std::string>{"a", "b", "c"});
   const internal::BatchHeader header = batch.Seal(CompressionType::kNone, 0).header;
   CHECK(header.base_offset == 7);
   CHECK(header.base_timestamp_ms == 1000);
@@ -66,7 +70,7 @@ TEST_CASE("UncollectedFrame contains only the records that no earlier frame cont
   OpenBatch batch = Batch(7, 3);
   Add(&batch, "a");
   Add(&batch, "b");
-  CHECK(batch.UncollectedFrame(4, 5).records == batch.records());
+  CHECK(batch.UncollectedFrame(4, 5).records == RecordsOf(batch));
   batch.MarkCollected();
   CHECK(batch.uncollected_bytes() == 0);
   Add(&batch, "c");
@@ -88,7 +92,7 @@ TEST_CASE("growing the buffer of an OpenBatch preserves its records and their vi
   Add(&batch, std::string(10'000, 'b'));
   CHECK(batch.buffer() != first);
   CHECK(batch.buffer()->visible() == first->visible());
-  CHECK(ValuesOf(batch.records()) == std::vector<std::string>{"a", std::string(10'000, 'b')});
+  CHECK(ValuesOf(RecordsOf(batch)) == std::vector<std::string>{"a", std::string(10'000, 'b')});
   CHECK(ValuesOf({first->bytes(), first->visible()}) == std::vector<std::string>{"a"});
 }
 
@@ -120,7 +124,7 @@ TEST_CASE("truncating an OpenBatch drops its last records and recomputes the max
   CHECK(batch.CollectedFrame(4, 5).end_offset() == 7);
   CHECK(batch.uncollected_bytes() == 0);
   CHECK(batch.max_timestamp_ms() == 1200);
-  CHECK(ValuesOf(batch.records()) == std::vector<std::string>{"a", "b"});
+  CHECK(ValuesOf(RecordsOf(batch)) == std::vector<std::string>{"a", "b"});
   batch.TruncateTo(100);
   CHECK(batch.end_offset() == 7);
   batch.TruncateTo(5);

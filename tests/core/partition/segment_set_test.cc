@@ -279,7 +279,7 @@ TEST_CASE("SegmentSet::Trim removes preallocated space from the active segment",
   CHECK(fixture.Bases(10) == std::vector<int64_t>{10});
 }
 
-TEST_CASE("a rolled segment is trimmed by the next sync, not by the append that rolls it",
+TEST_CASE("a rolled segment is trimmed by SyncAndTrim, not by the append that rolls it",
           "[partition]") {
   SetFixture fixture;
   fixture.config.segment_bytes = 1000;
@@ -289,7 +289,7 @@ TEST_CASE("a rolled segment is trimmed by the next sync, not by the append that 
   REQUIRE(fixture.set.segments().size() == 2);
   CHECK(fixture.disk.Count("Truncate") == 0);
   CHECK(fixture.disk.Count("SyncDirectory") == 0);
-  REQUIRE(fixture.set.Sync().ok());
+  REQUIRE(fixture.set.SyncAndTrim().ok());
   CHECK(static_cast<int64_t>(fixture.Bytes(fixture.SegmentFile(0, 0)).size()) ==
         fixture.set.segments().front()->end_position());
   fixture.disk.ResetCounts();

@@ -44,10 +44,10 @@ if(EVENTLOG_OLD_PREFIX AND EXISTS ${old_library})
   target_compile_definitions(torture
     PRIVATE EVENTLOG_OLD_WORKER="$<TARGET_FILE:old_failover_worker>")
 endif()
-# The campaign with Kafka clients needs the server and librdkafka.
+# The campaigns with Kafka clients need the server and librdkafka.
 if(TARGET eventlog_kafka AND TARGET eventlog_kafka_client)
   add_library(eventlog_mixed_load STATIC
-    mixed_backups.cc mixed_load.cc mixed_points.cc mixed_writer.cc)
+    mixed_backups.cc mixed_load.cc mixed_points.cc mixed_writer.cc produce_history.cc)
   target_compile_options(eventlog_mixed_load PRIVATE -O0)
   target_link_libraries(eventlog_mixed_load
     PUBLIC eventlog_lab

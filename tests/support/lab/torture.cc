@@ -27,6 +27,7 @@
 #include "support/lab/mixed_backups.h"
 #include "support/lab/mixed_points.h"
 #include "support/lab/power_loss.h"
+#include "support/lab/produce_history.h"
 #include "support/lab/random_history.h"
 #include "support/lab/scenarios.h"
 #include "support/lab/shared_memory.h"
@@ -129,6 +130,12 @@ std::string BackUp(uint64_t seed, const Place& place, Stats* stats) {
 }
 
 #ifdef EVENTLOG_HAS_MIXED_LOAD
+std::string CrashProducers(uint64_t seed, const Place&, Stats* stats) {
+  constexpr int kCrashes = 20;
+  stats->simulated_power_cuts += kCrashes;
+  return RunProduceHistory(seed, kCrashes);
+}
+
 std::string BackUpUnderMixedLoad(uint64_t seed, const Place& place, Stats* stats) {
   MixedBackupStats found;
   std::string wrong = RunMixedBackups(
@@ -232,6 +239,7 @@ std::vector<Campaign> Campaigns() {
       {"kills", "SIGKILLs", &Stats::sigkills, Kill},
       {"backups", "backups", &Stats::backups, BackUp},
 #ifdef EVENTLOG_HAS_MIXED_LOAD
+      {"produce", "simulated crashes", &Stats::simulated_power_cuts, CrashProducers},
       {"cuts", "backups", &Stats::backups, BackUpUnderMixedLoad},
       {"points", "restores", &Stats::backups, RestorePoints},
 #endif

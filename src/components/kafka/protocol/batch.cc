@@ -58,8 +58,8 @@ const char* ValidateHeader(const WireHeader& header) {
 }
 
 std::string_view BodyOf(const internal::StoredBatch& batch) {
-  const bool in_file = !batch.stored.empty();
-  return in_file ? batch.stored.substr(internal::kBatchHeaderBytes) : batch.records;
+  if (!batch.stored.empty()) return batch.stored.substr(internal::kBatchHeaderBytes);
+  return batch.compressed.empty() ? batch.records : batch.compressed;
 }
 
 ErrorCode Refuse(ErrorCode code, const char* text, std::string* why) {

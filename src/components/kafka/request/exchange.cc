@@ -23,6 +23,13 @@ struct NoFields {
 
 }  // namespace
 
+bool IsProduceRequest(std::string_view frame) {
+  Decoder decoder(frame, 0, false);
+  RequestHeader header;
+  decoder(header);
+  return decoder.ok() && header.api_key == api::kProduce.key;
+}
+
 bool Exchange::Open() {
   Decoder decoder(frame_.bytes, 0, false);
   RequestHeader header;

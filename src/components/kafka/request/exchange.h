@@ -39,6 +39,8 @@ class ErrorSetter final : public FieldVisitor {
   const ErrorCode code_;
 };
 
+bool IsProduceRequest(std::string_view frame);
+
 class Exchange {
  public:
   Exchange(const net::Peer& peer, net::PinnedBytes frame, net::FrameServer::Reply reply)
@@ -102,11 +104,17 @@ class Exchange {
   // Completes a request that expects no response.
   void Finish() { reply_(std::string()); }
   void Close() { reply_(std::nullopt); }
+  // Lets the connection's next request begin before this one is answered, if that is a Produce.
+  void ReadAhead() const {
+    if (const auto reader = peer_.reader.lock()) reader->ReadAhead();
+  }
   // Sets every error code field of the response to `code`.
   void SetError(ErrorCode code) { error_ = code; }
   // Wraps the reply callback: `change` receives the current callback and returns the one to use.
+  // ReadAhead then does nothing, so that a delay or a disconnection also affects later requests.
   void ChangeReply(absl::FunctionRef<net::FrameServer::Reply(net::FrameServer::Reply)> change) {
     reply_ = change(std::move(reply_));
+    peer_.reader.reset();
   }
   // Makes the ApiVersions response use version 0, which every client understands.
   void UseOldestVersion() { version_ = 0; }

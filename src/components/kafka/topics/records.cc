@@ -7,7 +7,6 @@
 #include "absl/time/time.h"
 #include "base/error.h"
 #include "client/partition_offsets.h"
-#include "engine/call.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/record.h"
@@ -118,15 +117,15 @@ ErrorCode TakeBatch(const TopicState& topic, int32_t partition, std::string_view
   return CheckRecords(*batch, ErrorCode::kInvalidTimestamp, check_time, refusal);
 }
 
-absl::StatusOr<int64_t> Append(TopicState* topic, int32_t partition, const ClientBatch& batch) {
+absl::StatusOr<internal::Appended> BeginAppend(TopicState* topic, int32_t partition,
+                                               const ClientBatch& batch,
+                                               const internal::Appended& after) {
   // Do not wait long for replicas: other clients need this thread, and the producer retries after
   // an error.
   EVENTLOG_RETURN_IF_ERROR(topic->engine()->replicator().AwaitReplicas(*topic, /*may_wait=*/false));
-  const internal::Call call(topic->engine());
-  EVENTLOG_RETURN_IF_ERROR(call.status());
-  return topic->engine()->appender().AppendEncoded(
+  return topic->engine()->appender().BeginEncoded(
       *topic, partition, {batch.header, batch.body, batch.records, batch.pin},
-      topic->engine()->log_time().Now());
+      topic->engine()->log_time().Now(), after);
 }
 
 // Finds the largest record timestamp by binary search. The partition must not be empty.
@@ -179,9 +178,10 @@ absl::Status LookUp(internal::Partition* partition, int64_t wanted, int64_t end,
 
 }  // namespace
 
-ProduceResponse Records::Produce(const ProduceRequest& request, int16_t version,
-                                 const std::shared_ptr<const void>& pin) {
-  ProduceResponse response;
+PendingProduce Records::Produce(const ProduceRequest& request, int16_t version,
+                                const std::shared_ptr<const void>& pin) {
+  PendingProduce pending(engine_);
+  ProduceResponse& response = pending.response();
   const bool good_acks = request.acks >= -1 && request.acks <= 1;
   for (const auto& topic : request.topics) {
     auto& answers =
@@ -192,11 +192,14 @@ ProduceResponse Records::Produce(const ProduceRequest& request, int16_t version,
       found = {nullptr, ErrorCode::kCoordinatorNotAvailable};
     }
     for (const auto& partition : topic.partitions) {
+      internal::Appended appended;
       answers.partitions.push_back(
-          ProduceTo(found, partition, {request.transactional_id, version, pin}));
+          ProduceTo(found, partition, {request.transactional_id, version, pin}, &appended));
+      if (answers.partitions.back().error_code != ErrorCode::kNone) continue;
+      pending.Add(found.topic, std::move(appended));
     }
   }
-  return response;
+  return pending;
 }
 
 void Records::NoteRefused(const ProduceRequest& request) {
@@ -212,16 +215,17 @@ void Records::NoteRefused(const ProduceRequest& request) {
       if (!is_good) continue;
       // Record the batch as failed with a retriable error, whichever error the client received. The
       // client's next batch has either the same sequence number or a new producer epoch.
-      producers_->Append(found.topic, partition.index, batch.header, /*begins_at_zero=*/false, [] {
-        return Producers::Result{ErrorCode::kNotLeaderOrFollower, -1};
-      });
+      producers_->Append(found.topic, partition.index, batch.header, /*begins_at_zero=*/false,
+                         [](const internal::Appended&) {
+                           return Producers::Result{ErrorCode::kNotLeaderOrFollower};
+                         });
     }
   }
 }
 
 ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
                                               const ProduceRequest::Partition& partition,
-                                              const Sender& sender) {
+                                              const Sender& sender, internal::Appended* appended) {
   ProduceResponse::Partition answer;
   answer.index = partition.index;
   answer.error_code = found.error_code;
@@ -260,22 +264,22 @@ ProduceResponse::Partition Records::ProduceTo(const TopicFinder::Found& found,
       is_transactional && sender.version >= kProduceAdds &&
       !transactions_->SpansReset(*sender.transactional_id, batch.header.writer);
   const Producers::Result result = producers_->Append(
-      found.topic, partition.index, batch.header, begins_at_zero, [&]() -> Producers::Result {
+      found.topic, partition.index, batch.header, begins_at_zero,
+      [&](const internal::Appended& after) -> Producers::Result {
         if (is_transactional) {
           const ErrorCode admitted =
               transactions_->Admit(*sender.transactional_id, batch.header.writer,
                                    {*found.topic->name(), partition.index}, sender.version);
-          if (admitted != ErrorCode::kNone) return {admitted, -1};
+          if (admitted != ErrorCode::kNone) return {admitted};
         }
-        const auto offset = Append(found.topic.get(), partition.index, batch);
-        if (offset.ok()) return {ErrorCode::kNone, *offset};
-        failed = std::string(offset.status().message());
-        // If a timeout error includes an offset, the records are stored locally but are not
-        // replicated yet.
-        return {CodeOf(offset.status()), ActualOffset(offset.status()).value_or(-1)};
+        auto begun = BeginAppend(found.topic.get(), partition.index, batch, after);
+        if (begun.ok()) return {ErrorCode::kNone, *std::move(begun)};
+        failed = std::string(begun.status().message());
+        return {CodeOf(begun.status())};
       });
   if (result.code != ErrorCode::kNone) return refuse(result.code, failed);
-  answer.base_offset = result.first_offset;
+  *appended = result.appended;
+  answer.base_offset = appended->first_offset;
   if ((batch.header.attributes & internal::kAppendTime) != 0) {
     answer.log_append_time_ms = batch.header.max_timestamp_ms;
   }

@@ -9,6 +9,7 @@
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/request/topic_finder.h"
+#include "kafka/topics/pending_produce.h"
 #include "kafka/transactions/producers.h"
 #include "kafka/transactions/transaction_coordinator.h"
 
@@ -21,9 +22,10 @@ class Records {
           TransactionCoordinator* transactions)
       : engine_(engine), topics_(topics), producers_(producers), transactions_(transactions) {}
 
-  // Appends the request's batches. `pin` keeps alive the bytes that the request points into.
-  ProduceResponse Produce(const ProduceRequest& request, int16_t version,
-                          const std::shared_ptr<const void>& pin);
+  // Appends the request's batches, without waiting for the journal. `pin` keeps alive the bytes
+  // that the request points into. The caller must hold a Call.
+  PendingProduce Produce(const ProduceRequest& request, int16_t version,
+                         const std::shared_ptr<const void>& pin);
   // Records that the request was rejected before it reached Produce. The producer's later in-flight
   // batches are then rejected until it retries this one.
   void NoteRefused(const ProduceRequest& request);
@@ -40,9 +42,10 @@ class Records {
     int16_t version = 0;
     const std::shared_ptr<const void>& pin;
   };
+  // Sets `*appended` unless the result is an error.
   ProduceResponse::Partition ProduceTo(const TopicFinder::Found& found,
                                        const ProduceRequest::Partition& partition,
-                                       const Sender& sender);
+                                       const Sender& sender, internal::Appended* appended);
 
   internal::Engine* const engine_;
   TopicFinder* const topics_;

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "engine/call.h"
 #include "format/transactions.h"
+#include "partition/append_wait.h"
 #include "partition/partition.h"
 
 namespace eventlog::inline v1::kafka {
@@ -51,13 +52,34 @@ bool HasOpenTransaction(const internal::Partition& partition,
 
 }  // namespace
 
-void Producers::Note(const internal::BatchHeader& batch, int64_t first_offset, Producer* producer) {
+void Producers::Note(const internal::BatchHeader& batch, internal::Appended appended,
+                     int64_t high_watermark, Producer* producer) {
   if (producer->epoch != batch.writer.producer_epoch) producer->sent.clear();
   producer->epoch = batch.writer.producer_epoch;
   producer->last_timestamp_ms = batch.max_timestamp_ms;
   producer->next_sequence = Plus(LastSequence(batch), 1);
-  producer->sent.push_back({batch.base_sequence, LastSequence(batch), first_offset});
-  if (producer->sent.size() > kMaxSent) producer->sent.pop_front();
+  std::deque<Sent>& sent = producer->sent;
+  sent.push_back({batch.base_sequence, LastSequence(batch), std::move(appended)});
+  while (sent.size() > kMaxSent && sent.front().appended.end_offset <= high_watermark) {
+    sent.pop_front();
+  }
+}
+
+void Producers::NoteStored(const internal::BatchHeader& batch,
+                           std::map<int64_t, Producer>* producers) {
+  if (batch.writer.producer_id < 0) return;
+  Producer* const producer = &(*producers)[batch.writer.producer_id];
+  if ((batch.attributes & internal::kControlBatch) != 0) NoteMarker(batch.writer, producer);
+  if (batch.base_sequence < 0) return;
+  Note(batch, {batch.base_offset, batch.next_offset()}, INT64_MAX, producer);
+}
+
+// The producer's later batches are then rejected until it has retried the first of these.
+void Producers::ForgetRolledBack(Producer* producer) {
+  while (!producer->sent.empty() && producer->sent.back().appended.IsRolledBack()) {
+    producer->next_sequence = producer->sent.back().first_sequence;
+    producer->sent.pop_back();
+  }
 }
 
 void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* producer) {
@@ -67,9 +89,10 @@ void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* pro
   producer->next_sequence = 0;
 }
 
-// Rebuilds the producer state from the partition's newest batches. A corrupt batch does not fail
-// the produce request; the rest of its segment is skipped.
-void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>* producers) {
+// A corrupt batch does not fail the produce request; the rest of its segment is skipped.
+std::optional<int64_t> Producers::LoadSegments(internal::Partition* partition,
+                                               std::map<int64_t, Producer>* producers) {
+  std::optional<int64_t> end = partition->log_start_offset();
   const auto segments = partition->segments();
   auto first = segments.end();
   int64_t left = kRecentBytes;
@@ -82,30 +105,41 @@ void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>
       batches.clear();
       const absl::Status read = (*segment)->Read(offset, position, kMaxReadBytes, &batches);
       partition->RecordCorruption(read);
+      end = read.ok() ? std::optional(offset) : std::nullopt;
       if (!read.ok() || batches.empty()) break;
-      for (const internal::StoredBatch& batch : batches) {
-        const bool is_marker = (batch.header.attributes & internal::kControlBatch) != 0;
-        if (batch.header.writer.producer_id < 0) continue;
-        Producer* const producer = &(*producers)[batch.header.writer.producer_id];
-        if (is_marker) NoteMarker(batch.header.writer, producer);
-        if (batch.header.base_sequence >= 0) Note(batch.header, batch.header.base_offset, producer);
-      }
+      for (const internal::StoredBatch& batch : batches) NoteStored(batch.header, producers);
       offset = batches.back().header.next_offset();
       position = batches.back().position + batches.back().header.batch_bytes();
     }
+  }
+  return end;
+}
+
+// Rebuilds the producer state from the partition's newest batches, including those in the tail.
+void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>* producers) {
+  const int64_t end = partition->high_watermark();
+  internal::FetchCursor cursor;
+  for (int64_t offset = LoadSegments(partition, producers).value_or(end); offset < end;) {
+    std::vector<internal::StoredBatch> batches;
+    if (!partition->Read(offset, kMaxReadBytes, &cursor, &batches).ok() || batches.empty()) break;
+    for (const internal::StoredBatch& batch : batches) NoteStored(batch.header, producers);
+    offset = batches.back().header.next_offset();
   }
   for (auto& [id, producer] : *producers) {
     if (producer.sent.empty()) producer.next_sequence.reset();
   }
 }
 
-void Producers::PartitionProducers::LoadOnce(internal::Partition* partition) {
+void Producers::PartitionProducers::LoadOnce(const internal::TopicState& of, int32_t number) {
+  const std::shared_ptr<internal::Partition>& partition = of.partition(number);
   // Reload the state when the leader epoch has changed. After the log is reopened, it may contain
   // batches whose appends had returned an error.
   const int32_t epoch = partition->leader_epoch();
   if (loaded_epoch == epoch && producers.size() <= kMaxProducers) return;
+  // If this fails, the log is poisoned, and the state is loaded again after Reopen.
+  if (loaded_epoch == epoch) AwaitPendingAppends(of.engine()->journal(), partition).IgnoreError();
   producers.clear();
-  Load(partition, &producers);
+  Load(partition.get(), &producers);
   loaded_epoch = epoch;
 }
 
@@ -122,14 +156,15 @@ std::shared_ptr<Producers::PartitionProducers> Producers::Find(
 
 Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>& topic,
                                     int32_t partition, const internal::BatchHeader& batch,
-                                    bool begins_at_zero, absl::FunctionRef<Result()> append) {
-  if (batch.base_sequence < 0) return append();
+                                    bool begins_at_zero, BeginAppend append) {
+  if (batch.base_sequence < 0) return append({});
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
-  known->LoadOnce(topic->partition(partition).get());
+  known->LoadOnce(*topic, partition);
   Producer& producer = known->producers[batch.writer.producer_id];
+  ForgetRolledBack(&producer);
   const int16_t epoch = batch.writer.producer_epoch;
-  if (epoch < producer.epoch) return {ErrorCode::kInvalidProducerEpoch, -1};
+  if (epoch < producer.epoch) return {ErrorCode::kInvalidProducerEpoch};
   if (epoch == producer.epoch) {
     const auto again =
         std::find_if(producer.sent.begin(), producer.sent.end(), [&](const Sent& sent) {
@@ -142,7 +177,7 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
       absl::Status committed = topic->engine()->role().CheckWritable();
       if (committed.ok())
         committed = topic->engine()->replicator().AwaitReplicas(*topic, /*may_wait=*/false);
-      return {CodeOf(committed), again->first_offset};
+      return {CodeOf(committed), again->appended};
     }
   }
   const bool is_new_epoch = epoch > producer.epoch && producer.epoch >= 0;
@@ -150,13 +185,12 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
                       !HasOpenTransaction(*topic->partition(partition), batch.writer);
   const std::optional<int32_t> next = is_new_epoch || is_new ? 0 : producer.next_sequence;
   if (next.has_value() && batch.base_sequence != *next) {
-    return {ErrorCode::kOutOfOrderSequenceNumber, -1};
+    return {ErrorCode::kOutOfOrderSequenceNumber};
   }
-  const Result result = append();
-  const bool is_present = result.code == ErrorCode::kNone ||
-                          (result.code == ErrorCode::kRequestTimedOut && result.first_offset >= 0);
-  if (is_present) {
-    Note(batch, result.first_offset, &producer);
+  Result result =
+      append(producer.sent.empty() ? internal::Appended() : producer.sent.back().appended);
+  if (result.code == ErrorCode::kNone) {
+    Note(batch, result.appended, topic->partition(partition)->high_watermark(), &producer);
   } else if (IsRetriable(result.code) && producer.sent.empty()) {
     // The producer may already have sent later batches. Reject them until it has retried this one.
     producer.epoch = epoch;
@@ -170,7 +204,7 @@ absl::Status Producers::AppendMarker(const std::shared_ptr<internal::TopicState>
                                      bool commits) {
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
-  known->LoadOnce(topic->partition(partition).get());
+  known->LoadOnce(*topic, partition);
   const internal::LogMoment now = topic->engine()->log_time().Now();
   const internal::Call call(topic->engine());
   EVENTLOG_RETURN_IF_ERROR(call.status());
@@ -185,7 +219,7 @@ bool Producers::IsFenced(const std::shared_ptr<internal::TopicState>& topic, int
                          const internal::WriterIdentity& writer) {
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
-  known->LoadOnce(topic->partition(partition).get());
+  known->LoadOnce(*topic, partition);
   const auto producer = known->producers.find(writer.producer_id);
   return producer != known->producers.end() && writer.producer_epoch < producer->second.epoch;
 }
@@ -201,7 +235,7 @@ std::vector<DescribeProducersResponse::Producer> Producers::Describe(
   std::vector<DescribeProducersResponse::Producer> described;
   const auto known = Find(topic, partition);
   internal::MutexLock lock(&known->mutex);
-  known->LoadOnce(topic->partition(partition).get());
+  known->LoadOnce(*topic, partition);
   const internal::PartitionTransactions transactions =
       topic->partition(partition)->transactions().state();
   for (const auto& [id, producer] : known->producers) {

@@ -27,14 +27,17 @@ class Producers {
  public:
   struct Result {
     ErrorCode code = ErrorCode::kNone;
-    int64_t first_offset = -1;
+    internal::Appended appended = {};  // may not be acknowledged yet
   };
+  // Appends the batch, unless the producer's previous append, `after`, was rolled back.
+  using BeginAppend = absl::FunctionRef<Result(const internal::Appended& after)>;
   // Calls `append`, unless the batch's sequence shows that it is a duplicate or that an earlier
-  // batch is missing. Idempotent batches are appended one at a time per partition. If
-  // `begins_at_zero` is set, a producer that is new to the partition must start at sequence 0.
+  // batch is missing. For a duplicate, returns the original's append. Idempotent batches are
+  // appended one at a time per partition. If `begins_at_zero` is set, a producer that is new to the
+  // partition must start at sequence 0.
   Result Append(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
-                const internal::BatchHeader& batch, bool begins_at_zero,
-                absl::FunctionRef<Result()> append) EVENTLOG_LOCKS(mutex_);
+                const internal::BatchHeader& batch, bool begins_at_zero, BeginAppend append)
+      EVENTLOG_LOCKS(mutex_);
   // Appends the marker that ends a producer's transaction in the partition. Later batches with a
   // lower epoch are rejected. Errors as for Appender::AppendEncoded.
   absl::Status AppendMarker(const std::shared_ptr<internal::TopicState>& topic, int32_t partition,
@@ -57,7 +60,7 @@ class Producers {
   struct Sent {
     int32_t first_sequence = 0;
     int32_t last_sequence = 0;
-    int64_t first_offset = 0;
+    internal::Appended appended = {};
   };
   struct Producer {
     int16_t epoch = -1;
@@ -70,7 +73,8 @@ class Producers {
   struct PartitionProducers {
     explicit PartitionProducers(std::weak_ptr<internal::TopicState> topic_state)
         : topic(std::move(topic_state)) {}
-    void LoadOnce(internal::Partition* partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+    void LoadOnce(const internal::TopicState& of, int32_t number)
+        ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
     const std::weak_ptr<internal::TopicState> topic;
     internal::Mutex mutex;  // held during an append
@@ -79,8 +83,16 @@ class Producers {
     std::map<int64_t, Producer> producers ABSL_GUARDED_BY(mutex);
   };
 
-  static void Note(const internal::BatchHeader& batch, int64_t first_offset, Producer* producer);
+  // Batches that end above `high_watermark` are never forgotten, because they may be rolled back.
+  static void Note(const internal::BatchHeader& batch, internal::Appended appended,
+                   int64_t high_watermark, Producer* producer);
+  static void NoteStored(const internal::BatchHeader& batch,
+                         std::map<int64_t, Producer>* producers);
+  static void ForgetRolledBack(Producer* producer);
   static void NoteMarker(const internal::WriterIdentity& writer, Producer* producer);
+  // Returns the offset up to which it has read, or nullopt if the last segment is corrupt.
+  static std::optional<int64_t> LoadSegments(internal::Partition* partition,
+                                             std::map<int64_t, Producer>* producers);
   static void Load(internal::Partition* partition, std::map<int64_t, Producer>* producers);
   std::shared_ptr<PartitionProducers> Find(const std::shared_ptr<internal::TopicState>& topic,
                                            int32_t partition) EVENTLOG_LOCKS(mutex_);

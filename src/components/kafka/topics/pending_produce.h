@@ -1,0 +1,51 @@
+// A Produce request whose batches are appended, but may not be acknowledged yet.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/engine.h"
+#include "engine/topic_state.h"
+#include "kafka/protocol/data_messages.h"
+#include "partition/append_wait.h"
+
+namespace eventlog::inline v1::kafka {
+
+// Not thread-safe. The caller of each method must hold a Call.
+class PendingProduce {
+ public:
+  explicit PendingProduce(internal::Engine* engine)
+      : engine_(engine), generation_(engine->generation()) {}
+
+  // The response reports success for the pending batches, until Finish corrects it.
+  ProduceResponse& response() { return response_; }
+  // Makes the response's last partition depend on this append.
+  void Add(std::shared_ptr<internal::TopicState> topic, internal::Appended appended);
+  bool IsAcknowledged() const;
+  // Appends the batches to wait for to `appends`.
+  void Collect(std::vector<internal::PendingAppend>* appends) const;
+  // Sets the errors of the batches that are not acknowledged. `awaited` is the result of waiting.
+  void Finish(const absl::Status& awaited);
+
+ private:
+  struct Batch {
+    std::size_t topic_index = 0;  // in the response
+    std::size_t partition_index = 0;
+    std::shared_ptr<internal::TopicState> topic;
+    internal::PendingAppend append;
+  };
+  // After Log::Reopen, the offsets of the batches may belong to other records.
+  bool was_reopened() const { return engine_->generation() != generation_; }
+  absl::Status ResultOf(const Batch& batch, const absl::Status& awaited) const;
+
+  internal::Engine* engine_;
+  uint64_t generation_;
+  ProduceResponse response_;
+  std::vector<Batch> batches_;
+};
+
+}  // namespace eventlog::inline v1::kafka
