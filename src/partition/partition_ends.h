@@ -35,6 +35,8 @@ class PartitionEnds {
     MoveLogEnd(end);
     log_start_.store(log_start, std::memory_order_release);
     high_watermark_.store(end);
+    Wakeups wakeups;
+    waiters_.NotifyLocked(&wakeups);  // a reader's position may have been truncated
   }
   void SetLogStart(int64_t offset) {
     EVENTLOG_ASSERT(log_start() <= offset && offset <= high_watermark());

@@ -85,7 +85,9 @@ void Partition::PublishWritten(const WrittenPartition& written) {
     if (deleted_) return;
     has_external_writer_ = true;
     unreadable_ = OwnCopy(written.unreadable);
-    leader_epoch_.store(written.leader_epoch, std::memory_order_release);
+    if (leader_epoch_.exchange(written.leader_epoch) != written.leader_epoch) {
+      ends_.waiters()->NotifyLocked(&wakeups);
+    }
     int64_t next = ends_.log_end();
     if (written.recovered_upto.has_value()) {
       tail_.Clear();
