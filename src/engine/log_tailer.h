@@ -47,6 +47,7 @@ class LogTailer final : public Tailer {
   absl::Status RefreshTopics() override;
   absl::Status RefreshPartition(const TopicState& topic, int32_t partition) override;
   absl::Status RefreshKey(const TopicState& topic, std::string_view key) override;
+  int64_t published_records() const override { return partitions_->published_records(); }
   void UseChangeTable(std::shared_ptr<const ChangeTable> changes) override {
     partitions_->UseChangeTable(std::move(changes));
   }

@@ -266,6 +266,7 @@ absl::Status PartitionTailer::Publish(const absl::Status& refreshed, Followed* f
     written.frames.push_back(frame->frame);
   }
   shown.PublishWritten(written);
+  published_records_ += std::max<int64_t>(shown.high_watermark() - shown_end, 0);
   followed->generation = generation;
   followed->sealed_end = sealed_end;
   stored.MarkRead(shown.high_watermark(), written.leader_epoch);

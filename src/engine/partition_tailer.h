@@ -3,6 +3,7 @@
 // this process's Partition objects, where consumers can read them.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -44,6 +45,7 @@ class PartitionTailer final : public ExternalWriterView {
   // Like Refresh, for the partitions of one topic from `first` to `last`.
   absl::Status Refresh(int32_t topic_id, int32_t first, int32_t last) EVENTLOG_LOCKS(mutex_);
   void UseChangeTable(std::shared_ptr<const ChangeTable> changes);
+  int64_t published_records() const { return published_records_.load(std::memory_order_relaxed); }
   // Refreshes only the catalog and the checkpoint. Fails like inspect::LogMetadata.
   absl::Status RefreshMetadata();
   // Pauses or resumes tailing. The tailer is paused while this process is the owner and writes the
@@ -132,6 +134,7 @@ class PartitionTailer final : public ExternalWriterView {
   // The transient error that made a refresh skip a partition.
   absl::Status missed_ ABSL_GUARDED_BY(mutex_);
   bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
+  std::atomic<int64_t> published_records_{0};
   // Used by Wait.
   std::optional<FileWatch> watch_;  // nullopt in a guest
   int segments_ = FileWatch::kMissing;

@@ -28,6 +28,8 @@ class Tailer {
   virtual absl::Status RefreshPartition(const TopicState& topic, int32_t partition) = 0;
   // Like RefreshPartition, for the partitions that a lookup of the key may search.
   virtual absl::Status RefreshKey(const TopicState& topic, std::string_view key) = 0;
+  // Returns the number of records that refreshes have made visible so far.
+  virtual int64_t published_records() const = 0;
   // Lets a guest skip the files that its owner announces no change for. `changes` may be null.
   virtual void UseChangeTable(std::shared_ptr<const ChangeTable> changes) = 0;
   // Implements Log::RunMaintenance in a read-only log: refreshes now, without waiting for the next

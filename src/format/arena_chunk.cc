@@ -31,22 +31,28 @@ absl::StatusOr<ArenaChunkHeader> DecodeChunkHeader(std::string_view slot, const 
   return LoadChunkHeader(slot.data());
 }
 
-// Recomputes the chained hash of the records, compares it with `published`, and counts the records.
-// CheckFrame validates their contents.
-absl::Status CheckChain(std::string_view records, uint64_t chain, uint64_t published,
-                        int32_t* record_count) {
-  *record_count = 0;
-  for (std::string_view left = records; !left.empty(); ++*record_count) {
+}  // namespace
+
+absl::StatusOr<JournalFrame> DecodeAddedRecords(const JournalFrame& known, std::string_view added,
+                                                uint64_t published, uint64_t* chain) {
+  JournalFrame frame = known;
+  frame.first_offset = known.end_offset();
+  frame.record_count = 0;
+  frame.records = added;
+  uint64_t hash = *chain;
+  for (std::string_view left = added; !left.empty(); ++frame.record_count) {
     const std::string_view before = left;
     EVENTLOG_RETURN_IF_ERROR(SkipRecord(&left));
-    chain = ChainRecord(chain, before.substr(0, before.size() - left.size()));
+    hash = ChainRecord(hash, before.substr(0, before.size() - left.size()));
   }
-  if (PublishedWord(records.size(), chain) == published) return absl::OkStatus();
-  return Corrupt("arena chunk",
-                 "the checksum of its records does not match the one stored in its slot");
+  if (PublishedWord(known.records.size() + added.size(), hash) != published) {
+    return Corrupt("arena chunk",
+                   "the checksum of its records does not match the one stored in its slot");
+  }
+  EVENTLOG_RETURN_IF_ERROR(CheckFrame(frame));
+  *chain = hash;
+  return frame;
 }
-
-}  // namespace
 
 uint64_t StoreArenaChunkHeader(char* slot, const ArenaChunkHeader& header, const Uuid& log_id) {
   StoreLe(slot + 8, header.generation);
@@ -62,7 +68,7 @@ uint64_t StoreArenaChunkHeader(char* slot, const ArenaChunkHeader& header, const
 
 absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
     std::string_view file, std::size_t index, uint64_t generation, const Uuid& log_id,
-    std::optional<ArenaChunkHeader>* header) {
+    std::optional<ArenaChunkHeader>* header, uint64_t* chain) {
   EVENTLOG_ASSERT(file.size() == kArenaFileBytes && index < kArenaSlots);
   header->reset();
   const std::string_view slot = file.substr(index * kArenaSlotBytes, kArenaSlotBytes);
@@ -88,10 +94,10 @@ absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
   frame.base_timestamp_ms = chunk.base_timestamp_ms;
   frame.first_offset = chunk.base_offset;
   frame.leader_epoch = chunk.leader_epoch;
-  frame.records = units.substr(0, bytes);
-  const auto chain = LoadLe<uint64_t>(slot.data() + kPublishedAt - sizeof(uint64_t));
-  EVENTLOG_RETURN_IF_ERROR(CheckChain(frame.records, chain, published, &frame.record_count));
-  EVENTLOG_RETURN_IF_ERROR(CheckFrame(frame));
+  auto hash = LoadLe<uint64_t>(slot.data() + kPublishedAt - sizeof(uint64_t));
+  EVENTLOG_ASSIGN_OR_RETURN(frame,
+                            DecodeAddedRecords(frame, units.substr(0, bytes), published, &hash));
+  if (chain != nullptr) *chain = hash;
   return frame;
 }
 

@@ -81,9 +81,16 @@ inline std::size_t PublishedBytes(uint64_t word) { return word & ((1U << 24) - 1
 // (kNewerFormat) for a newer format version.
 //
 // Sets *header to the chunk's header if the header is valid and not from an earlier generation,
-// even if the records are corrupt. Otherwise sets it to nullopt.
+// even if the records are corrupt. Otherwise sets it to nullopt. If `chain` is not null, sets it to
+// the chained hash of the frame's records.
 absl::StatusOr<std::optional<JournalFrame>> DecodeArenaChunk(
     std::string_view file, std::size_t index, uint64_t generation, const Uuid& log_id,
-    std::optional<ArenaChunkHeader>* header);
+    std::optional<ArenaChunkHeader>* header, uint64_t* chain = nullptr);
+
+// Returns the records that were added to a chunk after those of `known`, and advances `*chain` past
+// them. `added` has their bytes, and `published` is the slot's new value of that field. Fails with
+// DataLoss (kCorruptData).
+absl::StatusOr<JournalFrame> DecodeAddedRecords(const JournalFrame& known, std::string_view added,
+                                                uint64_t published, uint64_t* chain);
 
 }  // namespace eventlog::inline v1::internal

@@ -15,6 +15,15 @@ namespace eventlog::inline v1::inspect {
 namespace {
 
 using internal::kArenaSlotBytes;
+using internal::kPublishedAt;
+
+std::size_t PositionOfUnit(std::size_t index) {
+  return internal::kArenaTableBytes + index * internal::kArenaUnitBytes;
+}
+
+uint64_t PublishedIn(std::string_view slot) {
+  return internal::LoadLe<uint64_t>(slot.data() + kPublishedAt);
+}
 
 }  // namespace
 
@@ -55,43 +64,72 @@ absl::Status ArenaFollower::ReadFile(File* file, std::vector<Chunk>* chunks) {
     Chunk* const chunk = &(*chunks)[i];
     const std::string_view slot(&scratch_[i * kArenaSlotBytes], kArenaSlotBytes);
     if (chunk->slot == slot) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(chunk->records, ReadChunk(file, i));
+    if (!ReadAdded(file, i, slot, chunk)) EVENTLOG_RETURN_IF_ERROR(ReadChunk(file, i, chunk));
     chunk->slot = slot;
   }
   return absl::OkStatus();
 }
 
+bool ArenaFollower::ReadAdded(File* file, std::size_t index, std::string_view slot, Chunk* chunk) {
+  if (!chunk->records.has_value() || !chunk->slot.starts_with(slot.substr(0, kPublishedAt))) {
+    return false;
+  }
+  internal::JournalFrame& known = chunk->records->frame;
+  const std::size_t begin = known.records.size();
+  const std::size_t end = internal::PublishedBytes(PublishedIn(slot));
+  if (end <= begin || end > chunk->bytes->size()) return false;
+  const absl::Span<char> added(chunk->bytes->data() + begin, end - begin);
+  if (!file->ReadAt(static_cast<int64_t>(PositionOfUnit(index) + begin), added).ok()) return false;
+  const auto newest = internal::DecodeAddedRecords(known, {added.data(), added.size()},
+                                                   PublishedIn(slot), &chunk->chain);
+  if (!newest.ok()) return false;
+  chunk->newest = {*newest, chunk->bytes};
+  known.record_count += newest->record_count;
+  known.records = {chunk->bytes->data(), end};
+  return true;
+}
+
 // Reads one chunk. The caller must have read the chunk's entry in the slot table into scratch_.
 // Retries if the writer changes that entry during the read.
-absl::StatusOr<std::optional<TailFrame>> ArenaFollower::ReadChunk(File* file, std::size_t index) {
+absl::Status ArenaFollower::ReadChunk(File* file, std::size_t index, Chunk* chunk) {
   const absl::Span<char> slot(&scratch_[index * kArenaSlotBytes], kArenaSlotBytes);
-  const std::size_t at = internal::kArenaTableBytes + index * internal::kArenaUnitBytes;
+  const std::size_t at = PositionOfUnit(index);
+  *chunk = {};
   for (int i = 0; i < kMaxReadAttempts; ++i) {
-    // Try to decode without reading, because scratch_ may still hold this chunk's records from an
-    // earlier read. If they are stale, the checksum fails.
+    const std::size_t published = internal::PublishedBytes(PublishedIn({slot.data(), slot.size()}));
+    // Try to decode without reading, because the chunk may be empty or from an earlier generation.
     std::optional<internal::ArenaChunkHeader> header;
-    auto frame = internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header);
+    const auto decode = [&] {
+      return internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header,
+                                        &chunk->chain);
+    };
+    auto frame = decode();
     if (!frame.ok() && header.has_value() && header->generation == generation_) {
-      const std::size_t published = internal::PublishedBytes(
-          internal::LoadLe<uint64_t>(slot.data() + internal::kPublishedAt));
       const absl::Span<char> records(&scratch_[at], std::min(published, scratch_.size() - at));
       EVENTLOG_RETURN_IF_ERROR(file->ReadAt(static_cast<int64_t>(at), records));
-      frame = internal::DecodeArenaChunk(scratch_, index, generation_, log_id_, &header);
+      frame = decode();
     }
-    if (frame.ok()) return frame->has_value() ? std::optional(CopyOfFrame(**frame)) : std::nullopt;
+    if (frame.ok() && frame->has_value()) {
+      chunk->bytes = std::make_shared<std::string>((*frame)->records);
+      chunk->bytes->resize(std::min<std::size_t>(2 * published, header->chunk_bytes));
+      chunk->records = {**frame, chunk->bytes};
+      chunk->records->frame.records = {chunk->bytes->data(), published};
+    }
+    if (frame.ok()) return absl::OkStatus();
     const bool is_newer = header.has_value() && header->generation > generation_;
     if (is_newer || !absl::IsDataLoss(frame.status())) return frame.status();
     const std::string before(slot.data(), slot.size());
     EVENTLOG_RETURN_IF_ERROR(file->ReadAt(static_cast<int64_t>(index * kArenaSlotBytes), slot));
     if (std::equal(slot.begin(), slot.end(), before.begin())) break;
   }
-  return std::nullopt;
+  return absl::OkStatus();
 }
 
 std::vector<const TailFrame*> ArenaFollower::Frames() const {
   std::vector<const TailFrame*> frames;
   for (const auto& [number, chunks] : files_) {
     for (const Chunk& chunk : chunks) {
+      if (chunk.newest.has_value()) frames.push_back(&*chunk.newest);
       if (chunk.records.has_value()) frames.push_back(&*chunk.records);
     }
   }

@@ -1,12 +1,14 @@
 // Reads the records in a log's arena while another process appends to it. Readers must poll,
 // because writes to mapped memory trigger no file change notification. To keep polling cheap,
-// Refresh reads only the chunks that have changed.
+// Refresh reads only the records that are new.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -28,16 +30,22 @@ class ArenaFollower {
   absl::Status Refresh(const internal::Checkpoint& checkpoint);
   // Like Refresh with the same checkpoint, but does not look for new arena files.
   absl::Status RefreshKnownFiles();
-  // Returns one frame for each chunk that has records, unordered. Valid until the next Refresh.
+  // Returns a frame for each chunk that has records, in no particular order. If the chunk has
+  // grown, a frame with only its newest records precedes that one. Valid until the next Refresh.
   std::vector<const TailFrame*> Frames() const;
 
  private:
   struct Chunk {
     std::string slot = {};  // the chunk's entry in the file's slot table, as of the last read
+    std::shared_ptr<std::string> bytes = {};  // of the records, with room for more
+    uint64_t chain = 0;                       // their chained hash
     std::optional<TailFrame> records = {};
+    std::optional<TailFrame> newest = {};  // those that ReadAdded has read last
   };
   absl::Status ReadFile(File* file, std::vector<Chunk>* chunks);
-  absl::StatusOr<std::optional<TailFrame>> ReadChunk(File* file, std::size_t index);
+  // Returns false unless the chunk has only grown.
+  static bool ReadAdded(File* file, std::size_t index, std::string_view slot, Chunk* chunk);
+  absl::Status ReadChunk(File* file, std::size_t index, Chunk* chunk);
 
   FileSystem* const file_system_;
   const std::string log_directory_;

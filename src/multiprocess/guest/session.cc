@@ -11,11 +11,17 @@
 namespace eventlog::inline v1::internal::multiprocess {
 namespace {
 
-// Minimum interval between notifications from the owner. Each one slows the owner's appends and
-// makes this process reread the log's files.
-constexpr absl::Duration kRest = absl::Microseconds(500);
+// Each notification slows the owner's appends and makes this process reread the log's files. The
+// interval until the next one therefore grows with the number of records that the last one brought.
+constexpr absl::Duration kIntervalPerRecord = absl::Microseconds(10);
+constexpr absl::Duration kMaxInterval = absl::Microseconds(500);
 // Interval at which the guest tells the owner when its group members last polled.
 constexpr absl::Duration kBetweenPolls = absl::Seconds(1);
+
+int64_t PublishedRecords(const Engine& engine) {
+  const Tailer* const tailer = engine.role().tailer();
+  return tailer == nullptr ? 0 : tailer->published_records();
+}
 
 absl::Status MalformedMessage(const Channel& channel) {
   return absl::InternalError("the owner of the log, " + NameOfPeer(channel) +
@@ -105,8 +111,14 @@ absl::Status Session::TakeNotification(std::string_view message) {
   if (!Decode(message, &notification)) return MalformedMessage(*channel_);
   is_listening_ = false;
   // Ignore other refresh errors here: read calls encounter and report them themselves.
+  const int64_t before = PublishedRecords(*engine_);
   absl::Status looked = consumers_->has_readers() ? engine_->Refresh() : engine_->RefreshTopics();
   if (ReasonOf(looked) == ErrorReason::kDirectoryNotFound) return looked;
+  // If there were none, the consumers find their records without notifications.
+  const int64_t records = PublishedRecords(*engine_) - before;
+  if (records > 0) {
+    next_listening_ -= kMaxInterval - std::min(records * kIntervalPerRecord, kMaxInterval);
+  }
   const bool has_change =
       std::any_of(notification.consumers.begin(), notification.consumers.end(),
                   [](const ConsumerUpdate& consumer) { return consumer.change.has_value(); });
@@ -149,7 +161,7 @@ void Session::SendReport() {
   if (!report.has_value() && (is_listening_ || now < next_listening_)) return;
   channel_->Send(report.value_or(Report()));
   is_listening_ = true;
-  next_listening_ = now + kRest;
+  next_listening_ = now + kMaxInterval;
 }
 
 }  // namespace eventlog::inline v1::internal::multiprocess

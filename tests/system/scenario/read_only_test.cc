@@ -13,6 +13,7 @@
 #include "eventlog/testing/manual_clock.h"
 #include "support/catch.h"
 #include "support/child_process.h"
+#include "support/read_counter.h"
 #include "support/temp_dir.h"
 #include "support/worlds.h"
 
@@ -399,6 +400,26 @@ TEST_CASE("a read-only log reads a batch that is sealed while it lists the segme
                         .background_thread = false,
                         .file_system = &files});
   CHECK(ReadTopic(&reader, "t") == std::vector<std::string>{"a", "b"});
+}
+
+TEST_CASE("a read-only log reads only the new records of an arena chunk", "[scenario][once]") {
+  const TempDir directory;
+  Log writer = OpenLog({.directory = directory / "log"});
+  const Topic topic = *writer.OpenTopic("t", {.durability = Durability::kProcess});
+  const std::string value(1000, 'v');
+  for (int i = 0; i < 8; ++i) REQUIRE(topic.Append({.value = value}).ok());
+  ReadCounter counter(FileSystem::Posix());
+  Log reader = OpenLog({.directory = directory / "log",
+                        .open_mode = OpenMode::kReadOnly,
+                        .background_thread = false,
+                        .file_system = &counter});
+  REQUIRE(ReadTopic(&reader, "t").size() == 8);
+  const auto refresh = [&] { REQUIRE(reader.RunMaintenance().ok()); };
+  refresh();
+  const int64_t idle_bytes = counter.During(refresh).bytes;
+  REQUIRE(topic.Append({.value = value}).ok());
+  CHECK(counter.During(refresh).bytes < idle_bytes + 2000);
+  CHECK(ReadTopic(&reader, "t") == std::vector<std::string>(9, value));
 }
 
 }  // namespace
