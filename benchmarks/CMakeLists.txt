@@ -28,7 +28,8 @@ add_executable(bench
   main.cc harness/child.cc harness/latencies.cc harness/measure.cc harness/report.cc
   harness/settings.cc baselines/files.cc baselines/frames.cc baselines/futex.cc baselines/ring.cc
   peers/leveldb_store.cc peers/lmdb_store.cc peers/rocksdb_store.cc peers/sqlite_events.cc
-  peers/sqlite_queue.cc peers/sqlite_store.cc workloads/bulk.cc workloads/disk.cc
+  peers/sqlite_queue.cc peers/sqlite_store.cc
+  workloads/bulk.cc workloads/disk.cc
   workloads/follow.cc workloads/footprint.cc workloads/groups.cc workloads/guests.cc
   workloads/jobs.cc workloads/kafka.cc workloads/keys.cc workloads/open.cc workloads/outbox.cc
   workloads/poll.cc workloads/process.cc workloads/benchmarks.cc workloads/replicas.cc
@@ -49,3 +50,13 @@ target_link_libraries(bench PRIVATE
   eventlog::event_store eventlog::postgres CLI11::CLI11
   nlohmann_json::nlohmann_json LZ4::lz4
   xxHash::xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})
+
+# These two print tables of their own.
+foreach(source runs/sustained.cc runs/sweep.cc)
+  cmake_path(GET source STEM name)
+  add_executable(bench_${name} ${source} baselines/files.cc harness/measure.cc)
+  target_include_directories(bench_${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_link_libraries(bench_${name} PRIVATE
+    eventlog::eventlog eventlog_compile CLI11::CLI11 fmt::fmt-header-only)
+endforeach()
+add_subdirectory(logs)

@@ -16,9 +16,13 @@ class RocksDbStore final : public Store {
     rocksdb::Options options;
     options.create_if_missing = true;
     options.recycle_log_file_num = 4;  // so that a sync of the log writes no metadata
+    // Every stricter mode turns recycling off.
+    options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
     rocksdb::DB* db = nullptr;
     Must(rocksdb::DB::Open(options, directory, &db));
     db_.reset(db);
+    Check(db_->GetDBOptions().recycle_log_file_num > 0, "RocksDB has turned recycling off");
+    if (commits == Commits::kDisk) FillLogFiles();
     write_.sync = commits == Commits::kDisk;
   }
   ~RocksDbStore() override { Must(db_->Close()); }
@@ -37,6 +41,15 @@ class RocksDbStore final : public Store {
   }
 
  private:
+  // A flush switches to another log file. From the second flush on, that is a recycled one.
+  void FillLogFiles() {
+    for (int file = 0; file < 3; ++file) {
+      Append(100, std::string(100'000, 'v'));
+      Must(db_->SyncWAL());
+      Must(db_->Flush({}));
+    }
+  }
+
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::WriteOptions write_;
   uint64_t next_ = 0;

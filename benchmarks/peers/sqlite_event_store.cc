@@ -2,14 +2,11 @@
 
 #include <sqlite3.h>
 
-#include "harness/measure.h"
-
 namespace eventlog::bench {
 
-SqliteEventStore::SqliteEventStore(const std::string& directory) {
-  Check(sqlite3_open((directory + "/events.db").c_str(), &db_) == SQLITE_OK, "cannot open SQLite");
-  sqlite3_busy_timeout(db_, 60'000);
-  Run(R"(PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL;
+SqliteEventStore::SqliteEventStore(const std::string& directory)
+    : db_(directory + "/events.db", Commits::kDisk, SqliteConnection::Locking::kNormal) {
+  Run(R"(
     CREATE TABLE IF NOT EXISTS events (
       position INTEGER PRIMARY KEY, stream TEXT, version INTEGER, type TEXT, data BLOB,
       timestamp INTEGER DEFAULT (unixepoch()), command TEXT, UNIQUE (stream, version));
@@ -19,24 +16,10 @@ SqliteEventStore::SqliteEventStore(const std::string& directory) {
       tag TEXT, position INTEGER, PRIMARY KEY (tag, position)) WITHOUT ROWID)");
 }
 
-SqliteEventStore::~SqliteEventStore() {
-  for (const auto& [sql, statement] : statements_) sqlite3_finalize(statement);
-  sqlite3_close(db_);
-}
-
-void SqliteEventStore::Run(const char* sql) {
-  if (sqlite3_exec(db_, sql, nullptr, nullptr, nullptr) != SQLITE_OK)
-    Check(false, sqlite3_errmsg(db_));
-}
-
 sqlite3_stmt* SqliteEventStore::Bind(
     const char* sql, std::initializer_list<std::variant<int64_t, std::string_view>> values) {
   sqlite3_stmt*& statement = statements_[sql];
-  if (statement == nullptr) {
-    Check(sqlite3_prepare_v3(db_, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement, nullptr) ==
-              SQLITE_OK,
-          sql);
-  }
+  if (statement == nullptr) statement = db_.Prepare(sql);
   sqlite3_reset(statement);
   int number = 0;
   for (const auto& value : values) {
@@ -50,25 +33,19 @@ sqlite3_stmt* SqliteEventStore::Bind(
   return statement;
 }
 
-bool SqliteEventStore::Step(sqlite3_stmt* statement) {
-  const int result = sqlite3_step(statement);
-  if (result != SQLITE_ROW && result != SQLITE_DONE) Check(false, sqlite3_errmsg(db_));
-  return result == SQLITE_ROW;
-}
-
 void SqliteEventStore::Insert(const NewEvent& event, int64_t version, std::string_view command_id) {
-  Step(
+  db_.Step(
       Bind("INSERT INTO events (stream, version, type, data, command) "
            "VALUES (?, ?, ?, ?, nullif(?, ''))",
            {event.stream, version, event.type, event.data, command_id}));
   for (const std::string& tag : event.tags) {
-    Step(Bind("INSERT INTO tags VALUES (?, last_insert_rowid())", {tag}));
+    db_.Step(Bind("INSERT INTO tags VALUES (?, last_insert_rowid())", {tag}));
   }
 }
 
 bool SqliteEventStore::HasCommand(std::string_view id) {
   sqlite3_stmt* const select = Bind("SELECT position FROM events WHERE command = ?", {id});
-  const bool found = Step(select);
+  const bool found = db_.Step(select);
   sqlite3_reset(select);
   return found;
 }
@@ -80,7 +57,7 @@ int64_t SqliteEventStore::VisitRows(sqlite3_stmt* statement, Visit visit) {
                             static_cast<std::size_t>(sqlite3_column_bytes(statement, column)));
   };
   int64_t rows = 0;
-  for (; Step(statement); ++rows)
+  for (; db_.Step(statement); ++rows)
     visit(sqlite3_column_int64(statement, 0), text(1), text(2), text(3));
   return rows;
 }

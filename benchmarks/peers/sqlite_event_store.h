@@ -11,9 +11,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "eventlog/event_store.h"
-
-struct sqlite3;
-struct sqlite3_stmt;
+#include "peers/sqlite_connection.h"
 
 namespace eventlog::bench {
 
@@ -24,11 +22,8 @@ class SqliteEventStore {
                                        std::string_view type, std::string_view data)>;
 
   explicit SqliteEventStore(const std::string& directory);
-  ~SqliteEventStore();
-  SqliteEventStore(const SqliteEventStore&) = delete;
-  SqliteEventStore& operator=(const SqliteEventStore&) = delete;
 
-  void Run(const char* sql);
+  void Run(const char* sql) const { db_.Run(sql); }
   // `version` counts the stream's events. An empty `command_id` is stored as NULL.
   void Insert(const NewEvent& event, int64_t version, std::string_view command_id);
   bool HasCommand(std::string_view id);
@@ -40,10 +35,9 @@ class SqliteEventStore {
   // Returns the cached statement, with these parameters.
   sqlite3_stmt* Bind(const char* sql,
                      std::initializer_list<std::variant<int64_t, std::string_view>> values);
-  bool Step(sqlite3_stmt* statement);
   int64_t VisitRows(sqlite3_stmt* statement, Visit visit);
 
-  sqlite3* db_ = nullptr;
+  SqliteConnection db_;
   std::map<const char*, sqlite3_stmt*> statements_;
 };
 

@@ -2,15 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 
-#include "peers/store.h"
-
-struct sqlite3;
-struct sqlite3_stmt;
+#include "peers/sqlite_connection.h"
 
 namespace eventlog::bench {
 
@@ -19,9 +15,6 @@ namespace eventlog::bench {
 class SqliteQueue {
  public:
   SqliteQueue(const std::string& directory, Commits commits);
-  ~SqliteQueue();
-  SqliteQueue(const SqliteQueue&) = delete;
-  SqliteQueue& operator=(const SqliteQueue&) = delete;
 
   void Append(int64_t count, std::string_view value);
   // Claims the oldest unclaimed job, counts the delivery, and returns its ID, or 0 if there is
@@ -30,11 +23,11 @@ class SqliteQueue {
   void Finish(int64_t id);
 
  private:
-  struct Connection;
-
   std::mutex mutex_;
-  std::unique_ptr<Connection> takes_;
-  std::unique_ptr<Connection> finishes_;
+  SqliteConnection takes_;
+  SqliteConnection finishes_;
+  sqlite3_stmt* take_ = nullptr;
+  sqlite3_stmt* finish_ = nullptr;
 };
 
 }  // namespace eventlog::bench

@@ -27,12 +27,12 @@ using OpenStore = std::unique_ptr<Store> (*)(const std::string& directory, Commi
 
 // kProcess uses MDB_WRITEMAP with MDB_NOSYNC, see lmdb_store.h.
 std::unique_ptr<Store> OpenLmdb(const std::string& directory, Commits commits);
-// Uses the write-ahead log, whose buffers are written at each commit.
+// Uses the write-ahead log, whose buffers are written at each commit. With kDisk, that log is a
+// recycled file.
 std::unique_ptr<Store> OpenRocksDb(const std::string& directory, Commits commits);
-// Configured like OpenRocksDb.
+// Like OpenRocksDb, but LevelDB cannot recycle files.
 std::unique_ptr<Store> OpenLevelDb(const std::string& directory, Commits commits);
-// Uses write-ahead logging. kDisk is synchronous=FULL; kProcess is NORMAL, which syncs at
-// checkpoints only.
+// With exclusive locking. See sqlite_connection.h.
 std::unique_ptr<Store> OpenSqlite(const std::string& directory, Commits commits);
 
 // Appends a value in its own transaction, concurrently with other processes.

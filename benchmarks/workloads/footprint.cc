@@ -29,6 +29,19 @@ double InUse(const std::string& parent, const std::function<double()>& look) {
   });
 }
 
+// Returns the size of a closed log with 1 MB of records, which were appended one by one.
+double BytesWhenClosed(const std::string& parent) {
+  const Scratch scratch(parent);
+  OpenedTopic opened(scratch.path(), Durability::kDisk);
+  AppendSingly(opened.topic, 10'000);
+  Check(opened.log.Close());
+  double bytes = 0;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(scratch.path())) {
+    if (entry.is_regular_file()) bytes += static_cast<double>(entry.file_size());
+  }
+  return bytes;
+}
+
 double SecondsToCompile(const std::string& directory, std::string_view includes) {
   const std::string source = absl::StrCat(directory, "/program.cc");
   std::ofstream(source) << includes << "int main() { return 0; }\n";
@@ -74,6 +87,12 @@ Benchmarks FootprintBenchmarks(const Settings& settings) {
              return Measurement{InUse(parent, resident) - before};
            },
        .remark = "one partition, 200,000 records appended and polled"},
+      {.name = "closed_log_bytes",
+       .unit = "bytes",
+       .bar = AtMost(8 * (1 << 20), 4 * (1 << 20)),
+       .measure = [=] { return Measurement{BytesWhenClosed(parent)}; },
+       .remark = "after 10,000 durable appends, 1 MB in total",
+       .is_slow = true},
       {.name = "threads",
        .unit = "threads",
        .bar = AtMost(2, 1),

@@ -68,7 +68,7 @@ Benchmarks JobBenchmarks(const Settings& settings) {
   return {
       {.name = "jobs_process_4_workers_vs_sqlite",
        .unit = "jobs/s",
-       .versus = "a SQLite table as a queue, WAL, synchronous=NORMAL",
+       .versus = "a SQLite table as a queue, WAL, synchronous=OFF",
        .bar = AtLeast(5, 20),
        .measure =
            [=] {

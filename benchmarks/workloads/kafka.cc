@@ -1,10 +1,13 @@
-// The server's CPU time per record for Kafka clients. The client sends prebuilt requests, and reads
-// only the lengths in the responses.
+// The server's CPU time per record for Kafka clients, and its group commit. The client sends
+// prebuilt requests, and reads only the lengths in the responses.
 #include <string>
+#include <thread>
 #include <utility>
+#include <vector>
 
 #include "baselines/frames.h"
 #include "eventlog/kafka_server.h"
+#include "eventlog/metrics.h"
 #include "format/record.h"
 #include "harness/child.h"
 #include "harness/measure.h"
@@ -35,7 +38,8 @@ std::string Encoded(Request request, int16_t version) {
   return frame;
 }
 
-std::string ProduceFrame(int64_t records) {
+// The request has a batch for each of the partitions from `first` on.
+std::string ProduceFrame(int64_t records, int32_t first = 0, int32_t partitions = 1) {
   std::string section;
   for (int64_t i = 0; i < records; ++i) {
     const auto delta = static_cast<int32_t>(i);
@@ -54,7 +58,10 @@ std::string ProduceFrame(int64_t records) {
   kafka::AppendBatch(stored, &batch);
   kafka::ProduceRequest request;
   request.acks = -1;
-  request.topics = {{kTopic, {}, {{0, kafka::BytesInFrame{batch}}}}};
+  request.topics = {{kTopic, {}, {}}};
+  for (int32_t partition = first; partition < first + partitions; ++partition) {
+    request.topics[0].partitions.push_back({partition, kafka::BytesInFrame{batch}});
+  }
   return Encoded(std::move(request), kProduceVersion);
 }
 
@@ -70,12 +77,16 @@ std::string FetchFrame(int64_t offset) {
   return Encoded(std::move(request), kFetchVersion);
 }
 
+uint16_t PortOf(const KafkaServer& server) {
+  const std::string address = server.address();
+  return static_cast<uint16_t>(std::stoi(address.substr(address.find(':') + 1)));
+}
+
 ServingChild ServeLog(const std::string& directory) {
   return ServingChild([&](const ServingChild::Wait& wait) {
     OpenedTopic opened(directory, Durability::kProcess);
     const KafkaServer server = Value(KafkaServer::Start(opened.log));
-    const std::string address = server.address();
-    wait(static_cast<uint16_t>(std::stoi(address.substr(address.find(':') + 1))));
+    wait(PortOf(server));
   });
 }
 
@@ -169,6 +180,83 @@ Measurement Fetch(const std::string& parent, int64_t batch, int64_t batches) {
   return {ours, CpuToMove(answer_bytes, FetchFrame(0), answers, 1, batch * batches)};
 }
 
+double FsyncsOf(const Log& log) {
+  constexpr std::string_view kName = "\neventlog_sync_duration_seconds_count";
+  const std::string text = PrometheusText(log);
+  return std::stod(text.substr(text.find(' ', text.find(kName))));
+}
+
+struct Produced {
+  double records_per_second = 0;
+  double batches_per_fsync = 0;
+};
+
+// Sixteen clients produce batches of ten records to 32 partitions, with five requests in flight
+// each. A request has a batch for `width` partitions.
+Produced ProduceConcurrently(const std::string& parent, Durability durability, int32_t width,
+                             int64_t batches) {
+  constexpr int32_t kPartitions = 32;
+  constexpr int kClients = 16;
+  constexpr int64_t kInFlight = 5;
+  constexpr int64_t kRecords = 10;
+  const Scratch scratch(parent);
+  OpenedTopic opened({.directory = scratch.path()},
+                     {.partitions = kPartitions, .durability = durability});
+  const KafkaServer server = Value(KafkaServer::Start(opened.log));
+  std::vector<std::string> frames;
+  for (int32_t first = 0; first < kPartitions; first += width) {
+    frames.push_back(ProduceFrame(kRecords, first, width));
+  }
+  const int64_t requests = batches / width / kClients;
+  const auto produce = [&](int64_t client) {
+    const FrameSocket socket(PortOf(server));
+    std::string answer;
+    for (int64_t i = 0; i < requests + kInFlight; ++i) {
+      if (i >= kInFlight) Check(socket.Receive(&answer), "the server closed the connection");
+      if (i < requests) socket.Send(frames[static_cast<std::size_t>(client + i) % frames.size()]);
+    }
+  };
+  const auto run = [&] {
+    std::vector<std::jthread> clients;
+    for (int client = 0; client < kClients; ++client) clients.emplace_back(produce, client);
+  };
+  run();  // creates the segments and the journal's files
+  const double fsyncs = FsyncsOf(opened.log);
+  const double seconds = SecondsOf(run);
+  const int64_t sent = requests * width * kClients;
+  int64_t stored = 0;
+  for (int32_t i = 0; i < kPartitions; ++i) {
+    stored += Value(opened.topic.GetWatermarks(i)).high_watermark;
+  }
+  Check(stored == 2 * sent * kRecords, "the server has rejected batches");
+  return {static_cast<double>(sent * kRecords) / seconds,
+          static_cast<double>(sent) / (FsyncsOf(opened.log) - fsyncs)};
+}
+
+Benchmarks GroupCommits(const std::string& parent, const std::string& name, int32_t width,
+                        int64_t batches) {
+  const auto produce = [=](Durability durability) {
+    return ProduceConcurrently(parent, durability, width, batches);
+  };
+  const std::string remark =
+      "16 clients, 32 partitions; partitions per request: " + std::to_string(width);
+  return {{.name = name + "_disk_vs_process",
+           .unit = "records/s",
+           .versus = "a `process` topic",
+           .bar = AtLeast(0.5, 0.8),
+           .measure =
+               [=] {
+                 return Measurement{produce(Durability::kDisk).records_per_second,
+                                    produce(Durability::kProcess).records_per_second};
+               },
+           .remark = remark},
+          {.name = name + "_batches_per_fsync",
+           .unit = "batches",
+           .bar = AtLeast(8, 32),
+           .measure = [=] { return Measurement{produce(Durability::kDisk).batches_per_fsync}; },
+           .remark = remark}};
+}
+
 double SecondsToCreateTopics(const std::string& parent) {
   constexpr int16_t kVersion = 4;
   const Scratch scratch(parent);
@@ -206,7 +294,7 @@ Benchmarks KafkaBenchmarks(const Settings& settings) {
                      .measure = [=] { return measure(parent, batch, records / batch); },
                      .remark = remark};
   };
-  return {
+  Benchmarks all = {
       row("kafka_produce_cpu_vs_tcp", Produce, kLargeBatch,
           "processor time of the server for a record, in batches of 9,000"),
       row("kafka_produce_small_cpu_vs_tcp", Produce, kSmallBatch, "the same in batches of 150"),
@@ -218,6 +306,12 @@ Benchmarks KafkaBenchmarks(const Settings& settings) {
        .measure = [=] { return Measurement{1e3 * SecondsToCreateTopics(parent)}; },
        .remark = "500 in a request"},
   };
+  for (const auto& [name, width] : {std::pair("kafka_wide", 32), std::pair("kafka_narrow", 1)}) {
+    for (Benchmark& benchmark : GroupCommits(parent, name, width, records / 20)) {
+      all.push_back(std::move(benchmark));
+    }
+  }
+  return all;
 }
 
 }  // namespace eventlog::bench

@@ -75,7 +75,7 @@ class KeyedStores {
   mutable std::unique_ptr<LmdbStore> lmdb_;
 };
 
-// A topic and an indexed SQLite table, each with the interleaved events of 1,000 aggregates. Made
+// A topic and a clustered SQLite table, each with the interleaved events of 1,000 aggregates. Made
 // once for all repetitions.
 class Aggregates {
  public:
@@ -326,10 +326,10 @@ Benchmarks EventSourcingBenchmarks(const Settings& settings) {
        .remark = "one of 1,000 aggregates with 1,000 events each, from the page cache"},
       {.name = "history_vs_sqlite",
        .unit = "microseconds",
-       .versus = "SQLite, a table with an index on the key",
+       .versus = "SQLite, a WITHOUT ROWID table clustered by the key",
        .ratio = Ratio::kTheirsByOurs,
        .measure = [=] { return aggregates->VersusSqlite(); },
-       .remark = "the same events; SQLite has its default cache and no checksums"},
+       .remark = "the same events; SQLite reads mapped pages, without checksums"},
   };
 }
 

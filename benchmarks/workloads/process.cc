@@ -104,10 +104,9 @@ Benchmarks Peers(const Process& process) {
                          },
                      .remark = "one record per write; both survive SIGKILL"};
   };
-  return {
-      versus_peer("append_process_vs_rocksdb", "RocksDB, sync off", OpenRocksDb, 4),
-      versus_peer("append_process_vs_leveldb", "LevelDB, sync off", OpenLevelDb, 4),
-      versus_peer("append_process_vs_sqlite", "SQLite, WAL, synchronous=NORMAL", OpenSqlite, 20)};
+  return {versus_peer("append_process_vs_rocksdb", "RocksDB, sync off", OpenRocksDb, 4),
+          versus_peer("append_process_vs_leveldb", "LevelDB, sync off", OpenLevelDb, 4),
+          versus_peer("append_process_vs_sqlite", "SQLite, WAL, synchronous=OFF", OpenSqlite, 20)};
 }
 
 }  // namespace

@@ -60,6 +60,30 @@ std::vector<double> EndToEnd(int64_t count, int64_t per_second, absl::Duration s
   return nanoseconds;
 }
 
+double ThreadCpuNanoseconds() {
+  timespec time = {};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return static_cast<double>(time.tv_sec) * 1e9 + static_cast<double>(time.tv_nsec);
+}
+
+// Returns a blocking consumer's CPU time per record, if only one of its partitions has records.
+double CpuPerRecord(int32_t partitions, int64_t count) {
+  OpenedTopic opened({.memory = true}, {.partitions = partitions});
+  Consumer consumer = Value(opened.log.NewConsumer({.topics = {kTopic}}));
+  ConsumerRecords records;
+  Check(consumer.Poll(absl::Milliseconds(1), &records));
+  const std::jthread writer([&] {
+    Paced(count, 5000, [&](int64_t, int64_t) {
+      Check(opened.topic.Append({.value = kValue, .partition = 0}).status());
+    });
+  });
+  const double before = ThreadCpuNanoseconds();
+  for (int64_t polled = 0; polled < count; polled += std::ssize(records)) {
+    Check(consumer.Poll(absl::Seconds(1), &records));
+  }
+  return (ThreadCpuNanoseconds() - before) / static_cast<double>(count);
+}
+
 std::vector<double> ThroughSlot(int64_t count, int64_t per_second) {
   Slot slot;
   std::vector<double> nanoseconds;
@@ -136,6 +160,15 @@ Benchmarks WakeUpBenchmarks(const Settings& settings) {
                                 Median(ThroughFutex(blocks, kBlockPerSecond))};
            },
        .remark = "a memory log; a reader that sleeps in Poll; 10,000 records a second"},
+      {.name = "poll_cpu_10000_partitions_vs_10",
+       .unit = "nanoseconds",
+       .versus = "10 partitions",
+       .bar = AtMost(2, 1.2),
+       .measure =
+           [=] {
+             return Measurement{CpuPerRecord(10'000, blocks / 4), CpuPerRecord(10, blocks / 4)};
+           },
+       .remark = "a blocking consumer's CPU time per record; one partition has records"},
   };
 }
 

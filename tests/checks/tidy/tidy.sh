@@ -68,6 +68,10 @@ tidy_java() {
   packages/wasm/empty build-java
   quietly packages/java/build build-java 0 build-java
   quietly tests/components/streams/judge/compile.sh build-java/judge
+  quietly mvn -q -B -f benchmarks/logs/chronicle/pom.xml dependency:copy-dependencies \
+    -DoutputDirectory="$PWD/build-java/chronicle/jars"
+  javac -Xlint:all,-path -Werror -proc:none -cp 'build-java/chronicle/jars/*' \
+    -d build-java/chronicle/classes benchmarks/logs/chronicle/src/*.java
 }
 
 tidy_go() {
@@ -75,7 +79,20 @@ tidy_go() {
     echo "dev: Go is not installed; skipping the Go checks"
     return
   fi
-  (cd tests/core/multiprocess/linearizable && go vet . && ! gofmt -l . | grep .)
+  local module
+  for module in tests/core/multiprocess/linearizable benchmarks/logs/jetstream; do
+    (cd $module && go vet . && ! gofmt -l . | grep .)
+  done
+}
+
+tidy_rust() {
+  if ! command -v cargo >/dev/null; then
+    echo "dev: Cargo is not installed; skipping the Rust checks"
+    return
+  fi
+  local manifest=benchmarks/logs/rust/Cargo.toml
+  cargo fmt --check --manifest-path $manifest
+  cargo clippy --quiet --locked --manifest-path $manifest --target-dir build-rust -- -D warnings
 }
 
 tidy() {
@@ -84,6 +101,7 @@ tidy() {
     tidy_javascript
     tidy_java
     tidy_go
+    tidy_rust
   fi
   need_base
   need git clang-14 clang-tidy-14 libmbedtls-dev

@@ -1,0 +1,168 @@
+// Writes for minutes, through segment rolls, checkpoints and deletions. Reports the longest pause
+// of each kind of call at a fixed rate, and then the throughput of an unlimited writer.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <deque>
+#include <filesystem>
+#include <future>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "baselines/files.h"
+#include "eventlog/eventlog.h"
+#include "fmt/format.h"
+#include "harness/measure.h"
+
+namespace eventlog::bench {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr int64_t kRetentionBytes = 1 << 30;
+constexpr int64_t kSegmentBytes = 64 << 20;
+
+SteadyClock::time_point After(double seconds) {
+  const std::chrono::duration<double> delay(seconds);
+  return SteadyClock::now() + std::chrono::duration_cast<SteadyClock::duration>(delay);
+}
+
+// Makes `calls` calls every two milliseconds on its own thread, and times each one.
+class Probe {
+ public:
+  Probe(std::string name, double seconds, int64_t calls, Work call)
+      : name_(std::move(name)),
+        thread_([this, end = After(seconds), calls, call = std::move(call)] {
+          for (auto due = SteadyClock::now(); due < end; due += std::chrono::milliseconds(2)) {
+            std::this_thread::sleep_until(due);
+            if (SteadyClock::now() > end) break;
+            double slowest = 0;
+            for (int64_t i = 0; i < calls; ++i) slowest = std::max(slowest, SecondsOf(call));
+            seconds_.push_back(slowest);
+          }
+        }) {}
+
+  void JoinAndPrint() {
+    thread_.join();
+    fmt::print("| {} | {:.2f} ms | {:.1f} ms |\n", name_, 1e3 * Percentile(seconds_, 0.99),
+               1e3 * Percentile(seconds_, 1));
+  }
+
+ private:
+  const std::string name_;
+  std::vector<double> seconds_;  // the slowest call of each period
+  std::thread thread_;
+};
+
+// A log whose `process` topic keeps 1 GiB. Counts the maintenance.
+struct BusyLog {
+  explicit BusyLog(const std::string& directory)
+      : log(Value(Log::Open({.directory = directory,
+                             .observer =
+                                 [this](const LogEvent& event) {
+                                   rolls += event.kind == LogEvent::Kind::kRolled ? 1 : 0;
+                                   deletions += event.kind == LogEvent::Kind::kRetained ? 1 : 0;
+                                 }}))),
+        bulk(Value(log.OpenTopic(
+            "bulk", {.durability = Durability::kProcess, .retention_bytes = kRetentionBytes}))) {}
+
+  std::atomic<int> rolls = 0;
+  std::atomic<int> deletions = 0;  // each makes a checkpoint
+  Log log;
+  Topic bulk;
+};
+
+// The bare loops run at the same time, so they meet the same device and file system.
+void MeasurePauses(const std::string& parent, double seconds, int64_t megabytes_per_second) {
+  const Scratch scratch(parent);
+  BusyLog busy(scratch / "log");
+  const Topic orders = Value(busy.log.OpenTopic("orders"));
+  Producer producer = Value(busy.log.NewProducer());
+  const std::string value(1000, 'v');
+  const std::string_view small = std::string_view(value).substr(0, 100);
+  const GrowingFile growing(scratch / "growing");
+  SyncedFile synced(scratch / "synced", 4096);
+  std::deque<Probe> probes;
+  probes.emplace_back("`Append` to the `process` topic", seconds, 2 * megabytes_per_second,
+                      [&] { Check(busy.bulk.Append({.value = value}).status()); });
+  probes.emplace_back("`Send` to a `disk` topic, until its callback", seconds, 1, [&] {
+    const auto sent = std::make_shared<std::promise<void>>();
+    Check(producer.Send(orders, {.value = small}, [sent](const auto& stored) {
+      Check(stored.status());
+      sent->set_value();
+    }));
+    sent->get_future().wait();
+  });
+  probes.emplace_back("`Append` to a `disk` topic", seconds, 1,
+                      [&] { Check(orders.Append({.value = small}).status()); });
+  probes.emplace_back("Bare `write` of 1,000 bytes", seconds, 1, [&] { growing.Write(value); });
+  probes.emplace_back("Bare `pwrite` and `fdatasync`", seconds, 1, [&] { synced.WriteBlocks(); });
+  fmt::print("| Call | p99 | Longest |\n|---|--:|--:|\n");
+  for (Probe& probe : probes) probe.JoinAndPrint();
+  const auto records = static_cast<double>(Value(busy.bulk.GetWatermarks(0)).high_watermark);
+  fmt::print("\n{:.0f} s at {:.1f} MB/s, with {} rolls and {} deletions\n\n", seconds,
+             records / seconds / 1000, busy.rolls.load(), busy.deletions.load());
+}
+
+// Returns the calls per second.
+double Repeat(double seconds, int calls_per_clock_read, const Work& call) {
+  double calls = 0;
+  const double took = SecondsOf([&] {
+    for (const auto end = After(seconds); SteadyClock::now() < end; calls += calls_per_clock_read) {
+      for (int i = 0; i < calls_per_clock_read; ++i) call();
+    }
+  });
+  return calls / took;
+}
+
+double BareMegabytesPerSecond(const std::string& parent, double seconds) {
+  const Scratch scratch(parent);
+  const std::string block(256 << 10, 'v');
+  const auto path_of = [&](int64_t bytes) { return scratch / std::to_string(bytes); };
+  std::optional<GrowingFile> file;
+  int64_t written = 0;
+  const double blocks = Repeat(seconds, 1, [&] {
+    if (written % kSegmentBytes == 0) {
+      file.emplace(path_of(written));
+      std::filesystem::remove(path_of(written - kRetentionBytes));
+    }
+    file->Write(block);
+    written += std::ssize(block);
+  });
+  return blocks * static_cast<double>(block.size()) / 1e6;
+}
+
+void MeasureThroughput(const std::string& parent, double seconds) {
+  double appends = 0;
+  {
+    const Scratch scratch(parent);
+    const BusyLog busy(scratch / "log");
+    const std::string value(100, 'v');
+    appends = Repeat(seconds, 1000, [&] { Check(busy.bulk.Append({.value = value}).status()); });
+  }
+  fmt::print(
+      "Unlimited appends of 100 bytes for {:.0f} s: {:.2f} M/s, {:.0f} MB/s. Bare `write` of 256 "
+      "KiB, "
+      "without fsync: {:.0f} MB/s\n",
+      seconds, appends / 1e6, appends * 100 / 1e6, BareMegabytesPerSecond(parent, seconds));
+}
+
+}  // namespace
+}  // namespace eventlog::bench
+
+int main(int argc, char** argv) {
+  double seconds = 180;
+  int64_t megabytes_per_second = 50;
+  std::string directory = std::filesystem::temp_directory_path().string();
+  CLI::App app("Measures pauses and throughput under sustained load. Needs 10 GB of disk space.");
+  app.add_option("--seconds", seconds, "duration at the fixed rate; the rest takes a third");
+  app.add_option("--rate", megabytes_per_second, "the fixed rate, in MB/s");
+  app.add_option("--directory", directory, "the parent of temporary directories");
+  CLI11_PARSE(app, argc, argv);
+  eventlog::bench::MeasurePauses(directory, seconds, megabytes_per_second);
+  eventlog::bench::MeasureThroughput(directory, seconds / 6);
+  return 0;
+}
