@@ -20,8 +20,8 @@ struct KeyIndexPlace {
   bool indexes_headers = false;
 };
 
-// Durably writes the index, replacing any older one. Holds at most `max_entries` in memory, and
-// makes several passes over the data if there are more records. DataLoss (kCorruptData): the data
+// Durably writes the index, replacing any older one. Holds at most `max_entries` in memory. More
+// are sorted in the new file, which temporarily doubles its size. DataLoss (kCorruptData): the data
 // is corrupt. NotFound: the data file does not exist.
 absl::Status BuildKeyIndex(FileCache* files, const KeyIndexPlace& place,
                            std::size_t max_entries = std::size_t{1} << 19);

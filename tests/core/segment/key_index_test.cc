@@ -218,7 +218,8 @@ TEST_CASE("a key index cursor returns all entries in order", "[segment]") {
   }
 }
 
-TEST_CASE("a key index built in several passes is identical to one built in memory", "[segment]") {
+TEST_CASE("a key index built by merging sorted runs is identical to one built in memory",
+          "[segment]") {
   std::mt19937_64 random(9);
   SegmentFixture fixture;
   Places places;
