@@ -16,7 +16,12 @@ nb::object Owned(PyObject* result) {
   return nb::steal(result);
 }
 
-nb::object Times() { return nb::module_::import_("eventlog._time"); }
+// Not a static initializer: an import may release the GIL, and another thread would then deadlock.
+nb::handle Times() {
+  static PyObject* module = nullptr;
+  if (module == nullptr) module = nb::module_::import_("eventlog._time").release().ptr();
+  return module;
+}
 
 nb::bytes ToBytes(std::string_view bytes) { return nb::bytes(bytes.data(), bytes.size()); }
 
@@ -107,21 +112,21 @@ Bytes::Bytes(nb::handle from, const char* name) : owner_(nb::borrow(from)) {
   view_ = std::string_view(bytes.c_str(), bytes.size());
 }
 
-Draft::Draft(nb::handle value, nb::handle key) {
-  if (!key.is_none()) key_ = Bytes(key, "a key");
-  if (value.is_none())
+KeyAndValue::KeyAndValue(nb::handle its_key, nb::handle its_value) {
+  if (!its_key.is_none()) key = Bytes(its_key, "a key");
+  if (its_value.is_none())
     throw nb::type_error("a value must not be None; use eventlog.DELETE to delete a key");
-  const bool is_plain = nb::isinstance<nb::bytes>(value) || nb::isinstance<nb::str>(value);
-  if (is_plain || !nb::isinstance<Delete>(value)) {
-    value_ = Bytes(value, "a value");
-  } else if (key.is_none()) {
+  const bool is_plain = nb::isinstance<nb::bytes>(its_value) || nb::isinstance<nb::str>(its_value);
+  if (is_plain || !nb::isinstance<Delete>(its_value)) {
+    value = Bytes(its_value, "a value");
+  } else if (its_key.is_none()) {
     throw nb::value_error("DELETE needs a key");
   }
 }
 
 Draft::Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle timestamp,
              nb::handle partition, nb::handle expected_version)
-    : Draft(value, key) {
+    : contents_(key, value) {
   if (!headers.is_none()) headers_ = ToHeaders(headers);
   if (!timestamp.is_none()) {
     fields_.timestamp =
@@ -133,8 +138,8 @@ Draft::Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle ti
 
 ProducerRecord Draft::view() const {
   ProducerRecord record = fields_;
-  record.key = key_.view();
-  record.value = value_.view();
+  record.key = contents_.key.view();
+  record.value = contents_.value.view();
   record.headers = headers_.view();
   return record;
 }

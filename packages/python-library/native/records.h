@@ -29,18 +29,24 @@ class Bytes {
   BytesView view_;
 };
 
+// The validated key and value of a record to append.
+struct KeyAndValue {
+  KeyAndValue(nb::handle its_key, nb::handle its_value);
+
+  Bytes key;
+  Bytes value;
+};
+
 // A record to append, with validated field types.
 class Draft {
  public:
-  Draft(nb::handle value, nb::handle key);
   Draft(nb::handle value, nb::handle key, nb::handle headers, nb::handle timestamp,
         nb::handle partition, nb::handle expected_version);
   // Valid as long as this object. Needs no GIL.
   ProducerRecord view() const;
 
  private:
-  Bytes key_;
-  Bytes value_;
+  KeyAndValue contents_;
   Headers headers_;
   ProducerRecord fields_;  // without the views
 };

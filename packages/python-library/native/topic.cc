@@ -1,5 +1,6 @@
 #include "topic.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -18,22 +19,26 @@ int64_t Append(const Topic& topic, const Draft& draft) {
   return Run([&] { return topic.Append(draft.view()); }).offset;
 }
 
-Draft ToDraft(nb::handle item) {
-  if (!nb::isinstance<nb::tuple>(item)) return {item, nb::none()};
-  if (nb::len(item) != 2) throw nb::value_error("a tuple must be a pair of key and value");
-  return {item[1], item[0]};
+KeyAndValue ToKeyAndValue(nb::handle item) {
+  if (!nb::isinstance<nb::tuple>(item)) return {nb::none(), item};
+  const auto pair = nb::borrow<nb::tuple>(item);
+  if (pair.size() != 2) throw nb::value_error("a tuple must be a pair of key and value");
+  return {pair[0], pair[1]};
 }
 
 // Splits the records into as many AppendAll calls as the size limit requires.
-absl::Status AppendInParts(const Topic& topic, const std::vector<Draft>& drafts,
+absl::Status AppendInParts(const Topic& topic, const std::vector<KeyAndValue>& records,
                            std::vector<int64_t>* offsets) {
   constexpr std::size_t kPartBytes = 8 << 20;  // half of LogOptions::max_write_bytes
   constexpr std::size_t kOverheadBytes = 32;   // per record
+  offsets->reserve(records.size());
   std::vector<ProducerRecord> part;
+  part.reserve(std::min(records.size(), kPartBytes / kOverheadBytes));
   std::vector<RecordMetadata> stored;
-  for (auto next = drafts.begin(); next != drafts.end(); part.clear()) {
-    for (std::size_t bytes = 0; next != drafts.end() && bytes < kPartBytes; ++next) {
-      const ProducerRecord& record = part.emplace_back(next->view());
+  for (auto next = records.begin(); next != records.end(); part.clear()) {
+    for (std::size_t bytes = 0; next != records.end() && bytes < kPartBytes; ++next) {
+      const ProducerRecord& record =
+          part.emplace_back(ProducerRecord{.key = next->key.view(), .value = next->value.view()});
       bytes += record.key.view().size() + record.value.view().size() + kOverheadBytes;
     }
     EVENTLOG_RETURN_IF_ERROR(topic.AppendAll(part, &stored));
@@ -43,10 +48,11 @@ absl::Status AppendInParts(const Topic& topic, const std::vector<Draft>& drafts,
 }
 
 std::vector<int64_t> Extend(const Topic& topic, nb::handle items) {
-  std::vector<Draft> drafts;
-  for (const nb::handle item : items) drafts.push_back(ToDraft(item));
+  std::vector<KeyAndValue> records;
+  if (nb::isinstance<nb::list>(items)) records.reserve(nb::len(items));
+  for (const nb::handle item : items) records.push_back(ToKeyAndValue(item));
   std::vector<int64_t> offsets;
-  Run([&] { return AppendInParts(topic, drafts, &offsets); });
+  Run([&] { return AppendInParts(topic, records, &offsets); });
   return offsets;
 }
 
