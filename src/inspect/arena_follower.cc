@@ -32,6 +32,7 @@ ArenaFollower::ArenaFollower(FileSystem* file_system, std::string log_directory)
 
 absl::Status ArenaFollower::Refresh(const internal::Checkpoint& checkpoint) {
   if (generation_ != checkpoint.generation || log_id_ != checkpoint.log_id) files_.clear();
+  CloseFile();  // the file may have been replaced
   generation_ = checkpoint.generation;
   log_id_ = checkpoint.log_id;
   const auto names = file_system_->List(internal::ArenaDirectory(log_directory_));
@@ -40,34 +41,45 @@ absl::Status ArenaFollower::Refresh(const internal::Checkpoint& checkpoint) {
   for (const std::string& name : *names) {
     if (const auto number = internal::ParseArenaName(name)) files_.try_emplace(*number);
   }
-  return RefreshKnownFiles();
+  absl::Status refreshed = RefreshKnownFiles();
+  CloseFile();
+  return refreshed;
 }
 
 absl::Status ArenaFollower::RefreshKnownFiles() {
   for (auto& [number, chunks] : files_) {
-    const auto file = file_system_->OpenFile(internal::ArenaPath(log_directory_, number),
-                                             FileSystem::Open::kReadOnly);
+    if (changed_ != nullptr && number == changed_number_) {
+      EVENTLOG_RETURN_IF_ERROR(ReadFile(changed_.get(), &chunks));
+      continue;
+    }
+    auto file = file_system_->OpenFile(internal::ArenaPath(log_directory_, number),
+                                       FileSystem::Open::kReadOnly);
     if (absl::IsNotFound(file.status())) continue;
     EVENTLOG_RETURN_IF_ERROR(file);
-    EVENTLOG_RETURN_IF_ERROR(ReadFile(file->get(), &chunks));
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_changed, ReadFile(file->get(), &chunks));
+    if (!has_changed) continue;
+    changed_ = *std::move(file);
+    changed_number_ = number;
   }
   return absl::OkStatus();
 }
 
-absl::Status ArenaFollower::ReadFile(File* file, std::vector<Chunk>* chunks) {
+absl::StatusOr<bool> ArenaFollower::ReadFile(File* file, std::vector<Chunk>* chunks) {
   chunks->resize(internal::kArenaSlots);
   scratch_.resize(internal::kArenaFileBytes);
   const absl::Span<char> table(scratch_.data(), internal::kArenaTableBytes);
   EVENTLOG_ASSIGN_OR_RETURN(const std::size_t table_bytes, file->ReadAt(0, table));
-  if (table_bytes < table.size()) return absl::OkStatus();  // the file is still being created
+  if (table_bytes < table.size()) return false;  // the file is still being created
+  bool has_changed = false;
   for (std::size_t i = 0; i < internal::kArenaSlots; ++i) {
     Chunk* const chunk = &(*chunks)[i];
     const std::string_view slot(&scratch_[i * kArenaSlotBytes], kArenaSlotBytes);
     if (chunk->slot == slot) continue;
     if (!ReadAdded(file, i, slot, chunk)) EVENTLOG_RETURN_IF_ERROR(ReadChunk(file, i, chunk));
     chunk->slot = slot;
+    has_changed = true;
   }
-  return absl::OkStatus();
+  return has_changed;
 }
 
 bool ArenaFollower::ReadAdded(File* file, std::size_t index, std::string_view slot, Chunk* chunk) {

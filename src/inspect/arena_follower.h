@@ -30,6 +30,7 @@ class ArenaFollower {
   absl::Status Refresh(const internal::Checkpoint& checkpoint);
   // Like Refresh with the same checkpoint, but does not look for new arena files.
   absl::Status RefreshKnownFiles();
+  void CloseFile() { changed_.reset(); }
   // Returns a frame for each chunk that has records, in no particular order. If the chunk has
   // grown, a frame with only its newest records precedes that one. Valid until the next Refresh.
   std::vector<const TailFrame*> Frames() const;
@@ -42,7 +43,8 @@ class ArenaFollower {
     std::optional<TailFrame> records = {};
     std::optional<TailFrame> newest = {};  // those that ReadAdded has read last
   };
-  absl::Status ReadFile(File* file, std::vector<Chunk>* chunks);
+  // Returns whether a chunk has changed.
+  absl::StatusOr<bool> ReadFile(File* file, std::vector<Chunk>* chunks);
   // Returns false unless the chunk has only grown.
   static bool ReadAdded(File* file, std::size_t index, std::string_view slot, Chunk* chunk);
   absl::Status ReadChunk(File* file, std::size_t index, Chunk* chunk);
@@ -53,6 +55,9 @@ class ArenaFollower {
   internal::Uuid log_id_;
   std::string scratch_;  // the most recently read bytes, sized for a whole arena file
   std::map<uint64_t, std::vector<Chunk>> files_;
+  // The file in which RefreshKnownFiles last found a change. It stays open until the next Refresh.
+  std::unique_ptr<File> changed_;
+  uint64_t changed_number_ = 0;
 };
 
 }  // namespace eventlog::inline v1::inspect

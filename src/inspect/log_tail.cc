@@ -50,6 +50,7 @@ void LogTail::Forget() {
   skipped_.clear();
   newly_selected_.clear();
   unproven_.clear();
+  arena_.CloseFile();
   journal_.CloseFile();
 }
 
