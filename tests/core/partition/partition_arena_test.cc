@@ -100,7 +100,7 @@ TEST_CASE("small arena batches share a segment that is no larger than batch_byte
   CHECK(partition->segments().size() == 1);
 }
 
-TEST_CASE("a record too large for an arena chunk uses the journal and stays in order",
+TEST_CASE("a record too large for an arena chunk bypasses the arena and stays in order",
           "[partition]") {
   MappedFixture fixture;
   const auto partition = fixture.Make(0, fixture.config);
@@ -110,7 +110,7 @@ TEST_CASE("a record too large for an arena chunk uses the journal and stays in o
     REQUIRE(fixture.Append(partition, {expected.back()}).ok());
   }
   CHECK(fixture.Read(partition.get()) == expected);
-  CHECK_FALSE(fixture.Frames(0).empty());
+  CHECK(fixture.Frames(0).empty());  // it is written directly to the segment
   CHECK(fixture.RecoveredWithArena(0) == expected);
 }
 

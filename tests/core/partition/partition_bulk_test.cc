@@ -67,7 +67,8 @@ TEST_CASE("the size threshold for bulk writes is lower with process durability t
   PartitionFixture fixture;
   const auto disk = fixture.Make(0);
   const auto process = fixture.Make(1, PartitionFixture::Config(Acknowledgement::kProcess));
-  const auto fifty = Values(50, 1000);
+  const auto few = Values(7, 1000);
+  const auto some = Values(9, 1000);
   const auto many = Values(200, 1000);
   const auto most = Values(300, 1000);
   const auto frames = [&](const auto& partition, const std::vector<std::string>& values) {
@@ -78,8 +79,8 @@ TEST_CASE("the size threshold for bulk writes is lower with process durability t
   };
   CHECK(frames(disk, many) > 0);
   CHECK(frames(disk, most) == 0);
-  CHECK(frames(process, fifty) > 0);
-  CHECK(frames(process, many) == 0);
+  CHECK(frames(process, few) > 0);
+  CHECK(frames(process, some) == 0);
 }
 
 TEST_CASE("a bulk write includes earlier pending appends, in order", "[partition]") {

@@ -111,7 +111,7 @@ TEST_CASE("switching journal files while the old one has unsynced writes loses n
     const auto files = FilesOf(history.disk(), "log/journal", "00000001.journal");
     return !files.empty() && history.disk().Contents(files[0]).starts_with("ELJG");
   };
-  for (int i = 0; i < 20 && !is_used(); ++i) REQUIRE(application.Append(kProcess, 20'000).ok());
+  for (int i = 0; i < 20 && !is_used(); ++i) REQUIRE(application.Write({kProcess}, 20'000).ok());
   REQUIRE(is_used());
   REQUIRE(left_unsynced);
   REQUIRE(application.Append(kDisk, 100).ok());
