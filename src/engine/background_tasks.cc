@@ -80,11 +80,11 @@ void BackgroundTasks::ScheduleAfterRoll() {
 }
 
 void BackgroundTasks::MakeCheckpoint() {
-  // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle. Appends
-  // schedule no checkpoint while the seal task is pending, which may be longer than the interval.
-  const bool again = !log_.checkpointer->Make().ok() ||
-                     journal()->files().bytes() > kSmallJournalBytes ||
-                     (!log_.options->memory && aging_scheduled_.load());
+  // Make the next append schedule the next checkpoint, even if the seal task is still pending.
+  aging_scheduled_.store(false);
+  // Retry after a full disk. A large journal shrinks at a checkpoint once the log is idle.
+  const bool again =
+      !log_.checkpointer->Make().ok() || journal()->files().bytes() > kSmallJournalBytes;
   if (again && !log_.health->poisoned()) ScheduleCheckpoint();
 }
 

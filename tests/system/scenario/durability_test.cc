@@ -246,8 +246,11 @@ TEST_CASE("sixteen concurrent appenders share fsyncs through group commit", "[sc
   constexpr int kRounds = 50;
   Place place(World::kDirectory);
   FaultFileSystem files(FileSystem::Posix());
-  files.Intercept([](const FaultFileSystem::Call& call) {
-    if (call.name == "SyncData") std::this_thread::sleep_for(std::chrono::milliseconds(4));
+  std::atomic<int64_t> journal_syncs{0};  // checkpoints sync other files
+  files.Intercept([&journal_syncs](const FaultFileSystem::Call& call) {
+    if (call.name != "SyncData" || !call.path.ends_with(".journal")) return absl::OkStatus();
+    ++journal_syncs;
+    std::this_thread::sleep_for(std::chrono::milliseconds(4));
     return absl::OkStatus();
   });
   LogOptions options = place.options();
@@ -269,10 +272,10 @@ TEST_CASE("sixteen concurrent appenders share fsyncs through group commit", "[sc
     });
   }
   for (int round = 0; round < kRounds; ++round) {
-    files.ResetCounts();
+    journal_syncs = 0;
     begin.arrive_and_wait();
     end.arrive_and_wait();
-    syncs.push_back(files.Count("SyncData"));
+    syncs.push_back(journal_syncs);
   }
   for (std::thread& thread : threads) thread.join();
   CHECK(failures == 0);
