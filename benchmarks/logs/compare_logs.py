@@ -11,7 +11,6 @@ from log_drivers import SYSTEMS, Driver, MeasurementError
 from log_rows import WORKLOADS, Row, Run, Workload
 from log_table import Samples, format_table
 
-REPETITIONS = 3
 QUICK_SCALE = 0.1
 
 
@@ -20,6 +19,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("build", type=Path, metavar="BUILD_DIRECTORY")
     parser.add_argument("texts", nargs="*", default=[], metavar="TEXT", help="only the rows that contain a TEXT")
     parser.add_argument("--quick", action="store_true", help="one repetition with a tenth of the records and time")
+    parser.add_argument("--repetitions", type=int, default=3, metavar="N", help="of each measurement (default: 3)")
     parser.add_argument("--skip", action="append", default=[], choices=SYSTEMS[1:], help="omit this peer")
     return parser.parse_intermixed_args()
 
@@ -45,7 +45,7 @@ def measure(workload: Workload, system: str, build: Path, scale: float) -> list[
 
 def main() -> int:
     arguments = parse_arguments()
-    repetitions, scale = (1, QUICK_SCALE) if arguments.quick else (REPETITIONS, 1.0)
+    repetitions, scale = (1, QUICK_SCALE) if arguments.quick else (arguments.repetitions, 1.0)
     results: dict[Row, Samples] = {row: {} for row in select_rows(arguments.texts)}
     workloads = [workload for workload in WORKLOADS if any(row in results for row in workload.rows)]
     failures = 0

@@ -28,7 +28,16 @@ SECONDS = 0.5
 BUSY_LOOP = "import os; parent = os.getppid(); print(flush=True)\nwhile os.getppid() == parent: sum(range(10_000))"
 
 
+def warm_up(call: Callable[[], object]) -> None:
+    """SQLite's fsyncs are slower until its WAL has grown to 1,000 pages."""
+    end = time.perf_counter() + 2 * SECONDS
+    for _ in range(1100):
+        if time.perf_counter() < end:
+            call()
+
+
 def rate(call: Callable[[], object], records: int = 1) -> float:
+    warm_up(call)
     begun, calls = time.perf_counter(), 0
     while (took := time.perf_counter() - begun) < SECONDS:
         for _ in range(20):
@@ -46,6 +55,7 @@ def rate_of_all(fill: Callable[[], object], count: int, take: Callable[[], int])
 
 
 def latency_us(call: Callable[[], object], percentile: int) -> float:
+    warm_up(call)
     seconds = []
     end = time.perf_counter() + SECONDS
     while (begun := time.perf_counter()) < end:

@@ -86,8 +86,9 @@ class Sqlite(Store):
         import sqlite3
 
         self.db = sqlite3.connect(directory / "db", isolation_level=None)
-        self.db.execute("PRAGMA journal_mode = WAL")
+        assert self.db.execute("PRAGMA journal_mode = WAL").fetchone() == ("wal",)
         self.db.execute(f"PRAGMA synchronous = {'FULL' if durable else 'OFF'}")
+        assert self.db.execute("PRAGMA synchronous").fetchone() == (2 if durable else 0,)
         self.db.execute(
             "CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY, key TEXT, value BLOB, taken INTEGER DEFAULT 0)"
         )

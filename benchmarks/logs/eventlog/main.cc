@@ -12,10 +12,19 @@ void CheckSettings(const Job& job, const Log& log) {
   if (!topic.no_arena.empty()) Fail("appends bypassed the arena: " + topic.no_arena);
 }
 
+// A new log's journal grows to its working size, and writes each new block twice until then. Each
+// append uses one block.
+void GrowJournal(Log& log) {
+  const Topic topic = Must(log.OpenTopic("warm-up"));
+  for (int64_t block = 0; block < LogTuning().journal_bytes / 4096; ++block)
+    Must(topic.Append({.value = ""}));
+}
+
 void RunOnTopic(const Job& job, Log& log) {
   const Durability durability = job.durable ? Durability::kDisk : Durability::kProcess;
   const Topic topic = Must(log.OpenTopic(kTopic, {.durability = durability}));
   if (job.operation == "append" || job.operation == "fill") {
+    if (job.durable) GrowJournal(log);
     AppendRecords(job, topic);
   } else if (job.operation == "replay") {
     Replay(job, log);
