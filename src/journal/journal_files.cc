@@ -225,10 +225,11 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
     number = next_number_;
   }
   absl::StatusOr<JournalFile> made = Make(number, bytes);
+  const absl::Status status = made.status();
   JournalFile* added = nullptr;
   {
     MutexLock lock(&mutex_);
-    was_growth_refused_ = IsDiskFull(made.status());
+    was_growth_refused_ = IsDiskFull(status);
     if (made.ok()) {
       next_number_ = number + 1;
       files_.push_back(std::make_unique<JournalFile>(*std::move(made)));
@@ -236,7 +237,7 @@ absl::StatusOr<JournalFiles::JournalFile*> JournalFiles::AddFile(int64_t bytes) 
     }
     UpdateCounters();
   }
-  if (added == nullptr) return made.status();
+  if (added == nullptr) return status;
   KeepReserve();
   return added;
 }

@@ -24,7 +24,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr int32_t kPartitions = 2;
+constexpr int32_t kProducedPartitions = 2;
 constexpr std::size_t kMaxInFlight = 5;
 
 struct Batch {
@@ -79,7 +79,7 @@ class ProduceHistory {
   void Receive(Request* request);
   void Check(Log* log);
   static int32_t PartitionOf(std::size_t stream) {
-    return static_cast<int32_t>(stream) % kPartitions;
+    return static_cast<int32_t>(stream) % kProducedPartitions;
   }
 
   Rng rng_;
@@ -102,7 +102,7 @@ void ProduceHistory::RunUntilCrash() {
                           .clock = &clock_,
                           .file_system = &files,
                           .tuning = {.journal_bytes = 1 << 20}});
-    const TopicOptions options = {.partitions = kPartitions, .segment_bytes = 64 << 10};
+    const TopicOptions options = {.partitions = kProducedPartitions, .segment_bytes = 64 << 10};
     const absl::Status opened = log.ok() ? log->OpenTopic("t", options).status() : log.status();
     if (!opened.ok()) {
       wrong_ = opened.ToString();
