@@ -20,7 +20,10 @@ Row = dict[str, Any]  # of the report
 # Display units for each unit of the report, as (scale, suffix). A suffix applies from its scale upward.
 UNITS: dict[str, list[tuple[float, str]]] = {
     "million records/s": [(1, " M/s")],
+    "million events/s": [(1, " M/s")],
     "records/s": [(1, "/s"), (1e6, " M/s")],
+    "commands/s": [(1, "/s")],
+    "batches": [(1, "")],
     "jobs/s": [(1, "/s"), (1e6, " M/s")],
     "MB/s": [(1, " MB/s")],
     "nanoseconds": [(1, " ns"), (1e3, " µs"), (1e6, " ms")],
