@@ -103,7 +103,10 @@ TEST_CASE("incompatible Protobuf changes are rejected with Confluent's name", "[
       {"optional E a = 1;", "repeated E a = 1;", "FIELD_NUMERIC_LABEL_CHANGED"},
       {"oneof o { A a = 1; }", "oneof o { B a = 1; }", "FIELD_NAMED_TYPE_CHANGED"},
       {"oneof o { A a = 1; B b = 2; }", "oneof o { A a = 1; }", "ONEOF_FIELD_REMOVED"},
-      {"oneof o { A a = 1; B b = 2; }", "oneof o { A a = 1; } B b = 2;", "ONEOF_FIELD_REMOVED"},
+      {"oneof o { A a = 1; B b = 2; }", "oneof p { A a = 1; }", "ONEOF_FIELD_REMOVED"},
+      {"oneof o { A a = 1; } oneof p { B b = 2; }", "oneof o { A a = 1; B b = 2; }",
+       "FIELD_MOVED_TO_EXISTING_ONEOF"},
+      {"int32 a = 1;", "oneof o { string a = 1; }", "FIELD_SCALAR_KIND_CHANGED"},
       {"A a = 1; B b = 2;", "oneof o { A a = 1; B b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF"},
       {"oneof o { A a = 1; } B b = 2;", "oneof o { A a = 1; B b = 2; }",
        "FIELD_MOVED_TO_EXISTING_ONEOF"},
@@ -130,6 +133,7 @@ TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
        "map<bool, A> a = 1;"},
       {"oneof o { A a = 1; }", "oneof o { A a = 1; B b = 2; }"},
       {"oneof o { A a = 1; B b = 2; }", ""},
+      {"oneof o { A a = 1; B b = 2; }", "oneof o { A a = 1; } B b = 2;"},
       {"oneof o { A a = 1; B b = 2; }", "oneof p { A a = 1; B b = 2; }"},
       {"A a = 1;", "oneof o { A a = 1; B b = 2; }"}};
   for (const auto& [before, after] : changes) {
@@ -141,8 +145,7 @@ TEST_CASE("compatible Protobuf changes are accepted", "[kafka]") {
 TEST_CASE("a Protobuf change that cannot be decided is unchecked", "[kafka]") {
   const std::pair<std::string, std::string> changes[] = {
       {MessageWith("one.Type a = 1;"), MessageWith("other.Type a = 1;")},
-      {MessageWith("int32 a = 1;"), MessageWith("other.Type a = 1;")},
-      {MessageWith("int32 a = 1;"), MessageWith("oneof o { string a = 1; }")}};
+      {MessageWith("int32 a = 1;"), MessageWith("other.Type a = 1;")}};
   for (const auto& [before, after] : changes) {
     INFO(before << " " << after);
     CHECK(absl::IsUnimplemented(ProtoChange(before, after)));

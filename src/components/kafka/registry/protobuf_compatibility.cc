@@ -40,7 +40,8 @@ class ProtobufComparison {
       if (work > kMaxWork) return absl::UnimplementedError("the schemas are too complex");
       CompareNested(reader, writer);
       CompareFields(reader, writer);
-      CompareOneofs(reader, writer);
+      FindRemovedOneofFields(reader, writer);
+      FindMergedFields(reader, writer);
     }
     return result_;
   }
@@ -98,16 +99,12 @@ class ProtobufComparison {
   void CompareFields(const Message& reader, const Message& writer) {
     for (const auto& [number, field] : reader.fields) {
       const Field* const old = FindField(writer, number);
-      if (field.label == Label::kRequired && (old == nullptr || old->oneof)) {
+      if (field.label == Label::kRequired && old == nullptr) {
         Report(reader, field.name,
                ProtobufDifference("REQUIRED_FIELD_ADDED", "the required field is new"));
       }
       if (old == nullptr) continue;
-      const bool has_moved = OneofOf(reader, field) != OneofOf(writer, *old);
-      absl::Status status = CompareField(field, *old, /*compare_messages=*/!has_moved);
-      if (has_moved && !status.ok())
-        status = absl::UnimplementedError("cannot compare the type of a field that changed oneofs");
-      Report(reader, field.name, status);
+      Report(reader, field.name, CompareField(field, *old));
     }
     for (const auto& [number, old] : writer.fields) {
       if (old.label != Label::kRequired || reader.fields.contains(number)) continue;
@@ -128,7 +125,7 @@ class ProtobufComparison {
     return {};
   }
 
-  absl::Status CompareField(const Field& reader, const Field& writer, bool compare_messages) {
+  absl::Status CompareField(const Field& reader, const Field& writer) {
     // An unchanged field may use a type that only Confluent's registry predefines.
     if (reader.type.kind == Kind::kUnresolved && writer.type.kind == Kind::kUnresolved &&
         reader.label == writer.label && ProtobufTypeText(reader) == ProtobufTypeText(writer)) {
@@ -149,7 +146,7 @@ class ProtobufComparison {
                                   ProtobufTypeText(reader)));
     }
     if (reader.type.kind == Kind::kMessage) {
-      if (compare_messages) Enqueue(reader.type.message, writer.type.message);
+      Enqueue(reader.type.message, writer.type.message);
     } else if (reader.type.kind != Kind::kBytes && !reader.key && reader.label != writer.label &&
                reader.label != Label::kImplicit && writer.label != Label::kImplicit) {
       return ProtobufDifference("FIELD_NUMERIC_LABEL_CHANGED",
@@ -158,31 +155,43 @@ class ProtobufComparison {
     return absl::OkStatus();
   }
 
-  void CompareOneofs(const Message& reader, const Message& writer) {
-    const std::set<std::string_view> oneofs = OneofsOf(reader);
-    std::map<std::string_view, int> moved_in;  // the number of formerly plain fields, by oneof
-    std::set<std::string_view> with_old_members;
+  // A oneof may disappear with all its fields, but may not lose only some of them.
+  void FindRemovedOneofFields(const Message& reader, const Message& writer) {
+    std::set<std::string_view> remaining = OneofsOf(reader);
     for (const auto& [number, old] : writer.fields) {
-      const Field* const field = FindField(reader, number);
-      const std::string_view oneof = field == nullptr ? "" : OneofOf(reader, *field);
-      const std::string_view old_oneof = OneofOf(writer, old);
-      if (old.oneof && oneof != old_oneof && oneofs.contains(old_oneof)) {
-        Report(writer, old.name,
-               ProtobufDifference("ONEOF_FIELD_REMOVED", "the field was removed from its oneof"));
-      }
-      if (oneof.empty()) continue;
-      if (old.oneof) {
-        with_old_members.insert(oneof);
+      if (old.oneof && reader.fields.contains(number)) remaining.insert(OneofOf(writer, old));
+    }
+    for (const auto& [number, old] : writer.fields) {
+      if (!old.oneof || reader.fields.contains(number)) continue;
+      if (!remaining.contains(OneofOf(writer, old))) continue;
+      Report(writer, old.name,
+             ProtobufDifference("ONEOF_FIELD_REMOVED", "the field was removed from its oneof"));
+    }
+  }
+
+  // Fields that could be set together must not end up in one oneof, which keeps only one of them.
+  void FindMergedFields(const Message& reader, const Message& writer) {
+    struct Origins {
+      std::size_t plain_fields = 0;
+      std::set<std::string_view> oneofs = {};
+    };
+    std::map<std::string_view, Origins> by_oneof;
+    for (const auto& [number, field] : reader.fields) {
+      const Field* const old = FindField(writer, number);
+      if (!field.oneof || old == nullptr) continue;
+      Origins& origins = by_oneof[OneofOf(reader, field)];
+      if (old->oneof) {
+        origins.oneofs.insert(OneofOf(writer, *old));
       } else {
-        ++moved_in[oneof];
+        ++origins.plain_fields;
       }
     }
-    for (const auto& [oneof, count] : moved_in) {
-      if (count > 1) {
+    for (const auto& [oneof, origins] : by_oneof) {
+      if (origins.plain_fields > 1) {
         Report(reader, oneof,
                ProtobufDifference("MULTIPLE_FIELDS_MOVED_TO_ONEOF",
                                   "several existing fields moved into the oneof"));
-      } else if (with_old_members.contains(oneof)) {
+      } else if (origins.plain_fields + origins.oneofs.size() > 1) {
         Report(reader, oneof,
                ProtobufDifference("FIELD_MOVED_TO_EXISTING_ONEOF",
                                   "an existing field moved into the existing oneof"));
