@@ -66,6 +66,10 @@ struct KafkaServerOptions {
   // The URL at which browsers open the console through a reverse proxy:
   // "https://log.example/shop/". Required for an address without TLS. Default: no proxy.
   std::string console_url = {};
+  // Kafka's auto.create.topics.enable: whether a client's first use of a topic creates it, unless
+  // the client opts out. Does not apply to `http_topics` or a TestBroker's own methods. Default
+  // true.
+  bool auto_create_topics = true;
 };
 
 // Serves a log over the Kafka protocol until the server is destroyed or the log is closed. On the

@@ -113,7 +113,7 @@ class TestBroker {
   void MoveCoordinator(const std::string& group_or_id, int32_t broker);
   // Restores the initial topics and leaders, or the newest baseline (POST /baselines), and removes
   // faults and requests. Clients that wait for a response are disconnected. Group members rejoin at
-  // their next heartbeat, and then read every record appended since (see howto/testing.md).
+  // their next heartbeat, and then read every record appended since (see test-broker.md).
   void Reset();
 
  private:

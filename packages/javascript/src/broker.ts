@@ -176,7 +176,9 @@ export class Broker {
 
   /** Creates the topics and appends the records of a JSON Lines file: {"topic": "orders", "value": "order-1"}. */
   async load(file: string | URL): Promise<void> {
-    await this.#send('POST', '/records.jsonl', await readFile(file), `${String(file)}: `);
+    const response = await this.#send('POST', '/records.jsonl', await readFile(file), `${String(file)}: `);
+    const { warning } = JSON.parse(response) as { warning?: string };
+    if (warning) process.emitWarning(`${String(file)}: ${warning}`);
   }
 
   /** Writes the records of these topics, or of all topics, to a file for `load`. */

@@ -16,6 +16,8 @@ export interface BrokerOptions {
   brokers?: number;
   /** Kafka's num.partitions: the partition count of topics that are created without one. Default 1. */
   numPartitions?: number;
+  /** Kafka's auto.create.topics.enable: whether a client creates a topic by using it. Default true. */
+  autoCreateTopics?: boolean;
 }
 
 /** A broker started by this process. It stops on `close`, or when this process exits. */
@@ -26,10 +28,11 @@ export interface StartedBroker extends Broker {
 
 /** Starts an empty broker. If the environment configures a proxy, adds 127.0.0.1 to NO_PROXY. */
 export async function startBroker(options: BrokerOptions = {}): Promise<StartedBroker> {
-  const { topics = {}, brokers = 1, numPartitions } = options;
+  const { topics = {}, brokers = 1, numPartitions, autoCreateTopics = true } = options;
   passProxy(process.env);
   const flags = Object.entries(topics).map(([name, partitions]) => `--topic=${name}:${partitions}`);
   if (numPartitions !== undefined) flags.push(`--num-partitions=${numPartitions}`);
+  if (!autoCreateTopics) flags.push('--no-auto-create-topics');
   const [program, ...words] = command(['serve', '--memory', `--brokers=${brokers}`, ...flags]);
   const child = spawn(program, words, {
     // Detach from the terminal, or Ctrl-C would kill the broker while tests are still cleaning up.

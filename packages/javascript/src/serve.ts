@@ -17,6 +17,7 @@ interface Exports {
   add_port(port: number): void;
   add_topic(size: number): void;
   set_num_partitions(count: number): void;
+  disable_auto_create(): void;
   start(brokers: number): number;
   connect(port: number): number;
   receive(connection: number, size: number): void;
@@ -38,6 +39,11 @@ class Host {
     });
     this.#wasm = instance.exports as unknown as Exports;
     this.#wasm._initialize();
+  }
+
+  /** Call it before `start`. */
+  disableAutoCreate(): void {
+    this.#wasm.disable_auto_create();
   }
 
   /** Returns the first broker's port. The other brokers use the next ports, or any free ports if `port` is 0. */
@@ -109,6 +115,7 @@ async function serve(): Promise<void> {
       memory: { type: 'boolean' },
       brokers: { type: 'string', default: '1' },
       'num-partitions': { type: 'string', default: '1' },
+      'no-auto-create-topics': { type: 'boolean' },
       topic: { type: 'string', multiple: true, default: [] },
       'until-input-ends': { type: 'boolean' },
     },
@@ -124,6 +131,7 @@ async function serve(): Promise<void> {
     throw new Error(`--num-partitions must be a 32-bit integer, not ${values['num-partitions']}`);
   }
   const host = new Host(new WebAssembly.Module(readFileSync(join(__dirname, 'broker.wasm'))));
+  if (values['no-auto-create-topics']) host.disableAutoCreate();
   const port = Number(process.env.EVENTLOG_LISTEN?.split(':').at(-1) || 0);
   console.log(`127.0.0.1:${await host.start(values.topic, Number(values.brokers), numPartitions, port)}`);
 }

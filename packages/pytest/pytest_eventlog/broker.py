@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping
@@ -186,7 +187,9 @@ class Broker:
 
     def load(self, file: str | os.PathLike[str]) -> None:
         """Creates the topics and appends the records of a JSON Lines file: {"topic": "orders", "value": "order-1"}."""
-        self._send("POST", "/records.jsonl", Path(file).read_bytes(), about=f"{file}: ")
+        response = self._send("POST", "/records.jsonl", Path(file).read_bytes(), about=f"{file}: ")
+        if warning := json.loads(response).get("warning"):
+            logging.getLogger("pytest_eventlog").warning("%s: %s", file, warning)
 
     def save(self, file: str | os.PathLike[str], *topics: str) -> None:
         """Writes the records of these topics, or of all topics, to a file for load()."""
@@ -266,15 +269,20 @@ class Broker:
 
 @contextmanager
 def start_broker(
-    topics: Mapping[str, int] | None = None, *, brokers: int = 1, num_partitions: int | None = None
+    topics: Mapping[str, int] | None = None,
+    *,
+    brokers: int = 1,
+    num_partitions: int | None = None,
+    auto_create_topics: bool = True,
 ) -> Iterator[Broker]:
     """Runs a broker until the block ends or this process exits.
 
     topics: names and partition counts, {"orders": 4}. These topics are recreated after each reset.
     brokers: the number of brokers that clients see, 1 to 100. They share the records.
     num_partitions: num.partitions, the partition count of topics that are created without one. Default 1.
+    auto_create_topics: auto.create.topics.enable, whether a client creates a topic by using it.
     """
-    with run_broker(topics or {}, brokers, num_partitions) as address:
+    with run_broker(topics or {}, brokers, num_partitions, auto_create_topics) as address:
         yield Broker(address)
 
 

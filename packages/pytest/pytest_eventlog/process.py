@@ -30,7 +30,9 @@ _reading_errors = Lock()
 
 
 @contextmanager
-def run_broker(topics: Mapping[str, int], brokers: int, num_partitions: int | None) -> Iterator[str]:
+def run_broker(
+    topics: Mapping[str, int], brokers: int, num_partitions: int | None, auto_create_topics: bool
+) -> Iterator[str]:
     """Yields the broker's address. The broker exits with the block or with this process, even if that is killed."""
     pass_proxy()
     program = os.environ.get("EVENTLOG_PROGRAM") or (_PROGRAM if _PROGRAM.exists() else None)
@@ -39,6 +41,7 @@ def run_broker(topics: Mapping[str, int], brokers: int, num_partitions: int | No
     command += ["serve", "--memory", f"--brokers={brokers}"]
     command += [f"--topic={name}:{partitions}" for name, partitions in topics.items()]
     command += [] if num_partitions is None else [f"--num-partitions={num_partitions}"]
+    command += [] if auto_create_topics else ["--no-auto-create-topics"]
     with (
         take_address(brokers) as listen,
         TemporaryFile() as errors,

@@ -9,7 +9,7 @@ import os
 import socket
 import sys
 import time
-from argparse import ArgumentParser
+from argparse import ArgumentParser, Namespace
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -37,7 +37,7 @@ class _Client:
 class Host:
     """Runs broker.wasm. src/components/wasm/exports.cc describes the functions that it calls."""
 
-    def __init__(self, servers: list[socket.socket], topics: list[str], brokers: int, num_partitions: int) -> None:
+    def __init__(self, servers: list[socket.socket], options: Namespace) -> None:
         engine = Engine()
         self._store = Store(engine)
         wasi = WasiConfig()
@@ -59,11 +59,13 @@ class Host:
             server.setblocking(False)
             self._selector.register(server, EVENT_READ)
             self._call("add_port", server.getsockname()[1])
-        for topic in topics:
+        for topic in options.topic:
             self._call("add_topic", self._put(topic.encode()))
         # Clamp the count, because 32 bits would turn a huge one into a valid one.
-        self._call("set_num_partitions", max(0, min(num_partitions, 2**31 - 1)))
-        if wrong := self._call("start", brokers):
+        self._call("set_num_partitions", max(0, min(options.num_partitions, 2**31 - 1)))
+        if options.no_auto_create_topics:
+            self._call("disable_auto_create")
+        if wrong := self._call("start", options.brokers):
             raise ValueError(self._get(wrong, 10_000).split(b"\0")[0].decode(errors="replace"))
 
     def serve(self) -> None:
@@ -165,6 +167,7 @@ def main() -> None:
     parser.add_argument("--memory", action="store_true")
     parser.add_argument("--brokers", type=int, default=1)
     parser.add_argument("--num-partitions", type=int, default=1)
+    parser.add_argument("--no-auto-create-topics", action="store_true")
     parser.add_argument("--topic", action="append", default=[])
     parser.add_argument("--until-input-ends", action="store_true")
     options = parser.parse_args()
@@ -173,7 +176,7 @@ def main() -> None:
         # Bind before compiling, because the port may no longer be reserved.
         ports = [port] + [0] * (min(options.brokers, _MAX_BROKERS) - 1)
         servers = [socket.create_server(("127.0.0.1", each), backlog=socket.SOMAXCONN) for each in ports]
-        host = Host(servers, options.topic, options.brokers, options.num_partitions)
+        host = Host(servers, options)
     except (OSError, ValueError) as error:
         sys.exit(str(error))
     # Start this last: Windows cannot load a library while a thread is reading stdin.

@@ -117,6 +117,8 @@ void AddServe(CLI::App* app, std::vector<std::string> words, Action* action) {
   sub->add_option("--num-partitions", command.num_partitions,
                   "Partition count of automatically created topics (default: 1)")
       ->type_name("N");
+  sub->add_flag("--no-auto-create-topics", command.no_auto_create_topics,
+                "Do not create a missing topic when a Kafka client uses it");
   sub->add_option("--listen", command.listen,
                   "Address to listen on (repeatable; default: any free port on localhost)")
       ->allow_extra_args(false)

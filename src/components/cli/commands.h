@@ -296,6 +296,7 @@ struct ServeCommand {
   TlsOptions tls = {};
   bool insecure_plaintext = false;
   int32_t num_partitions = 1;
+  bool no_auto_create_topics = false;
   int32_t brokers = 1;          // with `memory`: number of brokers that clients see
   std::string users_file = {};  // one "name:password" per line
   std::vector<std::string> super_users = {};

@@ -1,7 +1,5 @@
 #include "cli/offset_arg.h"
 
-#include <utility>
-
 #include "absl/time/time.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -36,7 +34,7 @@ absl::StatusOr<OffsetArg> ParseOffsetArg(std::string_view option, std::string_vi
       return OffsetArg{OffsetArg::Kind::kNewest, *count};
   } else if (text.starts_with('@')) {
     if (const auto time_ms = text::ParseNumber(rest)) {
-      EVENTLOG_RETURN_IF_ERROR(CheckMilliseconds(option, *time_ms));
+      EVENTLOG_RETURN_IF_ERROR(text::CheckMilliseconds(option, *time_ms));
       return OffsetArg{OffsetArg::Kind::kTime, *time_ms};
     }
   } else if (const auto time_ms = text::ParseRfc3339(text)) {
@@ -44,22 +42,6 @@ absl::StatusOr<OffsetArg> ParseOffsetArg(std::string_view option, std::string_vi
   }
   return absl::InvalidArgumentError(
       fmt::format("{} {}: invalid position; expected {}", option, text, kOffsetArgHelp));
-}
-
-absl::Status CheckMilliseconds(std::string_view option, int64_t time) {
-  constexpr int64_t k2000 = 946'684'800;
-  constexpr int64_t k2100 = 4'102'444'800;
-  constexpr std::pair<int64_t, const char*> kUnits[] = {
-      {1, "seconds"}, {1'000'000, "microseconds"}, {1'000'000'000, "nanoseconds"}};
-  for (const auto& [per_second, unit] : kUnits) {
-    const int64_t seconds = time / per_second;
-    if (seconds < k2000 || seconds >= k2100) continue;
-    return absl::InvalidArgumentError(fmt::format(
-        "{}: {} looks like {} since 1970, but milliseconds are expected; did you mean {}?", option,
-        time, unit,
-        absl::FormatTime(absl::RFC3339_sec, absl::FromUnixSeconds(seconds), absl::UTCTimeZone())));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace eventlog::inline v1::cli

@@ -29,9 +29,4 @@ struct OffsetArg {
 // InvalidArgument with a message that names `option` and lists the accepted values.
 absl::StatusOr<OffsetArg> ParseOffsetArg(std::string_view option, std::string_view text);
 
-// Checks that `time` is in milliseconds. Returns InvalidArgument if it looks like a present-day
-// timestamp in seconds, microseconds or nanoseconds, which as milliseconds would be older or newer
-// than all records. A user who really means that time can write it as a date.
-absl::Status CheckMilliseconds(std::string_view option, int64_t time);
-
 }  // namespace eventlog::inline v1::cli

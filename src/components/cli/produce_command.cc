@@ -171,8 +171,8 @@ class InputProducer {
     if (parsed.has_bare_time && !has_warned_about_unit_) {
       // Only warn if the timestamp does not look like milliseconds. The input may have been
       // exported from a record that really has this timestamp.
-      const absl::Status unit = CheckMilliseconds(InputName() + ": \"timestamp\"",
-                                                  absl::ToUnixMillis(parsed.record.timestamp));
+      const absl::Status unit = text::CheckMilliseconds(
+          InputName() + ": \"timestamp\"", absl::ToUnixMillis(parsed.record.timestamp));
       has_warned_about_unit_ = !unit.ok();
       if (has_warned_about_unit_) Note(std::string(unit.message()));
     }
@@ -271,7 +271,7 @@ absl::StatusOr<int> RunProduce(const ProduceCommand& command, Output* output) {
                               text::ParseTimeMs("--timestamp", command.timestamp));
     timestamp = absl::FromUnixMillis(time_ms);
     if (!text::ParseRfc3339(command.timestamp)) {
-      EVENTLOG_RETURN_IF_ERROR(CheckMilliseconds("--timestamp", time_ms));
+      EVENTLOG_RETURN_IF_ERROR(text::CheckMilliseconds("--timestamp", time_ms));
     }
   }
   std::vector<OpenedFile> files;

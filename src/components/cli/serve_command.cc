@@ -243,7 +243,8 @@ absl::StatusOr<int> RunServe(const ServeCommand& command, Output* output) {
                                 .security = {passwords, command.super_users},
                                 .console = command.console,
                                 .http_topics = http_topics,
-                                .console_url = command.console_url};
+                                .console_url = command.console_url,
+                                .auto_create_topics = !command.no_auto_create_topics};
   EVENTLOG_RETURN_IF_ERROR(SetListeners(command, &options));
   EVENTLOG_ASSIGN_OR_RETURN(const auto topics, kafka::ParseTopics(command.topics));
   StopOnSignals();

@@ -70,26 +70,26 @@ void AcknowledgeLeave(Exchange exchange) {
 }  // namespace
 
 RequestHandler::RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
-                               internal::EventFd records_ready, int32_t num_partitions,
+                               internal::EventFd records_ready, const KafkaServerOptions& options,
                                const Brokers* brokers, Faults* faults)
     : engine_(std::move(engine)),
       loop_(loop),
       standby_(loop),
       brokers_(brokers),
       faults_(faults),
-      topics_(engine_.get()),
-      metadata_(engine_.get(), &topics_, brokers, num_partitions),
+      topics_(engine_.get(), /*keeps_ids=*/faults != nullptr),
+      metadata_(engine_.get(), &topics_, brokers, options),
       placement_(engine_.get(), &topics_),
-      configs_(engine_.get(), &topics_, brokers, num_partitions),
-      placeholder_topics_(engine_.get()),
-      admin_(engine_.get(), &topics_, &placeholder_topics_, num_partitions),
+      configs_(engine_.get(), &topics_, brokers, options),
+      placeholder_topics_(engine_.get(), &topics_),
+      admin_(engine_.get(), &topics_, &placeholder_topics_, options.num_partitions),
       transactions_(engine_.get(), &producers_),
       records_(engine_.get(), &topics_, &producers_, &transactions_),
       produce_commits_(engine_.get(), loop),
       fetches_(engine_.get(), &topics_, loop, std::move(records_ready)),
       groups_(engine_.get(), &topics_, &configs_, &acls_, &transactions_, loop),
-      live_members_(&topics_),
-      former_topics_(engine_.get()),
+      live_members_(&topics_, brokers),
+      former_topics_(engine_.get(), &topics_),
       share_records_(engine_.get()),
       share_offsets_(engine_.get(), &topics_, &share_records_),
       share_sessions_(engine_.get(), &topics_, &configs_, &acls_, brokers, &live_members_,
@@ -270,7 +270,7 @@ const RequestHandler::Entry RequestHandler::kEntries[] = {
      &RequestHandler::Now<&RequestHandler::placement_, &Placement::DescribeQuorum>},
 
     {api::kFindCoordinator.key, &RequestHandler::FindCoordinator},
-    {api::kJoinGroup.key, &RequestHandler::Later<&RequestHandler::groups_, &Groups::Join>},
+    {api::kJoinGroup.key, &RequestHandler::JoinGroup},
     {api::kSyncGroup.key, &RequestHandler::Later<&RequestHandler::groups_, &Groups::Sync>},
     {api::kHeartbeat.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Heartbeat>},
     {api::kLeaveGroup.key, &RequestHandler::Now<&RequestHandler::groups_, &Groups::Leave>},
@@ -343,9 +343,15 @@ void RequestHandler::ServeInTest(Exchange exchange) {
   if (fault.has_value()) return ApplyFault(std::move(exchange), *fault);
   const ErrorCode elsewhere = brokers_->Redirect(exchange, &topics_);
   if (elsewhere != ErrorCode::kNone) return Refuse(std::move(exchange), elsewhere);
-  const ErrorCode stale = live_members_.CheckNotStale(exchange);
-  if (stale != ErrorCode::kNone) return RefuseStale(std::move(exchange), stale);
+  if (live_members_.IsStaleFetch(exchange)) return HoldFetch(std::move(exchange));
+  if (live_members_.IsStaleValidation(exchange)) {
+    return Refuse(std::move(exchange), ErrorCode::kNotLeaderOrFollower);  // the client retries
+  }
+  if (live_members_.IsStaleCommit(exchange)) {
+    return Refuse(std::move(exchange), ErrorCode::kUnknownMemberId);
+  }
   if (is_stale_leave) return AcknowledgeLeave(std::move(exchange));
+  live_members_.NoteServed(exchange);
   Serve(std::move(exchange));
 }
 
@@ -419,16 +425,12 @@ void RequestHandler::Delay(Exchange* exchange, absl::Duration delay, Timers* tim
   });
 }
 
-void RequestHandler::RefuseStale(Exchange exchange, ErrorCode code) {
-  // After a fetch error, KafkaJS rejoins its group once for each broker, as several members.
-  // Clients that fetch by topic id need the error, to learn the new ids.
-  constexpr int16_t kFetchesById = 13;
+void RequestHandler::HoldFetch(Exchange exchange) {
+  constexpr int32_t kMaxDelayMs = 100;  // the client's next request may wait for this one
   FetchRequest fetch;
-  if (exchange.api().key != api::kFetch.key || brokers_->count() == 1 ||
-      exchange.version() >= kFetchesById || !exchange.Decode(&fetch)) {
-    return Refuse(std::move(exchange), code);
-  }
-  Delay(&exchange, absl::Milliseconds(100), &empty_fetches_);
+  if (!exchange.Read(&fetch)) return;
+  Delay(&exchange, absl::Milliseconds(std::clamp(fetch.max_wait_ms, 0, kMaxDelayMs)),
+        &empty_fetches_);
   exchange.Answer(EmptyResponseTo(fetch));
 }
 
@@ -551,6 +553,16 @@ void RequestHandler::Produce(Exchange exchange) {
     };
   };
   Offload(std::move(exchange), std::move(produce), is_quick);
+}
+
+void RequestHandler::JoinGroup(Exchange exchange) {
+  JoinGroupRequest request;
+  if (!exchange.Read(&request)) return;
+  // After another UNKNOWN_MEMBER_ID, a client may back off for seconds.
+  if (live_members_.IsReplaced({request.group_id, request.member_id}, exchange)) {
+    request.member_id.clear();
+  }
+  groups_.Join(std::move(exchange), request);
 }
 
 void RequestHandler::InitProducerId(Exchange exchange) {

@@ -46,8 +46,8 @@ class RequestHandler {
   // `loop` and `brokers` must outlive the handler, and `loop` must not run the handler's tasks
   // after the handler is destroyed. `faults` is null except in tests.
   RequestHandler(std::shared_ptr<internal::Engine> engine, net::Loop* loop,
-                 internal::EventFd records_ready, int32_t num_partitions, const Brokers* brokers,
-                 Faults* faults);
+                 internal::EventFd records_ready, const KafkaServerOptions& options,
+                 const Brokers* brokers, Faults* faults);
 
   // Loads the users and ACLs. Call it before the first request.
   absl::Status Secure(const KafkaSecurityOptions& options);
@@ -109,6 +109,7 @@ class RequestHandler {
   template <auto kPart, auto kFunction>
   void Later(Exchange exchange);
   void Produce(Exchange exchange);
+  void JoinGroup(Exchange exchange);
   void DescribeVersions(Exchange exchange);
   void DescribeCluster(Exchange exchange);
   void DescribeConfigs(Exchange exchange);
@@ -137,8 +138,8 @@ class RequestHandler {
   void ApplyFault(Exchange exchange, const KafkaFault& fault);
   // Makes the exchange send its response after `delay` of real time, unless `timers` is cleared.
   void Delay(Exchange* exchange, absl::Duration delay, Timers* timers);
-  // Rejects a request of a group member that has not rejoined since a reset.
-  void RefuseStale(Exchange exchange, ErrorCode code);
+  // Responds to a fetch without records, after a delay that keeps the client from spinning.
+  void HoldFetch(Exchange exchange);
   // Abandons the pending requests, except for those in `empty_fetches_` and `drain_`.
   void AbandonRequests();
   // Responds with this error without executing the request.

@@ -40,14 +40,15 @@ absl::StatusOr<std::vector<net::Address>> AddressesOf(const KafkaServerOptions& 
 
 }  // namespace
 
-Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t num_partitions,
-                 AdvanceClock advance, internal::EventFd records_ready)
+Service::Service(std::shared_ptr<internal::Engine> engine, Mark mark,
+                 const KafkaServerOptions& options, AdvanceClock advance,
+                 internal::EventFd records_ready)
     : engine_(std::move(engine)),
       mark_(std::move(mark)),
-      num_partitions_(num_partitions),
+      num_partitions_(options.num_partitions),
       faults_(advance ? std::make_unique<Faults>() : nullptr),
       advance_(std::move(advance)),
-      handler_(engine_, &loop_, std::move(records_ready), num_partitions, &brokers_, faults_.get()),
+      handler_(engine_, &loop_, std::move(records_ready), options, &brokers_, faults_.get()),
       resetter_(engine_,
                 {handler_.groups(), &handler_.live_members(), handler_.drain(),
                  handler_.placeholder_topics(), &schemas_, [this] { handler_.EvictMembers(); },
@@ -102,8 +103,8 @@ absl::StatusOr<std::unique_ptr<Service>> Service::Start(std::shared_ptr<internal
   Mark mark(engine->is_served());
   std::unique_ptr<Service> service;
   EVENTLOG_RETURN_IF_ERROR(net::Loop::Make([&] {
-    service.reset(new Service(std::move(engine), std::move(mark), options.num_partitions,
-                              std::move(advance), std::move(records_ready)));
+    service.reset(new Service(std::move(engine), std::move(mark), options, std::move(advance),
+                              std::move(records_ready)));
   }));
   EVENTLOG_RETURN_IF_ERROR(service->handler_.Secure(options.security));
   if (service->faults_ != nullptr) EVENTLOG_RETURN_IF_ERROR(service->resetter_.SaveBaseline());

@@ -61,7 +61,7 @@ class Service {
   };
   using Mark = std::unique_ptr<std::atomic<bool>, Unmark>;
 
-  Service(std::shared_ptr<internal::Engine> engine, Mark mark, int32_t num_partitions,
+  Service(std::shared_ptr<internal::Engine> engine, Mark mark, const KafkaServerOptions& options,
           AdvanceClock advance, internal::EventFd records_ready);
   // Adds a broker that listens at these addresses, one for each listener.
   absl::Status Listen(const std::vector<net::Address>& addresses, net::FrameServerOptions sockets,

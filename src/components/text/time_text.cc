@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <chrono>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "fmt/format.h"
@@ -41,6 +42,22 @@ absl::StatusOr<int64_t> ParseTimeMs(std::string_view option, std::string_view te
   return absl::InvalidArgumentError(
       fmt::format("{} {}: expected a time such as 2026-11-21T16:08:00Z, or milliseconds since 1970",
                   option, text));
+}
+
+absl::Status CheckMilliseconds(std::string_view option, int64_t time) {
+  constexpr int64_t k2000 = 946'684'800;
+  constexpr int64_t k2100 = 4'102'444'800;
+  constexpr std::pair<int64_t, const char*> kUnits[] = {
+      {1, "seconds"}, {1'000'000, "microseconds"}, {1'000'000'000, "nanoseconds"}};
+  for (const auto& [per_second, unit] : kUnits) {
+    const int64_t seconds = time / per_second;
+    if (seconds < k2000 || seconds >= k2100) continue;
+    return absl::InvalidArgumentError(fmt::format(
+        "{}: {} looks like {} since 1970, but milliseconds are expected; did you mean {}?", option,
+        time, unit,
+        absl::FormatTime(absl::RFC3339_sec, absl::FromUnixSeconds(seconds), absl::UTCTimeZone())));
+  }
+  return absl::OkStatus();
 }
 
 std::string TimeText(int64_t time_ms) {

@@ -21,6 +21,11 @@ std::optional<int64_t> ParseRfc3339(std::string_view text);
 // other input, returns InvalidArgument with `option` in the message.
 absl::StatusOr<int64_t> ParseTimeMs(std::string_view option, std::string_view text);
 
+// Checks that `time` is in milliseconds. Returns InvalidArgument if it looks like a present-day
+// timestamp in seconds, microseconds or nanoseconds, which as milliseconds would be older or newer
+// than all records. A user who really means that time can write it as a date.
+absl::Status CheckMilliseconds(std::string_view option, int64_t time);
+
 // Formats a time as RFC 3339 in UTC, with millisecond precision.
 std::string TimeText(int64_t time_ms);
 

@@ -77,6 +77,11 @@ EVENTLOG_EXPORT(set_num_partitions) void SetNumPartitions(int32_t count) {
   TheModule().options.num_partitions = count;
 }
 
+// Keeps Kafka clients from creating a topic by using it. Optional, before `start`.
+EVENTLOG_EXPORT(disable_auto_create) void DisableAutoCreate() {
+  TheModule().options.auto_create_topics = false;
+}
+
 // Makes the broker reject Produce requests that would raise `used_memory` above `bytes`. The first
 // `size` bytes of the input buffer hold the error message. Optional, at any time. Default: no
 // limit.

@@ -201,7 +201,8 @@ TEST_CASE("a fixture replaces a placeholder that it defines or that has too few 
           "[kafka]") {
   TestBroker broker;
   const auto& engine = internal::HandleAccess::State(broker.log());
-  PlaceholderTopics placeholders(engine.get());
+  TopicFinder finder(engine.get());
+  PlaceholderTopics placeholders(engine.get(), &finder);
   const internal::TopicConfig two = {.partitions = 2};
   placeholders.Create({{"defined", two}, {"grown", two}, {"kept", two}});
   FixtureLoader loader(engine, 1, &placeholders);
@@ -486,6 +487,18 @@ TEST_CASE("random topics and records keep their contents when they are saved and
     }
   }
   CHECK(loaded == expected);
+}
+
+TEST_CASE("a fixture with a timestamp in seconds is loaded with a warning", "[kafka]") {
+  const TestBroker broker;
+  const auto load = [&broker](const std::string& time) {
+    return Ask(broker, "POST /records.jsonl", R"({"topic": "t", "value": "v", )" + time + "}");
+  };
+  CHECK_THAT(load(R"("timestamp": 1772600767)").value("warning", ""),
+             Catch::Contains("line 1") && Catch::Contains("looks like seconds"));
+  CHECK(load(R"("timestamp_ms": 1772600767)").empty());
+  CHECK(load(R"("timestamp": 1772600767000)").empty());
+  CHECK(broker.Records("t").at(0).timestamp == absl::FromUnixMillis(1'772'600'767));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Tests what a running application sees of a test broker's reset, and the waits and baselines that
-// tests use with it.
+// Tests what a running application sees of a test broker's reset, and baselines.
 #include <future>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,6 +8,7 @@
 
 #include "components/kafka/ask.h"
 #include "components/kafka/client.h"
+#include "components/kafka/group_application.h"
 #include "components/kafka/requests.h"
 #include "eventlog/clock.h"
 #include "eventlog/managed_topic.h"
@@ -21,89 +22,6 @@
 
 namespace eventlog::kafka {
 namespace {
-
-// A member of the group "g" that subscribes to the topic "t" with the classic protocol, and assigns
-// itself the first `partitions` partitions. Like real clients, it fetches on a second connection.
-class Application {
- public:
-  explicit Application(const TestBroker& broker, int32_t partitions = 1)
-      : coordinator_(broker.address()), leader_(broker.address()), partitions_(partitions) {
-    Join();
-  }
-
-  void Join() {
-    using std::string_literals::operator""s;
-    const std::string version_and_topic = "\0\0"s + "\0\0\0\1"s + "\0\1t"s;
-    JoinGroupRequest join;
-    join.group_id = "g";
-    join.session_timeout_ms = 60'000;
-    join.protocol_type = "consumer";
-    join.protocols = {{"range", {version_and_topic}}};
-    joined_ = coordinator_.Call<JoinGroupResponse>(join, 3);
-    REQUIRE(joined_.error_code == ErrorCode::kNone);
-    std::string assignment = version_and_topic + "\0\0\0"s + static_cast<char>(partitions_);
-    for (int32_t i = 0; i < partitions_; ++i) assignment += "\0\0\0"s + static_cast<char>(i);
-    auto sync = AsMember<SyncGroupRequest>();
-    sync.assignments = {{joined_.member_id, {assignment}}};
-    REQUIRE(coordinator_.Call<SyncGroupResponse>(sync, 1).error_code == ErrorCode::kNone);
-  }
-  Client& leader() { return leader_; }
-  ErrorCode Leave(int16_t version = 1) {
-    const LeaveGroupRequest leave = {"g", joined_.member_id, {{joined_.member_id}}};
-    const auto response = coordinator_.Call<LeaveGroupResponse>(leave, version);
-    return version < 3 ? response.error_code : response.members.at(0).error_code;
-  }
-  ErrorCode Heartbeat() {
-    return coordinator_.Call<HeartbeatResponse>(AsMember<HeartbeatRequest>(), 1).error_code;
-  }
-  int64_t CommittedOffset() {
-    OffsetFetchRequest request;
-    request.group_id = "g";
-    request.topics.emplace().push_back({"t", {}, {0}});
-    const auto response = coordinator_.Call<OffsetFetchResponse>(request, 5);
-    return response.topics.at(0).partitions.at(0).committed_offset;
-  }
-  ErrorCode Commit(int64_t offset, bool as_member = true) {
-    auto commit = as_member ? AsMember<OffsetCommitRequest>() : OffsetCommitRequest();
-    commit.group_id = "g";
-    commit.topics = {{"t", {}, {{.committed_offset = offset}}}};
-    const auto response = coordinator_.Call<OffsetCommitResponse>(commit, 8);
-    return response.topics.at(0).partitions.at(0).error_code;
-  }
-  std::string Read() { return ValuesOf(leader_.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)); }
-  ErrorCode Fetch(int32_t partition, int64_t offset) {
-    FetchRequest request = FetchFrom("t", offset, 0);
-    request.topics.at(0).partitions.at(0).index = partition;
-    return leader_.Call<FetchResponse>(request, 11).topics.at(0).partitions.at(0).error_code;
-  }
-  void ListOffsets() { leader_.Call<ListOffsetsResponse>(ListOffsetsRequest(), 5); }
-
- private:
-  template <typename Request>
-  Request AsMember() const {
-    Request request;
-    request.group_id = "g";
-    request.generation_id = joined_.generation_id;
-    request.member_id = joined_.member_id;
-    return request;
-  }
-
-  Client coordinator_;
-  Client leader_;
-  const int32_t partitions_;
-  JoinGroupResponse joined_;
-};
-
-// Returns the reason why the wait for the group "g" times out.
-std::string WhyNot(const TestBroker& broker, const std::string& what,
-                   const std::string& more = "") {
-  const std::string body = R"({"group": "g", "timeout_ms": 0)" + more + "}";
-  return Ask(broker, "POST /wait/" + what, body, 408).value("error", "");
-}
-
-void CheckMet(const TestBroker& broker, const std::string& what) {
-  Ask(broker, "POST /wait/" + what, R"({"group": "g", "timeout_ms": 0})");
-}
 
 TEST_CASE("a group that was reading before a reset starts at the beginning", "[kafka]") {
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
@@ -187,7 +105,7 @@ TEST_CASE("a reset deletes the results of records that a running consumer had fe
   Application application(*broker);
   broker->Reset();
   application.Join();
-  ErrorCode fetched = ErrorCode::kNone;
+  bool has_fetched = false;
   // A drain waits at most 4 s, so repeat the scenario if this thread has stalled for that long.
   for (bool is_in_time = false; !is_in_time;) {
     broker->Append("t", {.value = "first test"});
@@ -196,12 +114,12 @@ TEST_CASE("a reset deletes the results of records that a running consumer had fe
     std::future<void> reset = std::async(std::launch::async, [&] { broker->Reset(); });
     while (application.Heartbeat() == ErrorCode::kNone) absl::SleepFor(absl::Milliseconds(1));
     broker->Append("results", {.value = "of the first test"});
-    fetched = application.Fetch(0, 1);
+    has_fetched = application.Fetch(0, 1);
     is_in_time = Clock::System()->Monotonic() < limit;
     application.Join();
     reset.get();
   }
-  CHECK(fetched == ErrorCode::kNotLeaderOrFollower);
+  CHECK_FALSE(has_fetched);
   CHECK(broker->Records("results").empty());
   CHECK(application.Heartbeat() == ErrorCode::kNone);  // it does not have to rejoin again
   CHECK(application.CommittedOffset() == 0);
@@ -230,17 +148,44 @@ TEST_CASE("a member cannot commit its old position after a reset", "[kafka]") {
   CHECK(application.CommittedOffset() == 0);
 }
 
-TEST_CASE("until it rejoins, a member cannot fetch a partition that it had not advanced in",
-          "[kafka]") {
+TEST_CASE("until it rejoins, a member fetches nothing on any connection", "[kafka]") {
   const auto broker = *TestBroker::Start({}, {{"t", {.partitions = 2}}});
   Application application(*broker, 2);
   broker->Append("t", {.value = "old", .partition = 0});
-  if (GENERATE(true, false)) CHECK(application.Fetch(1, 0) == ErrorCode::kNone);
-  CHECK(application.Fetch(0, 1) == ErrorCode::kNone);
-  broker->Reset();
-  CHECK(application.Fetch(1, 0) == ErrorCode::kNotLeaderOrFollower);
-  application.Join();
-  CHECK(application.Fetch(1, 0) == ErrorCode::kNone);
+  auto connection = std::make_unique<Client>(broker->address());
+  if (GENERATE(true, false)) CHECK(application.Fetch(1, 0, connection.get()));
+  CHECK(application.Fetch(0, 1, connection.get()));
+  for (int resets = GENERATE(1, 2); resets > 0; --resets) broker->Reset();
+  if (GENERATE(false, true)) {
+    connection.reset();
+    connection = std::make_unique<Client>(broker->address());
+    connection->Call<ListOffsetsResponse>(ListOffsetsRequest(), 5);
+  } else {
+    CHECK_FALSE(application.Fetch(0, 0, connection.get()));  // a seek, to retry a record
+  }
+  CHECK_FALSE(application.Fetch(0, 1, connection.get()));
+  CHECK_FALSE(application.Fetch(1, 0, connection.get()));
+  application.Resume(1);
+}
+
+TEST_CASE("a member that continues to fetch while it rejoins receives nothing", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  bool has_fetched = true;
+  // This lasts at most 1 s, so repeat the scenario if this thread has stalled for that long.
+  for (bool is_in_time = false; !is_in_time;) {
+    broker->Append("t", {.value = "old"});
+    while (!application.Fetch(0, 1)) absl::SleepFor(absl::Milliseconds(1));
+    broker->Reset();
+    broker->Append("t", {.value = "new"});
+    CHECK(application.Heartbeat() == ErrorCode::kUnknownMemberId);
+    const absl::Duration limit = Clock::System()->Monotonic() + absl::Seconds(1);
+    application.Join(/*keeps_id=*/true);
+    has_fetched = application.Fetch(0, 1);
+    is_in_time = Clock::System()->Monotonic() < limit;
+  }
+  CHECK_FALSE(has_fetched);
+  CHECK(application.Read() == "new ");
 }
 
 TEST_CASE("until it rejoins, a member that was choosing its start offsets cannot fetch",
@@ -248,46 +193,70 @@ TEST_CASE("until it rejoins, a member that was choosing its start offsets cannot
   const auto broker = *TestBroker::Start({}, {{"t", {}}});
   Application application(*broker);
   if (GENERATE(false, true)) {  // it has fetched, but only before its last rebalance
-    CHECK(application.Fetch(0, 0) == ErrorCode::kNone);
+    CHECK(application.Fetch(0, 0));
     application.Leave();
     application.Join();
   }
   broker->Reset();
-  application.ListOffsets();
-  CHECK(application.Fetch(0, 0) == ErrorCode::kNotLeaderOrFollower);
-  application.Join();
-  CHECK(application.Fetch(0, 0) == ErrorCode::kNone);
+  Client connection(broker->address());
+  CHECK_FALSE(application.Fetch(0, 0, &connection));
+  application.Resume(0);
 }
 
 TEST_CASE("a new consumer can fetch although a stale member has the same client ID", "[kafka]") {
-  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  const auto broker = *TestBroker::Start({}, {{"t", {}}, {"other", {}}});
   Application stale(*broker);
   const bool has_fetched = GENERATE(true, false);
-  if (has_fetched) CHECK(stale.Fetch(0, 0) == ErrorCode::kNone);
+  if (has_fetched) CHECK(stale.Fetch(0, 0));
   broker->Reset();
-  broker->Append("t", {.value = "v"});
-  std::optional<Application> member;
-  if (!has_fetched) member.emplace(*broker);
+  const std::string topic = has_fetched ? "t" : "other";
+  broker->Append(topic, {.value = "v"});
   Client reader(broker->address());
-  reader.Call<ListOffsetsResponse>(ListOffsetsRequest(), 5);
-  CHECK_FALSE(ValuesOf(reader.Call<FetchResponse>(FetchFrom("t", 0, 0), 11)).empty());
+  CHECK(ValuesOf(reader.Call<FetchResponse>(FetchFrom(topic, 0, 0), 11)) == "v ");
 }
 
-TEST_CASE("with several brokers, a member that has not rejoined fetches no records and no error",
-          "[kafka]") {
-  const auto cluster = *TestBroker::Start({}, {{"t", {}}}, 2);
+TEST_CASE("a reset does not close the connection of a member that has not rejoined", "[kafka]") {
+  const auto cluster = *TestBroker::Start({}, {{"t", {}}}, GENERATE(1, 2));
   Application application(*cluster);
   cluster->Reset();
-  cluster->Append("t", {.value = "v"});
-  CHECK(application.Fetch(0, 0) == ErrorCode::kNone);
-  CHECK(application.Read().empty());
-  application.leader().Send(FetchFrom("t", 0, 0), 11);
-  while (cluster->Requests("Fetch").size() < 3) absl::SleepFor(absl::Milliseconds(1));
-  cluster->Reset();  // must not close the connection
+  application.leader().Send(FetchFrom("t", 0, 100), 11);
+  while (cluster->Requests("Fetch").empty()) absl::SleepFor(absl::Milliseconds(1));
+  cluster->Reset();
   CHECK(application.leader().TryReceive<FetchResponse>(api::kFetch, 11).has_value());
-  cluster->Append("t", {.value = "v"});
-  application.Join();
-  CHECK_FALSE(application.Read().empty());
+}
+
+TEST_CASE("a topic keeps its id across resets, unless a test deletes it", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"declared", {}}});
+  broker->CreateTopic("t");
+  broker->CreateTopic("unread");
+  const Application application(*broker);
+  Client client(broker->address());
+  const auto id_of = [&client](const std::string& topic) {
+    MetadataRequest request;
+    request.topics = {{{}, topic}};
+    return client.Call<MetadataResponse>(request, 12).topics.at(0).topic_id;
+  };
+  const std::string topic = GENERATE("declared", "t", "unread");
+  const Uuid id = id_of(topic);
+  Ask(*broker, "POST /reset");
+  CHECK(id_of(topic) == id);
+  if (topic == "t") broker->CreateTopic(topic, {.partitions = 2});  // replaces the placeholder
+  MetadataRequest by_id;
+  by_id.topics = {{id, std::nullopt}};
+  CHECK(client.Call<MetadataResponse>(by_id, 12).topics.at(0).name == topic);
+  REQUIRE(broker->log().DeleteTopic(topic).ok());
+  CHECK_FALSE(id_of(topic) == id);
+}
+
+TEST_CASE("without auto-creation, a client cannot create a topic by using it", "[kafka]") {
+  const auto broker = *TestBroker::Start({.auto_create_topics = false});
+  Client client(broker->address());
+  MetadataRequest request;
+  request.topics.emplace().push_back({.name = "ordres"});
+  CHECK(client.Call<MetadataResponse>(request, GENERATE(as<int16_t>(), 1, 12))
+            .topics.at(0)
+            .error_code == ErrorCode::kUnknownTopicOrPartition);
+  CHECK(broker->log().ListTopics()->empty());
 }
 
 TEST_CASE("a producer can use the topic names and ids that it cached before a reset", "[kafka]") {
@@ -393,72 +362,6 @@ TEST_CASE("a test can create a topic that a reset has kept, unless it has record
   broker.Append("t", {.value = "kept"});
   CHECK(create_as_client() == ErrorCode::kTopicAlreadyExists);
   CHECK(broker.Records("t").size() == 1);
-}
-
-TEST_CASE("the wait for an assignment ends when each partition has a start offset", "[kafka]") {
-  TestBroker broker;
-  CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("it has no members"));
-  Application application(broker, 2);
-  CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("topic t does not exist"));
-  broker.CreateTopic("t", {.partitions = 2});
-  CHECK(application.Commit(0) == ErrorCode::kNone);
-  CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("has not fetched partition 1 of t"));
-  CHECK(application.Fetch(1, 0) == ErrorCode::kNone);
-  CheckMet(broker, "assignment");
-  CHECK_THAT(WhyNot(broker, "assignment", R"(, "members": 2)"), Catch::Contains("1 of 2 members"));
-
-  application.Leave();
-  application.Join();  // the client chooses its start offset again
-  CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("has not fetched partition 1 of t"));
-  REQUIRE(broker.log().AlterTopic("t", {.partitions = 3}).ok());
-  CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("partition 2 of t is not assigned"));
-}
-
-TEST_CASE("the wait for commits ends when the group has committed every record", "[kafka]") {
-  const auto broker = *TestBroker::Start({}, {{"t", {.partitions = 2}}});
-  CHECK_THAT(WhyNot(*broker, "commits"), Catch::Contains("it has no members"));
-  Application application(*broker);
-  CheckMet(*broker, "commits");
-  for (int i = 0; i < 2; ++i) broker->Append("t", {.value = "v", .partition = 0});
-  CHECK(application.Commit(1) == ErrorCode::kNone);
-  CHECK(WhyNot(*broker, "commits") ==
-        "group g has not committed all records after 0 ms: it is behind in 1 partition\n"
-        "  partition 0 of t: end offset 2, committed offset 1");
-  CHECK(application.Commit(2) == ErrorCode::kNone);
-  CheckMet(*broker, "commits");
-
-  broker->Reset();  // the group has no members until the application rejoins
-  broker->Append("t", {.value = "v", .partition = 1});
-  CHECK_THAT(WhyNot(*broker, "commits"), Catch::Contains("of t: end offset 1, no commit"));
-}
-
-TEST_CASE("the waits cover a missing topic that librdkafka omits when it joins", "[kafka]") {
-  const auto broker = *TestBroker::Start({}, {{"t", {}}, {"other", {}}});
-  const std::string software = GENERATE("librdkafka", "confluent-kafka-go", "apache-kafka-java");
-  const std::string found = GENERATE("t", "other");
-  Client client(broker->address());
-  client.Call<ApiVersionsResponse>(ApiVersionsRequest{software, "2.0"}, 3);
-  MetadataRequest lookup;
-  lookup.topics = {{{}, found}, {{}, "missing"}};
-  lookup.allow_auto_topic_creation = false;
-  client.Call<MetadataResponse>(lookup, 12);
-  Application application(*broker);
-  CHECK(application.Commit(0) == ErrorCode::kNone);
-  if (software == "apache-kafka-java" || found != "t") return CheckMet(*broker, "assignment");
-  CHECK_THAT(WhyNot(*broker, "assignment"), Catch::Contains("topic missing does not exist"));
-  broker->Append("missing", {.value = "v"});
-  CHECK_THAT(WhyNot(*broker, "assignment"), Catch::Contains("0 of missing is not assigned"));
-  CHECK_THAT(WhyNot(*broker, "commits"), Catch::Contains("of missing: end offset 1, no commit"));
-}
-
-TEST_CASE("a wait for a group rejects invalid fields", "[kafka]") {
-  const TestBroker broker;
-  for (const char* const wrong :
-       {"", "[]", "{}", R"({"group": 1})", R"({"group": "g", "members": 0})",
-        R"({"group": "g", "timeout_ms": -1})", R"({"group": "g", "topic": "t"})"}) {
-    Ask(broker, "POST /wait/assignment", wrong, 400);
-    Ask(broker, "POST /wait/commits", wrong, 400);
-  }
 }
 
 TEST_CASE("an event store cannot be saved in a baseline or a fixture", "[kafka]") {

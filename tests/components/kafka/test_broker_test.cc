@@ -193,32 +193,6 @@ TEST_CASE("advancing the clock expires only members that have stopped sending he
   CHECK(old.Call<HeartbeatResponse>(joined, 1).error_code == ErrorCode::kNone);
 }
 
-TEST_CASE("after Reset, a group member cannot fetch until it has rejoined", "[kafka]") {
-  const auto broker = *TestBroker::Start({}, {{"t", {}}});
-  Client member(broker->address());  // heartbeats and fetches use separate connections
-  Client fetches(broker->address());
-  const HeartbeatRequest joined = JoinClassic(&member, "g");
-  const int64_t offset = GENERATE(0, 1);
-  const auto fetch = [](Client* client, int64_t from) {
-    const auto answer = client->Call<FetchResponse>(FetchFrom("t", from, 0), 11);
-    return answer.topics.at(0).partitions.at(0).error_code;
-  };
-  if (offset > 0) CHECK(Produce(&member, "t", BatchOf({"old"})).error_code == ErrorCode::kNone);
-  CHECK(fetch(&fetches, offset) == ErrorCode::kNone);
-  broker->Reset();
-  CHECK(Produce(&member, "t", BatchOf({"a"})).error_code == ErrorCode::kNone);
-  CHECK(fetch(&fetches, offset) == ErrorCode::kNotLeaderOrFollower);
-  Client next(broker->address());  // a client of the next test
-  ListOffsetsRequest begin;
-  begin.topics = {{"t", {ListOffsetsRequest::Partition()}}};
-  if (offset == 0) CHECK(next.Call<ListOffsetsResponse>(begin, 1).topics.size() == 1);
-  CHECK(fetch(&next, 0) == ErrorCode::kNone);
-  CHECK(member.Call<HeartbeatResponse>(joined, 1).error_code == ErrorCode::kUnknownMemberId);
-  CHECK(fetch(&fetches, offset) == ErrorCode::kNotLeaderOrFollower);
-  JoinClassic(&member, "g");
-  CHECK(fetch(&fetches, offset) == ErrorCode::kNone);
-}
-
 TEST_CASE("the control API requires authentication if the test broker has users", "[kafka]") {
   const auto broker = *TestBroker::Start({.security = {.passwords = {{"alice", "secret"}}}});
   const auto reset = [&broker](const std::string& header) {

@@ -60,7 +60,7 @@ FUZZ_TARGET(kafka_session) {
   brokers.Add(0, 9093);
   kafka::Faults faults;
   kafka::RequestHandler handler(internal::HandleAccess::State(log), &loop,
-                                *internal::EventFd::Create(), 1, &brokers, &faults);
+                                *internal::EventFd::Create(), {}, &brokers, &faults);
   bool has_answers = false;
   while (!input.empty()) {
     const kafka::Api& api = kafka::kApis[Take<uint8_t>(&input) % std::size(kafka::kApis)];

@@ -15,7 +15,8 @@ namespace {
 absl::StatusOr<std::string> LoadAndSave(std::string file) {
   Log log = *Log::Open({.memory = true, .background_thread = false});
   const auto& engine = internal::HandleAccess::State(log);
-  kafka::PlaceholderTopics placeholders(engine.get());
+  kafka::TopicFinder topics(engine.get());
+  kafka::PlaceholderTopics placeholders(engine.get(), &topics);
   kafka::SchemaRegistry registry;
   kafka::FixtureLoader loader(engine, 1, &placeholders);
   EVENTLOG_RETURN_IF_ERROR(loader.Prepare(std::move(file)));

@@ -293,6 +293,17 @@ class EventlogJunitTest {
     assertRejected("partition", () -> broker.append(new ProducerRecord<>("orders", 3, "", "")));
   }
 
+  @Test
+  void autoCreationCanBeTurnedOff() {
+    var broker = new Broker().withoutAutoCreateTopics();
+    var config = Map.<String, Object>of("bootstrap.servers", broker.address(), "max.block.ms", 1000);
+    var text = new StringSerializer();
+    try (var producer = new KafkaProducer<>(config, text, text)) {
+      assertThrows(Exception.class, () -> producer.send(new ProducerRecord<>("ordres", "v")).get());
+    }
+    broker.createTopic("ordres", 1); // fails if the topic exists
+  }
+
   /** Kills the broker process that has this topic among its options. */
   private static void killBroker(String topic) {
     var process =

@@ -8,6 +8,7 @@ const { dirname } = require('node:path');
 const { setTimeout } = require('node:timers/promises');
 const { expect, jest: mocks, test } = require('@jest/globals');
 const { Broker, startBroker } = require('@eventlog/broker');
+const { Kafka, logLevel } = require('kafkajs');
 
 const broker = new Broker();
 
@@ -53,6 +54,18 @@ test('a call after close names the address', async () => {
   const closed = await startBroker();
   closed.close();
   await expect(closed.waitFor('orders')).rejects.toThrow(`no response from the broker at ${closed.address}`);
+});
+
+test('with autoCreateTopics: false, a misspelled topic is an error', async () => {
+  const strict = await startBroker({ autoCreateTopics: false });
+  const producer = new Kafka({ brokers: [strict.address], retry: { retries: 0 }, logLevel: logLevel.NOTHING }).producer();
+  try {
+    await producer.connect();
+    await expect(producer.send({ topic: 'ordres', messages: [{ value: 'v' }] })).rejects.toThrow(/does not host/);
+  } finally {
+    await producer.disconnect();
+    strict.close();
+  }
 });
 
 test.each([0, 1.5, 2 ** 32 + 1])('numPartitions %p is rejected', async (numPartitions) => {

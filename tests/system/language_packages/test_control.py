@@ -69,6 +69,13 @@ def test_num_partitions_is_the_default_for_new_topics() -> None:
     assert {name: len(topic.partitions) for name, topic in topics.items()} == {"appended": 3, "created": 3, "single": 1}
 
 
+@pytest.mark.parametrize("enabled", [True, False])
+def test_auto_creation_can_be_turned_off(enabled: bool) -> None:
+    with start_broker(auto_create_topics=enabled) as broker:
+        metadata = Producer({"bootstrap.servers": broker.address}).list_topics("ordres", timeout=60)
+    assert (metadata.topics["ordres"].error is None) == enabled
+
+
 @pytest.mark.parametrize("count", [0, 2**32 + 1])
 def test_invalid_num_partitions_is_rejected(count: int) -> None:
     with pytest.raises(RuntimeError, match="partitions"), start_broker(num_partitions=count):

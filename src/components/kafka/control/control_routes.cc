@@ -151,7 +151,7 @@ std::optional<WaitCondition> TakeAssignment(Json* fields, const TestControl& con
   const bool good =
       Take(fields, "group", &group, &wrong) && Take(fields, "members", &members, &wrong);
   if (!good || group.empty() || members < 1) return std::nullopt;
-  return GroupConditions(control.engine, control.groups, control.live_members, control.resetter)
+  return GroupConditions(control.engine, control.groups, control.live_members)
       .Assigned(group, members);
 }
 
@@ -159,8 +159,7 @@ std::optional<WaitCondition> TakeCommits(Json* fields, const TestControl& contro
   std::string group;
   std::string wrong;
   if (!Take(fields, "group", &group, &wrong) || group.empty()) return std::nullopt;
-  return GroupConditions(control.engine, control.groups, control.live_members, control.resetter)
-      .Committed(group);
+  return GroupConditions(control.engine, control.groups, control.live_members).Committed(group);
 }
 
 // Returns the routes that wait for a condition. A reset waits for running consumers.

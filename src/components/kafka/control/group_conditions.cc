@@ -25,6 +25,33 @@ std::string DescribeEmptyGroup(const std::string& group, const LiveMembers& live
   return why;
 }
 
+// Returns whether the partition has a record from `offset` on that belongs to no transaction or to
+// a committed one. It may follow an open transaction, which consumers then have to wait for.
+absl::StatusOr<bool> HasCommittedRecord(internal::Partition* partition, int64_t offset) {
+  constexpr int64_t kReadBytes = 64 << 10;
+  const int64_t end = partition->high_watermark();
+  const internal::PartitionTransactions transactions = partition->transactions().state();
+  const auto is_committed = [&transactions](const internal::BatchHeader& batch) {
+    if ((batch.attributes & internal::kControlBatch) != 0 || batch.record_count == 0) return false;
+    if ((batch.attributes & internal::kTransactional) == 0) return true;
+    return !transactions.IsAborted(batch) &&
+           std::none_of(transactions.open.begin(), transactions.open.end(), [&](const auto& open) {
+             return open.producer_id == batch.writer.producer_id &&
+                    open.first_offset <= batch.base_offset;
+           });
+  };
+  internal::FetchCursor cursor;
+  for (std::vector<internal::StoredBatch> batches; offset < end; batches.clear()) {
+    EVENTLOG_RETURN_IF_ERROR(partition->Read(offset, kReadBytes, &cursor, &batches));
+    if (batches.empty()) break;
+    for (const internal::StoredBatch& batch : batches) {
+      if (is_committed(batch.header)) return true;
+    }
+    offset = batches.back().header.next_offset();
+  }
+  return false;
+}
+
 }  // namespace
 
 WaitCondition GroupConditions::Assigned(const std::string& group, int32_t members) const {
@@ -51,18 +78,19 @@ WaitCondition GroupConditions::Committed(const std::string& group) const {
 }
 
 std::string GroupConditions::WhyNotAssigned(const std::string& group, int32_t members) const {
-  const GroupStatus status = StatusOfGroup(engine_.get(), groups_, *live_members_, group);
+  const GroupStatus status = StatusOfGroup(engine_.get(), groups_, group);
   if (status.members.empty()) return DescribeEmptyGroup(group, *live_members_);
   if (std::ssize(status.members) < members) {
     return fmt::format("it has {} of {} members", status.members.size(), members);
   }
   if (!status.is_stable) return "it is rebalancing";
-  if (status.topics.empty()) return "its members subscribe to no existing topic";
+  const std::set<std::string> topics = RunningTopicsOf(group);
+  if (topics.empty()) return "its members subscribe to no existing topic";
   std::set<TopicPartition> assigned;
   for (const GroupStatus::Member& member : status.members) {
     assigned.insert(member.partitions.begin(), member.partitions.end());
   }
-  for (const std::string& topic : status.topics) {
+  for (const std::string& topic : topics) {
     const absl::StatusOr<int32_t> partitions = CountPartitions(engine_.get(), topic);
     if (!partitions.ok()) return fmt::format("topic {} does not exist", topic);
     for (int32_t partition = 0; partition < *partitions; ++partition) {
@@ -101,7 +129,7 @@ int32_t GroupConditions::CountAssigned(const ClientIdentity& client,
                                        const TopicPartition& partition) const {
   int32_t count = 0;
   for (const std::string& group : live_members_->RunningGroups()) {
-    const GroupStatus status = StatusOfGroup(engine_.get(), groups_, *live_members_, group);
+    const GroupStatus status = StatusOfGroup(engine_.get(), groups_, group);
     for (const GroupStatus::Member& member : status.members) {
       const bool reads = std::find(member.partitions.begin(), member.partitions.end(), partition) !=
                          member.partitions.end();
@@ -114,12 +142,32 @@ int32_t GroupConditions::CountAssigned(const ClientIdentity& client,
 absl::StatusOr<std::string> GroupConditions::WhyNotCommitted(const std::string& group) const {
   const internal::Call call(engine_.get());
   EVENTLOG_RETURN_IF_ERROR(call.status());
-  std::set<std::string> topics = resetter_->TopicsOf(group);
-  if (topics.empty()) {
+  GroupStatus status = StatusOfGroup(engine_.get(), groups_, group);
+  std::set<std::string> topics = live_members_->TopicsOf(group);
+  topics.merge(status.topics);
+  if (status.members.empty()) {  // only then can other consumers commit
+    topics.merge(live_members_->subscriptions().SelfAssignedTopicsOf(group));
     for (const auto& committed : engine_->groups()->Committed(group))
       topics.insert(committed.topic);
   }
   if (topics.empty()) return DescribeEmptyGroup(group, *live_members_);
+  return WhyBehind(group, topics);
+}
+
+std::set<std::string> GroupConditions::RunningTopicsOf(const std::string& group) const {
+  std::set<std::string> topics = live_members_->RunningTopicsOf(group);
+  topics.merge(StatusOfGroup(engine_.get(), groups_, group).topics);
+  return topics;
+}
+
+absl::StatusOr<bool> GroupConditions::HasCommitted(const std::string& group,
+                                                   const std::set<std::string>& topics) const {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string why, WhyBehind(group, topics));
+  return why.empty();
+}
+
+absl::StatusOr<std::string> GroupConditions::WhyBehind(const std::string& group,
+                                                       const std::set<std::string>& topics) const {
   const bool is_share_group = !engine_->shares()->CheckHasOffsets(group).ok();
   std::string lines;
   int32_t behind = 0;
@@ -130,9 +178,14 @@ absl::StatusOr<std::string> GroupConditions::WhyNotCommitted(const std::string& 
       if (is_done || ++behind > kShownPartitions) continue;
       lines += fmt::format("\n  partition {} of {}: end offset {}", i, name,
                            (*topic)->partition(i)->high_watermark());
-      if (is_share_group) continue;
-      const auto committed = engine_->offsets()->Committed({group, name, i});
-      lines += committed ? fmt::format(", committed offset {}", committed->offset) : ", no commit";
+      if (!is_share_group) {
+        const auto committed = engine_->offsets()->Committed({group, name, i});
+        lines +=
+            committed ? fmt::format(", committed offset {}", committed->offset) : ", no commit";
+      }
+      if (live_members_->TopicsOf(group).contains(name) && !RunningTopicsOf(group).contains(name)) {
+        lines += "; its consumer has stopped";
+      }
     }
   }
   if (behind == 0) return "";
@@ -149,15 +202,12 @@ absl::StatusOr<bool> GroupConditions::HasFinished(const std::string& group, bool
     return engine_->shares()->CountUnfinished({group, topic.id(), partition}, start, end) == 0;
   }
   const auto committed = engine_->offsets()->Committed({group, *topic.name(), partition});
-  if (committed && committed->offset >= end) return true;
-  // The remaining offsets may belong to transaction markers and aborted records.
-  EVENTLOG_ASSIGN_OR_RETURN(CommittedRecords remaining,
-                            CommittedRecords::Open(engine_, *topic.name(),
-                                                   {.partition = partition,
-                                                    .offset = committed ? committed->offset : 0}));
-  ConsumerRecords records;
-  EVENTLOG_RETURN_IF_ERROR(remaining.Next(&records));
-  return records.empty();
+  // A commit beyond the end refers to the records before a reset.
+  const int64_t next = committed && committed->offset <= end ? committed->offset : start;
+  EVENTLOG_ASSIGN_OR_RETURN(
+      const bool has_more,
+      HasCommittedRecord(topic.partition(partition).get(), std::max(next, start)));
+  return !has_more;
 }
 
 }  // namespace eventlog::inline v1::kafka

@@ -3,13 +3,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
 #include "kafka/control/group_status.h"
-#include "kafka/control/resetter.h"
 #include "kafka/control/waits.h"
 #include "kafka/groups/groups.h"
 #include "kafka/groups/live_members.h"
@@ -21,11 +21,8 @@ class GroupConditions {
  public:
   // The objects behind the pointers must outlive the conditions.
   GroupConditions(std::shared_ptr<internal::Engine> engine, Groups* groups,
-                  const LiveMembers* live_members, const Resetter* resetter)
-      : engine_(std::move(engine)),
-        groups_(groups),
-        live_members_(live_members),
-        resetter_(resetter) {}
+                  const LiveMembers* live_members)
+      : engine_(std::move(engine)), groups_(groups), live_members_(live_members) {}
 
   // The group has at least `members` members, they are assigned all partitions of their topics, and
   // their starting offsets are determined. The group therefore reads every record appended later.
@@ -33,10 +30,17 @@ class GroupConditions {
   // The group has committed every record of the topics that it reads.
   WaitCondition Committed(const std::string& group) const;
 
+  // Returns the topics of the group's members, including those that have yet to rejoin.
+  std::set<std::string> RunningTopicsOf(const std::string& group) const;
+  absl::StatusOr<bool> HasCommitted(const std::string& group,
+                                    const std::set<std::string>& topics) const;
+
  private:
   // These return why the condition is not met, or an empty string if it is.
   std::string WhyNotAssigned(const std::string& group, int32_t members) const;
   absl::StatusOr<std::string> WhyNotCommitted(const std::string& group) const;
+  absl::StatusOr<std::string> WhyBehind(const std::string& group,
+                                        const std::set<std::string>& topics) const;
 
   bool HasStartOffset(const std::string& group, const GroupStatus& status,
                       const GroupStatus::Member& member, const TopicPartition& partition) const;
@@ -49,7 +53,6 @@ class GroupConditions {
   std::shared_ptr<internal::Engine> engine_;
   Groups* groups_;
   const LiveMembers* live_members_;
-  const Resetter* resetter_;
 };
 
 }  // namespace eventlog::inline v1::kafka

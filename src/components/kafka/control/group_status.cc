@@ -28,8 +28,7 @@ void AddDescribed(const Described& group, GroupStatus* status) {
 
 }  // namespace
 
-GroupStatus StatusOfGroup(internal::Engine* engine, Groups* groups, const LiveMembers& live_members,
-                          const std::string& name) {
+GroupStatus StatusOfGroup(internal::Engine* engine, Groups* groups, const std::string& name) {
   GroupStatus status;
   AddDescribed(groups->DescribeShared({{name}}).groups.front(), &status);
   status.is_share_group = !engine->shares()->CheckHasOffsets(name).ok();
@@ -37,10 +36,6 @@ GroupStatus StatusOfGroup(internal::Engine* engine, Groups* groups, const LiveMe
   const auto classic = groups->Describe({{name}}, /*version=*/0).groups.front();
   const auto joined = groups->SubscriptionsOf(name).value_or(std::set<std::string>());
   status.topics.insert(joined.begin(), joined.end());
-  for (const auto& described : classic.members) {
-    status.topics.merge(
-        live_members.omitted_topics().Of({described.client_id, described.client_host}, joined));
-  }
   for (GroupDescription::Member& reader : engine->memberships()->ClassicMembers(name)) {
     status.is_stable = classic.group_state == "Stable";
     for (const auto& described : classic.members) {

@@ -9,7 +9,6 @@
 #include "engine/engine.h"
 #include "eventlog/record.h"
 #include "kafka/groups/groups.h"
-#include "kafka/groups/live_members.h"
 #include "kafka/request/exchange.h"
 
 namespace eventlog::inline v1::kafka {
@@ -27,7 +26,6 @@ struct GroupStatus {
 };
 
 // Returns a status without members if there is no such group. Call it on the event loop thread.
-GroupStatus StatusOfGroup(internal::Engine* engine, Groups* groups, const LiveMembers& live_members,
-                          const std::string& name);
+GroupStatus StatusOfGroup(internal::Engine* engine, Groups* groups, const std::string& name);
 
 }  // namespace eventlog::inline v1::kafka

@@ -1,9 +1,10 @@
 #include "kafka/control/resetter.h"
 
+#include <map>
+
 #include "engine/call.h"
 #include "eventlog/status_macros.h"
 #include "kafka/control/group_conditions.h"
-#include "kafka/control/group_status.h"
 
 namespace eventlog::inline v1::kafka {
 
@@ -20,17 +21,17 @@ absl::Status Resetter::DropBaseline() {
 }
 
 absl::Status Resetter::BeginReset() {
-  const GroupConditions conditions(engine_, parts_.groups, parts_.live_members, this);
-  std::map<std::string, std::set<std::string>> topics_by_group;
+  const GroupConditions conditions(engine_, parts_.groups, parts_.live_members);
+  subscribed_.clear();
   std::vector<Drain::Consumer> busy;
   for (const std::string& group : parts_.live_members->RunningGroups()) {
-    topics_by_group[group] = TopicsOf(group);
+    const std::set<std::string> topics = conditions.RunningTopicsOf(group);
+    subscribed_.insert(topics.begin(), topics.end());
     // A group that began after the last reset usually belongs to a test that did not close it.
     if (!parts_.live_members->IsResumed(group)) continue;
-    EVENTLOG_ASSIGN_OR_RETURN(const bool has_finished, conditions.Committed(group).is_met());
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_finished, conditions.HasCommitted(group, topics));
     if (!has_finished) parts_.live_members->AddConsumers(group, &busy);
   }
-  topics_before_ = std::move(topics_by_group);
   if (busy.empty()) return absl::OkStatus();
   parts_.drain->Begin(std::move(busy));
   parts_.evict();
@@ -43,11 +44,9 @@ absl::StatusOr<bool> Resetter::TryReset(bool keeps_subscribed) {
   if (!parts_.drain->is_active()) EVENTLOG_RETURN_IF_ERROR(BeginReset());
   if (parts_.drain->is_active() && !parts_.drain->IsComplete()) return false;
   std::map<std::string, internal::TopicConfig> subscribed;
-  for (const auto& [group, names] : topics_before_) {
-    for (const std::string& name : names) {
-      const auto topic = engine_->topics().Find(name);
-      if (topic.ok() && keeps_subscribed) subscribed[name] = (*topic)->config();
-    }
+  for (const std::string& name : subscribed_) {
+    const auto topic = engine_->topics().Find(name);
+    if (topic.ok() && keeps_subscribed) subscribed[name] = (*topic)->config();
   }
   parts_.clear();
   const absl::Status restored = baselines_.back().Restore(engine_, parts_.schemas);
@@ -55,13 +54,6 @@ absl::StatusOr<bool> Resetter::TryReset(bool keeps_subscribed) {
   parts_.resume();
   EVENTLOG_RETURN_IF_ERROR(restored);
   return true;
-}
-
-std::set<std::string> Resetter::TopicsOf(const std::string& group) const {
-  GroupStatus status = StatusOfGroup(engine_.get(), parts_.groups, *parts_.live_members, group);
-  const auto before = topics_before_.find(group);
-  if (status.topics.empty() && before != topics_before_.end()) return before->second;
-  return std::move(status.topics);
 }
 
 }  // namespace eventlog::inline v1::kafka

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -51,9 +50,6 @@ class Resetter {
   // groups as placeholders. Returns false while consumers are draining; call it again until it
   // returns true.
   absl::StatusOr<bool> TryReset(bool keeps_subscribed);
-  // Returns the topics that a group reads: those of its members or, if it has none, those that it
-  // was reading before the last reset.
-  std::set<std::string> TopicsOf(const std::string& group) const;
 
  private:
   // Records the topics of the running groups, and begins a drain if one of them needs it.
@@ -61,8 +57,8 @@ class Resetter {
 
   const std::shared_ptr<internal::Engine> engine_;
   const Parts parts_;
-  std::vector<Baseline> baselines_;                             // oldest first
-  std::map<std::string, std::set<std::string>> topics_before_;  // by group
+  std::vector<Baseline> baselines_;   // oldest first
+  std::set<std::string> subscribed_;  // by running groups, when the reset began
 };
 
 }  // namespace eventlog::inline v1::kafka

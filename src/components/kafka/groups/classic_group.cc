@@ -19,13 +19,6 @@ SyncGroupResponse SyncError(ErrorCode code) {
   return response;
 }
 
-template <typename Message>
-bool DecodeConsumerProtocol(std::string_view bytes, Message* message) {
-  Decoder decoder(bytes, /*version=*/0, /*flexible=*/false);
-  message->Fields(decoder);
-  return decoder.ok();
-}
-
 }  // namespace
 
 bool ClassicGroup::SameProtocols(const Member& member, const JoinGroupRequest& request) {

@@ -310,7 +310,7 @@ bool ConsumerGroups::Follow(const ConsumerGroupHeartbeatRequest& request, absl::
 ConsumerGroups::Response::Assignment ConsumerGroups::AssignmentOf(const Member& member) {
   return {ByTopic<Response::Topic>(member.assigned, [this](const std::string& name) {
     const TopicFinder::Found found = topics_->ByName(name);
-    return Response::Topic{found.topic == nullptr ? Uuid() : IdOf(*found.topic), {}};
+    return Response::Topic{found.topic == nullptr ? Uuid() : topics_->IdOf(*found.topic), {}};
   })};
 }
 
@@ -413,7 +413,7 @@ ConsumerGroupDescribeResponse::Assignment ConsumerGroups::Described(
   return {ByTopic<ConsumerGroupDescribeResponse::Topic>(
       partitions, [this](const std::string& topic) -> ConsumerGroupDescribeResponse::Topic {
         const TopicFinder::Found found = topics_->ByName(topic);
-        return {found.topic == nullptr ? Uuid() : IdOf(*found.topic), topic, {}};
+        return {found.topic == nullptr ? Uuid() : topics_->IdOf(*found.topic), topic, {}};
       })};
 }
 

@@ -1,5 +1,7 @@
 #include "kafka/groups/fetch_positions.h"
 
+#include <algorithm>
+
 #include "kafka/protocol/data_messages.h"
 
 namespace eventlog::inline v1::kafka {
@@ -21,32 +23,64 @@ std::map<TopicPartition, int64_t> FetchPositions::OffsetsOf(const Exchange& fetc
 void FetchPositions::Note(const Exchange& fetch, absl::Duration now) {
   Reader& reader = readers_[fetch.peer().connection];
   reader.client = fetch.client();
+  reader.broker = brokers_->ReachedBy(fetch.peer());
   for (const auto& [partition, offset] : OffsetsOf(fetch)) {
     reader.positions[partition] = {offset, now};
   }
 }
 
-std::set<TopicPartition> FetchPositions::PastStart(const ClientIdentity& client) const {
-  std::set<TopicPartition> past_start;
-  std::set<TopicPartition> at_start;
-  for (const auto& [connection, reader] : readers_) {
-    if (reader.client != client) continue;
-    for (const auto& [partition, position] : reader.positions) {
-      (position.offset > 0 ? past_start : at_start).insert(partition);
-    }
-  }
-  for (const TopicPartition& partition : at_start) past_start.erase(partition);
-  return past_start;
+void FetchPositions::Disconnect(uint64_t connection) {
+  const auto reader = readers_.find(connection);
+  if (reader == readers_.end()) return;
+  // An old position still describes the consumer if that reconnects.
+  reader->second.is_connected = false;
+  std::erase_if(reader->second.positions, [](const auto& each) { return !each.second.is_old; });
+  if (reader->second.positions.empty()) readers_.erase(reader);
 }
 
-bool FetchPositions::HasFetched(const ClientIdentity& client, absl::Duration since) const {
-  for (const auto& [connection, reader] : readers_) {
-    if (reader.client != client) continue;
-    for (const auto& [partition, position] : reader.positions) {
-      if (position.fetched_at >= since) return true;
-    }
+void FetchPositions::Reset() {
+  std::erase_if(readers_, [](const auto& each) { return !each.second.is_connected; });
+  for (auto& [connection, reader] : readers_) {
+    for (auto& [partition, position] : reader.positions) position.is_old = true;
   }
-  return false;
+}
+
+bool FetchPositions::MayBeStale(const Exchange& fetch,
+                                const std::map<std::string, StaleMembers>& stale) const {
+  Evidence strongest = Evidence::kNone;
+  for (const auto& [partition, offset] : OffsetsOf(fetch)) {
+    const auto members = stale.find(partition.topic);
+    if (members == stale.end()) continue;
+    strongest = std::max(strongest, Examine(fetch, partition, offset, members->second));
+  }
+  return strongest == Evidence::kMayContinue;
+}
+
+FetchPositions::Evidence FetchPositions::Examine(const Exchange& fetch,
+                                                 const TopicPartition& partition, int64_t offset,
+                                                 const StaleMembers& stale) const {
+  std::size_t known = 0;     // old positions on the client's other connections
+  std::size_t advanced = 0;  // those that are past offset 0
+  std::size_t in_use = 0;    // those whose consumer has no reason to use another connection
+  for (const auto& [connection, reader] : readers_) {
+    const auto found = reader.positions.find(partition);
+    if (reader.client != fetch.client() || found == reader.positions.end()) continue;
+    const Position& position = found->second;
+    if (connection == fetch.peer().connection) {
+      if (!position.is_old) return Evidence::kNone;
+      // A stale member may seek too, to retry a record.
+      const bool has_restarted = offset == 0 && position.offset > 0 && stale.has_current_member;
+      return has_restarted ? Evidence::kHasRestarted : Evidence::kMayContinue;
+    }
+    if (!position.is_old || position.fetched_at < stale.rebalanced_at) continue;
+    ++known;
+    if (position.offset > 0) ++advanced;
+    if (reader.is_connected && reader.broker == brokers_->ReachedBy(fetch.peer())) ++in_use;
+  }
+  if (partition.partition >= stale.partitions || in_use >= stale.groups.size())
+    return Evidence::kNone;
+  if (known == 0) return stale.has_current_member ? Evidence::kNone : Evidence::kMayContinue;
+  return offset == 0 && advanced == known ? Evidence::kHasRestarted : Evidence::kMayContinue;
 }
 
 int32_t FetchPositions::CountReaders(const ClientIdentity& client, const TopicPartition& partition,
@@ -55,7 +89,7 @@ int32_t FetchPositions::CountReaders(const ClientIdentity& client, const TopicPa
   for (const auto& [connection, reader] : readers_) {
     const auto found = reader.positions.find(partition);
     if (reader.client != client || found == reader.positions.end()) continue;
-    if (found->second.fetched_at >= since) ++count;
+    if (!found->second.is_old && found->second.fetched_at >= since) ++count;
   }
   return count;
 }

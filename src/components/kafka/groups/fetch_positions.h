@@ -6,30 +6,40 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 
 #include "absl/time/time.h"
 #include "eventlog/record.h"
+#include "kafka/request/brokers.h"
 #include "kafka/request/exchange.h"
 #include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {
 
-// Use only on the event loop thread.
+// Use only on the event loop thread. All times are those of one monotonic clock.
 class FetchPositions {
  public:
-  explicit FetchPositions(TopicFinder* topics) : topics_(topics) {}
+  // The members of one client that subscribe to a topic and may still use their offsets from
+  // before a reset.
+  struct StaleMembers {
+    std::set<std::string> groups = {};
+    int32_t partitions = 0;             // that the topic had before the reset
+    absl::Duration rebalanced_at = {};  // the latest time
+    bool has_current_member = false;    // the client also has a member that is not stale
+  };
 
-  // Returns the partitions that a Fetch request reads, with their offsets. Omits unknown topics.
-  std::map<TopicPartition, int64_t> OffsetsOf(const Exchange& fetch) const;
-  // Records a Fetch request. `now` is the time of any monotonic clock.
+  FetchPositions(TopicFinder* topics, const Brokers* brokers)
+      : topics_(topics), brokers_(brokers) {}
+
+  // Records a Fetch request that the broker serves.
   void Note(const Exchange& fetch, absl::Duration now);
-  void Disconnect(uint64_t connection) { readers_.erase(connection); }
-  void Clear() { readers_.clear(); }
+  void Disconnect(uint64_t connection);
+  // Makes all positions old.
+  void Reset();
 
-  // Returns the partitions that this client fetches, but on no connection from offset 0.
-  std::set<TopicPartition> PastStart(const ClientIdentity& client) const;
-  // Returns whether this client has fetched any partition since `since`.
-  bool HasFetched(const ClientIdentity& client, absl::Duration since) const;
+  // Returns whether the request may come from one of the stale members of its client, which are
+  // listed by topic.
+  bool MayBeStale(const Exchange& fetch, const std::map<std::string, StaleMembers>& stale) const;
   // Returns the number of this client's connections that have fetched the partition since `since`.
   int32_t CountReaders(const ClientIdentity& client, const TopicPartition& partition,
                        absl::Duration since) const;
@@ -38,13 +48,24 @@ class FetchPositions {
   struct Position {
     int64_t offset = 0;
     absl::Duration fetched_at = {};
+    bool is_old = false;  // it was fetched before the last reset
   };
   struct Reader {
     ClientIdentity client = {};
+    int32_t broker = 0;
+    bool is_connected = true;
     std::map<TopicPartition, Position> positions = {};
   };
+  // What one partition of a request reveals about the sender, from the weakest to the strongest.
+  enum class Evidence { kNone, kMayContinue, kHasRestarted };
+
+  // Returns the partitions that a Fetch request reads, with their offsets. Omits unknown topics.
+  std::map<TopicPartition, int64_t> OffsetsOf(const Exchange& fetch) const;
+  Evidence Examine(const Exchange& fetch, const TopicPartition& partition, int64_t offset,
+                   const StaleMembers& stale) const;
 
   TopicFinder* const topics_;
+  const Brokers* const brokers_;
   std::map<uint64_t, Reader> readers_;  // by connection
 };
 

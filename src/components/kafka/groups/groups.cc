@@ -302,7 +302,7 @@ OffsetFetchResponse::Group Groups::OffsetsOf(const OffsetFetchRequest::Group& re
     if (group.topics.empty() || group.topics.back().name != offset.topic) {
       const TopicFinder::Found found = topics_->ByName(offset.topic);
       if (found.topic == nullptr) continue;
-      group.topics.push_back({offset.topic, IdOf(*found.topic), {}});
+      group.topics.push_back({offset.topic, topics_->IdOf(*found.topic), {}});
     }
     group.topics.back().partitions.push_back(answer_of(offset.topic, offset.partition));
   }

@@ -1,6 +1,7 @@
 #include "kafka/groups/live_members.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "eventlog/clock.h"
 #include "kafka/protocol/consumer_group_messages.h"
@@ -14,8 +15,19 @@ namespace {
 constexpr absl::Duration kMaxSilence = absl::Seconds(5);
 // The assumed heartbeat interval of a member, unless a longer one has been observed.
 constexpr absl::Duration kMinInterval = absl::Seconds(10);
+// After it has rejoined, a client that seeks to offsets of its own need not request the group's.
+constexpr absl::Duration kMaxOffsetFetchDelay = absl::Seconds(1);
+// A request may arrive this much later than one that was sent after it on another connection.
+constexpr absl::Duration kMaxReordering = absl::Milliseconds(20);
 
 absl::Duration SystemTime() { return Clock::System()->Monotonic(); }
+
+// Begins the temporary id of a member that has not received its own yet.
+constexpr char kUnnamed = '\n';
+
+std::string UnnamedId(const Exchange& exchange) {
+  return kUnnamed + std::to_string(exchange.peer().connection);
+}
 
 }  // namespace
 
@@ -28,30 +40,49 @@ bool LiveMembers::State::IsRunning() const {
              (awaits_heartbeat ? std::max(heartbeat_interval, kMinInterval) : absl::ZeroDuration());
 }
 
+bool LiveMembers::State::MayUseOldOffsets() const {
+  return is_stale ? IsRunning() : SystemTime() < old_reads.ends_at;
+}
+
 template <typename Request>
 void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   Request request;
   if (!exchange.Decode(&request)) return;
   const uint64_t connection = exchange.peer().connection;
-  const Member member = {request.group_id, request.member_id};
+  Member member = {request.group_id, request.member_id};
   int32_t epoch = 0;
-  bool joins = request.member_id.empty();  // a classic member has no id yet
+  bool joins = request.member_id.empty();
   if constexpr (requires { request.generation_id; }) epoch = request.generation_id;
   if constexpr (requires { request.member_epoch; }) {
     epoch = request.member_epoch;
     if (epoch < 0) return NoteLeave(request.group_id, connection);
     joins = epoch == 0;
   }
-  if (joins) NoteJoin(member, exchange);
-  // A classic member that has received its id replaces the entry without one.
-  const auto unnamed = members_.find({request.group_id, ""});
-  if (!joins && unnamed != members_.end() && !unnamed->second.is_stale) members_.erase(unnamed);
+  if (Request::kApi.key == api::kJoinGroup.key && KnowsOfReset(member)) {
+    joins = true;
+    auto state = members_.extract(member);
+    state.key().second = UnnamedId(exchange);
+    subscriptions_.Replace(member, state.key());
+    member = members_.insert(std::move(state)).position->first;
+  }
+  if (member.second.empty()) member.second = UnnamedId(exchange);
+  OldReads inherited;
+  if (!joins && !members_.contains(member)) inherited = NoteNewId(member, exchange);
+  if constexpr (requires { subscriptions_.Update(member, exchange.client(), request); }) {
+    subscriptions_.Update(member, exchange.client(), request);
+  }
+  if (joins) inherited = NoteJoin(member, exchange);
 
   const absl::Duration now = SystemTime();
   const auto [entry, is_new] = members_.try_emplace(member);
   State& state = entry->second;
-  if (!is_new) {
+  if (is_new) {
+    state.old_reads = std::move(inherited);
+  } else {
     state.heartbeat_interval = std::max(state.heartbeat_interval, now - state.heartbeat_at);
+  }
+  if (Request::kApi.key != api::kJoinGroup.key && !state.is_stale) {  // it has its partitions
+    state.old_reads.ends_at = std::min(state.old_reads.ends_at, now + kMaxOffsetFetchDelay);
   }
   if (is_new || epoch != state.epoch) state.epoch_at = now;
   state.client = exchange.client();
@@ -60,21 +91,64 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   state.epoch = epoch;
   state.is_joining = joins;
   state.is_classic = !requires { request.member_epoch; };
-  state.is_in_share_group = Request::kApi.key == api::kShareGroupHeartbeat.key;
   state.knows_of_reset = state.is_stale;
 }
 
-void LiveMembers::NoteJoin(const Member& member, const Exchange& exchange) {
-  for (auto each = members_.begin(); each != members_.end();) {
+LiveMembers::OldReads LiveMembers::NoteJoin(const Member& member, const Exchange& exchange) {
+  auto former = members_.end();
+  int best = 0;
+  for (auto each = members_.lower_bound({member.first, ""});
+       each != members_.end() && each->first.first == member.first; ++each) {
     const State& state = each->second;
-    const bool is_in_group = each->first.first == member.first;
+    if (state.is_stale && state.IsRunning()) resumed_.insert(member.first);
     // Some clients join on a different connection than the one for their heartbeats.
-    const bool is_same = each->first == member || state.connection == exchange.peer().connection ||
-                         (state.knows_of_reset && state.client == exchange.client());
-    if (is_in_group && state.is_stale && (is_same || state.IsRunning())) {
-      resumed_.insert(member.first);
+    const bool may_have_reconnected = (state.knows_of_reset || !state.connection.has_value()) &&
+                                      state.client == exchange.client() &&
+                                      subscriptions_.AreEqual(each->first, member);
+    const int likelihood = each->first == member                            ? 3
+                           : state.connection == exchange.peer().connection ? 2
+                           : may_have_reconnected                           ? 1
+                                                                            : 0;
+    if (likelihood <= best) continue;
+    best = likelihood;
+    former = each;
+  }
+  if (former == members_.end()) return {};
+  if (former->second.is_stale) resumed_.insert(member.first);
+  subscriptions_.Replace(former->first, member);
+  return members_.extract(former).mapped().old_reads;
+}
+
+LiveMembers::OldReads LiveMembers::NoteNewId(const Member& member, const Exchange& exchange) {
+  auto unnamed = members_.find({member.first, UnnamedId(exchange)});
+  if (unnamed == members_.end()) {
+    unnamed = std::find_if(members_.begin(), members_.end(), [&](const auto& each) {
+      return each.first.first == member.first && each.first.second.starts_with(kUnnamed) &&
+             each.second.client == exchange.client();
+    });
+  }
+  if (unnamed == members_.end()) return {};
+  subscriptions_.Replace(unnamed->first, member);
+  auto state = members_.extract(unnamed);
+  if (!state.mapped().is_stale) return state.mapped().old_reads;
+  // A reset has intervened, so the coordinator does not know the new id either.
+  state.key() = member;
+  members_.insert(std::move(state));
+  return {};
+}
+
+void LiveMembers::NoteOffsetFetch(const Exchange& exchange) {
+  OffsetFetchRequest request;
+  if (!exchange.Decode(&request)) return;
+  // Old versions have one group, and new ones a list.
+  std::set<std::string> groups = {request.group_id};
+  for (const OffsetFetchRequest::Group& group : request.groups) groups.insert(group.group_id);
+  for (auto& [member, state] : members_) {
+    absl::Duration& ends_at = state.old_reads.ends_at;
+    const bool has_partitions = ends_at != absl::InfiniteDuration();
+    if (has_partitions && groups.contains(member.first) && state.client == exchange.client()) {
+      ends_at = std::min(ends_at, SystemTime() + kMaxReordering);
     }
-    each = is_in_group && is_same ? members_.erase(each) : std::next(each);
   }
 }
 
@@ -88,11 +162,7 @@ void LiveMembers::NoteLeave(const std::string& group, uint64_t connection) {
 
 void LiveMembers::Note(const Exchange& exchange) {
   const int16_t key = exchange.api().key;
-  omitted_topics_.Note(exchange);
-  if (key == api::kFetch.key) positions_.Note(exchange, SystemTime());
-  if (key == api::kListOffsets.key && !IsStaleStart(exchange.client())) {
-    begun_.insert(exchange.peer().connection);
-  }
+  subscriptions_.Note(exchange);
   if (LeaveGroupRequest leave; key == api::kLeaveGroup.key && exchange.Decode(&leave)) {
     NoteLeave(leave.group_id, exchange.peer().connection);
   }
@@ -104,6 +174,11 @@ void LiveMembers::Note(const Exchange& exchange) {
   if (key == api::kShareGroupHeartbeat.key) NoteHeartbeat<ShareGroupHeartbeatRequest>(exchange);
 }
 
+void LiveMembers::NoteServed(const Exchange& exchange) {
+  if (exchange.api().key == api::kFetch.key) positions_.Note(exchange, SystemTime());
+  if (exchange.api().key == api::kOffsetFetch.key) NoteOffsetFetch(exchange);
+}
+
 void LiveMembers::Disconnect(uint64_t connection) {
   // Keep stale members, because some clients reconnect before their next heartbeat.
   std::erase_if(members_, [connection](const auto& each) {
@@ -113,8 +188,7 @@ void LiveMembers::Disconnect(uint64_t connection) {
     if (state.connection == connection) state.connection.reset();
   }
   positions_.Disconnect(connection);
-  omitted_topics_.Disconnect(connection);
-  begun_.erase(connection);
+  subscriptions_.Disconnect(connection);
 }
 
 std::vector<LiveMembers::Member> LiveMembers::List() const {
@@ -140,6 +214,20 @@ int32_t LiveMembers::CountReaders(const Member& member, const TopicPartition& pa
   return positions_.CountReaders(found->second.client, partition, found->second.epoch_at);
 }
 
+std::set<std::string> LiveMembers::RunningTopicsOf(const std::string& group) const {
+  return subscriptions_.TopicsOf(group, [this](const Member& member) {
+    const auto found = members_.find(member);
+    return found != members_.end() && found->second.IsRunning();
+  });
+}
+
+std::set<std::string> LiveMembers::TopicsOf(const std::string& group) const {
+  return subscriptions_.TopicsOf(group, [this](const Member& member) {
+    const auto found = members_.find(member);
+    return found == members_.end() || !found->second.had_stopped || found->second.IsRunning();
+  });
+}
+
 void LiveMembers::AddConsumers(const std::string& group,
                                std::vector<Drain::Consumer>* consumers) const {
   for (const auto& [member, state] : members_) {
@@ -152,20 +240,29 @@ void LiveMembers::Reset() {
   std::erase_if(members_, [](const auto& each) {
     return !each.second.connection.has_value() && !each.second.IsRunning();
   });
+  subscriptions_.Reset([this](const Member& member) { return members_.contains(member); });
   for (auto& [member, state] : members_) {
-    if (std::exchange(state.is_stale, true)) continue;
-    state.past_start = positions_.PastStart(state.client);
-    state.was_starting =
-        !state.is_in_share_group && !positions_.HasFetched(state.client, state.epoch_at);
+    state.had_stopped = !state.IsRunning();
+    if (state.is_stale) continue;
+    if (!state.MayUseOldOffsets()) state.old_reads = {.rebalanced_at = state.epoch_at};
+    state.is_stale = true;
+    state.old_reads.ends_at = absl::InfiniteDuration();
+    for (const std::string& name : subscriptions_.TopicsOf(member)) {
+      const auto topic = topics_->ByName(name).topic;
+      state.old_reads.partitions[name] = topic == nullptr ? 0 : topic->size().partitions;
+    }
   }
-  positions_.Clear();
-  begun_.clear();
+  positions_.Reset();
   resumed_.clear();
 }
 
-ErrorCode LiveMembers::CheckNotStale(const Exchange& exchange) {
-  if (IsStaleRead(exchange)) return ErrorCode::kNotLeaderOrFollower;  // the client retries shortly
-  return IsStaleCommit(exchange) ? ErrorCode::kUnknownMemberId : ErrorCode::kNone;
+bool LiveMembers::IsReplaced(const Member& member, const Exchange& join) const {
+  return !members_.contains(member) && members_.contains({member.first, UnnamedId(join)});
+}
+
+bool LiveMembers::KnowsOfReset(const Member& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.knows_of_reset;
 }
 
 bool LiveMembers::IsStale(const Member& member) const {
@@ -192,33 +289,43 @@ bool LiveMembers::IsStaleLeave(const Exchange& exchange) const {
          IsStaleLeaveHeartbeat<ShareGroupHeartbeatRequest>(exchange);
 }
 
-bool LiveMembers::IsStaleStart(const ClientIdentity& client) const {
-  bool was_starting = false;
+std::map<std::string, FetchPositions::StaleMembers> LiveMembers::StaleMembersOf(
+    const ClientIdentity& client) const {
+  std::map<std::string, FetchPositions::StaleMembers> by_topic;
   for (const auto& [member, state] : members_) {
-    if (state.client != client) continue;
-    if (!state.is_stale) return false;
-    was_starting = was_starting || (state.was_starting && state.IsRunning());
+    if (state.client != client || !state.MayUseOldOffsets()) continue;
+    for (const auto& [topic, partitions] : state.old_reads.partitions) {
+      FetchPositions::StaleMembers& stale = by_topic[topic];
+      stale.groups.insert(member.first);
+      stale.partitions = std::max(stale.partitions, partitions);
+      stale.rebalanced_at = std::max(stale.rebalanced_at, state.old_reads.rebalanced_at);
+    }
   }
-  return was_starting;
+  if (by_topic.empty()) return by_topic;
+  for (const auto& [member, state] : members_) {
+    if (state.client != client || state.is_stale) continue;
+    for (const std::string& topic : subscriptions_.TopicsOf(member)) {
+      if (by_topic.contains(topic)) by_topic[topic].has_current_member = true;
+    }
+  }
+  return by_topic;
 }
 
-bool LiveMembers::IsStaleRead(const Exchange& exchange) {
-  const uint64_t connection = exchange.peer().connection;
-  const bool fetches = exchange.api().key == api::kFetch.key;
-  const bool resumes = exchange.api().key == api::kOffsetForLeaderEpoch.key;
-  if ((!fetches && !resumes) || begun_.contains(connection)) return false;
-  // A consumer that starts after the reset first sends ListOffsets, or fetches from offset 0.
-  std::map<TopicPartition, int64_t> offsets;
-  if (fetches) offsets = positions_.OffsetsOf(exchange);
-  const bool is_stale = std::any_of(members_.begin(), members_.end(), [&](const auto& each) {
-    const State& state = each.second;
-    if (!state.is_stale || !state.IsRunning() || state.client != exchange.client()) return false;
-    return std::none_of(offsets.begin(), offsets.end(), [&state](const auto& position) {
-      return position.second == 0 && state.past_start.contains(position.first);
-    });
+bool LiveMembers::IsStaleFetch(const Exchange& exchange) const {
+  if (exchange.api().key != api::kFetch.key) return false;
+  const auto stale = StaleMembersOf(exchange.client());
+  return !stale.empty() && positions_.MayBeStale(exchange, stale);
+}
+
+bool LiveMembers::IsStaleValidation(const Exchange& exchange) const {
+  OffsetForLeaderEpochRequest request;
+  if (exchange.api().key != api::kOffsetForLeaderEpoch.key || !exchange.Decode(&request)) {
+    return false;
+  }
+  const auto stale = StaleMembersOf(exchange.client());
+  return std::any_of(request.topics.begin(), request.topics.end(), [&stale](const auto& topic) {
+    return stale.contains(topic.name) && !stale.at(topic.name).has_current_member;
   });
-  if (!is_stale && fetches) begun_.insert(connection);
-  return is_stale;
 }
 
 // Before they rejoin, some clients commit their positions without a member id and generation, which

@@ -11,15 +11,14 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "kafka/groups/drain.h"
 #include "kafka/groups/fetch_positions.h"
-#include "kafka/groups/omitted_topics.h"
-#include "kafka/protocol/error_code.h"
+#include "kafka/groups/subscriptions.h"
 #include "kafka/protocol/group_messages.h"
+#include "kafka/request/brokers.h"
 #include "kafka/request/exchange.h"
 #include "kafka/request/topic_finder.h"
 
@@ -28,13 +27,15 @@ namespace eventlog::inline v1::kafka {
 // Use only on the event loop thread.
 class LiveMembers {
  public:
-  using Member = std::pair<std::string, std::string>;  // group name and member id
+  using Member = Subscriptions::Member;
 
-  explicit LiveMembers(TopicFinder* topics)
-      : topics_(topics), positions_(topics), omitted_topics_(topics) {}
+  LiveMembers(TopicFinder* topics, const Brokers* brokers)
+      : topics_(topics), positions_(topics, brokers), subscriptions_(topics) {}
 
-  // Call Note for each request, and Disconnect when a connection closes.
+  // Call Note for each request, NoteServed for each that is neither rejected nor stale, and
+  // Disconnect when a connection closes.
   void Note(const Exchange& exchange);
+  void NoteServed(const Exchange& exchange);
   void Disconnect(uint64_t connection);
 
   // Returns the connected members that sent a heartbeat in the last few seconds of real time.
@@ -44,16 +45,25 @@ class LiveMembers {
   // Returns the number of connections of the member's client that have fetched the partition since
   // the member's last rebalance.
   int32_t CountReaders(const Member& member, const TopicPartition& partition) const;
-  const OmittedTopics& omitted_topics() const { return omitted_topics_; }
+  // Returns the topics of the group's running members.
+  std::set<std::string> RunningTopicsOf(const std::string& group) const;
+  // Also returns the topics of the members that have stopped since the last reset.
+  std::set<std::string> TopicsOf(const std::string& group) const;
+  const Subscriptions& subscriptions() const { return subscriptions_; }
   // Appends the members of the group that are not stale.
   void AddConsumers(const std::string& group, std::vector<Drain::Consumer>* consumers) const;
 
-  // Makes all members stale.
+  // Makes all members stale. Call it before the topics are deleted.
   void Reset();
-  // Returns the error with which to reject a fetch or commit of a stale member, or else kNone.
-  ErrorCode CheckNotStale(const Exchange& exchange);
+  // These return whether the request is of this kind, and may come from a stale member.
+  bool IsStaleFetch(const Exchange& exchange) const;
+  bool IsStaleValidation(const Exchange& exchange) const;  // OffsetForLeaderEpoch
+  bool IsStaleCommit(const Exchange& exchange) const;
   // Returns whether a stale member is leaving its group. Call it before Note.
   bool IsStaleLeave(const Exchange& exchange) const;
+  // Returns whether Note has taken a JoinGroup request for that of a new member although it has an
+  // id, because the member knew that a reset had removed it.
+  bool IsReplaced(const Member& member, const Exchange& join) const;
   bool IsResumed(const std::string& group) const { return resumed_.contains(group); }
   // If `client` is a member of a resumed group, replaces each missing offset in the response to its
   // OffsetFetch with the start of the partition.
@@ -62,6 +72,14 @@ class LiveMembers {
 
  private:
   // All times are those of the system's monotonic clock.
+  //
+  // What a consumer may have been reading before a reset. Some clients continue to fetch while they
+  // rejoin, so this applies until they have requested their offsets.
+  struct OldReads {
+    std::map<std::string, int32_t> partitions = {};  // the count of each topic
+    absl::Duration rebalanced_at = {};
+    absl::Duration ends_at = -absl::InfiniteDuration();  // for a member that is not stale
+  };
   struct State {
     ClientIdentity client = {};
     std::optional<uint64_t> connection = {};  // of the last heartbeat; nullopt if it has closed
@@ -71,34 +89,35 @@ class LiveMembers {
     absl::Duration epoch_at = {};            // when `epoch` changed
     bool is_joining = false;                 // the last heartbeat was a request to join
     bool is_classic = true;                  // the group protocol
-    bool is_in_share_group = false;
     bool is_stale = false;
-    bool was_starting = false;    // if stale: it had not fetched since its last rebalance
     bool knows_of_reset = false;  // has sent a heartbeat since it became stale
-    std::set<TopicPartition> past_start = {};  // if stale: where it does not fetch from offset 0
+    bool had_stopped = false;     // it was not running at the last reset
+    OldReads old_reads = {};
 
     bool IsRunning() const;
+    bool MayUseOldOffsets() const;
   };
 
   template <typename Request>
   void NoteHeartbeat(const Exchange& exchange);
-  // Removes the state of a client that joins the group as a new member.
-  void NoteJoin(const Member& member, const Exchange& exchange);
+  // These two remove the former state of a consumer that joins the group as `member`, or that has
+  // received its id, and return its OldReads.
+  OldReads NoteJoin(const Member& member, const Exchange& exchange);
+  OldReads NoteNewId(const Member& member, const Exchange& exchange);
+  void NoteOffsetFetch(const Exchange& exchange);
   void NoteLeave(const std::string& group, uint64_t connection);
   bool IsStale(const Member& member) const;
+  bool KnowsOfReset(const Member& member) const;
   template <typename Request>
   bool IsStaleLeaveHeartbeat(const Exchange& exchange) const;
-  // Returns whether a ListOffsets request of this client probably comes from a stale member that
-  // is choosing its start offsets, rather than from a consumer that began after the reset.
-  bool IsStaleStart(const ClientIdentity& client) const;
-  bool IsStaleRead(const Exchange& exchange);
-  bool IsStaleCommit(const Exchange& exchange) const;
+  // Returns the client's members that may use old offsets, by topic.
+  std::map<std::string, FetchPositions::StaleMembers> StaleMembersOf(
+      const ClientIdentity& client) const;
 
   TopicFinder* const topics_;
   FetchPositions positions_;
-  OmittedTopics omitted_topics_;
+  Subscriptions subscriptions_;
   std::map<Member, State> members_;
-  std::set<uint64_t> begun_;  // connections that started reading after the reset
   std::set<std::string> resumed_;
 };
 

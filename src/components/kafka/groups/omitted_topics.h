@@ -1,4 +1,4 @@
-// Finds the subscribed topics that librdkafka omits from its JoinGroup request because they do not
+// Finds the subscribed topics that a client omits from its JoinGroup request because they do not
 // exist. It first requests the metadata of its whole subscription, but on another connection, so
 // only the client identity and the remaining topics relate that request to a group member.
 #pragma once
@@ -34,7 +34,7 @@ class OmittedTopics {
   };
 
   const TopicFinder* const topics_;
-  std::map<uint64_t, Lookup> lookups_;  // by connection; has an entry for each of librdkafka's
+  std::map<uint64_t, Lookup> lookups_;  // by connection
 };
 
 }  // namespace eventlog::inline v1::kafka

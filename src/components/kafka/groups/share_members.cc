@@ -127,7 +127,8 @@ ShareMembers::Topics ShareMembers::Find(const std::vector<std::string>& names) c
   for (const std::string& name : names) {
     const TopicFinder::Found found = topics_->ByName(name);
     if (found.topic == nullptr) continue;
-    topics[name] = {IdOf(*found.topic), static_cast<int32_t>(found.topic->partitions().size())};
+    topics[name] = {topics_->IdOf(*found.topic),
+                    static_cast<int32_t>(found.topic->partitions().size())};
   }
   return topics;
 }

@@ -51,7 +51,7 @@ DescribeShareGroupOffsetsResponse ShareOffsets::Describe(
       const TopicFinder::Found found = topics_->ByName(topic.name);
       auto& answers = group.topics.emplace_back();
       answers.topic_name = topic.name;
-      if (found.topic != nullptr) answers.topic_id = IdOf(*found.topic);
+      if (found.topic != nullptr) answers.topic_id = topics_->IdOf(*found.topic);
       for (const int32_t partition : topic.partitions) {
         OffsetsOfPartition& answer = answers.partitions.emplace_back();
         answer.index = partition;
@@ -71,7 +71,7 @@ AlterShareGroupOffsetsResponse ShareOffsets::Alter(const AlterShareGroupOffsetsR
     const TopicFinder::Found found = topics_->ByName(topic.name);
     auto& answers = response.topics.emplace_back();
     answers.topic_name = topic.name;
-    if (found.topic != nullptr) answers.topic_id = IdOf(*found.topic);
+    if (found.topic != nullptr) answers.topic_id = topics_->IdOf(*found.topic);
     for (const auto& partition : topic.partitions) {
       const bool exists = found.Check(partition.index) == ErrorCode::kNone;
       const ErrorCode code = exists ? ErrorCode::kNone : ErrorCode::kUnknownTopicOrPartition;
@@ -93,7 +93,7 @@ DeleteShareGroupOffsetsResponse ShareOffsets::Delete(
     answer.topic_name = topic.name;
     answer.error_code = found.error_code;
     if (found.topic == nullptr) continue;
-    answer.topic_id = IdOf(*found.topic);
+    answer.topic_id = topics_->IdOf(*found.topic);
     for (const auto& queue : engine_->shares()->QueuesOf(request.group_id)) {
       if (queue->key.topic_id != found.topic->id()) continue;
       partitions.push_back({topic.name, queue->key.partition});

@@ -406,7 +406,7 @@ void ShareSessions::Finish(const std::shared_ptr<Waiting>& fetch,
   }
   for (ShareRecords::Taken& each : taken) {
     const SharedPartition& of = each.locks.of();
-    const PartitionId id = {IdOf(*of.topic).bytes, of.number()};
+    const PartitionId id = {topics_->IdOf(*of.topic).bytes, of.number()};
     ShareFetchResponse::Partition* const answer = fetch->AnswerOf(id);
     answer->error_code = each.error_code;
     answer->records.bytes = std::move(each.records);

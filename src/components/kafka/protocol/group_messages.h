@@ -336,6 +336,13 @@ struct ConsumerProtocolAssignment {
   void Fields(FieldVisitor& fields) { KAFKA_FIELDS(version, assigned_partitions); }
 };
 
+template <typename Message>
+bool DecodeConsumerProtocol(std::string_view bytes, Message* message) {
+  Decoder decoder(bytes, /*version=*/0, /*flexible=*/false);
+  message->Fields(decoder);
+  return decoder.ok();
+}
+
 struct DescribeGroupsResponse {
   struct Member {
     std::string member_id = {};

@@ -135,7 +135,7 @@ std::optional<KafkaFault> Faults::Intercept(Exchange& exchange, int32_t broker,
     if (fault.topic.empty()) return true;
     std::vector<std::string> texts = {fault.topic};
     const TopicFinder::Found found = topics->ByName(fault.topic);
-    if (found.topic != nullptr) texts.push_back(IdOf(*found.topic).ToBase64());
+    if (found.topic != nullptr) texts.push_back(topics->IdOf(*found.topic).ToBase64());
     return Names(*json, texts);
   };
   internal::MutexLock lock(&mutex_);

@@ -60,4 +60,26 @@ TopicFinder::Found TopicFinder::ById(const Uuid& id) {
   return {std::move(topic), ErrorCode::kNone};
 }
 
+Uuid TopicFinder::IdOf(const internal::TopicState& topic) const {
+  const Uuid& stored_id = topic.partitions().front()->name().identity.topic;
+  if (!keeps_ids_) return stored_id;
+  internal::MutexLock lock(&ids_mutex_);
+  ShownId& shown = ids_.try_emplace(*topic.name(), ShownId{stored_id, stored_id}).first->second;
+  if (shown.stored_id == stored_id) return shown.id;
+  if (!topic.CheckNotDeleted().ok()) return stored_id;
+  shown = {shown.is_inherited_next ? shown.id : stored_id, stored_id};
+  return shown.id;
+}
+
+void TopicFinder::KeepId(const std::string& name) {
+  internal::MutexLock lock(&ids_mutex_);
+  const auto shown = ids_.find(name);
+  if (shown != ids_.end()) shown->second.is_inherited_next = true;
+}
+
+void TopicFinder::KeepIds() {
+  internal::MutexLock lock(&ids_mutex_);
+  for (auto& [name, shown] : ids_) shown.is_inherited_next = true;
+}
+
 }  // namespace eventlog::inline v1::kafka

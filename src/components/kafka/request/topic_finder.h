@@ -16,11 +16,6 @@
 
 namespace eventlog::inline v1::kafka {
 
-// Returns the topic's Kafka id. A topic that is deleted and recreated has a different id.
-inline const Uuid& IdOf(const internal::TopicState& topic) {
-  return topic.partitions().front()->name().identity.topic;
-}
-
 // Checks the leader epoch that a client sent: kFencedLeaderEpoch if it is older than the current
 // one, kUnknownLeaderEpoch if it is newer. A negative epoch skips the check.
 inline ErrorCode CheckLeaderEpoch(const internal::Partition& partition, int32_t known) {
@@ -32,7 +27,9 @@ inline ErrorCode CheckLeaderEpoch(const internal::Partition& partition, int32_t 
 // Thread-safe.
 class TopicFinder {
  public:
-  explicit TopicFinder(internal::Engine* engine) : engine_(engine) {}
+  // `keeps_ids` enables KeepId and KeepIds, for a test broker.
+  explicit TopicFinder(internal::Engine* engine, bool keeps_ids = false)
+      : engine_(engine), keeps_ids_(keeps_ids) {}
 
   // The result of a lookup: a topic or an error code.
   struct Found {
@@ -56,8 +53,24 @@ class TopicFinder {
     return topic.name.empty() ? ById(topic.topic_id) : ByName(topic.name);
   }
 
+  // Returns the topic's Kafka id. A topic that is deleted and recreated has a different id.
+  Uuid IdOf(const internal::TopicState& topic) const EVENTLOG_LOCKS(ids_mutex_);
+  // Makes the next topic with this name, or with each name, inherit the id that clients have seen.
+  // Some clients never follow a name to a new id.
+  void KeepId(const std::string& name) EVENTLOG_LOCKS(ids_mutex_);
+  void KeepIds() EVENTLOG_LOCKS(ids_mutex_);
+
  private:
+  struct ShownId {
+    Uuid id = {};
+    Uuid stored_id = {};  // that of the topic in the log
+    bool is_inherited_next = false;
+  };
+
   internal::Engine* const engine_;
+  const bool keeps_ids_;
+  mutable internal::Mutex ids_mutex_;
+  mutable std::map<std::string, ShownId> ids_ ABSL_GUARDED_BY(ids_mutex_);  // by name
   internal::Mutex mutex_;
   std::map<std::string, std::weak_ptr<internal::TopicState>> by_id_ ABSL_GUARDED_BY(mutex_);
 };

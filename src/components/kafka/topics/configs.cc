@@ -144,6 +144,7 @@ DescribeConfigsResponse Configs::Describe(const DescribeConfigsRequest& request,
       const Broker broker = brokers_->SeenBy(peer).at(*brokers_->Find(wanted.name));
       values["broker.id"] = values["node.id"] = wanted.name;
       values["num.partitions"] = std::to_string(num_partitions_);
+      if (!auto_creates_) values["auto.create.topics.enable"] = "false";
       values["advertised.listeners"] =
           "CLIENTS://" + net::Address{broker.host, static_cast<uint16_t>(broker.port)}.ToString();
     }

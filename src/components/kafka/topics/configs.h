@@ -11,6 +11,7 @@
 
 #include "base/mutex.h"
 #include "engine/engine.h"
+#include "eventlog/kafka_server.h"
 #include "kafka/protocol/admin_messages.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/request/brokers.h"
@@ -26,10 +27,14 @@ std::vector<DescribeConfigsResponse::Entry> DescribeTopicConfigs(
 // Thread-safe. Functions that change topics block on disk I/O.
 class Configs {
  public:
-  // `num_partitions` is reported as the broker config num.partitions.
+  // Some of the options are reported as broker configs.
   Configs(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-          int32_t num_partitions)
-      : engine_(engine), topics_(topics), brokers_(brokers), num_partitions_(num_partitions) {}
+          const KafkaServerOptions& options)
+      : engine_(engine),
+        topics_(topics),
+        brokers_(brokers),
+        num_partitions_(options.num_partitions),
+        auto_creates_(options.auto_create_topics) {}
 
   DescribeConfigsResponse Describe(const DescribeConfigsRequest& request,
                                    const net::Peer& peer) const EVENTLOG_LOCKS(mutex_);
@@ -70,6 +75,7 @@ class Configs {
   TopicFinder* const topics_;
   const Brokers* const brokers_;
   const int32_t num_partitions_;
+  const bool auto_creates_;
   mutable internal::Mutex mutex_;
   // the configs that clients have set for brokers and groups
   std::map<Resource, ConfigValues> set_ ABSL_GUARDED_BY(mutex_);

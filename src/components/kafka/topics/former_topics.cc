@@ -1,7 +1,6 @@
 #include "kafka/topics/former_topics.h"
 
 #include "engine/topic_state.h"
-#include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {
 
@@ -15,9 +14,10 @@ void FormerTopics::DeleteAll() {
     const auto topic = engine_->topics().Find(name);
     if (!topic.ok()) continue;
     configs_[name] = (*topic)->config();
-    names_[IdOf(**topic).bytes] = name;
+    names_[topics_->IdOf(**topic).bytes] = name;
     engine_->topic_manager()->DeleteTopic(name).IgnoreError();
   }
+  topics_->KeepIds();
   excluded_ = std::make_shared<Excluded>();
   engine_->topic_manager()->SetDeletionListener(
       [excluded = excluded_](std::string_view name) { excluded->Add(name); });

@@ -15,15 +15,16 @@
 #include "catalog/topic_config.h"
 #include "engine/engine.h"
 #include "kafka/protocol/data_messages.h"
+#include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {
 
 // Use only on the event loop thread, within a Call. Does nothing before the first DeleteAll.
 class FormerTopics {
  public:
-  explicit FormerTopics(internal::Engine* engine) : engine_(engine) {}
+  FormerTopics(internal::Engine* engine, TopicFinder* topics) : engine_(engine), topics_(topics) {}
 
-  // Deletes all topics, and remembers them.
+  // Deletes all topics, and remembers them. Topics with their names will have their ids.
   void DeleteAll();
   // Recreates a former topic with its last definition, unless the current test has deleted it.
   void Recreate(const std::string& name);
@@ -40,6 +41,7 @@ class FormerTopics {
   };
 
   internal::Engine* const engine_;
+  TopicFinder* const topics_;
   std::map<std::string, internal::TopicConfig> configs_;
   std::map<std::array<char, 16>, std::string> names_;  // by topic id
   std::shared_ptr<Excluded> excluded_;  // shared with the engine, which outlives this

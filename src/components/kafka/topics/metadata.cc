@@ -15,11 +15,12 @@ constexpr int32_t kAllOfCluster = 0b1'1111'1010'0000;
 }  // namespace
 
 Metadata::Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-                   int32_t num_partitions)
+                   const KafkaServerOptions& options)
     : engine_(engine),
       topics_(topics),
       brokers_(brokers),
-      num_partitions_(num_partitions),
+      num_partitions_(options.num_partitions),
+      auto_creates_(options.auto_create_topics),
       id_(engine->log_id().ToBase64()) {}
 
 MetadataResponse Metadata::Describe(const MetadataRequest& request, int16_t version,
@@ -52,7 +53,7 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   topic.topic_id = wanted.topic_id;
   const std::string name = wanted.name.value_or("");
   TopicFinder::Found found = name.empty() ? topics_->ById(wanted.topic_id) : topics_->ByName(name);
-  if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create) {
+  if (found.error_code == ErrorCode::kUnknownTopicOrPartition && create && auto_creates_) {
     auto created = engine_->topic_manager()->OpenTopic(name, {.partitions = num_partitions_});
     found.error_code = CodeOfChange(created.status(), engine_);
     // In metadata, producers retry the usual error of a follower until they time out.
@@ -62,7 +63,7 @@ MetadataResponse::Topic Metadata::DescribeTopic(const MetadataRequest::Topic& wa
   topic.error_code = found.error_code;
   if (found.topic == nullptr) return topic;
   topic.name = *found.topic->name();
-  topic.topic_id = IdOf(*found.topic);
+  topic.topic_id = topics_->IdOf(*found.topic);
   topic.is_internal = TopicFinder::IsInternal(*found.topic);
   for (std::size_t i = 0; i < found.topic->partitions().size(); ++i) {
     MetadataResponse::Partition& partition = topic.partitions.emplace_back();

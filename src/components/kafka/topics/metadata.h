@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/engine.h"
+#include "eventlog/kafka_server.h"
 #include "kafka/protocol/cluster_messages.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/topic_finder.h"
@@ -16,9 +17,8 @@ namespace eventlog::inline v1::kafka {
 // Thread-safe. Functions that create topics block on disk I/O.
 class Metadata {
  public:
-  // `num_partitions` is the partition count of auto-created topics.
   Metadata(internal::Engine* engine, TopicFinder* topics, const Brokers* brokers,
-           int32_t num_partitions);
+           const KafkaServerOptions& options);
 
   MetadataResponse Describe(const MetadataRequest& request, int16_t version, const net::Peer& peer);
   // Checks the cluster id and node id in the request. Returns kRebootstrapRequired if they identify
@@ -38,6 +38,7 @@ class Metadata {
   TopicFinder* const topics_;
   const Brokers* const brokers_;
   const int32_t num_partitions_;
+  const bool auto_creates_;
   const std::string id_;
 };
 

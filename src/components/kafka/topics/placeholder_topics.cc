@@ -38,6 +38,7 @@ void PlaceholderTopics::Remove(const std::string& name) {
   const internal::Call call(engine_);
   // If the deletion fails, the caller's creation reports that the topic exists.
   if (call.status().ok() && Contains(name)) {
+    finder_->KeepId(name);
     engine_->topic_manager()->DeleteTopic(name).IgnoreError();
   }
 }

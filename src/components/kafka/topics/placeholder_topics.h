@@ -12,23 +12,26 @@
 #include "catalog/topic_config.h"
 #include "engine/engine.h"
 #include "engine/topic_state.h"
+#include "kafka/request/topic_finder.h"
 
 namespace eventlog::inline v1::kafka {
 
 // Thread-safe.
 class PlaceholderTopics {
  public:
-  explicit PlaceholderTopics(internal::Engine* engine) : engine_(engine) {}
+  PlaceholderTopics(internal::Engine* engine, TopicFinder* finder)
+      : engine_(engine), finder_(finder) {}
 
   // Creates those of the topics that do not exist. They become the only placeholders.
   void Create(const std::map<std::string, internal::TopicConfig>& topics);
   // Returns whether the topic is a placeholder without records.
   bool Contains(const std::string& name) const;
-  // Deletes the topic if Contains is true. Call it before creating a topic.
+  // Deletes the topic if Contains is true. Call it before creating a topic, which inherits its id.
   void Remove(const std::string& name);
 
  private:
   internal::Engine* const engine_;
+  TopicFinder* const finder_;
   mutable internal::Mutex mutex_;
   std::map<std::string, std::weak_ptr<internal::TopicState>> topics_ ABSL_GUARDED_BY(mutex_);
 };

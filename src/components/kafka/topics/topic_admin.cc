@@ -87,7 +87,7 @@ CreateTopicsResponse TopicAdmin::CreateTopics(const CreateTopicsRequest& request
     if (answer.error_code != ErrorCode::kNone) continue;
     const auto& topic = *next++;
     if (topic.ok()) {
-      answer.topic_id = IdOf(**topic);
+      answer.topic_id = topics_->IdOf(**topic);
       continue;
     }
     CreateTopicsResponse::Topic refused;
@@ -163,7 +163,7 @@ DeleteTopicsResponse::Result TopicAdmin::DeleteTopic(const DeleteTopicsRequest::
   result.error_code = found.error_code;
   if (found.topic == nullptr) return result;
   result.name = *found.topic->name();
-  result.topic_id = IdOf(*found.topic);
+  result.topic_id = topics_->IdOf(*found.topic);
   const absl::Status status = engine_->topic_manager()->DeleteTopic(*found.topic->name());
   result.error_code = CodeOfChange(status, engine_);
   result.error_message = MessageOf(status);

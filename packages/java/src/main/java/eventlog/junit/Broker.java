@@ -65,6 +65,11 @@ public class Broker {
     return with("--num-partitions=" + partitions);
   }
 
+  /** Returns a broker with {@code auto.create.topics.enable=false}, where a misspelled topic fails. */
+  public Broker withoutAutoCreateTopics() {
+    return with("--no-auto-create-topics");
+  }
+
   private Broker with(String option) {
     var all = new ArrayList<>(options);
     all.add(option);
@@ -193,7 +198,12 @@ public class Broker {
    */
   public void load(Path file) {
     try {
-      control().store("/records.jsonl", Files.readAllBytes(file));
+      Json response = control().store("/records.jsonl", Files.readAllBytes(file));
+      Json warning = response.fields().get("warning");
+      if (warning != null) {
+        System.getLogger("eventlog")
+            .log(System.Logger.Level.WARNING, file + ": " + warning.string());
+      }
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
     } catch (IOException e) {

@@ -55,6 +55,11 @@ public final class KafkaBroker extends Broker
   }
 
   @Override
+  public KafkaBroker withoutAutoCreateTopics() {
+    return (KafkaBroker) super.withoutAutoCreateTopics();
+  }
+
+  @Override
   KafkaBroker withOptions(List<String> all) {
     return new KafkaBroker(all);
   }

@@ -119,6 +119,8 @@ final class WasmHost implements Server {
         brokers = Integer.parseInt(value);
       } else if (option.startsWith("--num-partitions=")) {
         call("set_num_partitions", Integer.parseInt(value));
+      } else if (option.equals("--no-auto-create-topics")) {
+        call("disable_auto_create");
       } else {
         byte[] topic = value.getBytes(UTF_8);
         call("add_topic", put(topic, topic.length));
