@@ -146,5 +146,19 @@ TEST_CASE("a reassigned partition keeps the start offset that was first set for 
   CHECK(group.assignment.Take(2).front().begin == 7);
 }
 
+TEST_CASE("no partition moves when the members subscribe to another topic one by one", "[group]") {
+  Group group(2);
+  group.Join(1);
+  group.Join(2);
+  REQUIRE(group.Loads() == std::vector<std::size_t>{1, 1});
+  const std::string added = GENERATE("a", "u");
+  for (const MemberId member : {1, 2}) {
+    group.assignment.Join(member, Subscription(std::vector<std::string>{"t", added}),
+                          {{"t", 1, 2}, {added, 2, 2}});
+  }
+  CHECK(group.Loads() == std::vector<std::size_t>{2, 2});
+  CHECK(group.moved == 0);
+}
+
 }  // namespace
 }  // namespace eventlog::test
