@@ -284,6 +284,28 @@ TEST_CASE("an idempotent producer's sequence numbers survive a restart", "[kafka
   });
 }
 
+TEST_CASE("a retry after a restart is recognized although many records follow the original",
+          "[kafka][once]") {
+  const test::TempDir directory;
+  const bool continues = GENERATE(false, true);  // whether a later batch follows these records
+  {
+    Service service({.directory = directory.path()});
+    const Topic topic = *service.log.OpenTopic("t", {.segment_bytes = 4 << 20});
+    Client client(service.server.address());
+    CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
+    const std::string value(500'000, 'v');
+    for (int i = 0; i < 50; ++i) REQUIRE(topic.Append({.value = value}).ok());
+    if (continues) CHECK(Produce(&client, "t", BatchOf({"c"}, 7, 2)).base_offset == 52);
+    service.server = KafkaServer();
+    REQUIRE(service.log.Close().ok());
+  }
+  Service service({.directory = directory.path()});
+  Client client(service.server.address());
+  CHECK(Produce(&client, "t", BatchOf({"a", "b"}, 7, 0)).base_offset == 0);
+  CHECK(Produce(&client, "t", BatchOf({"c"}, 7, 2)).base_offset == 52);
+  CHECK(Produce(&client, "t", BatchOf({"d"}, 7, 3)).base_offset == 53);
+}
+
 TEST_CASE("Fetch returns a compressed batch exactly as it was produced", "[kafka][not-leader]") {
   Service service;
   const Topic topic = *service.log.CreateTopic("t");

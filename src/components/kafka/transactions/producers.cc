@@ -18,9 +18,11 @@ constexpr std::size_t kMaxSent = 5;
 // With more producers than this in a partition, the state is reloaded from the last kRecentBytes,
 // which cannot contain that many.
 constexpr std::size_t kMaxProducers = 200'000;
-// How many bytes at the end of a partition are scanned to rebuild the producer state. After a
-// restart, clients retry only their in-flight batches, which lie within this range.
+// How many bytes at the end of a partition are always scanned to rebuild the producer state.
 constexpr int64_t kRecentBytes = 16 << 20;
+// How far back the original of a retried batch is searched for. It limits the cost of producers
+// whose timestamps lie in the past.
+constexpr int64_t kMaxOlderBytes = 1 << 30;
 constexpr int64_t kMaxReadBytes = 1 << 20;
 constexpr int32_t kCoordinatorEpoch = 0;  // constant, because there is only one coordinator
 
@@ -48,6 +50,16 @@ bool HasOpenTransaction(const internal::Partition& partition,
   return std::any_of(state.open.begin(), state.open.end(), [&writer](const auto& open) {
     return open.producer_id == writer.producer_id;
   });
+}
+
+// Returns the offset of a batch that starts at least `bytes` before the end of the segments, or
+// that of the first batch.
+int64_t OffsetBeforeEnd(internal::Partition* partition, int64_t bytes) {
+  const auto segments = partition->segments();
+  if (segments.empty()) return partition->log_start_offset();
+  auto first = segments.end();
+  while (first != segments.begin() && bytes > 0) bytes -= (*--first)->end_position();
+  return (*first)->OffsetAt(std::max<int64_t>(-bytes, 0)).value_or((*first)->base_offset());
 }
 
 }  // namespace
@@ -90,36 +102,38 @@ void Producers::NoteMarker(const internal::WriterIdentity& writer, Producer* pro
 }
 
 // A corrupt batch does not fail the produce request; the rest of its segment is skipped.
-std::optional<int64_t> Producers::LoadSegments(internal::Partition* partition,
+std::optional<int64_t> Producers::LoadSegments(internal::Partition* partition, int64_t begin,
+                                               int64_t end,
                                                std::map<int64_t, Producer>* producers) {
-  std::optional<int64_t> end = partition->log_start_offset();
+  std::optional<int64_t> reached = partition->log_start_offset();
   const auto segments = partition->segments();
-  auto first = segments.end();
-  int64_t left = kRecentBytes;
-  while (first != segments.begin() && left > 0) left -= (*--first)->end_position();
   std::vector<internal::StoredBatch> batches;
-  for (auto segment = first; segment != segments.end(); ++segment) {
-    const auto begin = (*segment)->OffsetAt(segment == first ? std::max<int64_t>(-left, 0) : 0);
-    int64_t offset = begin.value_or(INT64_MAX);
-    for (int64_t position = -1; offset < INT64_MAX;) {
+  for (auto segment = segments.begin(); segment != segments.end(); ++segment) {
+    if (segment + 1 != segments.end() && segment[1]->base_offset() <= begin) continue;
+    int64_t offset = std::max(begin, (*segment)->base_offset());
+    for (int64_t position = -1; offset < end;) {
       batches.clear();
       const absl::Status read = (*segment)->Read(offset, position, kMaxReadBytes, &batches);
       partition->RecordCorruption(read);
-      end = read.ok() ? std::optional(offset) : std::nullopt;
+      reached = read.ok() ? std::optional(offset) : std::nullopt;
       if (!read.ok() || batches.empty()) break;
-      for (const internal::StoredBatch& batch : batches) NoteStored(batch.header, producers);
+      for (const internal::StoredBatch& batch : batches) {
+        if (batch.header.next_offset() <= end) NoteStored(batch.header, producers);
+      }
       offset = batches.back().header.next_offset();
       position = batches.back().position + batches.back().header.batch_bytes();
     }
   }
-  return end;
+  return reached;
 }
 
-// Rebuilds the producer state from the partition's newest batches, including those in the tail.
-void Producers::Load(internal::Partition* partition, std::map<int64_t, Producer>* producers) {
+// Rebuilds the producer state from the batches from `begin` on, including those in the tail.
+void Producers::Load(internal::Partition* partition, int64_t begin,
+                     std::map<int64_t, Producer>* producers) {
   const int64_t end = partition->high_watermark();
   internal::FetchCursor cursor;
-  for (int64_t offset = LoadSegments(partition, producers).value_or(end); offset < end;) {
+  int64_t offset = LoadSegments(partition, begin, INT64_MAX, producers).value_or(end);
+  while (offset < end) {
     std::vector<internal::StoredBatch> batches;
     if (!partition->Read(offset, kMaxReadBytes, &cursor, &batches).ok() || batches.empty()) break;
     for (const internal::StoredBatch& batch : batches) NoteStored(batch.header, producers);
@@ -139,8 +153,30 @@ void Producers::PartitionProducers::LoadOnce(const internal::TopicState& of, int
   // If this fails, the log is poisoned, and the state is loaded again after Reopen.
   if (loaded_epoch == epoch) AwaitPendingAppends(of.engine()->journal(), partition).IgnoreError();
   producers.clear();
-  Load(partition.get(), &producers);
+  loaded_from = OffsetBeforeEnd(partition.get(), kRecentBytes);
+  Load(partition.get(), loaded_from, &producers);
   loaded_epoch = epoch;
+}
+
+void Producers::PartitionProducers::LoadOlder(internal::Partition* partition,
+                                              const internal::BatchHeader& retry) {
+  if (loaded_from <= partition->log_start_offset() || producers.size() > kMaxProducers / 2) return;
+  int64_t begin = partition->OffsetForTimestamp(retry.max_timestamp_ms).value_or(loaded_from);
+  if (begin >= loaded_from) return;
+  begin = std::max(begin, OffsetBeforeEnd(partition, kMaxOlderBytes));
+  if (begin >= loaded_from) return;
+  std::map<int64_t, Producer> older;
+  LoadSegments(partition, begin, std::exchange(loaded_from, begin), &older);
+  for (auto& [id, found] : older) {
+    Producer& producer = producers[id];
+    // next_sequence stays unset, because compaction may have removed the producer's later batches.
+    if (producer.epoch < 0) producer = {found.epoch, found.last_timestamp_ms};
+    while (producer.epoch == found.epoch && producer.sent.size() < kMaxSent &&
+           !found.sent.empty()) {
+      producer.sent.push_front(std::move(found.sent.back()));
+      found.sent.pop_back();
+    }
+  }
 }
 
 std::shared_ptr<Producers::PartitionProducers> Producers::Find(
@@ -163,6 +199,9 @@ Producers::Result Producers::Append(const std::shared_ptr<internal::TopicState>&
   known->LoadOnce(*topic, partition);
   Producer& producer = known->producers[batch.writer.producer_id];
   ForgetRolledBack(&producer);
+  if (producer.next_sequence != batch.base_sequence) {
+    known->LoadOlder(topic->partition(partition).get(), batch);
+  }
   const int16_t epoch = batch.writer.producer_epoch;
   if (epoch < producer.epoch) return {ErrorCode::kInvalidProducerEpoch};
   if (epoch == producer.epoch) {

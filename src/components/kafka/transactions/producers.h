@@ -75,11 +75,15 @@ class Producers {
         : topic(std::move(topic_state)) {}
     void LoadOnce(const internal::TopicState& of, int32_t number)
         ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+    // Also loads the batches that can be the original of `retry`, judging by their timestamps.
+    void LoadOlder(internal::Partition* partition, const internal::BatchHeader& retry)
+        ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
     const std::weak_ptr<internal::TopicState> topic;
     internal::Mutex mutex;  // held during an append
     // the partition's leader epoch when `producers` was loaded
     int32_t loaded_epoch ABSL_GUARDED_BY(mutex) = -1;
+    int64_t loaded_from ABSL_GUARDED_BY(mutex) = 0;  // `producers` lacks the batches below it
     std::map<int64_t, Producer> producers ABSL_GUARDED_BY(mutex);
   };
 
@@ -90,10 +94,12 @@ class Producers {
                          std::map<int64_t, Producer>* producers);
   static void ForgetRolledBack(Producer* producer);
   static void NoteMarker(const internal::WriterIdentity& writer, Producer* producer);
-  // Returns the offset up to which it has read, or nullopt if the last segment is corrupt.
-  static std::optional<int64_t> LoadSegments(internal::Partition* partition,
-                                             std::map<int64_t, Producer>* producers);
-  static void Load(internal::Partition* partition, std::map<int64_t, Producer>* producers);
+  // Loads the batches between two offsets. Returns the offset up to which it has read, or nullopt
+  // if the last segment is corrupt.
+  static std::optional<int64_t> LoadSegments(internal::Partition* partition, int64_t begin,
+                                             int64_t end, std::map<int64_t, Producer>* producers);
+  static void Load(internal::Partition* partition, int64_t begin,
+                   std::map<int64_t, Producer>* producers);
   std::shared_ptr<PartitionProducers> Find(const std::shared_ptr<internal::TopicState>& topic,
                                            int32_t partition) EVENTLOG_LOCKS(mutex_);
 
