@@ -449,6 +449,11 @@ absl::Status Recovery::WriteReplayed() {
         AppendBatch(&segments, *batch, input_.config, input_.name.identity.Seed(), input_.now_ms));
     offset = batch->end_offset();
   }
+  // On a full disk, the next partition needs the space that this one has preallocated.
+  if (offset > segment_end_) {
+    if (absl::Status trimmed = segments.Trim(); !trimmed.ok() && !IsDiskFull(trimmed))
+      return trimmed;
+  }
   const bool syncs_directory = segments.is_directory_unsynced();
   EVENTLOG_RETURN_IF_ERROR(segments.SyncAndTrim());
   if (changed_ && !syncs_directory) {

@@ -125,4 +125,28 @@ TEST_CASE("many small partitions are recovered on a completely full disk",
   });
 }
 
+// Copying the journal's records makes each segment grow.
+TEST_CASE("recovery on a completely full disk does not use up the reserve by preallocating",
+          "[limits][promise:last-page]") {
+  OnSmallDisk("tmpfs", [](const std::string& disk) {
+    LimitedLog log(disk + "/log");
+    Ballast ballast(disk + "/ballast");
+    log.Expect("Open", log.Open());
+    constexpr int32_t kPartitions = 40;
+    log.Expect("CreateTopic", log.application()->CreateTopic("many", {.partitions = kPartitions}));
+    std::vector<TopicPartition> places;
+    for (int32_t i = 0; i < kPartitions; ++i) places.push_back({"many", i});
+    for (int round = 0; round < 2; ++round) {
+      if (absl::Status sent = log.application()->SendAll(places, 2000); !sent.ok()) {
+        return "SendAll: " + sent.ToString();
+      }
+      log.Kill();
+      if (round == 1) ballast.Fill();
+      if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
+    }
+    log.Verify("after it was opened on a full disk");
+    return log.wrong();
+  });
+}
+
 }  // namespace eventlog::test

@@ -108,5 +108,18 @@ TEST_CASE_METHOD(JournaledLog, "a journal that cannot grow is reused", "[scenari
   CHECK(topic.GetWatermarks(0)->high_watermark == 3000);
 }
 
+TEST_CASE("the preallocated space of many partitions does not fill a small disk", "[scenario]") {
+  constexpr int32_t kPartitions = 32;
+  JournaledLog test;
+  test.volume.capacity = 40 * kMiB;
+  test.Open();
+  const Topic topic = *test.log.OpenTopic("wide", {.partitions = kPartitions});
+  const std::string value(300'000, 'v');
+  for (int32_t i = 0; i < 3 * kPartitions; ++i) {
+    REQUIRE(topic.Append({.value = value, .partition = i % kPartitions}).ok());
+  }
+  CHECK(test.disk.Bytes() - test.JournalBytes() < 3 * kPartitions * 310'000);
+}
+
 }  // namespace
 }  // namespace eventlog::test
