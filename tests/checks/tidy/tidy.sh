@@ -55,7 +55,8 @@ tidy_javascript() {
   node_modules/.bin/tsc --project packages/javascript/tsconfig.check.json
   node_modules/.bin/tsc --project src/components/kafka/console/page
   node_modules/.bin/eslint --config packages/javascript/eslint.config.mjs packages/javascript/src \
-    examples/clients tests/system/language_packages src/components/kafka/console/page
+    examples/clients tests/system/language_packages tests/system/conformance \
+    src/components/kafka/console/page
 }
 
 # Compiles the Java code, with warnings as errors.
@@ -68,10 +69,13 @@ tidy_java() {
   packages/wasm/empty build-java
   quietly packages/java/build build-java 0 build-java
   quietly tests/components/streams/judge/compile.sh build-java/judge
-  quietly mvn -q -B -f benchmarks/logs/chronicle/pom.xml dependency:copy-dependencies \
-    -DoutputDirectory="$PWD/build-java/chronicle/jars"
-  javac -Xlint:all,-path -Werror -proc:none -cp 'build-java/chronicle/jars/*' \
-    -d build-java/chronicle/classes benchmarks/logs/chronicle/src/*.java
+  local project out
+  for project in benchmarks/logs/chronicle tests/system/conformance/java; do
+    out=$PWD/build-java/$project
+    quietly mvn -q -B -f $project/pom.xml dependency:copy-dependencies -DoutputDirectory="$out/jars"
+    find $project -name '*.java' -exec \
+      javac -Xlint:all,-path -Werror -proc:none -cp "$out/jars/*" -d "$out/classes" {} +
+  done
 }
 
 tidy_go() {
@@ -80,8 +84,9 @@ tidy_go() {
     return
   fi
   local module
-  for module in tests/core/multiprocess/linearizable benchmarks/logs/jetstream; do
-    (cd $module && go vet . && ! gofmt -l . | grep .)
+  for module in tests/core/multiprocess/linearizable benchmarks/logs/jetstream \
+    tests/system/conformance/go examples/clients; do
+    (cd $module && go vet ./... && ! gofmt -l . | grep .)
   done
 }
 
