@@ -115,6 +115,8 @@ void RequestHandler::Clear() {
   empty_fetches_.clear();
   produce_commits_.Clear();
   drain_.End();
+  rejoins_.Clear();
+  rejoin_check_.reset();
   AbandonRequests();
 }
 
@@ -331,11 +333,28 @@ void RequestHandler::Handle(Exchange exchange) {
   if (!is_served || (is_unauthenticated && !Sasl::IsAllowedBeforeLogin(exchange.api()))) {
     return exchange.Close();
   }
-  faults_ == nullptr ? Serve(std::move(exchange)) : ServeInTest(std::move(exchange));
+  faults_ == nullptr ? Serve(std::move(exchange)) : AdmitInTest(std::move(exchange));
+}
+
+void RequestHandler::AdmitInTest(Exchange exchange) {
+  if (drain_.Hold(&exchange)) return;
+  rejoins_.Hold(&exchange) ? ReleaseRejoins() : ServeInTest(std::move(exchange));
+}
+
+void RequestHandler::ReleaseRejoins() {
+  rejoin_check_.reset();
+  for (Exchange& join : rejoins_.Release()) {
+    if (!drain_.Hold(&join)) ServeInTest(std::move(join));
+  }
+  if (rejoins_.empty()) return;
+  rejoin_check_ = loop_->After(absl::Milliseconds(50), [this] { ReleaseRejoins(); });
 }
 
 void RequestHandler::ServeInTest(Exchange exchange) {
-  if (drain_.Hold(&exchange)) return;
+  if (const auto unaware = live_members_.EvictIfUnaware(exchange)) {
+    const internal::Call call(engine_.get());
+    if (call.status().ok()) groups_.Leave({unaware->first, unaware->second}, /*version=*/0);
+  }
   const bool is_stale_leave = live_members_.IsStaleLeave(exchange);
   live_members_.Note(exchange);
   const std::optional<KafkaFault> fault =
@@ -350,6 +369,8 @@ void RequestHandler::ServeInTest(Exchange exchange) {
   if (live_members_.IsStaleCommit(exchange)) {
     return Refuse(std::move(exchange), ErrorCode::kUnknownMemberId);
   }
+  // After an error, the client would rejoin from its commit, and again keep its offsets.
+  if (live_members_.IsUnawareCommit(exchange)) return Refuse(std::move(exchange), ErrorCode::kNone);
   if (is_stale_leave) return AcknowledgeLeave(std::move(exchange));
   live_members_.NoteServed(exchange);
   Serve(std::move(exchange));
@@ -473,7 +494,7 @@ void RequestHandler::Reset() {
 }
 
 void RequestHandler::Resume() {
-  for (Exchange& join : drain_.End()) ServeInTest(std::move(join));
+  for (Exchange& join : drain_.End()) AdmitInTest(std::move(join));
 }
 
 ApiVersionsResponse RequestHandler::ListVersions() {

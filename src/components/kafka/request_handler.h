@@ -11,6 +11,7 @@
 #include "kafka/groups/drain.h"
 #include "kafka/groups/groups.h"
 #include "kafka/groups/live_members.h"
+#include "kafka/groups/rejoin_barrier.h"
 #include "kafka/groups/share_offsets.h"
 #include "kafka/groups/share_records.h"
 #include "kafka/groups/share_sessions.h"
@@ -65,6 +66,7 @@ class RequestHandler {
     share_sessions_.Disconnect(connection);
     live_members_.Disconnect(connection);
     drain_.Disconnect(connection);
+    rejoins_.Disconnect(connection);
   }
   // Expires group members, acquisition locks and transactions after a test has advanced the clock.
   void Expire();
@@ -129,6 +131,9 @@ class RequestHandler {
   void ScheduleExpiry(absl::Duration delay);
   // Reloads the users and ACLs if another replica has changed them.
   void Refresh();
+  // Calls ServeInTest, as soon as a test broker's reset allows it.
+  void AdmitInTest(Exchange exchange);
+  void ReleaseRejoins();
   // Like Serve, but first applies a test broker's faults and the effects of its resets.
   void ServeInTest(Exchange exchange);
   // Authorizes the request, and handles the parts that are allowed.
@@ -140,7 +145,7 @@ class RequestHandler {
   void Delay(Exchange* exchange, absl::Duration delay, Timers* timers);
   // Responds to a fetch without records, after a delay that keeps the client from spinning.
   void HoldFetch(Exchange exchange);
-  // Abandons the pending requests, except for those in `empty_fetches_` and `drain_`.
+  // Abandons the pending requests, except for those in `empty_fetches_`, `drain_` and `rejoins_`.
   void AbandonRequests();
   // Responds with this error without executing the request.
   void Refuse(Exchange exchange, ErrorCode code);
@@ -154,6 +159,7 @@ class RequestHandler {
   Timers delayed_;       // responses that a fault delays
   Timers empty_fetches_;  // responses to stale members, which a reset does not abandon
   std::unique_ptr<net::Loop::Planned> expiry_;  // transaction expiry timer
+  std::unique_ptr<net::Loop::Planned> rejoin_check_;
   TopicFinder topics_;
   Metadata metadata_;
   Placement placement_;
@@ -166,9 +172,10 @@ class RequestHandler {
   ProduceCommits produce_commits_;
   Fetches fetches_;
   Groups groups_;
-  LiveMembers live_members_;    // for tests only
-  Drain drain_;                 // for tests only
-  FormerTopics former_topics_;  // for tests only
+  LiveMembers live_members_;               // for tests only
+  Drain drain_;                            // for tests only
+  RejoinBarrier rejoins_{&live_members_};  // for tests only
+  FormerTopics former_topics_;             // for tests only
   ShareRecords share_records_;
   ShareOffsets share_offsets_;
   ShareSessions share_sessions_;

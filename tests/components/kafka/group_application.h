@@ -14,6 +14,19 @@
 
 namespace eventlog::kafka {
 
+inline JoinGroupRequest JoinRequest(const std::string& topic, const std::string& member_id = "") {
+  using std::string_literals::operator""s;
+  const std::string version_and_topic =
+      "\0\0"s + "\0\0\0\1"s + '\0' + static_cast<char>(topic.size()) + topic;
+  JoinGroupRequest join;
+  join.group_id = "g";
+  join.session_timeout_ms = join.rebalance_timeout_ms = 60'000;
+  join.member_id = member_id;
+  join.protocol_type = "consumer";
+  join.protocols = {{"range", {version_and_topic}}};
+  return join;
+}
+
 // A member of the group "g" that subscribes to one topic with the classic protocol. It assigns
 // itself the first `partitions` partitions. Like real clients, it fetches on a second connection.
 class Application {
@@ -28,15 +41,13 @@ class Application {
 
   // The group must have no other member.
   void Join(bool keeps_id = false) {
+    if (!joined_.member_id.empty()) Heartbeat();  // which tells it about a reset
+    JoinWithoutHeartbeat(keeps_id);
+  }
+  void JoinWithoutHeartbeat(bool keeps_id = false) {
     using std::string_literals::operator""s;
-    const std::string version_and_topic =
-        "\0\0"s + "\0\0\0\1"s + '\0' + static_cast<char>(topic_.size()) + topic_;
-    JoinGroupRequest join;
-    join.group_id = "g";
-    join.session_timeout_ms = 60'000;
-    if (keeps_id) join.member_id = joined_.member_id;
-    join.protocol_type = "consumer";
-    join.protocols = {{"range", {version_and_topic}}};
+    const JoinGroupRequest join = JoinRequest(topic_, keeps_id ? joined_.member_id : "");
+    const std::string& version_and_topic = join.protocols.at(0).metadata.bytes;
     joined_ = coordinator_.Call<JoinGroupResponse>(join, 3);
     REQUIRE(joined_.error_code == ErrorCode::kNone);
     std::string assignment = version_and_topic + "\0\0\0"s + static_cast<char>(partitions_);
@@ -49,6 +60,7 @@ class Application {
     topic_ = std::move(topic);
     Join(/*keeps_id=*/true);
   }
+  Client& coordinator() { return coordinator_; }
   Client& leader() { return leader_; }
   ErrorCode Leave(int16_t version = 1) {
     const LeaveGroupRequest leave = {"g", joined_.member_id, {{joined_.member_id}}};

@@ -32,12 +32,27 @@ class Listener {
     }
     Join();
   }
-  void Join() {
-    CHECK(client_.Call<ConsumerGroupHeartbeatResponse>(join_, 1).error_code == ErrorCode::kNone);
+  void Join() { Send(join_); }
+  // Reports that the member owns the partitions that it was last assigned.
+  void Acknowledge() {
+    ConsumerGroupHeartbeatRequest request;
+    request.group_id = "g";
+    request.member_id = join_.member_id;
+    request.member_epoch = last_.member_epoch;
+    request.topic_partitions = last_.assignment->topic_partitions;
+    Send(request);
   }
 
  private:
+  void Send(const ConsumerGroupHeartbeatRequest& request) {
+    auto response = client_.Call<ConsumerGroupHeartbeatResponse>(request, 1);
+    CHECK(response.error_code == ErrorCode::kNone);
+    if (!response.assignment.has_value()) response.assignment = last_.assignment;
+    last_ = response;
+  }
+
   Client client_;
+  ConsumerGroupHeartbeatResponse last_;
   ConsumerGroupHeartbeatRequest join_;
 };
 
@@ -58,6 +73,26 @@ TEST_CASE("the wait for an assignment ends when each partition has a start offse
   CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("has not fetched partition 1 of t"));
   REQUIRE(broker.log().AlterTopic("t", {.partitions = 3}).ok());
   CHECK_THAT(WhyNot(broker, "assignment"), Catch::Contains("partition 2 of t is not assigned"));
+}
+
+TEST_CASE("the wait for an assignment ignores the fetches of a partition's previous owner",
+          "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {.partitions = 2}}});
+  Client reader(broker->address());
+  const auto fetch = [&reader](int32_t partition) {
+    FetchRequest request = FetchFrom("t", 0, 0);
+    request.topics.at(0).partitions.at(0).index = partition;
+    reader.Call<FetchResponse>(request, 11);
+  };
+  Listener first(*broker, "first", "t");
+  first.Acknowledge();
+  Listener second(*broker, "second", "t");
+  fetch(1);
+  for (Listener* const listener : {&first, &first, &second, &second}) listener->Acknowledge();
+  fetch(0);
+  CHECK_THAT(WhyNot(*broker, "assignment"), Catch::Contains("second has not fetched partition 1"));
+  fetch(1);
+  CheckMet(*broker, "assignment");
 }
 
 TEST_CASE("the wait for commits ends when the group has committed every record", "[kafka]") {

@@ -148,6 +148,64 @@ TEST_CASE("a member cannot commit its old position after a reset", "[kafka]") {
   CHECK(application.CommittedOffset() == 0);
 }
 
+TEST_CASE("a heartbeat without a member id does not count as rejoining", "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  broker->Reset();
+  HeartbeatRequest heartbeat;
+  heartbeat.group_id = "g";
+  application.coordinator().Call<HeartbeatResponse>(heartbeat, 1);
+  CHECK(application.Commit(1, /*as_member=*/false) == ErrorCode::kUnknownMemberId);
+}
+
+TEST_CASE("a member that keeps its offsets through a rebalance during a reset must rejoin again",
+          "[kafka]") {
+  const auto broker = *TestBroker::Start({}, {{"t", {}}});
+  Application application(*broker);
+  broker->Append("t", {.value = "old"});
+  CHECK(application.Fetch(0, 1));
+  broker->Reset();
+  for (const char* const value : {"a", "b"}) broker->Append("t", {.value = value});
+  application.JoinWithoutHeartbeat();
+  CHECK(application.Commit(1) == ErrorCode::kNone);
+  CHECK(broker->log().CommittedOffsets("g")->empty());
+  while (application.Heartbeat() == ErrorCode::kNone) REQUIRE_FALSE(application.Fetch(0, 1));
+  application.Resume(0);
+  CHECK(application.Read() == "a b ");
+}
+
+TEST_CASE("after a reset, the members of a group start together", "[kafka]") {
+  const auto broker = std::make_unique<TestBroker>();
+  for (const char* const topic : {"t", "u"}) broker->CreateTopic(topic);
+  const auto await_joins = [&broker](std::size_t count) {
+    while (broker->Requests("JoinGroup").size() < count) absl::SleepFor(absl::Milliseconds(1));
+  };
+  std::optional<Client> first(broker->address());
+  Client second(broker->address());
+  const std::string id = first->Call<JoinGroupResponse>(JoinRequest("t"), 3).member_id;
+  second.Send(JoinRequest("u"), 3);
+  await_joins(2);
+  first.emplace(broker->address());  // some clients reconnect in a rebalance
+  first->Call<JoinGroupResponse>(JoinRequest("t", id), 3);
+  HeartbeatRequest heartbeat;
+  heartbeat.group_id = "g";
+  heartbeat.member_id = second.Receive<JoinGroupResponse>(api::kJoinGroup, 3).member_id;
+  second.Call<HeartbeatResponse>(heartbeat, 1);
+
+  // The first member waits at most 4 s, which a stalled thread can exceed.
+  const absl::Duration limit = Clock::System()->Monotonic() + absl::Seconds(4);
+  for (int resets = 0; resets < 2; ++resets) Ask(*broker, "POST /reset");
+  CHECK((broker->log().ListTopics()->size() == 2 || Clock::System()->Monotonic() >= limit));
+  first->Send(JoinRequest("t"), 3);
+  CHECK(second.Call<HeartbeatResponse>(heartbeat, 1).error_code == ErrorCode::kUnknownMemberId);
+  absl::SleepFor(absl::Milliseconds(20));
+  const bool has_started = !broker->Requests("JoinGroup").empty();
+  CHECK((!has_started || Clock::System()->Monotonic() >= limit));
+  second.Send(JoinRequest("u"), 3);
+  CHECK(first->Receive<JoinGroupResponse>(api::kJoinGroup, 3).error_code == ErrorCode::kNone);
+  await_joins(2);
+}
+
 TEST_CASE("until it rejoins, a member fetches nothing on any connection", "[kafka]") {
   const auto broker = *TestBroker::Start({}, {{"t", {.partitions = 2}}});
   Application application(*broker, 2);

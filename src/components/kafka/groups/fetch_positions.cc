@@ -29,19 +29,27 @@ void FetchPositions::Note(const Exchange& fetch, absl::Duration now) {
   }
 }
 
+void FetchPositions::NoteReleased(const ClientIdentity& client, const TopicPartition& partition,
+                                  absl::Duration now) {
+  for (auto& [connection, reader] : readers_) {
+    const auto found = reader.positions.find(partition);
+    if (reader.client == client && found != reader.positions.end()) found->second.released_at = now;
+  }
+}
+
 void FetchPositions::Disconnect(uint64_t connection) {
   const auto reader = readers_.find(connection);
   if (reader == readers_.end()) return;
   // An old position still describes the consumer if that reconnects.
   reader->second.is_connected = false;
-  std::erase_if(reader->second.positions, [](const auto& each) { return !each.second.is_old; });
+  std::erase_if(reader->second.positions, [](const auto& each) { return !each.second.is_old(); });
   if (reader->second.positions.empty()) readers_.erase(reader);
 }
 
 void FetchPositions::Reset() {
   std::erase_if(readers_, [](const auto& each) { return !each.second.is_connected; });
   for (auto& [connection, reader] : readers_) {
-    for (auto& [partition, position] : reader.positions) position.is_old = true;
+    for (auto& [partition, position] : reader.positions) ++position.resets;
   }
 }
 
@@ -67,14 +75,14 @@ FetchPositions::Evidence FetchPositions::Examine(const Exchange& fetch,
     if (reader.client != fetch.client() || found == reader.positions.end()) continue;
     const Position& position = found->second;
     if (connection == fetch.peer().connection) {
-      if (!position.is_old) return Evidence::kNone;
+      if (!position.is_old()) return Evidence::kNone;
       // A stale member may seek too, to retry a record.
-      const bool has_restarted = offset == 0 && position.offset > 0 && stale.has_current_member;
+      const bool has_restarted = offset == 0 && position.is_advanced() && stale.has_current_member;
       return has_restarted ? Evidence::kHasRestarted : Evidence::kMayContinue;
     }
-    if (!position.is_old || position.fetched_at < stale.rebalanced_at) continue;
+    if (!position.is_old() || position.fetched_at < stale.rebalanced_at) continue;
     ++known;
-    if (position.offset > 0) ++advanced;
+    if (position.is_advanced()) ++advanced;
     if (reader.is_connected && reader.broker == brokers_->ReachedBy(fetch.peer())) ++in_use;
   }
   if (partition.partition >= stale.partitions || in_use >= stale.groups.size())
@@ -89,7 +97,8 @@ int32_t FetchPositions::CountReaders(const ClientIdentity& client, const TopicPa
   for (const auto& [connection, reader] : readers_) {
     const auto found = reader.positions.find(partition);
     if (reader.client != client || found == reader.positions.end()) continue;
-    if (!found->second.is_old && found->second.fetched_at >= since) ++count;
+    const Position& position = found->second;
+    if (!position.is_old() && position.fetched_at >= std::max(since, position.released_at)) ++count;
   }
   return count;
 }

@@ -33,6 +33,9 @@ class FetchPositions {
 
   // Records a Fetch request that the broker serves.
   void Note(const Exchange& fetch, absl::Duration now);
+  // Records that a consumer of this client no longer reads the partition.
+  void NoteReleased(const ClientIdentity& client, const TopicPartition& partition,
+                    absl::Duration now);
   void Disconnect(uint64_t connection);
   // Makes all positions old.
   void Reset();
@@ -48,7 +51,12 @@ class FetchPositions {
   struct Position {
     int64_t offset = 0;
     absl::Duration fetched_at = {};
-    bool is_old = false;  // it was fetched before the last reset
+    absl::Duration released_at = -absl::InfiniteDuration();
+    int32_t resets = 0;  // since it was fetched
+
+    bool is_old() const { return resets > 0; }
+    // Between two resets, its consumer may have returned to offset 0 without being served.
+    bool is_advanced() const { return offset > 0 && resets == 1; }
   };
   struct Reader {
     ClientIdentity client = {};

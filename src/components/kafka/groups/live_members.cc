@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "eventlog/clock.h"
-#include "kafka/protocol/consumer_group_messages.h"
 #include "kafka/protocol/data_messages.h"
 #include "kafka/protocol/share_messages.h"
 
@@ -41,7 +40,7 @@ bool LiveMembers::State::IsRunning() const {
 }
 
 bool LiveMembers::State::MayUseOldOffsets() const {
-  return is_stale ? IsRunning() : SystemTime() < old_reads.ends_at;
+  return is_stale || old_reads.may_be_unaware ? IsRunning() : SystemTime() < old_reads.ends_at;
 }
 
 template <typename Request>
@@ -52,7 +51,10 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   Member member = {request.group_id, request.member_id};
   int32_t epoch = 0;
   bool joins = request.member_id.empty();
-  if constexpr (requires { request.generation_id; }) epoch = request.generation_id;
+  if constexpr (requires { request.generation_id; }) {
+    if (joins) return;  // a heartbeat of a consumer that has discarded its id
+    epoch = request.generation_id;
+  }
   if constexpr (requires { request.member_epoch; }) {
     epoch = request.member_epoch;
     if (epoch < 0) return NoteLeave(request.group_id, connection);
@@ -67,10 +69,12 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   }
   if (member.second.empty()) member.second = UnnamedId(exchange);
   OldReads inherited;
-  if (!joins && !members_.contains(member)) inherited = NoteNewId(member, exchange);
+  const bool has_new_id = !joins && !members_.contains(member);
+  const bool had_topics = has_new_id && !subscriptions_.TopicsOf(member).empty();
   if constexpr (requires { subscriptions_.Update(member, exchange.client(), request); }) {
     subscriptions_.Update(member, exchange.client(), request);
   }
+  if (has_new_id) inherited = NoteNewId(member, exchange, had_topics);
   if (joins) inherited = NoteJoin(member, exchange);
 
   const absl::Duration now = SystemTime();
@@ -84,6 +88,9 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   if (Request::kApi.key != api::kJoinGroup.key && !state.is_stale) {  // it has its partitions
     state.old_reads.ends_at = std::min(state.old_reads.ends_at, now + kMaxOffsetFetchDelay);
   }
+  if (Request::kApi.key == api::kHeartbeat.key && state.is_stale) {
+    state.old_reads.may_be_unaware = false;
+  }
   if (is_new || epoch != state.epoch) state.epoch_at = now;
   state.client = exchange.client();
   state.connection = connection;
@@ -92,6 +99,22 @@ void LiveMembers::NoteHeartbeat(const Exchange& exchange) {
   state.is_joining = joins;
   state.is_classic = !requires { request.member_epoch; };
   state.knows_of_reset = state.is_stale;
+  if constexpr (requires { request.topic_partitions; }) NoteOwned(request, &state);
+}
+
+// The fetches of a partition's previous owner say nothing about the start offset of the next one.
+void LiveMembers::NoteOwned(const ConsumerGroupHeartbeatRequest& request, State* state) {
+  if (!request.topic_partitions.has_value()) return;
+  std::set<TopicPartition> owned;
+  for (const auto& topic : *request.topic_partitions) {
+    const auto found = topics_->ById(topic.topic_id).topic;
+    if (found == nullptr) continue;
+    for (const int32_t partition : topic.partitions) owned.insert({*found->name(), partition});
+  }
+  for (const TopicPartition& partition : state->owned) {
+    if (!owned.contains(partition)) positions_.NoteReleased(state->client, partition, SystemTime());
+  }
+  state->owned = std::move(owned);
 }
 
 LiveMembers::OldReads LiveMembers::NoteJoin(const Member& member, const Exchange& exchange) {
@@ -119,12 +142,16 @@ LiveMembers::OldReads LiveMembers::NoteJoin(const Member& member, const Exchange
   return members_.extract(former).mapped().old_reads;
 }
 
-LiveMembers::OldReads LiveMembers::NoteNewId(const Member& member, const Exchange& exchange) {
+LiveMembers::OldReads LiveMembers::NoteNewId(const Member& member, const Exchange& exchange,
+                                             bool had_topics) {
   auto unnamed = members_.find({member.first, UnnamedId(exchange)});
-  if (unnamed == members_.end()) {
+  // A member that had topics also had its id, and has only reconnected.
+  if (unnamed == members_.end() && !had_topics) {
+    const bool names_topics = !subscriptions_.TopicsOf(member).empty();
     unnamed = std::find_if(members_.begin(), members_.end(), [&](const auto& each) {
       return each.first.first == member.first && each.first.second.starts_with(kUnnamed) &&
-             each.second.client == exchange.client();
+             each.second.client == exchange.client() &&
+             (!names_topics || subscriptions_.AreEqual(each.first, member));
     });
   }
   if (unnamed == members_.end()) return {};
@@ -143,11 +170,17 @@ void LiveMembers::NoteOffsetFetch(const Exchange& exchange) {
   // Old versions have one group, and new ones a list.
   std::set<std::string> groups = {request.group_id};
   for (const OffsetFetchRequest::Group& group : request.groups) groups.insert(group.group_id);
+  const uint64_t connection = exchange.peer().connection;
+  const bool identifies_member =
+      std::any_of(members_.begin(), members_.end(),
+                  [&](const auto& each) { return each.second.connection == connection; });
   for (auto& [member, state] : members_) {
     absl::Duration& ends_at = state.old_reads.ends_at;
     const bool has_partitions = ends_at != absl::InfiniteDuration();
     if (has_partitions && groups.contains(member.first) && state.client == exchange.client()) {
       ends_at = std::min(ends_at, SystemTime() + kMaxReordering);
+      if (!identifies_member || state.connection == connection)
+        state.old_reads.may_be_unaware = false;
     }
   }
 }
@@ -251,9 +284,50 @@ void LiveMembers::Reset() {
       const auto topic = topics_->ByName(name).topic;
       state.old_reads.partitions[name] = topic == nullptr ? 0 : topic->size().partitions;
     }
+    state.old_reads.may_be_unaware = state.is_classic && !state.old_reads.partitions.empty();
   }
   positions_.Reset();
   resumed_.clear();
+}
+
+bool LiveMembers::IsStaleJoin(const Member& member, const Exchange& join) const {
+  if (!member.second.empty()) return KnowsOfReset(member);  // otherwise the join fails
+  return std::any_of(members_.begin(), members_.end(), [&](const auto& each) {
+    const State& state = each.second;
+    return each.first.first == member.first && state.is_stale && state.client == join.client() &&
+           (state.knows_of_reset || state.connection == join.peer().connection);
+  });
+}
+
+std::size_t LiveMembers::CountStale(const std::string& group) const {
+  return static_cast<std::size_t>(
+      std::count_if(members_.begin(), members_.end(), [&](const auto& each) {
+        return each.first.first == group && each.second.is_stale && each.second.IsRunning();
+      }));
+}
+
+bool LiveMembers::MayBeUnaware(const Member& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && !found->second.is_stale &&
+         found->second.old_reads.may_be_unaware;
+}
+
+bool LiveMembers::IsUnawareCommit(const Exchange& exchange) const {
+  OffsetCommitRequest request;
+  return exchange.api().key == api::kOffsetCommit.key && exchange.Decode(&request) &&
+         MayBeUnaware({request.group_id, request.member_id});
+}
+
+std::optional<LiveMembers::Member> LiveMembers::EvictIfUnaware(const Exchange& exchange) {
+  HeartbeatRequest request;
+  if (exchange.api().key != api::kHeartbeat.key || !exchange.Decode(&request)) return std::nullopt;
+  const Member member = {request.group_id, request.member_id};
+  if (!MayBeUnaware(member)) return std::nullopt;
+  State& state = members_.at(member);
+  if (SystemTime() < state.old_reads.ends_at) return std::nullopt;
+  state.is_stale = true;
+  state.old_reads.ends_at = absl::InfiniteDuration();
+  return member;
 }
 
 bool LiveMembers::IsReplaced(const Member& member, const Exchange& join) const {

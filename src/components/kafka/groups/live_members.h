@@ -17,6 +17,7 @@
 #include "kafka/groups/drain.h"
 #include "kafka/groups/fetch_positions.h"
 #include "kafka/groups/subscriptions.h"
+#include "kafka/protocol/consumer_group_messages.h"
 #include "kafka/protocol/group_messages.h"
 #include "kafka/request/brokers.h"
 #include "kafka/request/exchange.h"
@@ -61,6 +62,15 @@ class LiveMembers {
   bool IsStaleCommit(const Exchange& exchange) const;
   // Returns whether a stale member is leaving its group. Call it before Note.
   bool IsStaleLeave(const Exchange& exchange) const;
+  // Returns whether the JoinGroup request may come from a stale member. Call it before Note.
+  bool IsStaleJoin(const Member& member, const Exchange& join) const;
+  // Returns the number of the group's running members that are stale.
+  std::size_t CountStale(const std::string& group) const;
+  // A member that was rejoining during a reset may keep its old offsets. Its commits must be
+  // ignored until it requests its offsets. If it does not, EvictIfUnaware makes it stale at a
+  // heartbeat and returns it, and the caller must remove it from its group. Call that before Note.
+  bool IsUnawareCommit(const Exchange& exchange) const;
+  std::optional<Member> EvictIfUnaware(const Exchange& exchange);
   // Returns whether Note has taken a JoinGroup request for that of a new member although it has an
   // id, because the member knew that a reset had removed it.
   bool IsReplaced(const Member& member, const Exchange& join) const;
@@ -79,6 +89,9 @@ class LiveMembers {
     std::map<std::string, int32_t> partitions = {};  // the count of each topic
     absl::Duration rebalanced_at = {};
     absl::Duration ends_at = -absl::InfiniteDuration();  // for a member that is not stale
+    // No heartbeat has told the member about the reset. If it was rejoining anyway, it may keep its
+    // offsets, so the reads do not end by themselves.
+    bool may_be_unaware = false;
   };
   struct State {
     ClientIdentity client = {};
@@ -93,6 +106,7 @@ class LiveMembers {
     bool knows_of_reset = false;  // has sent a heartbeat since it became stale
     bool had_stopped = false;     // it was not running at the last reset
     OldReads old_reads = {};
+    std::set<TopicPartition> owned = {};  // as a member of a KIP-848 group has reported
 
     bool IsRunning() const;
     bool MayUseOldOffsets() const;
@@ -103,10 +117,12 @@ class LiveMembers {
   // These two remove the former state of a consumer that joins the group as `member`, or that has
   // received its id, and return its OldReads.
   OldReads NoteJoin(const Member& member, const Exchange& exchange);
-  OldReads NoteNewId(const Member& member, const Exchange& exchange);
+  OldReads NoteNewId(const Member& member, const Exchange& exchange, bool had_topics);
+  void NoteOwned(const ConsumerGroupHeartbeatRequest& request, State* state);
   void NoteOffsetFetch(const Exchange& exchange);
   void NoteLeave(const std::string& group, uint64_t connection);
   bool IsStale(const Member& member) const;
+  bool MayBeUnaware(const Member& member) const;
   bool KnowsOfReset(const Member& member) const;
   template <typename Request>
   bool IsStaleLeaveHeartbeat(const Exchange& exchange) const;
