@@ -42,14 +42,14 @@ class TopicFinder {
   // Returns all topics that clients see, including the internal topics that Kafka also has.
   std::vector<std::string> Names() const;
   Found ByName(std::string_view name) const;
-  Found ById(const Uuid& id);
+  Found ById(const Uuid& id) EVENTLOG_LOCKS(ids_mutex_);
   // Whether the topic is internal. Clients cannot modify internal topics.
   static bool IsInternal(const internal::TopicState& topic);
   // Returns `found`, or kInvalidTopic if it is internal. For requests that modify records.
   static Found ToChange(Found found);
   // For messages that identify a topic by name in old versions and by id in new ones.
   template <typename Topic>
-  Found Find(const Topic& topic) {
+  Found Find(const Topic& topic) EVENTLOG_LOCKS(ids_mutex_) {
     return topic.name.empty() ? ById(topic.topic_id) : ByName(topic.name);
   }
 
