@@ -237,8 +237,8 @@ std::string FailingRun::Reopen() {
   if (!reopened.ok()) return reopened.ToString();
   if (why != ErrorReason::kClosed && why != ErrorReason::kPoisoned) return "";
   const Crash crash = lost_by_segment_ ? Crash::kPowerLoss : Crash::kNone;
-  forgiven_ = Crash::kKill;
   std::string wrong = oracle_.Verify(application_.log(), crash, clock_.Monotonic());
+  forgiven_ = Crash::kKill;  // only now does the oracle know what the failed fsync has lost
   return wrong.empty() ? VerifyRecovered(disk_, oracle_, &clock_) : wrong;
 }
 

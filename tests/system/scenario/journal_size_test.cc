@@ -108,7 +108,8 @@ TEST_CASE_METHOD(JournaledLog, "a journal that cannot grow is reused", "[scenari
   CHECK(topic.GetWatermarks(0)->high_watermark == 3000);
 }
 
-TEST_CASE("the preallocated space of many partitions does not fill a small disk", "[scenario]") {
+TEST_CASE("the preallocated space of many partitions does not fill a small disk",
+          "[scenario][once]") {
   constexpr int32_t kPartitions = 32;
   JournaledLog test;
   test.volume.capacity = 40 * kMiB;
