@@ -375,7 +375,10 @@ TEST_CASE("a consumer reads added partitions from their beginning",
   // The group already has a committed offset in new partition 3.
   REQUIRE(log.Write(WriteBatch().CommitOffsets({.group = "g"}, {{"t", 3, 1}})).ok());
   bool caught_up = false;
-  CHECK(PollNow(&*consumer, &caught_up) == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
+  ByPartition added = PollNow(&*consumer, &caught_up);
+  // A guest's consumer receives the partitions of its group from the owner, asynchronously.
+  while (!log.is_owner() && added.empty()) added = PollNow(&*consumer, &caught_up);
+  CHECK(added == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
   CHECK(caught_up);
   CHECK(consumer->Assignment() ==
         std::vector<TopicPartition>{{"t", 0}, {"t", 1}, {"t", 2}, {"t", 3}});

@@ -350,7 +350,8 @@ TEST_CASE("closing the producer or the log wakes a Send that waits for buffer sp
   std::thread closing([&] {
     static_cast<void>(close_log ? slow.log.Close() : producer->Close(absl::ZeroDuration()));
   });
-  waiting.join();  // returns while the disk is still stalled
+  waiting.join();                                // returns while the disk is still stalled
+  if (!close_log) CHECK(slow.results.Await(1));  // otherwise the record could still be acknowledged
   slow.Resume();
   closing.join();
   CHECK(ReasonOf(woken) == ErrorReason::kClosed);
