@@ -36,17 +36,17 @@ absl::Status Checkpointer::Make() {
 
 absl::Status Checkpointer::MakeWith(absl::Span<const LogStart> log_starts) {
   if (!log_.role->writes_files()) return ReadOnlyError();
-  MutexLock lock(&mutex_);
+  FairMutexLock lock(&mutex_);
   return MakeLocked(Purpose::kOrdinary, log_starts);
 }
 
 absl::Status Checkpointer::MakeLast() {
-  MutexLock lock(&mutex_);
+  FairMutexLock lock(&mutex_);
   return MakeLocked(Purpose::kClose, {});
 }
 
 absl::Status Checkpointer::FreeFullJournal() {
-  MutexLock lock(&mutex_);
+  FairMutexLock lock(&mutex_);
   if (journal()->IsFull()) return MakeLocked(Purpose::kFreeJournal, {});
   if (!journal()->files().MustReuse()) return absl::OkStatus();  // another thread has freed it
   absl::Status freed = MakeLocked(Purpose::kFreeJournal, {});
@@ -56,7 +56,7 @@ absl::Status Checkpointer::FreeFullJournal() {
 }
 
 absl::Status Checkpointer::FreeJournalAtTarget() {
-  MutexLock lock(&mutex_);
+  FairMutexLock lock(&mutex_);
   const JournalFiles& files = journal()->files();
   const bool is_due = IsJournalAtTarget() &&
                       target_.NeedsCheckpoint(files.live_bytes(), files.limit_bytes(), Now());
@@ -201,7 +201,7 @@ absl::Status Checkpointer::CheckpointLogStarts(absl::Span<const LogStart> log_st
 absl::Status Checkpointer::AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts) {
   std::vector<LogStart> advanced;
   {
-    MutexLock lock(&mutex_);
+    FairMutexLock lock(&mutex_);
     EVENTLOG_RETURN_IF_ERROR(log_.health->Check());
     EVENTLOG_ASSIGN_OR_RETURN(Checkpoint checkpoint, ReadCheckpoint(log_.storage->monitored_files(),
                                                                     log_.options->directory));
@@ -227,7 +227,7 @@ absl::Status Checkpointer::AdvanceBelowCheckpoint(absl::Span<const LogStart> log
 }
 
 absl::Status Checkpointer::RaiseLeaderEpoch(int32_t leader_epoch) {
-  MutexLock lock(&mutex_);
+  FairMutexLock lock(&mutex_);
   if (leader_epoch <= leader_epoch_) return absl::OkStatus();
   const int32_t before = std::exchange(leader_epoch_, leader_epoch);
   absl::Status stored = MakeGuarded();

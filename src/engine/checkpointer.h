@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "base/mutex.h"
+#include "base/fair_mutex.h"
 #include "engine/checkpointed_topic.h"
 #include "engine/log_storage.h"
 #include "engine/open_topics.h"
@@ -47,7 +47,7 @@ class Checkpointer {
     ~Guard() ABSL_UNLOCK_FUNCTION() {}  // NOLINT(modernize-use-equals-default)
 
    private:
-    const MutexLock lock_;
+    const FairMutexLock lock_;
   };
 
   explicit Checkpointer(CheckpointerEnvironment environment);
@@ -112,7 +112,7 @@ class Checkpointer {
   absl::Status AdvanceBelowCheckpoint(absl::Span<const LogStart> log_starts) EVENTLOG_LOCKS(mutex_);
 
   const CheckpointerEnvironment log_;
-  Mutex mutex_;
+  FairMutex mutex_;
   JournalTarget target_;                // changed under mutex_
   std::unique_ptr<ReplacedFile> file_;  // used under mutex_, or by the thread that opens the log
   std::atomic<uint64_t> generation_{0};

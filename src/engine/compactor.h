@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "base/fair_mutex.h"
 #include "base/gate.h"
 #include "base/health.h"
 #include "base/log_time.h"
@@ -69,7 +70,7 @@ class Compactor {
   const Scheduler::TaskId task_;
   bool needs_checkpoint_ = false;                                // used by RollOverdueSegments only
   Mutex call_mutex_;                                             // one Compact at a time
-  Mutex mutex_;                                                  // one step at a time
+  FairMutex mutex_;                                              // one step at a time
   std::unique_ptr<Compaction> running_ ABSL_GUARDED_BY(mutex_);  // null if idle
   bool is_called_ ABSL_GUARDED_BY(mutex_) = false;  // running_ was started by Compact()
   // The bytes that the background thread may compact without a delay. Negative while it is idle.
