@@ -86,6 +86,11 @@ std::vector<std::shared_ptr<Partition>> OpenTopics::Partitions() const {
   return all;
 }
 
+int64_t OpenTopics::partition_count() const {
+  MutexLock lock(&mutex_);
+  return partition_count_;
+}
+
 std::vector<std::shared_ptr<TopicState>> OpenTopics::Matching(
     const Subscription& subscription) const {
   std::vector<std::shared_ptr<TopicState>> matching;
@@ -121,7 +126,9 @@ absl::StatusOr<std::vector<std::shared_ptr<TopicState>>> OpenTopics::Subscribe(
 bool OpenTopics::Publish(const std::shared_ptr<TopicState>& topic,
                          absl::FunctionRef<bool()> prepare) {
   MutexLock lock(&mutex_);
+  const auto before = std::ssize(topic->partitions());
   if (!prepare()) return false;
+  partition_count_ += std::ssize(topic->partitions()) - before;
   topics_[*topic->name()] = topic;
   changes_.fetch_add(1);
   memberships_->SetTopic(topic->size());
@@ -130,7 +137,10 @@ bool OpenTopics::Publish(const std::shared_ptr<TopicState>& topic,
 
 void OpenTopics::Remove(const TopicState& topic) {
   MutexLock lock(&mutex_);
-  if (const auto found = topics_.find(*topic.name()); found != topics_.end()) topics_.erase(found);
+  if (const auto found = topics_.find(*topic.name()); found != topics_.end()) {
+    partition_count_ -= std::ssize(found->second->partitions());
+    topics_.erase(found);
+  }
   memberships_->RemoveTopic(*topic.name());
   changes_.fetch_add(1);
 }
@@ -142,12 +152,15 @@ void OpenTopics::Replace(Topics topics) {
     if (!topics.contains(name)) memberships_->RemoveTopic(name);
   }
   topics_ = std::move(topics);
+  partition_count_ = 0;
+  for (const auto& [name, topic] : topics_) partition_count_ += std::ssize(topic->partitions());
   changes_.fetch_add(1);
 }
 
 void OpenTopics::Clear() {
   MutexLock lock(&mutex_);
   topics_.clear();
+  partition_count_ = 0;
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -53,6 +53,7 @@ class OpenTopics {
   std::vector<std::string> Names() const;
   // Returns all partitions in checkpoint order: by topic ID, then by partition number.
   std::vector<std::shared_ptr<Partition>> Partitions() const;
+  int64_t partition_count() const EVENTLOG_LOCKS(mutex_);
   // Returns the topics that match a pattern of the subscription. The result can change only when
   // changes() does.
   std::vector<std::shared_ptr<TopicState>> Matching(const Subscription& subscription) const;
@@ -79,6 +80,7 @@ class OpenTopics {
   std::function<void(const TopicState&)> read_;  // null unless the log is read-only
   mutable Mutex mutex_;                          // not held during disk I/O
   Topics topics_ ABSL_GUARDED_BY(mutex_);
+  int64_t partition_count_ ABSL_GUARDED_BY(mutex_) = 0;  // of topics_
   std::atomic<int64_t> changes_{1};  // incremented when topics are added or removed
 };
 

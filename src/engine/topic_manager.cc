@@ -76,12 +76,18 @@ absl::Status TopicManager::Publish(const std::shared_ptr<TopicState>& topic,
         }
         return true;
       });
-      if (is_published) return begun;
+      if (is_published) break;
     }
     // Some groups subscribed to the topic after the catalog was changed. Commit their initial
     // offsets too, and try again.
     begun = log_.storage->WithReserve([&] { return CommitInitialOffsets(late); });
   }
+  ResizeReserve();
+  return begun;
+}
+
+void TopicManager::ResizeReserve() const {
+  log_.storage->journal()->SetPartitionCount(log_.topics->partition_count());
 }
 
 // Commits offset 0 for partitions that are about to be added. A group that is offline at that time
@@ -301,6 +307,7 @@ absl::Status TopicManager::RemoveTopic(const std::shared_ptr<TopicState>& topic,
   log_.compactor->RunBetweenSteps([&] {
     for (const auto& partition : topic->partitions()) files->Update(partition->Delete());
   });
+  ResizeReserve();
   return log_.health->Check();
 }
 
@@ -373,6 +380,7 @@ void TopicManager::AdoptRecovered(RecoveredLog* recovered) {
     for (const auto& partition : deleted->partitions()) partition->Adopt({}, leader_epoch);
   }
   log_.topics->Replace(std::move(topics));
+  ResizeReserve();
 }
 
 absl::Status TopicManager::AdoptCatalog(const CatalogFile& file, OnTopic on_topic) {

@@ -127,6 +127,7 @@ class TopicManager {
   // topic's catalog entry. They become visible even if an error is returned.
   absl::Status Publish(const std::shared_ptr<TopicState>& topic, const CatalogTopic& stored,
                        const TopicConfig& config);
+  void ResizeReserve() const;  // of the journal, for the current number of partitions
   absl::Status CommitInitialOffsets(std::vector<OffsetCommitKey> keys);
   absl::Status MakeDurableFor(TopicState* topic, const TopicConfig& altered) const;
   // ReplicateTopic and PutTopic write a topic to the catalog and then make it visible. They alter

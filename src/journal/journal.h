@@ -98,6 +98,7 @@ class Journal {
   void Close() { files_.Close(); }
   // See JournalFiles::ReleaseReserve. The next Start recreates the reserve file.
   bool ReleaseReserve() { return files_.ReleaseReserve(); }
+  void SetPartitionCount(int64_t count) { files_.SetPartitionCount(count); }
   bool CloseOtherFile() { return files_.CloseOtherFile(); }
 
   // Registers `members` for group commit, and blocks until `done` returns true. The calling thread

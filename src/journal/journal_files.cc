@@ -132,13 +132,25 @@ std::vector<JournalListEntry> JournalFiles::Entries() const {
   return entries;
 }
 
-// Resizes the reserve file to the total size of the journal files. If the disk is too full for
-// that, the reserve stays smaller, which is not an error.
+void JournalFiles::SetPartitionCount(int64_t count) {
+  constexpr int64_t kStep = 16;  // so that few new topics resize the file
+  const int64_t blocks = RoundUp(count, kStep);
+  {
+    MutexLock lock(&mutex_);
+    if (std::exchange(reserved_blocks_, blocks) == blocks || files_.empty()) return;
+  }
+  MutexLock making(&make_mutex_);
+  KeepReserve();
+}
+
+// Resizes the reserve file to the total size of the journal files, plus a block for each partition,
+// because even one record can make a segment grow by a block. If the disk is too full for that, the
+// reserve stays smaller, which is not an error.
 void JournalFiles::KeepReserve() {
   int64_t bytes = 0;
   {
     MutexLock lock(&mutex_);
-    bytes = TotalBytes();
+    bytes = TotalBytes() + reserved_blocks_ * kJournalBlockBytes;
   }
   const std::string path = JournalReservePath(log_directory_);
   auto reserve = file_system_->OpenFile(path, FileSystem::Open::kExisting);

@@ -55,6 +55,8 @@ class JournalFiles {
   // Deletes the reserve file, so that the journal's records can be copied into segments on a full
   // disk. Returns false if there is none. Open recreates it if possible.
   bool ReleaseReserve();
+  // Any thread: sizes the reserve for a log with this many partitions.
+  void SetPartitionCount(int64_t count) EVENTLOG_LOCKS(mutex_) EVENTLOG_LOCKS(make_mutex_);
 
   // Reserves space for a group of `bytes`, in the current file or at the start of another, possibly
   // new, file. Sets `*left` if it switched files and fsynced the previous one. Sets `*sync_failed`
@@ -181,6 +183,7 @@ class JournalFiles {
   // Set by PrepareShrink: write the next group to a file of at most this size if possible.
   int64_t max_next_bytes_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;
   int64_t space_limit_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;  // the size that the disk can spare
+  int64_t reserved_blocks_ ABSL_GUARDED_BY(mutex_) = 0;      // in the reserve, for the partitions
   // These two are reset when the current file changes.
   bool was_growth_refused_ ABSL_GUARDED_BY(mutex_) = false;
   bool was_reuse_attempted_ ABSL_GUARDED_BY(mutex_) = false;

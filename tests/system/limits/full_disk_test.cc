@@ -103,50 +103,31 @@ TEST_CASE("a log can be reopened on a completely full disk", "[limits][promise:l
   });
 }
 
-// Each partition needs its own file, which takes more space than its records.
+// Each partition needs its own file or another block, which takes more space than its records.
 TEST_CASE("many small partitions are recovered on a completely full disk",
           "[limits][promise:last-page]") {
-  OnSmallDisk("tmpfs", [](const std::string& disk) {
-    LimitedLog log(disk + "/log");
-    Ballast ballast(disk + "/ballast");
-    log.Expect("Open", log.Open());
-    constexpr int32_t kPartitions = 300;
-    log.Expect("CreateTopic", log.application()->CreateTopic("many", {.partitions = kPartitions}));
-    std::vector<TopicPartition> places;
-    for (int32_t i = 0; i < kPartitions; ++i) places.push_back({"many", i});
-    if (absl::Status sent = log.application()->SendAll(places, 20); !sent.ok()) {
-      return "SendAll: " + sent.ToString();
-    }
-    log.Kill();
-    ballast.Fill();
-    if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
-    log.Verify("after it was opened on a full disk");
-    return log.wrong();
-  });
-}
-
-// Copying the journal's records makes each segment grow.
-TEST_CASE("recovery on a completely full disk does not use up the reserve by preallocating",
-          "[limits][promise:last-page]") {
-  OnSmallDisk("tmpfs", [](const std::string& disk) {
-    LimitedLog log(disk + "/log");
-    Ballast ballast(disk + "/ballast");
-    log.Expect("Open", log.Open());
-    constexpr int32_t kPartitions = 40;
-    log.Expect("CreateTopic", log.application()->CreateTopic("many", {.partitions = kPartitions}));
-    std::vector<TopicPartition> places;
-    for (int32_t i = 0; i < kPartitions; ++i) places.push_back({"many", i});
-    for (int round = 0; round < 2; ++round) {
-      if (absl::Status sent = log.application()->SendAll(places, 2000); !sent.ok()) {
-        return "SendAll: " + sent.ToString();
-      }
-      log.Kill();
-      if (round == 1) ballast.Fill();
-      if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
-    }
-    log.Verify("after it was opened on a full disk");
-    return log.wrong();
-  });
+  const auto [partitions, value_bytes, rounds] =
+      GENERATE(table<int32_t, int, int>({{300, 20, 1}, {40, 2000, 2}, {100, 2000, 2}}));
+  CAPTURE(partitions);
+  OnSmallDisk(
+      "tmpfs", [count = partitions, bytes = value_bytes, kills = rounds](const std::string& disk) {
+        LimitedLog log(disk + "/log");
+        Ballast ballast(disk + "/ballast");
+        log.Expect("Open", log.Open());
+        log.Expect("CreateTopic", log.application()->CreateTopic("many", {.partitions = count}));
+        std::vector<TopicPartition> places;
+        for (int32_t i = 0; i < count; ++i) places.push_back({"many", i});
+        for (int kill = 1; kill <= kills; ++kill) {
+          if (absl::Status sent = log.application()->SendAll(places, bytes); !sent.ok()) {
+            return "SendAll: " + sent.ToString();
+          }
+          log.Kill();
+          if (kill == kills) ballast.Fill();
+          if (absl::Status opened = log.Open(); !opened.ok()) return "Open: " + opened.ToString();
+        }
+        log.Verify("after it was opened on a full disk");
+        return log.wrong();
+      });
 }
 
 }  // namespace eventlog::test
