@@ -69,7 +69,9 @@ class ApacheKafka {
   }
   void Await(std::size_t broker) const {
     for (int i = 0; i < 6'000 && !IsListening(brokers_[broker].port); ++i) {
-      REQUIRE(waitpid(brokers_[broker].process, nullptr, WNOHANG) == 0);
+      if (waitpid(brokers_[broker].process, nullptr, WNOHANG) != 0) {
+        FAIL("the broker has exited:\n" << std::ifstream(directory_ / "log").rdbuf());
+      }
       absl::SleepFor(absl::Milliseconds(20));
     }
   }
