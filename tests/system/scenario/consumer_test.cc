@@ -377,7 +377,7 @@ TEST_CASE("a consumer reads added partitions from their beginning",
   bool caught_up = false;
   ByPartition added = PollNow(&*consumer, &caught_up);
   // A guest's consumer receives the partitions of its group from the owner, asynchronously.
-  while (!log.is_owner() && added.empty()) added = PollNow(&*consumer, &caught_up);
+  while (!log.is_owner() && !caught_up) added = PollNow(&*consumer, &caught_up);
   CHECK(added == ByPartition{{2, {0, 1, 2}}, {3, {1, 2, 3}}});
   CHECK(caught_up);
   CHECK(consumer->Assignment() ==
