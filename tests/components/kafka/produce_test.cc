@@ -120,6 +120,23 @@ TEST_CASE_METHOD(DiskServer, "a duplicate of a pending batch fails if the origin
   CHECK(topic.GetWatermarks(0)->high_watermark == 2);
 }
 
+TEST_CASE_METHOD(DiskServer, "a batch that a full disk has rejected is stored by its retry",
+                 "[kafka][once]") {
+  Client client(server.address());
+  CHECK(Produce(&client, "t", BatchOf({"a"}, 7, 0)).base_offset == 1);
+  disk.files()->Intercept([](const FaultFileSystem::Call& call) {
+    const bool is_journal = call.name == "WriteAt" && call.path.ends_with(".journal");
+    return is_journal ? FaultFileSystem::ErrorOf(FaultFileSystem::Fault::kDiskFull, call)
+                      : absl::OkStatus();
+  });
+  CHECK(Produce(&client, "t", BatchOf({"b"}, 7, 1)).error_code != ErrorCode::kNone);
+  disk.files()->Heal();
+  const auto retried = Produce(&client, "t", BatchOf({"b"}, 7, 1));
+  CHECK(retried.error_code == ErrorCode::kNone);
+  CHECK(retried.base_offset == 2);
+  CHECK(topic.GetWatermarks(0)->high_watermark == 3);
+}
+
 TEST_CASE_METHOD(DiskServer, "a batch that is not in a segment yet is served and deduplicated",
                  "[kafka][once]") {
   disk.files()->Intercept([](const FaultFileSystem::Call& call) {
