@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,6 +14,12 @@
 #include "eventlog/tls_options.h"
 
 namespace eventlog::inline v1 {
+
+// An entry of ObjectStore::ListWithSizes.
+struct ListedObject {
+  std::string name = {};  // with its folder
+  int64_t bytes = -1;     // the size that Get would return; -1: unknown
+};
 
 // A set of immutable objects. A name has the form "folder/file", and consists of lowercase letters,
 // digits and '-'. Implement this class to use another kind of storage. Every method must see the
@@ -42,6 +49,16 @@ class ObjectStore {
   [[nodiscard]] virtual absl::Status Delete(const std::string& name) = 0;
   // Makes the calls in progress fail soon, if the store can do so. Does not block.
   virtual void Interrupt() {}
+  // Like List, with the size of each object. The default reports no sizes. A truncated object is
+  // then found only by a restore, and expiry sends more requests.
+  [[nodiscard]] virtual absl::StatusOr<std::vector<ListedObject>> ListWithSizes(
+      const std::string& folder, const std::string& after, int64_t limit) {
+    absl::StatusOr<std::vector<std::string>> names = List(folder, after, limit);
+    if (!names.ok()) return names.status();
+    std::vector<ListedObject> objects;
+    for (std::string& name : *names) objects.push_back({std::move(name)});
+    return objects;
+  }
 };
 
 // Returns a store in a directory, which may be on a network file system that has hard links. The
@@ -57,8 +74,10 @@ struct S3StoreOptions {
   std::string region = "us-east-1";   // never empty
   std::string endpoint = {};          // the URL of an S3-compatible server; default: Amazon
   TlsOptions tls = {};                // for `https`
-  std::string credentials_file = {};  // default: the environment, then ~/.aws/credentials
+  std::string credentials_file = {};  // default: the environment, ~/.aws/credentials or a role
   std::string profile = {};           // default: AWS_PROFILE, then "default"
+  bool virtual_host = false;          // puts the bucket into the host name of `endpoint`
+  std::string proxy = {};             // the URL of an HTTP proxy
 };
 
 // Returns a store in Amazon S3, or in a compatible server that supports `If-None-Match` in a PUT.

@@ -26,7 +26,8 @@ struct S3SinkOptions {
   TlsOptions tls = {};
   // A file in the format of ~/.aws/credentials, which is reread for each object. Default: the
   // environment (AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN) if `profile` is not
-  // set, then the file that AWS_SHARED_CREDENTIALS_FILE names, then ~/.aws/credentials.
+  // set, then the file that AWS_SHARED_CREDENTIALS_FILE names, then ~/.aws/credentials. If
+  // neither option is set, the last default is the role of the EKS pod, ECS task or EC2 instance.
   std::string credentials_file = {};
   // The profile to use from the credentials file. Default: AWS_PROFILE, then "default".
   std::string profile = {};
@@ -35,6 +36,11 @@ struct S3SinkOptions {
   int64_t object_bytes = int64_t{8} << 20;
   // The maximum time that a record waits for its object to fill up. Default 1 h; 1 s to 1 day.
   absl::Duration object_age = absl::Hours(1);
+  // Sends requests to BUCKET.HOST of `endpoint`, as some providers require. Default: to
+  // HOST/BUCKET.
+  bool virtual_host = false;
+  // The URL of an HTTP proxy for all requests to the bucket. Default: none, but see `endpoint`.
+  std::string proxy = {};
 };
 
 // Returns a sink that writes gzip-compressed JSON Lines. Each line is a record as printed by

@@ -50,6 +50,8 @@ Plan ReadS3(const std::string& url, Settings* settings) {
   settings->Read("endpoint", &options.endpoint);
   settings->Read("credentials_file", &options.credentials_file);
   settings->Read("profile", &options.profile);
+  settings->Read("virtual_host", &options.virtual_host);
+  settings->Read("proxy", &options.proxy);
   settings->Read("object_bytes", &options.object_bytes);
   settings->Read("object_age", &options.object_age);
   ReadTls(settings, &options.tls);

@@ -4,5 +4,5 @@ eventlog_connector(http_sinks
   PACKAGES CURL OpenSSL ZLIB
   LIBRARIES eventlog_text CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB
             $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
-  SOURCES aws_credentials.cc aws_signature.cc elasticsearch_sink.cc gzip_lines.cc gzip_text.cc
-          http_client.cc s3_bucket.cc s3_sink.cc s3_store.cc)
+  SOURCES aws_credentials.cc aws_roles.cc aws_signature.cc elasticsearch_sink.cc gzip_lines.cc
+          gzip_text.cc http_client.cc s3_bucket.cc s3_sink.cc s3_store.cc)

@@ -1,6 +1,6 @@
 #include "connect/http/aws_credentials.h"
 
-#include <cstdlib>
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -14,11 +14,6 @@
 
 namespace eventlog::inline v1::internal {
 namespace {
-
-std::string FromEnvironment(const char* name) {
-  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): common usage
-  return value == nullptr ? "" : value;
-}
 
 bool AreComplete(const AwsCredentials& credentials) {
   return !credentials.access_key_id.empty() && !credentials.secret_access_key.empty();
@@ -71,6 +66,32 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(std::string file, std::string 
   return absl::UnauthenticatedError(fmt::format(
       "{}{} has no profile [{}] with aws_access_key_id and aws_secret_access_key{}", elsewhere,
       file, profile, text.ok() ? "" : fmt::format(" ({})", ToStd(text.status().message()))));
+}
+
+absl::StatusOr<AwsCredentials> AwsCredentialSource::Get(absl::Time now) {
+  constexpr absl::Duration kRenewalMargin = absl::Minutes(5);
+  constexpr absl::Duration kFetchInterval = absl::Seconds(10);
+  absl::StatusOr<AwsCredentials> found = FindAwsCredentials(file_, profile_);
+  if (found.ok() || !file_.empty() || !profile_.empty()) return found;
+  MutexLock lock(&mutex_);
+  const bool is_valid = role_.has_value() && now < role_->expires;
+  if (is_valid && now < next_fetch_) return role_->credentials;
+  EVENTLOG_ASSIGN_OR_RETURN(const std::optional<AwsRole> role, FindAwsRole(region_));
+  if (!role.has_value()) {
+    return absl::UnauthenticatedError(
+        std::string(found.status().message()) +
+        "; to use the role of an EC2 instance, set AWS_EC2_METADATA_DISABLED=false");
+  }
+  const absl::StatusOr<RoleCredentials> fetched = FetchRoleCredentials(*role);
+  if (fetched.ok()) role_ = *fetched;
+  if (!fetched.ok() && !is_valid) return fetched.status();
+  next_fetch_ = std::max(role_->expires - kRenewalMargin, now + kFetchInterval);
+  return role_->credentials;
+}
+
+void AwsCredentialSource::NoteRejection() {
+  MutexLock lock(&mutex_);
+  next_fetch_ = absl::InfinitePast();
 }
 
 }  // namespace eventlog::inline v1::internal

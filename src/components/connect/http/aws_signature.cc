@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/assert.h"
 #include "base/text.h"
 #include "fmt/format.h"
@@ -47,6 +48,10 @@ std::string EncodeAwsPath(std::string_view path) {
     }
   }
   return encoded;
+}
+
+std::string EncodeAwsParameter(std::string_view text) {
+  return absl::StrReplaceAll(EncodeAwsPath(text), {{"/", "%2F"}});
 }
 
 std::vector<std::string> SignAwsRequest(const AwsRequest& request,

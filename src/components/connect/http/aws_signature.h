@@ -28,6 +28,8 @@ struct AwsRequest {
 
 // URL-encodes a path: "a b/c" becomes "a%20b/c".
 std::string EncodeAwsPath(std::string_view path);
+// Like EncodeAwsPath, but also encodes '/'.
+std::string EncodeAwsParameter(std::string_view text);
 
 // Returns the SHA-256 digest as raw bytes.
 std::string Sha256(std::string_view text);

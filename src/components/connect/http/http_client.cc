@@ -1,5 +1,6 @@
 #include "connect/http/http_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "fmt/format.h"
@@ -19,7 +20,7 @@ CURLM* NewCalls() {
 
 HttpClient::HttpClient(TlsOptions tls, Proxy proxy)
     : tls_(std::move(tls)),
-      proxy_(proxy),
+      proxy_(std::move(proxy)),
       calls_(NewCalls(), &curl_multi_cleanup),
       call_(curl_easy_init(), &curl_easy_cleanup) {}
 
@@ -42,8 +43,14 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body.data());
   }
-  if (proxy_ == Proxy::kNone) curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kMaxConnectSeconds);
+  if (!proxy_.url.empty()) {
+    curl_easy_setopt(curl, CURLOPT_PROXY, proxy_.url.c_str());
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
+  } else if (!proxy_.from_environment) {
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  }
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
+                   std::min(kMaxConnectSeconds, call.max_stall_seconds));
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, call.max_stall_seconds);
   SetUpCall(curl, tls_, &response);

@@ -20,7 +20,7 @@ struct HttpCall {
   std::vector<std::string> headers = {};  // "Content-Type: application/json"
   std::string_view body = {};
   std::size_t max_response_bytes = CurlResponse().max_bytes;
-  long max_stall_seconds = 60;
+  long max_stall_seconds = 60;  // also for connecting, which takes at most 10 s
 };
 
 struct HttpResult {
@@ -28,14 +28,17 @@ struct HttpResult {
   std::string body = {};
 };
 
-// Whether to use an HTTP proxy. kFromEnvironment uses the one in HTTPS_PROXY or http_proxy, unless
-// NO_PROXY lists the server.
-enum class Proxy { kNone, kFromEnvironment };
+// The default is no proxy.
+struct Proxy {
+  std::string url = {};
+  // Without `url`, uses the one in HTTPS_PROXY or http_proxy, unless NO_PROXY lists the server.
+  bool from_environment = false;
+};
 
 // One thread at a time may call the methods, except for Wakeup.
 class HttpClient {
  public:
-  explicit HttpClient(TlsOptions tls, Proxy proxy = Proxy::kNone);
+  explicit HttpClient(TlsOptions tls, Proxy proxy = {});
 
   // Sends the request and blocks until the server responds. Any HTTP status counts as success.
   // Errors:

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "connect/http/aws_credentials.h"
 #include "connect/http/aws_signature.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
@@ -38,19 +37,30 @@ bool IsConditionRejected(const HttpResult& result) {
           (code == "NotImplemented" || code == "InvalidArgument" || code == "InvalidRequest"));
 }
 
-S3Bucket::S3Bucket(S3SinkOptions options, long max_stall_seconds)
+bool IsTokenRejected(const HttpResult& result) {
+  if (result.status != kHttpBadRequest && result.status != kHttpForbidden) return false;
+  const std::string_view code = XmlElement(result.body, "Code");
+  return code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired" ||
+         code == "InvalidAccessKeyId";
+}
+
+S3Bucket::S3Bucket(S3SinkOptions options, long max_stall_seconds,
+                   std::shared_ptr<AwsCredentialSource> credentials)
     : options_(std::move(options)),
       max_stall_seconds_(max_stall_seconds),
-      http_(options_.tls, options_.endpoint.empty() ? Proxy::kFromEnvironment : Proxy::kNone) {
-  // Put the bucket name into the host name only if it has no dot, because Amazon's wildcard TLS
-  // certificate would not match such a host name.
-  const bool is_in_host =
-      options_.endpoint.empty() && options_.bucket.find('.') == std::string::npos;
-  url_ = !options_.endpoint.empty()
-             ? WithoutSlashes(options_.endpoint)
-             : fmt::format("https://{}s3.{}.amazonaws.com", is_in_host ? options_.bucket + "." : "",
-                           options_.region);
-  const std::size_t host = url_.find("://") + 3;
+      credentials_(std::move(credentials)),
+      http_(options_.tls, {options_.proxy, /*from_environment=*/options_.endpoint.empty()}) {
+  if (credentials_ == nullptr) {
+    credentials_ = std::make_shared<AwsCredentialSource>(options_.credentials_file,
+                                                         options_.profile, options_.region);
+  }
+  // Amazon's wildcard TLS certificate would not match a host name with a bucket that has a dot.
+  const bool is_in_host = options_.virtual_host || (options_.endpoint.empty() &&
+                                                    options_.bucket.find('.') == std::string::npos);
+  url_ = !options_.endpoint.empty() ? WithoutSlashes(options_.endpoint)
+                                    : fmt::format("https://s3.{}.amazonaws.com", options_.region);
+  const std::size_t host = std::min(url_.find("://") + 3, url_.size());
+  if (is_in_host) url_.insert(host, options_.bucket + ".");
   const std::size_t path = std::min(url_.find('/', host), url_.size());
   host_ = url_.substr(host, path - host);
   path_ = url_.substr(path) + (is_in_host ? "" : "/" + options_.bucket);
@@ -61,6 +71,8 @@ void S3Bucket::CheckOptions(ValidationErrors* errors) const {
   errors->Require(!options_.bucket.empty(), "bucket must not be empty");
   errors->Require(!options_.region.empty(), "region must not be empty");
   CheckServer("endpoint", url_, options_.tls, errors);
+  errors->Require(options_.proxy.empty() || options_.proxy.find("://") != std::string::npos,
+                  "proxy must be a URL such as http://10.0.0.1:3128");
 }
 
 absl::Status S3Bucket::CheckAccess() {
@@ -121,14 +133,18 @@ absl::StatusOr<HttpResult> S3Bucket::Send(const S3Request& unsigned_request) {
   // exceeds it by at most the records of one poll.
   constexpr std::size_t kMaxObjectBytes = (std::size_t{2} << 30) - 1;
   EVENTLOG_ASSIGN_OR_RETURN(const AwsCredentials credentials,
-                            FindAwsCredentials(options_.credentials_file, options_.profile));
+                            credentials_->Get(Clock::System()->Now()));
   AwsRequest request = {.method = method,
                         .host = host_,
                         .path = EncodeAwsPath(path_ + name),
                         .query = query,
                         .body = body};
-  // Buckets with Object Lock require a checksum.
-  if (method == "PUT") request.headers["x-amz-checksum-sha256"] = absl::Base64Escape(Sha256(body));
+  if (method == "PUT") {
+    // libcurl's default is the type of a form, and it would not be signed.
+    request.headers["content-type"] = "application/octet-stream";
+    // Buckets with Object Lock require a checksum.
+    request.headers["x-amz-checksum-sha256"] = absl::Base64Escape(Sha256(body));
+  }
   HttpCall call = {
       .method = method,
       .url = url_ + request.path + (query.empty() ? "" : "?" + query),
@@ -137,7 +153,9 @@ absl::StatusOr<HttpResult> S3Bucket::Send(const S3Request& unsigned_request) {
       .max_response_bytes = kMaxObjectBytes,
       .max_stall_seconds = max_stall_seconds_};
   if (!header.empty()) call.headers.push_back(header);
-  return http_.Send(call);
+  absl::StatusOr<HttpResult> result = http_.Send(call);
+  if (result.ok() && IsTokenRejected(*result)) credentials_->NoteRejection();
+  return result;
 }
 
 absl::Status S3Bucket::ErrorOf(const std::string& name, const HttpResult& result) const {

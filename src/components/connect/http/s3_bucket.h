@@ -2,11 +2,13 @@
 // with different data.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "connect/http/aws_credentials.h"
 #include "connect/http/http_client.h"
 #include "eventlog/s3_sink.h"
 
@@ -28,6 +30,9 @@ std::string_view XmlElement(std::string_view xml, std::string_view name);
 // `If-None-Match`.
 bool IsConditionRejected(const HttpResult& result);
 
+// Whether the response says that the credentials have expired or were replaced.
+bool IsTokenRejected(const HttpResult& result);
+
 // Requests block, and fail with the errors of HttpClient::Send and HttpError. Object names begin
 // with '/'. One thread at a time may call the methods, except for Wakeup.
 class S3Bucket {
@@ -43,7 +48,10 @@ class S3Bucket {
     std::string existing = {};
   };
 
-  explicit S3Bucket(S3SinkOptions options, long max_stall_seconds = HttpCall().max_stall_seconds);
+  // Clients of one bucket can share their `credentials`. Null: the client has its own.
+  explicit S3Bucket(S3SinkOptions options, long max_stall_seconds = HttpCall().max_stall_seconds,
+                    std::shared_ptr<AwsCredentialSource> credentials = nullptr);
+  const std::shared_ptr<AwsCredentialSource>& credentials() const { return credentials_; }
 
   // Adds an error for each invalid option that concerns the bucket or its server.
   void CheckOptions(ValidationErrors* errors) const;
@@ -68,6 +76,7 @@ class S3Bucket {
 
   const S3SinkOptions options_;
   const long max_stall_seconds_;
+  std::shared_ptr<AwsCredentialSource> credentials_;
   std::string url_;   // scheme and host of the server
   std::string host_;  // host part of url_
   std::string path_;  // path of the bucket; empty if the bucket is part of the host name

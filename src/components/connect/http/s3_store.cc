@@ -2,6 +2,8 @@
 #include <list>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "base/mutex.h"
@@ -17,10 +19,6 @@ namespace eventlog::inline v1 {
 namespace internal {
 namespace {
 
-std::string EncodeParameter(std::string_view text) {
-  return absl::StrReplaceAll(EncodeAwsPath(text), {{"/", "%2F"}});
-}
-
 // Some servers use a key as their continuation token, which may then need escaping.
 std::string DecodeXmlText(std::string_view text) {
   return absl::StrReplaceAll(ToAbsl(text), {{"&amp;", "&"},
@@ -32,22 +30,43 @@ std::string DecodeXmlText(std::string_view text) {
                                             {"&#39;", "'"}});
 }
 
-// Appends the names in one page of a listing. Only the part after the last '/' is taken from the
+// Appends the objects in one page of a listing. Only the part after the last '/' is taken from the
 // response, because the prefix may be escaped.
-void AppendListedNames(std::string_view page, const std::string& folder,
-                       std::vector<std::string>* names) {
-  constexpr std::string_view kEnd = "</Key>";
+void AppendListed(std::string_view page, const std::string& folder,
+                  std::vector<ListedObject>* objects) {
+  constexpr std::string_view kEnd = "</Contents>";
   for (std::size_t end = page.find(kEnd); end != std::string_view::npos; end = page.find(kEnd)) {
-    const std::string_view key = XmlElement(page.substr(0, end + kEnd.size()), "Key");
+    const std::string_view entry = page.substr(0, end);
+    const std::string_view key = XmlElement(entry, "Key");
     const std::string_view file = key.substr(key.rfind('/') + 1);
-    if (!file.empty()) names->push_back(fmt::format("{}/{}", folder, file));
+    int64_t bytes = 0;
+    if (!absl::SimpleAtoi(ToAbsl(XmlElement(entry, "Size")), &bytes)) bytes = -1;
+    if (!file.empty()) objects->push_back({fmt::format("{}/{}", folder, file), bytes});
     page.remove_prefix(end + kEnd.size());
   }
 }
 
+// Servers use the same codes for other invalid headers.
+bool BlamesCondition(const HttpResult& result) {
+  const std::string body = absl::AsciiStrToLower(result.body);
+  return IsConditionRejected(result) &&
+         (result.status == 501 || body.find("notimplemented") != std::string::npos ||
+          body.find("if-none-match") != std::string::npos ||
+          body.find("conditional") != std::string::npos);
+}
+
+// Whether a repetition of the request would be rejected too, until the configuration changes.
+bool IsMisdirected(const HttpResult& result) {
+  const std::string_view code = XmlElement(result.body, "Code");
+  const bool is_transfer_error = code == "RequestTimeout" || code == "IncompleteBody" ||
+                                 code == "BadDigest" || code == "XAmzContentSHA256Mismatch";
+  return result.status == 301 || (result.status == 400 && !is_transfer_error);
+}
+
 class BucketStore final : public ObjectStore {
  public:
-  explicit BucketStore(S3SinkOptions options) : options_(std::move(options)) {}
+  BucketStore(S3SinkOptions options, std::shared_ptr<AwsCredentialSource> credentials)
+      : options_(std::move(options)), credentials_(std::move(credentials)) {}
 
   std::string location() const override {
     return WithoutSlashes(fmt::format("s3://{}/{}", options_.bucket, options_.prefix));
@@ -72,18 +91,28 @@ class BucketStore final : public ObjectStore {
 
   absl::StatusOr<std::vector<std::string>> List(const std::string& folder, const std::string& after,
                                                 int64_t limit) override EVENTLOG_LOCKS(mutex_) {
-    constexpr int64_t kMaxPageKeys = 1000;
+    EVENTLOG_ASSIGN_OR_RETURN(auto objects, ListWithSizes(folder, after, limit));
     std::vector<std::string> names;
+    for (ListedObject& object : objects) names.push_back(std::move(object.name));
+    return names;
+  }
+
+  absl::StatusOr<std::vector<ListedObject>> ListWithSizes(const std::string& folder,
+                                                          const std::string& after,
+                                                          int64_t limit) override
+      EVENTLOG_LOCKS(mutex_) {
+    constexpr int64_t kMaxPageKeys = 1000;
+    std::vector<ListedObject> objects;
     std::string token;
     do {
       const std::string query =
           fmt::format("{}delimiter=%2F&list-type=2&max-keys={}&prefix={}{}",
-                      token.empty() ? "" : "continuation-token=" + EncodeParameter(token) + "&",
-                      std::min(limit - std::ssize(names), kMaxPageKeys),
-                      EncodeParameter(options_.prefix + folder + "/"),
+                      token.empty() ? "" : "continuation-token=" + EncodeAwsParameter(token) + "&",
+                      std::min(limit - std::ssize(objects), kMaxPageKeys),
+                      EncodeAwsParameter(options_.prefix + folder + "/"),
                       after.empty() || !token.empty()
                           ? ""
-                          : "&start-after=" + EncodeParameter(options_.prefix + after));
+                          : "&start-after=" + EncodeAwsParameter(options_.prefix + after));
       EVENTLOG_ASSIGN_OR_RETURN(const auto page,
                                 Send({.method = "GET", .name = "/", .query = query}));
       token = DecodeXmlText(XmlElement(page, "NextContinuationToken"));
@@ -92,9 +121,9 @@ class BucketStore final : public ObjectStore {
         return absl::UnavailableError(
             fmt::format("malformed listing of {}: {}", location(), PrintableLine(page)));
       }
-      AppendListedNames(page, folder, &names);
-    } while (!token.empty() && std::ssize(names) < limit);
-    return names;
+      AppendListed(page, folder, &objects);
+    } while (!token.empty() && std::ssize(objects) < limit);
+    return objects;
   }
 
   absl::Status Delete(const std::string& name) override EVENTLOG_LOCKS(mutex_) {
@@ -117,7 +146,7 @@ class BucketStore final : public ObjectStore {
     const absl::Status error = client->ErrorOf(request.name, result);
     const std::string_view code = XmlElement(result.body, "Code");
     if (result.status == 412) return absl::AlreadyExistsError(error.message());
-    if (request.header == kIfAbsentHeader && IsConditionRejected(result)) {
+    if (request.header == kIfAbsentHeader && BlamesCondition(result)) {
       return absl::FailedPreconditionError(
           std::string(error.message()) + "; a backup needs a server that supports `If-None-Match`");
     }
@@ -125,13 +154,20 @@ class BucketStore final : public ObjectStore {
     if (result.status == 507 || code.find("Quota") != std::string_view::npos) {
       return absl::ResourceExhaustedError(error.message());
     }
+    if (IsTokenRejected(result)) return absl::UnauthenticatedError(error.message());
+    if (IsMisdirected(result)) {
+      return absl::PermissionDeniedError(std::string(error.message()) +
+                                         "; check the region and the endpoint");
+    }
+    // Some providers allow one write of a name per second.
+    if (result.status == 429) absl::SleepFor(absl::Milliseconds(300));
     // A 404 from a proxy does not prove that the object is missing.
     if (absl::IsNotFound(error) && code != "NoSuchKey")
       return absl::UnavailableError(error.message());
     return error;
   }
 
-  // Retries briefly, so that one lost connection does not end a long restore.
+  // Retries briefly, so that one lost connection or expired token does not fail a request.
   absl::StatusOr<std::string> Send(const S3Request& request) EVENTLOG_LOCKS(mutex_) {
     constexpr int kMaxAttempts = 4;
     constexpr long kMaxStallSeconds = 10;
@@ -140,11 +176,12 @@ class BucketStore final : public ObjectStore {
     std::list<S3Bucket>::iterator client;
     {
       MutexLock lock(&mutex_);
-      if (idle_.empty()) idle_.emplace_back(options_, kMaxStallSeconds);
+      if (idle_.empty()) idle_.emplace_back(options_, kMaxStallSeconds, credentials_);
       client = idle_.begin();
       busy_.splice(busy_.end(), idle_, client);
     }
     absl::StatusOr<std::string> response = SendWith(&*client, request);
+    if (absl::IsUnauthenticated(response.status())) response = SendWith(&*client, request);
     for (int i = 1; i < kMaxAttempts && absl::IsUnavailable(response.status()); ++i) {
       if (clock->Monotonic() > last_retry) break;
       absl::SleepFor(absl::Milliseconds(10 << (2 * i)));
@@ -156,6 +193,7 @@ class BucketStore final : public ObjectStore {
   }
 
   const S3SinkOptions options_;
+  const std::shared_ptr<AwsCredentialSource> credentials_;
   Mutex mutex_;
   std::list<S3Bucket> idle_ ABSL_GUARDED_BY(mutex_);  // each has one connection
   std::list<S3Bucket> busy_ ABSL_GUARDED_BY(mutex_);
@@ -166,19 +204,25 @@ class BucketStore final : public ObjectStore {
 
 absl::StatusOr<std::shared_ptr<ObjectStore>> S3Store(S3StoreOptions options) {
   const std::string folder = internal::WithoutSlashes(std::move(options.prefix));
-  const S3SinkOptions bucket = {std::move(options.bucket), folder.empty() ? "" : folder + "/",
-                                std::move(options.region), std::move(options.endpoint),
-                                std::move(options.tls),    std::move(options.credentials_file),
-                                std::move(options.profile)};
+  const S3SinkOptions bucket = {.bucket = std::move(options.bucket),
+                                .prefix = folder.empty() ? "" : folder + "/",
+                                .region = std::move(options.region),
+                                .endpoint = std::move(options.endpoint),
+                                .tls = std::move(options.tls),
+                                .credentials_file = std::move(options.credentials_file),
+                                .profile = std::move(options.profile),
+                                .virtual_host = options.virtual_host,
+                                .proxy = std::move(options.proxy)};
+  const internal::S3Bucket client(bucket);
   internal::ValidationErrors errors;
-  internal::S3Bucket(bucket).CheckOptions(&errors);
+  client.CheckOptions(&errors);
   // Servers normalize such paths, and would then list other names than those that were stored.
   for (const char* const part : {"//", "/./", "/../"}) {
     errors.Require(("/" + bucket.prefix).find(part) == std::string::npos,
                    fmt::format("prefix must not contain {}", part));
   }
   EVENTLOG_RETURN_IF_ERROR(errors.Check("S3StoreOptions"));
-  return std::make_shared<internal::BucketStore>(bucket);
+  return std::make_shared<internal::BucketStore>(bucket, client.credentials());
 }
 
 }  // namespace eventlog::inline v1

@@ -53,6 +53,10 @@ TEST_CASE("the S3 store tells missing objects and full or unsuitable servers apa
   };
   CHECK(absl::IsAlreadyExists(put(S3Error(412, "PreconditionFailed"))));
   CHECK(absl::IsFailedPrecondition(put(S3Error(501, "NotImplemented"))));
+  CHECK(absl::IsFailedPrecondition(put(S3Error(400, "InvalidArgument</Code><Code>If-None-Match"))));
+  CHECK(absl::IsPermissionDenied(put(S3Error(400, "InvalidArgument"))));
+  CHECK(absl::IsPermissionDenied(get(S3Error(301, "PermanentRedirect"))));
+  CHECK(absl::IsUnauthenticated(get(S3Error(400, "ExpiredToken"))));
   CHECK(absl::IsResourceExhausted(put(S3Error(507, "XMinioStorageFull"))));
   CHECK(absl::IsNotFound(get(S3Error(404, "NoSuchKey"))));
   CHECK(absl::IsFailedPrecondition(get(S3Error(404, "NoSuchBucket"))));
@@ -67,12 +71,40 @@ TEST_CASE("the S3 store follows short pages, and never takes garbage for an empt
   ScriptedStore scripted(
       {page(
            "<IsTruncated>true</IsTruncated><NextContinuationToken>x/&amp;</NextContinuationToken>"),
-       page("<Key>a&amp;b/points/</Key><Key>a&amp;b/points/2</Key>"),
+       page("<Contents><Key>a&amp;b/points/</Key></Contents>"
+            "<Contents><Key>a&amp;b/points/2</Key><Size>7</Size></Contents>"),
        {{200, "<html>Log in"}}});
-  CHECK(*scripted.store->List("points", "points/1", 5) == std::vector<std::string>{"points/2"});
+  const auto listed = *scripted.store->ListWithSizes("points", "points/1", 5);
+  REQUIRE(listed.size() == 1);
+  CHECK(std::tie(listed[0].name, listed[0].bytes) == std::tuple("points/2", 7));
   CHECK(absl::IsUnavailable(scripted.store->List("points", "", 5).status()));
   CHECK_THAT(scripted.targets[0], Catch::EndsWith("&start-after=a%26b%2Fpoints%2F1"));
   CHECK_THAT(scripted.targets[1], Catch::Contains("?continuation-token=x%2F%26&"));
+}
+
+TEST_CASE("the S3 store signs its content type, and reaches a virtual host through a proxy",
+          "[s3]") {
+  const TempDir directory;
+  WriteFileText(directory / "credentials",
+                "[default]\naws_access_key_id=a\naws_secret_access_key=b\n");
+  MockServer::Request seen;
+  const MockServer proxy([&seen](const MockServer::Request& request) {
+    seen = request;
+    return MockServer::Response();
+  });
+  const bool virtual_host = GENERATE(false, true);
+  const auto store = *S3Store({.bucket = "b",
+                               .endpoint = "http://s3.invalid:9000",
+                               .credentials_file = directory / "credentials",
+                               .profile = "default",
+                               .virtual_host = virtual_host,
+                               .proxy = proxy.url()});
+  REQUIRE(store->PutIfAbsent("points/1", "bytes").ok());
+  CHECK(seen.target ==
+        (virtual_host ? "http://b.s3.invalid:9000/points/1" : "http://s3.invalid:9000/b/points/1"));
+  CHECK(seen.headers["host"] == (virtual_host ? "b.s3.invalid:9000" : "s3.invalid:9000"));
+  CHECK(seen.headers["content-type"] == "application/octet-stream");
+  CHECK_THAT(seen.headers["authorization"], Catch::Contains("SignedHeaders=content-type;"));
 }
 
 }  // namespace

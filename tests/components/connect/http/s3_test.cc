@@ -141,6 +141,7 @@ class MockBucket {
                                      .query = target.second,
                                      .body = request.body};
     if (request.headers.contains(kChecksum)) {
+      expected.headers["content-type"] = "application/octet-stream";
       expected.headers[kChecksum] = absl::Base64Escape(internal::Sha256(request.body));
     }
     const auto headers = internal::SignAwsRequest(expected, credentials, "us-east-1", time);
