@@ -34,7 +34,7 @@ struct ContinuousBackupOptions {
   // because it was restored without StoreRestoreOptions::resume. Default: such a log is rejected.
   bool force = false;
   // Downloads the stored segments at the start, and uploads the corrupt ones again. Default: only
-  // missing ones are uploaded again.
+  // missing and truncated ones are uploaded again.
   bool verify = false;
   // The file system of the log. Never null. Must outlive the backup.
   FileSystem* file_system = FileSystem::Posix();
@@ -55,7 +55,7 @@ struct ContinuousBackupDescription {
   State state = State::kClosed;  // the current state
   absl::Status error = {};       // why the last attempt failed; OK if it succeeded
   // The store has every record that was acknowledged at least this long ago. Until the first
-  // restore point, this is the time since the start.
+  // restore point, this is the time since the start. It includes the lag of a follower.
   absl::Duration lag = {};
   int64_t points = 0;          // restore points stored since the start
   int64_t uploaded_bytes = 0;  // since the start
@@ -65,7 +65,7 @@ struct ContinuousBackupDescription {
   std::string warning = {};
 };
 
-// Uploads the changes of a log to a store, on its own thread. Each upload is a restore point: a
+// Uploads the changes of a log to a store, on its own threads. Each upload is a restore point: a
 // consistent state of the log, as Log::Backup would have copied it. It only reads the log's files,
 // so it can run in any process and never blocks a writer. An idle log causes no upload. While the
 // store is unavailable, changes wait in the log. Starting a backup stops any earlier one of the
@@ -77,7 +77,8 @@ class ContinuousBackup {
  public:
   // Starts a backup, and returns without waiting for the store. InvalidArgument (kInvalidOption);
   // NotFound (kDirectoryNotFound: there is no log); FailedPrecondition (kNotLeader: the log is a
-  // replica); DataLoss: the log's metadata is corrupt; ResourceExhausted: no thread can be started.
+  // replica of an older version); DataLoss: the log's metadata is corrupt; ResourceExhausted: no
+  // thread can be started.
   [[nodiscard]] static absl::StatusOr<ContinuousBackup> Start(
       const ContinuousBackupOptions& options);
 
@@ -114,11 +115,19 @@ struct RestorePoint {
   int64_t bytes = 0;       // the size of the download
 };
 
+// Records that a restore with StoreRestoreOptions::salvage has left out.
+struct LostRecords {
+  std::string topic = {};    // may be an internal topic, or "#ID" if its name is lost too
+  int32_t partition = 0;     // of the topic
+  int64_t first_offset = 0;  // the first lost offset
+  int64_t end_offset = 0;    // the offset after the last lost one
+};
+
 // Checked by RestoreFromStore.
 struct StoreRestoreOptions {
   // Holds the backup. Never null.
   std::shared_ptr<ObjectStore> store = {};
-  // Receives the log. Must be missing or empty.
+  // Receives the log. Must be missing or empty, unless `topic` is set.
   std::string directory = {};
   // Selects the newest restore point at or before this time. Default: the newest of all.
   absl::Time at = absl::InfiniteFuture();
@@ -129,15 +138,35 @@ struct StoreRestoreOptions {
   std::function<void(int64_t bytes, int64_t total_bytes)> on_progress = {};
   // The file system of the directory. Never null.
   FileSystem* file_system = FileSystem::Posix();
+  // Atomically adds only this topic, with its configs, committed offsets and work queues, to the
+  // log in `directory`. That log must be closed, must not be a replica, and must lack the topic.
+  // Without `at`, the newest restore point that has the topic is used. Excludes `resume`. Default:
+  // none.
+  std::string topic = {};
+  // Leaves out the records of missing and corrupt objects, and keeps the offsets of all others.
+  // Default: such an object fails the restore.
+  bool salvage = false;
+  // How long a request is retried while the store is unavailable; at most 10 s until the store has
+  // first responded. Default 5 min; 0 or more.
+  absl::Duration retry_period = absl::Minutes(5);
+  // Reports retries, objects that `salvage` skips, and that no restore point is close to `at`.
+  // Called on any thread, but never concurrently.
+  std::function<void(const std::string& message)> on_warning = {};
+  // Called on the calling thread for each range that `salvage` has left out, before success.
+  std::function<void(const LostRecords& lost)> on_loss = {};
+  // Times the retries, and opens the log that receives `topic`. Never null.
+  Clock* clock = Clock::System();
 };
 
-// Restores a log, and verifies every object. Blocks, and downloads on temporary threads. As with
-// Log::Restore, the directory cannot be opened until the log is complete and durable.
-// InvalidArgument (kInvalidOption); NotFound (kDirectoryNotFound: the store has no restore point);
-// OutOfRange: `at` precedes the oldest one, or the point has expired during the restore; DataLoss:
-// an object is missing or corrupt, and the message names the last restorable time; AlreadyExists:
-// the directory is not empty; FailedPrecondition: the store needs another key; and the errors of
-// the store and the file system.
+// Restores a log, and verifies every object and record. Blocks, and downloads on temporary threads.
+// As with Log::Restore, the directory cannot be opened until the log is complete and durable. After
+// a crash or an outage of the store, the next call reuses the segments that were downloaded.
+// InvalidArgument (kInvalidOption); NotFound (kDirectoryNotFound: the store has no restore point;
+// kUnknownTopic: the point lacks `topic`); OutOfRange: `at` precedes the oldest one, or the point
+// has expired during the restore; DataLoss: an object is missing or corrupt, and the message names
+// the last restorable time; AlreadyExists: the directory is not empty, or has `topic`;
+// FailedPrecondition: the store needs another key; the errors of the store and the file system;
+// and, with `topic`, those of Log::Open.
 [[nodiscard]] absl::StatusOr<RestorePoint> RestoreFromStore(const StoreRestoreOptions& options);
 
 // Checked by CheckStore.
@@ -160,14 +189,16 @@ struct StoreDescription {
   RestorePoint oldest = {};  // the oldest restore point
   RestorePoint newest = {};  // the newest restore point
   // Zero if the store has the log's current state, and otherwise an upper bound on the age of the
-  // missing changes. Not set without StoreCheckOptions::directory.
+  // missing changes. It includes the lag of a follower. Not set without
+  // StoreCheckOptions::directory.
   std::optional<absl::Duration> lag = {};
 };
 
 // Describes a store, and compares it with a log, whether or not a backup is running. Blocks, writes
-// nothing, and downloads only metadata, so it finds objects of the newest restore point that are
-// missing, but not corrupt ones. Fails like RestoreFromStore and ContinuousBackup::Start,
-// and with FailedPrecondition if the store belongs to another log or history.
+// nothing, and downloads only the newest restore point's metadata. It therefore finds the objects
+// of that point that are missing or truncated, but not other corruption. Fails like
+// RestoreFromStore and ContinuousBackup::Start, and with FailedPrecondition if the store belongs to
+// another log or history.
 [[nodiscard]] absl::StatusOr<StoreDescription> CheckStore(const StoreCheckOptions& options);
 
 }  // namespace eventlog::inline v1

@@ -40,6 +40,12 @@ absl::Status CopyRun::Start() {
   if (input_.directory.empty()) {
     return MakeError(ErrorReason::kInvalidOption, "the name of the target directory is empty");
   }
+  if (input_.directory.starts_with("s3://")) {
+    return MakeError(ErrorReason::kInvalidOption,
+                     input_.directory +
+                         " is not a directory; to back up to S3, use `eventlog backup` "
+                         "(ContinuousBackup)");
+  }
   LogMetadataFiles metadata;
   EVENTLOG_ASSIGN_OR_RETURN(source_,
                             OpenCutSource(input_.file_system, input_.log_directory, &metadata));

@@ -66,9 +66,12 @@ absl::StatusOr<std::optional<std::string>> FindForeignFile(FileSystem* file_syst
   return std::nullopt;
 }
 
-absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& directory) {
+absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& directory,
+                               LeftoverSegments segments) {
   EVENTLOG_RETURN_IF_ERROR(RemoveIfExists(file_system, CheckpointPath(directory)));
-  EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, SegmentsDirectory(directory), /*depth=*/1));
+  if (segments == LeftoverSegments::kRemove) {
+    EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, SegmentsDirectory(directory), /*depth=*/1));
+  }
   EVENTLOG_RETURN_IF_ERROR(RemoveTree(file_system, JournalDirectory(directory), /*depth=*/0));
   EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, CheckpointPath(directory)));
   EVENTLOG_RETURN_IF_ERROR(RemoveSpares(file_system, CatalogPath(directory)));
@@ -106,11 +109,12 @@ absl::Status CheckIsLeftover(FileSystem* file_system, const std::string& directo
 
 absl::StatusOr<std::unique_ptr<File>> PrepareStagingDirectory(FileSystem* file_system,
                                                               const std::string& directory,
-                                                              const std::string& source) {
+                                                              const std::string& source,
+                                                              LeftoverSegments segments) {
   EVENTLOG_RETURN_IF_ERROR(CheckIsLeftover(file_system, directory, source));
   EVENTLOG_RETURN_IF_ERROR(CreateDirectories(file_system, directory));
   EVENTLOG_ASSIGN_OR_RETURN(auto lock, LockTarget(file_system, directory));
-  EVENTLOG_RETURN_IF_ERROR(RemoveBackupFiles(file_system, directory));
+  EVENTLOG_RETURN_IF_ERROR(RemoveBackupFiles(file_system, directory, segments));
   return lock;
 }
 

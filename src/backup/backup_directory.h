@@ -22,9 +22,13 @@ absl::StatusOr<std::vector<std::string>> ListWithoutOsMetadata(FileSystem* file_
 absl::StatusOr<std::optional<std::string>> FindForeignFile(FileSystem* file_system,
                                                            const std::string& directory);
 
+// A restore from a store keeps the segments of an interrupted one, to download less.
+enum class LeftoverSegments { kRemove, kKeep };
+
 // Removes all files of a backup except the lock file. The checkpoint is removed first, so that a
 // partly removed backup cannot be opened as a log.
-absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& directory);
+absl::Status RemoveBackupFiles(FileSystem* file_system, const std::string& directory,
+                               LeftoverSegments segments = LeftoverSegments::kRemove);
 // Like RemoveBackupFiles, but also removes the lock file and the directory. Errors are ignored,
 // because the next backup or restore removes any remaining files.
 // `lock` is the directory's lock, if the caller holds it.
@@ -34,9 +38,9 @@ void RemoveBackupDirectory(FileSystem* file_system, const std::string& directory
 // Creates and locks the staging directory, in which a copy of the log in `source` is assembled.
 // Removes any files that an interrupted backup or restore left in it. AlreadyExists: the directory
 // is locked, or contains other files.
-absl::StatusOr<std::unique_ptr<File>> PrepareStagingDirectory(FileSystem* file_system,
-                                                              const std::string& directory,
-                                                              const std::string& source);
+absl::StatusOr<std::unique_ptr<File>> PrepareStagingDirectory(
+    FileSystem* file_system, const std::string& directory, const std::string& source,
+    LeftoverSegments segments = LeftoverSegments::kRemove);
 // Checks that `directory` is safe to delete: it is missing, or contains only files left by an
 // earlier backup or restore of the log in `source`, or of any log if `source` is empty. Returns
 // AlreadyExists otherwise.

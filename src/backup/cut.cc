@@ -7,6 +7,7 @@
 
 #include "backup/cut_cache.h"
 #include "backup/referenced_ends.h"
+#include "backup/replica_state.h"
 #include "base/error.h"
 #include "catalog/topic_config.h"
 #include "fmt/format.h"
@@ -309,7 +310,19 @@ absl::StatusOr<std::map<PartitionKey, PartitionCut>> CheckpointedPartitions(
 
 absl::StatusOr<LogCut> FindCut(const CutSource& source) {
   LogCut cut;
+  if (!source.is_replica) {
+    EVENTLOG_RETURN_IF_ERROR(CutFinder(source, &cut).Run());
+    return cut;
+  }
+  FileSystem* const file_system = source.file_system;
+  const std::string& directory = source.log_directory;
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string mark, ReadSettledMark(file_system, directory));
+  EVENTLOG_ASSIGN_OR_RETURN(const Checkpoint before, ReadLiveCheckpoint(file_system, directory));
+  // The first check only saves the search.
+  EVENTLOG_RETURN_IF_ERROR(CheckSettled(file_system, directory, mark, before.generation));
   EVENTLOG_RETURN_IF_ERROR(CutFinder(source, &cut).Run());
+  EVENTLOG_RETURN_IF_ERROR(
+      CheckSettled(file_system, directory, mark, cut.metadata.checkpoint.generation));
   return cut;
 }
 

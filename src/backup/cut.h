@@ -67,12 +67,14 @@ struct CutSource {
   int32_t first_new_topic_id = 0;
   // Whether to fill PartitionCut::listed, which ReadPartitionContents needs.
   bool lists_segments = true;
+  bool is_replica = false;
   CutCache* cache = nullptr;  // optional; the cut is then valid only until the next one is found
 };
 
-// Finds a consistent cut. Returns Unavailable if the log changed concurrently; the caller should
-// retry. A concurrent change can also cause NotFound or DataLoss, so these errors are final only if
-// a retry returns them again. Also returns Unimplemented (kNewerFormat) and FileSystem errors.
+// Finds a consistent cut. Returns Unavailable if the log changed concurrently, or is a replica that
+// is not settled (see replica_state.h); the caller should retry. A concurrent change can also cause
+// NotFound or DataLoss, so these errors are final only if a retry returns them again. Also returns
+// Unimplemented (kNewerFormat) and FileSystem errors.
 absl::StatusOr<LogCut> FindCut(const CutSource& source);
 
 // Checks that the partition's records, which were found up to `end_offset`, reach the end of the

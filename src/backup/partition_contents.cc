@@ -120,6 +120,23 @@ std::optional<JournalFrame> AsFrame(const StoredBatch& batch) {
                       .records = batch.records};
 }
 
+std::vector<const JournalFrame*> FramesFrom(const PartitionCut& cut, int64_t offset) {
+  std::vector<const JournalFrame*> sorted;
+  for (const JournalFrame& frame : cut.frames) {
+    if (frame.end_offset() > offset) sorted.push_back(&frame);
+  }
+  std::stable_sort(sorted.begin(), sorted.end(),
+                   [](const auto* a, const auto* b) { return a->first_offset < b->first_offset; });
+  std::vector<const JournalFrame*> frames;
+  for (const JournalFrame* const frame : sorted) {
+    if (offset >= cut.end_offset || frame->first_offset > offset) break;
+    if (frame->end_offset() <= offset) continue;
+    frames.push_back(frame);
+    offset = frame->end_offset();
+  }
+  return frames;
+}
+
 absl::StatusOr<PartitionContents> ScanAfterCheckpoint(FileSystem* file_system,
                                                       const PartitionCut& cut, int64_t limit,
                                                       const BatchVisitor& visit) {
@@ -147,13 +164,8 @@ absl::StatusOr<PartitionContents> ReadPartitionContents(FileSystem* file_system,
   EVENTLOG_ASSIGN_OR_RETURN(PartitionContents contents,
                             ScanAfterCheckpoint(file_system, cut, cut.end_offset));
   contents.segments.insert(contents.segments.begin(), finished.begin(), finished.end());
-  std::vector<JournalFrame> frames = cut.frames;
-  std::stable_sort(frames.begin(), frames.end(),
-                   [](const auto& a, const auto& b) { return a.first_offset < b.first_offset; });
-  for (const JournalFrame& frame : frames) {
-    if (contents.end_offset >= cut.end_offset || frame.first_offset > contents.end_offset) break;
-    if (frame.end_offset() <= contents.end_offset) continue;
-    EVENTLOG_RETURN_IF_ERROR(AddFrame(frame, cut.end_offset, &contents));
+  for (const JournalFrame* const frame : FramesFrom(cut, contents.end_offset)) {
+    EVENTLOG_RETURN_IF_ERROR(AddFrame(*frame, cut.end_offset, &contents));
   }
   return contents;
 }

@@ -58,6 +58,10 @@ struct PartitionContents {
 // that a Kafka client has encoded.
 std::optional<JournalFrame> AsFrame(const StoredBatch& batch);
 
+// Returns the frames that continue the partition without a gap from `offset`, in offset order, up
+// to the end of the cut (R15). They may overlap, and the last one may extend beyond that end.
+std::vector<const JournalFrame*> FramesFrom(const PartitionCut& cut, int64_t offset);
+
 // Receives a batch and the base offset of its segment. An error ends the scan.
 using BatchVisitor = std::function<absl::Status(int64_t segment, const StoredBatch& batch)>;
 

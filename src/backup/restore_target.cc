@@ -72,7 +72,9 @@ absl::Status RestoreTarget::Prepare(const std::string& backup) {
       EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(directory_));
     }
   }
-  EVENTLOG_ASSIGN_OR_RETURN(staging_lock_, PrepareStagingDirectory(file_system_, staging_, backup));
+  const auto segments = backup.empty() ? LeftoverSegments::kKeep : LeftoverSegments::kRemove;
+  EVENTLOG_ASSIGN_OR_RETURN(staging_lock_,
+                            PrepareStagingDirectory(file_system_, staging_, backup, segments));
   return absl::OkStatus();
 }
 

@@ -18,22 +18,24 @@ namespace eventlog::inline v1::internal {
 
 class RestoreTarget {
  public:
-  // `backup` is the directory to restore from, or empty if the source is not a directory.
+  // `backup` is the directory to restore from, or empty if the source is a store. In that case, the
+  // staging directory keeps the segments of an interrupted restore.
   // AlreadyExists: `directory` is not empty, is inside a log, or is in use. PermissionDenied: the
   // process runs as root, and the directory belongs to another user.
   static absl::StatusOr<std::unique_ptr<RestoreTarget>> Open(FileSystem* file_system,
                                                              const std::string& directory,
                                                              const std::string& backup);
-  // Removes the staging directory unless Publish was called.
+  // Removes the staging directory unless Publish or KeepStaging was called.
   ~RestoreTarget();
   RestoreTarget(const RestoreTarget&) = delete;
   RestoreTarget& operator=(const RestoreTarget&) = delete;
 
-  // Returns the empty staging directory, in which the caller assembles the restored log.
+  // Returns the staging directory, in which the caller assembles the restored log.
   const std::string& staging() const { return staging_; }
   // Moves the restored log from the staging directory to the target. Its files must already be
   // durable.
   absl::Status Publish();
+  void KeepStaging() { staging_lock_.reset(); }
 
  private:
   RestoreTarget(FileSystem* file_system, std::string directory)

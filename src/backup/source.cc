@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "backup/replica_state.h"
 #include "base/error.h"
-#include "fmt/format.h"
 #include "format/file_names.h"
 
 namespace eventlog::inline v1::internal {
@@ -16,8 +16,12 @@ absl::Status CheckHasLog(FileSystem* file_system, const std::string& directory) 
     return !absl::IsNotFound(file_system->OpenFile(path, FileSystem::Open::kReadOnly).status());
   };
   if (has(CatalogPath(directory)) || has(CheckpointPath(directory))) return absl::OkStatus();
+  const bool is_store =
+      directory.starts_with("s3://") || file_system->List(directory + "/points").ok();
   return MakeError(ErrorReason::kDirectoryNotFound,
-                   directory + ": the directory contains no log or backup");
+                   directory + (is_store ? " is the store of a continuous backup; restore it with "
+                                           "`eventlog restore` (RestoreFromStore)"
+                                         : ": the directory contains no log or backup"));
 }
 
 }  // namespace
@@ -53,15 +57,15 @@ absl::StatusOr<LogCut> FindCutWithRetries(const CutSource& source) {
 
 absl::StatusOr<CutSource> OpenCutSource(FileSystem* file_system, const std::string& directory,
                                         LogMetadataFiles* metadata) {
-  if (file_system->List(SegmentsDirectory(ReplicaDirectory(directory))).ok()) {
-    return MakeError(
-        ErrorReason::kNotLeader,
-        fmt::format("cannot copy {}: a copy of a replica would duplicate its identity", directory));
-  }
+  const bool is_replica = IsReplica(file_system, directory);
+  if (is_replica) EVENTLOG_RETURN_IF_ERROR(ReadSettledMark(file_system, directory));
   EVENTLOG_ASSIGN_OR_RETURN(const auto read, ReadSourceMetadata(file_system, directory));
   if (metadata != nullptr) *metadata = read;
-  return CutSource{file_system, directory, [](const auto& run) { run(); },
-                   read.catalog.next_topic_id};
+  return CutSource{.file_system = file_system,
+                   .log_directory = directory,
+                   .hold_metadata = [](const auto& run) { run(); },
+                   .first_new_topic_id = read.catalog.next_topic_id,
+                   .is_replica = is_replica};
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -23,8 +23,7 @@ absl::StatusOr<LogMetadataFiles> ReadSourceMetadata(FileSystem* file_system,
 absl::StatusOr<LogCut> FindCutWithRetries(const CutSource& source);
 
 // Begins a run that copies the log from outside its writer. Also returns the log's metadata, if
-// `metadata` is set. Fails like ReadSourceMetadata, and with FailedPrecondition (kNotLeader) if the
-// log belongs to a replica.
+// `metadata` is set. Fails like ReadSourceMetadata and ReadSettledMark.
 absl::StatusOr<CutSource> OpenCutSource(FileSystem* file_system, const std::string& directory,
                                         LogMetadataFiles* metadata = nullptr);
 

@@ -1,2 +1,2 @@
 target_sources(eventlog_cold PRIVATE
-  catalog_writer.cc checkpoint_file.cc topic_catalog.cc topic_config.cc)
+  catalog_writer.cc checkpoint_file.cc pending_catalog.cc topic_catalog.cc topic_config.cc)

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "backup/backup.h"
+#include "backup/replica_state.h"
 #include "base/error.h"
 #include "engine/call.h"
 #include "engine/cluster_handles.h"
@@ -14,12 +15,8 @@ namespace {
 
 absl::Status BackUpOpenLog(Engine* engine, std::string_view directory,
                            const BackupOptions& options) {
-  const LogKind kind = engine->storage().kind();
-  if (kind != LogKind::kDisk) {
-    return absl::FailedPreconditionError(
-        kind == LogKind::kMemory
-            ? "cannot back up an in-memory log: it has no files"
-            : "cannot back up a replica: the copy would duplicate its identity");
+  if (engine->options().memory || engine->options().directory == kMemoryReplicaDirectory) {
+    return absl::FailedPreconditionError("cannot back up an in-memory log: it has no files");
   }
   // Make a checkpoint first. Afterwards there is little journal data to copy, and the journal has
   // space for appends while the backup reads it. If the disk is full, continue without the

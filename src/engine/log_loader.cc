@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "backup/replica_state.h"
 #include "base/error.h"
+#include "catalog/pending_catalog.h"
 #include "engine/hand_over.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
@@ -19,7 +21,7 @@ namespace eventlog::inline v1::internal {
 absl::Status LogLoader::OpenOrCreate() {
   const std::string replica = ReplicaDirectory(log_.options->directory);
   if (log_.storage->kind() != LogKind::kReplicated &&
-      log_.storage->file_system()->List(SegmentsDirectory(replica)).ok()) {
+      IsReplica(log_.storage->file_system(), log_.options->directory)) {
     return MakeError(
         ErrorReason::kNotLeader,
         fmt::format("{} belongs to a replica and must be opened with Replica::Open; to use it "
@@ -121,6 +123,8 @@ absl::Status LogLoader::StartRecovered(Checkpoint* checkpoint) const {
 
 absl::Status LogLoader::Recover(RecoveryMode mode) {
   log_.storage->files()->ForgetAll();
+  EVENTLOG_RETURN_IF_ERROR(
+      ResolvePendingCatalog(log_.storage->file_system(), log_.options->directory));
   const absl::Status loaded = catalog()->Load();
   if (absl::IsNotFound(loaded)) {
     return MakeError(ErrorReason::kDurableDataMissing,

@@ -29,9 +29,9 @@ std::string ReplicaStatusPath(const std::string& log_directory) {
 std::string ToText(const ReplicaStatus& status) {
   return fmt::format(
       "leads {:d}\nleader {}\nepoch {}\nin_sync {}\nlag_ms {}\nwritten_ms {}\nproblem {}\n"
-      "last_error {}\n",
+      "last_error {}\ninterval_ms {}\n",
       status.leads, status.leader, status.epoch, status.in_sync, status.lag_ms, status.written_ms,
-      OnOneLine(status.problem), OnOneLine(status.last_error));
+      OnOneLine(status.problem), OnOneLine(status.last_error), status.interval_ms);
 }
 
 ReplicaStatus ParseReplicaStatus(std::string_view text) {
@@ -48,6 +48,7 @@ ReplicaStatus ParseReplicaStatus(std::string_view text) {
     if (name == "in_sync") status.in_sync = ToNumber(value);
     if (name == "lag_ms") status.lag_ms = ToNumber(value);
     if (name == "written_ms") status.written_ms = ToNumber(value);
+    if (name == "interval_ms") status.interval_ms = ToNumber(value);
     if (name == "problem") status.problem = value;
     if (name == "last_error") status.last_error = value;
   }

@@ -19,6 +19,7 @@ struct ReplicaStatus {
   int64_t in_sync = 0;          // ISR size including the leader, as known to this replica
   int64_t lag_ms = -1;          // how far the replica is behind; -1 before it reaches a leader
   int64_t written_ms = 0;       // Unix time
+  int64_t interval_ms = 0;      // the time between two writes of the status; 0: unknown
   std::string problem = {};     // why the replica has stopped; empty if it is running
   std::string last_error = {};  // from the last call to the leader or coordinator, if any
 };

@@ -106,54 +106,84 @@ absl::StatusOr<StoredPartition> StoredLog::OpenPartition(const internal::Catalog
   return StoredPartition::Open(tail_, topic, partition);
 }
 
-absl::StatusOr<StoredLog::Groups> StoredLog::ReadGroups() const {
+absl::Status StoredLog::LoadOffsets(internal::OffsetStore* offsets, bool applies_deletions) const {
+  const auto apply = [&](std::string_view key, std::optional<std::string_view> value, int64_t at) {
+    if (value.has_value() || applies_deletions) return offsets->ApplyRecord(key, value, at);
+    offsets->SkipTo(at + 1);
+    return absl::OkStatus();
+  };
   for (int i = 0; i < kAttempts; ++i) {
-    internal::OffsetStore offsets;
     EVENTLOG_RETURN_IF_ERROR(tail_->metadata()->Refresh());
     const internal::Checkpoint& checkpoint = tail_->metadata()->checkpoint();
     const int64_t upto = checkpoint.offsets_upto;
-    offsets.Start(checkpoint.offsets, upto);
+    offsets->Start(checkpoint.offsets, upto);
     // The offsets topic does not exist until the first offset commit.
-    if (const auto topic = FindTopic(internal::kConsumerOffsetsTopic); topic.ok()) {
-      EVENTLOG_ASSIGN_OR_RETURN(StoredPartition partition, OpenPartition(**topic, 0));
-      const absl::Status applied = ApplyFrom(
-          upto, &partition, [&offsets](auto... record) { return offsets.ApplyRecord(record...); });
-      // The writer has made a newer checkpoint and deleted the commit records that it includes.
-      // Retry with that checkpoint.
-      if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;
-      EVENTLOG_RETURN_IF_ERROR(applied);
-    }
-    Groups groups;
-    for (const std::string& group : offsets.Groups()) groups[group] = offsets.Committed(group);
-    return groups;
+    const auto topic = FindTopic(internal::kConsumerOffsetsTopic);
+    if (!topic.ok()) return absl::OkStatus();
+    EVENTLOG_ASSIGN_OR_RETURN(StoredPartition partition, OpenPartition(**topic, 0));
+    absl::Status applied = ApplyFrom(upto, &partition, apply);
+    // The writer has made a newer checkpoint and deleted the commit records that it includes.
+    // Retry with that checkpoint.
+    if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;
+    offsets->SkipTo(partition.end_offset());  // a repair leaves gaps
+    return applied;
   }
   return absl::UnavailableError("committed offsets change faster than they can be read");
 }
 
-absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
+absl::Status StoredLog::LoadShares(internal::ShareGroups* groups) const {
   for (int i = 0; i < kAttempts; ++i) {
-    internal::OffsetStore offsets;
-    internal::ShareGroups groups(&offsets);
     EVENTLOG_RETURN_IF_ERROR(tail_->metadata()->Refresh());
     const std::array<int64_t, 2> upto = tail_->metadata()->checkpoint().shares_upto;
-    groups.Start(tail_->metadata()->checkpoint().shares, upto);
+    groups->Start(tail_->metadata()->checkpoint().shares, upto);
     absl::Status applied;
     // The share state topic does not exist until the first work queue is created.
     const auto topic = FindTopic(internal::kShareStateTopic);
-    for (int32_t number = 0; topic.ok() && applied.ok() && number < (*topic)->partitions;
-         ++number) {
+    const int32_t logs = topic.ok() ? std::min<int32_t>((*topic)->partitions, upto.size()) : 0;
+    for (int32_t number = 0; applied.ok() && number < logs; ++number) {
       EVENTLOG_ASSIGN_OR_RETURN(StoredPartition partition, OpenPartition(**topic, number));
       const auto log = static_cast<internal::ShareLog>(number);
       applied =
           ApplyFrom(upto.at(static_cast<std::size_t>(number)), &partition,
-                    [&groups, log](auto... record) { return groups.ApplyRecord(log, record...); });
+                    [groups, log](auto... record) { return groups->ApplyRecord(log, record...); });
     }
-    // retry with the newer checkpoint
-    if (ReasonOf(applied) == ErrorReason::kBelowLogStart) continue;
-    EVENTLOG_RETURN_IF_ERROR(applied);
-    return DescribeQueues(&groups);
+    // Otherwise, retry with the newer checkpoint.
+    if (ReasonOf(applied) != ErrorReason::kBelowLogStart) return applied;
   }
   return absl::UnavailableError("the state of queues changes faster than it can be read");
+}
+
+absl::StatusOr<StoredLog::Groups> StoredLog::ReadGroups() const {
+  internal::OffsetStore offsets;
+  EVENTLOG_RETURN_IF_ERROR(LoadOffsets(&offsets, /*applies_deletions=*/true));
+  Groups groups;
+  for (const std::string& group : offsets.Groups()) groups[group] = offsets.Committed(group);
+  return groups;
+}
+
+absl::StatusOr<StoredLog::Queues> StoredLog::ReadQueues() const {
+  internal::OffsetStore offsets;
+  internal::ShareGroups groups(&offsets);
+  EVENTLOG_RETURN_IF_ERROR(LoadShares(&groups));
+  return DescribeQueues(&groups);
+}
+
+absl::StatusOr<std::vector<internal::CommittedOffset>> StoredLog::ReadOffsets(
+    bool applies_deletions) const {
+  internal::OffsetStore store;
+  EVENTLOG_RETURN_IF_ERROR(LoadOffsets(&store, applies_deletions));
+  std::vector<internal::CommittedOffset> offsets;
+  store.Snapshot(/*now_ms=*/0, &offsets);
+  return offsets;
+}
+
+absl::StatusOr<std::vector<internal::ShareSnapshot>> StoredLog::ReadShares() const {
+  internal::OffsetStore offsets;
+  internal::ShareGroups groups(&offsets);
+  EVENTLOG_RETURN_IF_ERROR(LoadShares(&groups));
+  std::vector<internal::ShareSnapshot> shares;
+  groups.Snapshot(&shares);
+  return shares;
 }
 
 absl::StatusOr<StoredLog::Queues> StoredLog::DescribeQueues(internal::ShareGroups* groups) const {

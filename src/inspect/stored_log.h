@@ -55,9 +55,16 @@ class StoredLog {
   using Queues = std::map<std::string, std::vector<QueueState>>;
   absl::StatusOr<Queues> ReadQueues() const;
 
+  // These return the complete state, as a checkpoint would store it. Without `applies_deletions`,
+  // the offsets include those that were deleted since the log's checkpoint.
+  absl::StatusOr<std::vector<internal::CommittedOffset>> ReadOffsets(bool applies_deletions) const;
+  absl::StatusOr<std::vector<internal::ShareSnapshot>> ReadShares() const;
+
  private:
   explicit StoredLog(std::shared_ptr<LogMetadata> metadata);
   void TakeCatalog();
+  absl::Status LoadOffsets(internal::OffsetStore* offsets, bool applies_deletions) const;
+  absl::Status LoadShares(internal::ShareGroups* groups) const;
   absl::StatusOr<Queues> DescribeQueues(internal::ShareGroups* groups) const;
 
   std::shared_ptr<LogTail> tail_;

@@ -38,8 +38,12 @@ using Segments = std::vector<internal::SegmentName>;
 
 class Verifier {
  public:
-  Verifier(const std::string& directory, const std::string& holder, const OnBytes& on_bytes)
-      : directory_(directory), on_bytes_(on_bytes), in_use_(!holder.empty()) {
+  Verifier(FileSystem* file_system, const std::string& directory, const std::string& holder,
+           const OnBytes& on_bytes)
+      : file_system_(file_system),
+        directory_(directory),
+        on_bytes_(on_bytes),
+        in_use_(!holder.empty()) {
     report_.holder = holder;
   }
 
@@ -68,7 +72,7 @@ class Verifier {
   PartitionCheckpoint ProvenOf(PartitionKey key) const;
   void Damaged(Finding finding) { report_.damage.push_back(std::move(finding)); }
 
-  FileSystem* const file_system_ = FileSystem::Posix();
+  FileSystem* const file_system_;
   const std::string& directory_;
   const OnBytes& on_bytes_;
   const bool in_use_;
@@ -343,7 +347,7 @@ absl::StatusOr<VerifyReport> Verifier::Run() {
 
 absl::StatusOr<VerifyReport> Verify(const std::string& directory, const OnBytes& on_bytes) {
   for (int attempt = 1;; ++attempt) {
-    Verifier verifier(directory, FindHolder(directory), on_bytes);
+    Verifier verifier(FileSystem::Posix(), directory, FindHolder(directory), on_bytes);
     absl::StatusOr<VerifyReport> report = verifier.Run();
     if (!report.ok() || report->damage.empty() || !report->holder.empty()) return report;
     // The corruption may be spurious if another process opened the log during the run. Verify again
@@ -351,6 +355,10 @@ absl::StatusOr<VerifyReport> Verify(const std::string& directory, const OnBytes&
     const bool undisturbed = FindHolder(directory).empty() && !verifier.CheckpointHasChanged();
     if (undisturbed || attempt == kVerifyAttempts) return report;
   }
+}
+
+absl::StatusOr<VerifyReport> VerifyUnused(FileSystem* file_system, const std::string& directory) {
+  return Verifier(file_system, directory, /*holder=*/"", /*on_bytes=*/nullptr).Run();
 }
 
 }  // namespace eventlog::inline v1::inspect

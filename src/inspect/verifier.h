@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "eventlog/file_system.h"
 #include "inspect/verify_report.h"
 
 namespace eventlog::inline v1::inspect {
@@ -14,5 +15,7 @@ namespace eventlog::inline v1::inspect {
 // contains no log; Internal or PermissionDenied if it cannot be read.
 absl::StatusOr<VerifyReport> Verify(const std::string& directory,
                                     const OnBytes& on_bytes = nullptr);
+// Like Verify, for a log that no other process can be using.
+absl::StatusOr<VerifyReport> VerifyUnused(FileSystem* file_system, const std::string& directory);
 
 }  // namespace eventlog::inline v1::inspect

@@ -27,11 +27,11 @@ endif()
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
   list(APPEND sources linux/cpus.cc linux/event_fd.cc linux/futex.cc linux/poller.cc
     linux/socket_calls.cc linux/system_random.cc)
-  list(APPEND cold_sources linux/file_calls.cc linux/file_watch.cc linux/liveness_mark.cc
-    linux/memory_calls.cc linux/network_file_system.cc)
+  list(APPEND cold_sources linux/boot_id.cc linux/file_calls.cc linux/file_watch.cc
+    linux/liveness_mark.cc linux/memory_calls.cc linux/network_file_system.cc)
 else()
-  list(APPEND sources fallback/cpus.cc fallback/file_watch.cc fallback/liveness_mark.cc
-    fallback/poller.cc)
+  list(APPEND sources fallback/boot_id.cc fallback/cpus.cc fallback/file_watch.cc
+    fallback/liveness_mark.cc fallback/poller.cc)
 endif()
 
 target_sources(eventlog PRIVATE ${sources})

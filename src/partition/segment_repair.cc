@@ -17,14 +17,6 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-SealedBatch SealFiller(int64_t from, int64_t to, uint64_t identity_seed) {
-  constexpr int64_t kMaxFillerOffsets = std::numeric_limits<int32_t>::max();
-  BatchHeader header;
-  header.base_offset = from;
-  header.last_offset_delta = static_cast<int32_t>(std::min(to - from, kMaxFillerOffsets) - 1);
-  return SealBatch(header, {}, CompressionType::kNone, identity_seed);
-}
-
 absl::Status WriteFiller(int64_t from, int64_t to, uint64_t identity_seed, SegmentDraft* draft) {
   for (int64_t at = from; at < to;) {
     const SealedBatch filler = SealFiller(at, to, identity_seed);
@@ -330,6 +322,14 @@ absl::Status SegmentRepair::Run() {
 }
 
 }  // namespace
+
+SealedBatch SealFiller(int64_t from, int64_t to, uint64_t identity_seed) {
+  constexpr int64_t kMaxFillerOffsets = std::numeric_limits<int32_t>::max();
+  BatchHeader header;
+  header.base_offset = from;
+  header.last_offset_delta = static_cast<int32_t>(std::min(to - from, kMaxFillerOffsets) - 1);
+  return SealBatch(header, {}, CompressionType::kNone, identity_seed);
+}
 
 absl::Status AppendBatch(SegmentSet* segments, const OpenBatch& batch,
                          const PartitionConfig& config, uint64_t identity_seed, int64_t now_ms) {

@@ -21,6 +21,9 @@ namespace eventlog::inline v1::internal {
 // Seals a batch and appends it, starting a new segment if necessary. Does not sync.
 absl::Status AppendBatch(SegmentSet* segments, const OpenBatch& batch,
                          const PartitionConfig& config, uint64_t identity_seed, int64_t now_ms);
+// Returns an empty batch for the offsets from `from` up to `to`, or for as many as one batch
+// covers.
+SealedBatch SealFiller(int64_t from, int64_t to, uint64_t identity_seed);
 // Appends empty filler batches for the offsets [from, to), whose records are lost. This keeps the
 // offsets in segments contiguous, so that any gap indicates corruption. Does nothing if the range
 // is empty.

@@ -1,10 +1,19 @@
 // The options and help texts of backup, backup-status and restore.
+#include "backup/source.h"
 #include "cli/command_line.h"
 #include "cli/commands.h"
 #include "cli/open_store.h"
+#include "cli/result.h"
+#include "eventlog/status_macros.h"
 
 namespace eventlog::inline v1::cli {
 namespace {
+
+bool IsEmpty(const std::string& directory) {
+  const auto names = FileSystem::Posix()->List(directory);
+  if (!names.ok()) return absl::IsNotFound(names.status());
+  return names->empty() || *names == std::vector<std::string>{"lost+found"};
+}
 
 // An option that only a store has also selects the store, so that it is never ignored.
 absl::StatusOr<int> RunAnyBackup(const BackupCommand& command, Output* output) {
@@ -22,8 +31,25 @@ absl::StatusOr<int> RunAnyBackupStatus(const BackupStatusCommand& command, Outpu
 
 absl::StatusOr<int> RunAnyRestore(const RestoreCommand& command, Output* output) {
   if (IsUrl(command.directory)) return absl::InvalidArgumentError("the backup's URL comes first");
-  const bool is_store =
-      IsStore(command.backup) || !command.store.empty() || !command.at.empty() || command.resume;
+  const auto has_log = [](const std::string& directory) {
+    return !IsUrl(directory) && internal::ReadSourceMetadata(FileSystem::Posix(), directory).ok();
+  };
+  if (command.if_missing && has_log(command.directory)) {
+    EVENTLOG_RETURN_IF_ERROR(
+        output->Append(command.directory + " has a log: nothing to restore\n"));
+    return kExitGood;
+  }
+  const bool is_plain = has_log(command.backup);
+  if (is_plain && (!command.topic.empty() || command.salvage)) {
+    return absl::InvalidArgumentError(
+        "--topic and --salvage need the store of a continuous backup; make one with `eventlog "
+        "backup " +
+        command.backup + " STORE --keep 7d`");
+  }
+  const bool is_store = IsStore(command.backup) || !command.store.empty() || !command.at.empty() ||
+                        command.resume || !command.topic.empty() || command.salvage ||
+                        !command.retry_for.empty() ||
+                        (command.if_missing && IsEmpty(command.backup));
   return (is_store ? RunStoreRestore : RunRestore)(command, output);
 }
 
@@ -38,6 +64,10 @@ void AddStoreOptions(CLI::App* app, StoreArguments* store) {
           "S3-compatible server (default: AWS_ENDPOINT_URL, then Amazon)");
   AddText(app, "--region", "NAME", &store->region,
           "S3 region (default: AWS_REGION, then us-east-1)");
+  app->add_flag("--virtual-host", store->virtual_host,
+                "Put the bucket into the host name of --endpoint");
+  AddText(app, "--proxy", "URL", &store->proxy,
+          "HTTP proxy for S3 (default: HTTPS_PROXY, only for Amazon)");
 }
 
 void AddBackup(CLI::App* app, Action* action) {
@@ -106,16 +136,30 @@ void AddRestore(CLI::App* app, Action* action) {
       "DIR must be missing or empty, and cannot be opened as a log until the restore completes.\n"
       "The backup is not modified. Run the command as the user that will open the log.\n"
       "To continue a continuous backup from the restored log, pass --resume; omit it in a drill.\n"
+      "With --topic, DIR is a stopped log, which receives that topic with its groups and queues.\n"
       "Examples:\n"
       "  eventlog restore /backup/shop shop\n"
-      "  eventlog restore s3://bucket/shop shop --at 2026-12-26T14:05:00Z --resume",
+      "  eventlog restore s3://bucket/shop shop --at 2026-12-26T14:05:00Z --resume\n"
+      "  eventlog restore s3://bucket/shop shop --topic orders",
       RunAnyRestore, &command, action);
   sub->add_option("BACKUP", command.backup, "Backup directory, or s3://BUCKET/PREFIX")->required();
   sub->add_option("DIR", command.directory, "Directory for the restored log")->required();
   AddText(sub, "--at", "TIME", &command.at,
           "Time to restore, such as 2026-12-26T16:05:00+02:00 (default: the newest)");
-  sub->add_flag("--resume", command.resume,
-                "Fence the running backup, and let only the restored log continue it");
+  CLI::Option* resume =
+      sub->add_flag("--resume", command.resume,
+                    "Fence the running backup, and let only the restored log continue it");
+  CLI::Option* if_missing =
+      sub->add_flag("--if-missing", command.if_missing,
+                    "Do nothing and exit with 0 if DIR has a log, or the store is empty");
+  AddText(sub, "--topic", "NAME", &command.topic,
+          "Add only this topic to the log in DIR, which lacks it")
+      ->excludes(resume)
+      ->excludes(if_missing);
+  sub->add_flag("--salvage", command.salvage,
+                "Leave out the records of missing and corrupt objects, and print their offsets");
+  AddText(sub, "--retry-for", "DURATION", &command.retry_for,
+          "How long to retry while the store is unavailable (default: 5m)");
   AddStoreOptions(sub, &command.store);
   AddNoProgress(sub, &command.progress);
 }

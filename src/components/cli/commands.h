@@ -190,8 +190,13 @@ struct StoreArguments {
   std::string endpoint = {};
   std::string region = {};
   std::string key_file = {};
+  bool virtual_host = false;
+  std::string proxy = {};
 
-  bool empty() const { return endpoint.empty() && region.empty() && key_file.empty(); }
+  bool needs_s3() const {
+    return !endpoint.empty() || !region.empty() || virtual_host || !proxy.empty();
+  }
+  bool empty() const { return !needs_s3() && key_file.empty(); }
 };
 
 struct BackupCommand {
@@ -214,9 +219,13 @@ struct RestoreCommand {
   std::string backup = {};
   std::string directory = {};
   bool progress = true;
+  bool if_missing = false;  // succeeds without a change if the log exists, or the store is empty
   // Only for a store:
   StoreArguments store = {};
-  std::string at = {};  // a time; empty: the newest restore point
+  std::string topic = {};      // see StoreRestoreOptions::topic
+  bool salvage = false;        // see StoreRestoreOptions::salvage
+  std::string retry_for = {};  // see StoreRestoreOptions::retry_period; empty: the default
+  std::string at = {};         // a time; empty: the newest restore point
   bool resume = false;
 };
 absl::StatusOr<int> RunRestore(const RestoreCommand& command, Output* output);

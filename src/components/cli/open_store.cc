@@ -24,8 +24,9 @@ absl::StatusOr<std::shared_ptr<ObjectStore>> OpenPlainStore(const std::string& l
   constexpr std::string_view kScheme = "s3://";
   if (!IsUrl(location)) {
     if (location.empty()) return absl::InvalidArgumentError("the name of the store is empty");
-    if (arguments.endpoint.empty() && arguments.region.empty()) return DirectoryStore(location);
-    return absl::InvalidArgumentError("--endpoint and --region need an s3:// URL, not " + location);
+    if (!arguments.needs_s3()) return DirectoryStore(location);
+    return absl::InvalidArgumentError(
+        "--endpoint, --region, --virtual-host and --proxy need an s3:// URL, not " + location);
   }
   if (!location.starts_with(kScheme)) {
     return absl::InvalidArgumentError(
@@ -39,7 +40,9 @@ absl::StatusOr<std::shared_ptr<ObjectStore>> OpenPlainStore(const std::string& l
       .bucket = path.substr(0, slash),
       .prefix = path.substr(std::min(slash + 1, path.size())),
       .endpoint = OrEnvironment(arguments.endpoint, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}),
-      .tls = {.ca_file = OrEnvironment("", {"AWS_CA_BUNDLE"})}};
+      .tls = {.ca_file = OrEnvironment("", {"AWS_CA_BUNDLE"})},
+      .virtual_host = arguments.virtual_host,
+      .proxy = arguments.proxy};
   const std::string region = OrEnvironment(arguments.region, {"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (!region.empty()) options.region = region;
   return S3Store(std::move(options));

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/clock.h"
 #include "cli/commands.h"
@@ -18,6 +19,7 @@
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
+#include "io/durable_file.h"
 #include "text/time_text.h"
 #ifdef EVENTLOG_HAS_KAFKA
 #include "net/metrics_server.h"
@@ -64,6 +66,33 @@ absl::StatusOr<int> ExitAfter(const absl::Status& error) {
   if (!absl::IsAborted(error)) return error;
   Note(std::string(error.message()));
   return kExitFenced;
+}
+
+// A store that cannot be read, or whose disk is not mounted, is not empty.
+absl::StatusOr<bool> IsEmptyStore(const RestoreCommand& command,
+                                  const std::shared_ptr<ObjectStore>& store) {
+  const absl::Status checked = CheckStore({.store = store}).status();
+  if (ReasonOf(checked) != ErrorReason::kDirectoryNotFound) return false;
+  if (!IsUrl(command.backup)) {
+    EVENTLOG_RETURN_IF_ERROR(FileSystem::Posix()->List(internal::ParentDirectory(command.backup)));
+  }
+  return true;
+}
+
+std::string RestoreSummary(const RestoreCommand& command, const RestorePoint& point,
+                           const std::vector<LostRecords>& losses) {
+  std::string text;
+  for (const LostRecords& lost : losses) {
+    text += fmt::format("lost offsets {} to {} of {}-{}\n", lost.first_offset, lost.end_offset - 1,
+                        lost.topic, lost.partition);
+  }
+  if (!command.topic.empty()) {
+    return text + fmt::format("restored the topic {} into {} as of {}\n", command.topic,
+                              command.directory, TimeOf(point));
+  }
+  return text + fmt::format("restored {} as of {}: {} verified{}\n", command.directory,
+                            TimeOf(point), HumanBytes(point.bytes),
+                            command.resume ? "; only this log can continue the backup" : "");
 }
 
 // Prints each change of a backup's status on standard error.
@@ -153,23 +182,40 @@ absl::StatusOr<int> RunStoreBackup(const BackupCommand& command, Output* output)
     notes.NoteWarning(backup.Describe());
   }
   if (!done.ok()) return ExitAfter(done);
-  const int64_t uploaded = backup.Describe().uploaded_bytes;
+  const ContinuousBackupDescription status = backup.Describe();
   backup.Close();
-  // Objects may have disappeared since the backup last checked.
-  EVENTLOG_RETURN_IF_ERROR(CheckStore({.store = options.store}));
-  EVENTLOG_RETURN_IF_ERROR(output->Append(
-      fmt::format("{} is up to date: {} uploaded\n", command.target, HumanBytes(uploaded))));
+  // Unless the maintenance has just checked them, objects may have disappeared.
+  if (command.follow || status.errors > 0) {
+    EVENTLOG_RETURN_IF_ERROR(CheckStore({.store = options.store}));
+  }
+  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
+      "{} is up to date: {} uploaded\n", command.target, HumanBytes(status.uploaded_bytes))));
   return kExitGood;
 }
 
 absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* output) {
-  StoreRestoreOptions options = {.directory = command.directory, .resume = command.resume};
+  StoreRestoreOptions options = {.directory = command.directory,
+                                 .resume = command.resume,
+                                 .topic = command.topic,
+                                 .salvage = command.salvage};
+  EVENTLOG_ASSIGN_OR_RETURN(options.retry_period, ParseDurationArg("--retry-for", command.retry_for,
+                                                                   options.retry_period));
   if (!command.at.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(const int64_t time_ms, text::ParseTimeMs("--at", command.at));
     options.at = absl::FromUnixMillis(time_ms);
   }
   EVENTLOG_ASSIGN_OR_RETURN(options.store, OpenStore(command.backup, command.store));
   EVENTLOG_RETURN_IF_ERROR(CheckNotInFuture(options));
+  EVENTLOG_ASSIGN_OR_RETURN(const bool is_empty,
+                            command.if_missing ? IsEmptyStore(command, options.store) : false);
+  if (is_empty) {
+    EVENTLOG_RETURN_IF_ERROR(
+        output->Append(command.backup + " has no restore point: nothing to restore\n"));
+    return kExitGood;
+  }
+  std::vector<LostRecords> losses;
+  options.on_loss = [&losses](const LostRecords& lost) { losses.push_back(lost); };
+  options.on_warning = [](const std::string& message) { Note("warning: " + message); };
   std::optional<Progress> progress;
   options.on_progress = [&, shown = int64_t{0}](int64_t bytes, int64_t total) mutable {
     if (!progress.has_value()) {
@@ -181,10 +227,14 @@ absl::StatusOr<int> RunStoreRestore(const RestoreCommand& command, Output* outpu
   const absl::StatusOr<RestorePoint> point = RestoreFromStore(options);
   progress.reset();
   EVENTLOG_RETURN_IF_ERROR(point);
-  NoteRootOwnership(command.directory);
-  EVENTLOG_RETURN_IF_ERROR(output->Append(fmt::format(
-      "restored {} as of {}: {} verified{}\n", command.directory, TimeOf(*point),
-      HumanBytes(point->bytes), command.resume ? "; only this log can continue the backup" : "")));
+  if (command.topic.empty()) {
+    NoteRootOwnership(command.directory);
+  } else {
+    Note(
+        "warning: records that were erased or deleted after that time are back; repeat those "
+        "erasures");
+  }
+  EVENTLOG_RETURN_IF_ERROR(output->Append(RestoreSummary(command, *point, losses)));
   return kExitGood;
 }
 
@@ -222,6 +272,7 @@ absl::StatusOr<int> RunStoreStatus(const BackupStatusCommand& command, Output* o
             ? ": up to date"
             : fmt::format(": {}, the lag is at most {}", is_behind ? "behind" : "keeping up", lag);
   }
+  if (age < -absl::Minutes(5)) line += ": dated in the future; check the clocks";
   if (is_old) line += ": older than " + command.max_age;
   const absl::Status printed = output->Append(command.json ? JsonReport(json) : line + "\n");
   if (is_behind || is_old) return kExitFailed;

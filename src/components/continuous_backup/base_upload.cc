@@ -8,6 +8,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "continuous_backup/chunks.h"
 #include "continuous_backup/partition_changes.h"
 #include "fmt/format.h"
 #include "segment/segment_scan.h"
@@ -15,8 +16,6 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-// A chunk delays the next point while it is uploaded.
-constexpr int64_t kChunkBytes = 4 << 20;
 // Smaller pieces share a chunk. If such a piece ends a segment that grows, it is replaced.
 constexpr int64_t kSmallPieceBytes = 256 << 10;
 constexpr std::size_t kMaxOpenSegments = 64;
@@ -34,8 +33,8 @@ absl::StatusOr<bool> HasPiece(File* file, const SegmentPiece& piece) {
 }  // namespace
 
 absl::StatusOr<BaseUpload> BaseUpload::Plan(const CutSource& source, LogCut* cut,
-                                            ChunkInventory* inventory) {
-  BaseUpload upload(source.file_system, inventory);
+                                            ChunkInventory* inventory, int64_t after_point) {
+  BaseUpload upload(source.file_system, inventory, after_point);
   upload.changes_ = {cut->metadata.catalog, cut->metadata.checkpoint};
   auto& entries = upload.changes_.checkpoint->partitions;
   entries.clear();
@@ -104,12 +103,12 @@ absl::Status BaseUpload::ForgetOutdatedPieces(std::vector<Gap>* segments) {
       used_bytes[piece.chunk] += piece.bytes;
     }
   }
-  std::set<ChunkRef> whole;
+  std::set<ChunkRef> partly_used;
   for (const auto& [chunk, bytes] : used_bytes) {
-    if (bytes >= chunk.bytes) whole.insert(chunk);
+    if (bytes < chunk.bytes) partly_used.insert(chunk);
   }
   inventory_->pieces() = std::move(current);
-  inventory_->KeepOnly(whole);
+  inventory_->Forget(partly_used);
   return absl::OkStatus();
 }
 
@@ -193,20 +192,7 @@ absl::StatusOr<SegmentPiece> BaseUpload::ReadPiece(Gap* gap, std::string* chunk)
   return piece;
 }
 
-absl::Status BaseUpload::UploadManifest(int64_t after_point) {
-  const std::string manifest = EncodeManifest({changes_, inventory_->pieces()});
-  EVENTLOG_ASSIGN_OR_RETURN(manifest_, inventory_->Upload(after_point, manifest));
-  bytes_ = manifest_->bytes;
-  for (const ChunkRef& chunk : ChunksOf(inventory_->pieces())) bytes_ += chunk.bytes;
-  changes_ = {};
-  return absl::OkStatus();
-}
-
-absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance(int64_t after_point) {
-  if (gaps_.empty()) {
-    if (!manifest_.has_value()) EVENTLOG_RETURN_IF_ERROR(UploadManifest(after_point));
-    return Outcome::kFinished;
-  }
+absl::Status BaseUpload::StageChunk() {
   const auto is_small = [](const Gap& gap) {
     return gap.end_position - gap.position < kSmallPieceBytes;
   };
@@ -218,19 +204,51 @@ absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance(int64_t after_point) {
                       gap.is_short_lived == gaps_.front().is_short_lived;
     if (!read.empty() && !fits) break;
     Gap rest = gap;
-    const auto piece = ReadPiece(&rest, &chunk);
-    if (absl::IsNotFound(piece.status())) return Outcome::kOutdated;
-    EVENTLOG_RETURN_IF_ERROR(piece);
-    read.emplace_back(std::move(rest), *piece);
+    EVENTLOG_ASSIGN_OR_RETURN(const SegmentPiece piece, ReadPiece(&rest, &chunk));
+    read.emplace_back(std::move(rest), piece);
     if (!is_small(gap)) break;
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const ChunkRef uploaded, inventory_->Upload(after_point, chunk));
   gaps_.erase(gaps_.begin(), gaps_.begin() + std::ssize(read));
   for (auto& [rest, piece] : read) {
-    piece.chunk = uploaded;
-    inventory_->pieces()[rest.id][rest.position - piece.bytes] = piece;
+    staged_pieces_.push_back({staged_.size(), rest.id, rest.position - piece.bytes, piece});
     if (rest.position != rest.end_position) gaps_.push_front(std::move(rest));
   }
+  staged_.emplace_back(after_point_, std::move(chunk));
+  return absl::OkStatus();
+}
+
+absl::Status BaseUpload::UploadManifest() {
+  std::vector<NewChunk> chunks;
+  const NewChunk& manifest =
+      chunks.emplace_back(after_point_, EncodeManifest({changes_, inventory_->pieces()}));
+  EVENTLOG_RETURN_IF_ERROR(inventory_->Upload(&chunks));
+  EVENTLOG_RETURN_IF_ERROR(inventory_->CheckStored(manifest.ref, after_point_));
+  manifest_ = manifest.ref;
+  bytes_ = manifest.ref.bytes;
+  for (const ChunkRef& chunk : ChunksOf(inventory_->pieces())) bytes_ += chunk.bytes;
+  changes_ = {};
+  return absl::OkStatus();
+}
+
+absl::StatusOr<BaseUpload::Outcome> BaseUpload::Advance() {
+  if (gaps_.empty() && staged_.empty()) {
+    if (!manifest_.has_value()) EVENTLOG_RETURN_IF_ERROR(UploadManifest());
+    return Outcome::kFinished;
+  }
+  absl::Status read;
+  while (read.ok() && !gaps_.empty() && staged_.size() < kChunksPerUpload) {
+    read = StageChunk();
+  }
+  // Even an outdated base uploads what it has read, so that the next one has less to do.
+  EVENTLOG_RETURN_IF_ERROR(inventory_->Upload(&staged_));
+  for (StagedPiece& staged : staged_pieces_) {
+    staged.piece.chunk = staged_[staged.chunk].ref;
+    inventory_->pieces()[staged.id][staged.position] = staged.piece;
+  }
+  staged_.clear();
+  staged_pieces_.clear();
+  if (absl::IsNotFound(read)) return Outcome::kOutdated;
+  EVENTLOG_RETURN_IF_ERROR(read);
   return Outcome::kUnfinished;
 }
 

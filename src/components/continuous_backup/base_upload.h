@@ -1,4 +1,4 @@
-// Uploads a base, one chunk at a time: the segments of a cut, and the manifest that lists them.
+// Uploads a base, a few chunks at a time: the segments of a cut, and the manifest that lists them.
 // Segment bytes that the store already has are not read again.
 #pragma once
 
@@ -8,10 +8,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "backup/cut.h"
-#include "continuous_backup/chunks.h"
+#include "continuous_backup/chunk_inventory.h"
 #include "continuous_backup/object_format.h"
 
 namespace eventlog::inline v1::internal {
@@ -26,13 +27,15 @@ class BaseUpload {
   };
 
   // Decides what to upload, and reads the records that are in no segment. The cut must list the
-  // segments. Sets its end offsets to those that the base reaches. Fails like FindCut.
+  // segments. Sets its end offsets to those that the base reaches. `after_point` is the store's
+  // newest point. Fails like FindCut.
   static absl::StatusOr<BaseUpload> Plan(const CutSource& source, LogCut* cut,
-                                         ChunkInventory* inventory);
+                                         ChunkInventory* inventory, int64_t after_point);
 
-  // Verifies and uploads the next chunk. `after_point` is the store's newest point. After an error
-  // of the store, it can be called again. DataLoss: a segment of the log is corrupt.
-  absl::StatusOr<Outcome> Advance(int64_t after_point);
+  // Verifies and uploads the next chunks. After an error
+  // of the store, it can be called again. DataLoss: a segment of the log is corrupt, or the store
+  // has lost a chunk; begin again.
+  absl::StatusOr<Outcome> Advance();
 
   // These are set once the base is finished.
   const std::optional<ChunkRef>& manifest() const { return manifest_; }
@@ -52,8 +55,15 @@ class BaseUpload {
     std::shared_ptr<File> file;   // if it is kept open, so that its deletion does no harm
   };
 
-  BaseUpload(FileSystem* file_system, ChunkInventory* inventory)
-      : file_system_(file_system), inventory_(inventory) {}
+  struct StagedPiece {
+    std::size_t chunk = 0;  // an index of staged_
+    SegmentId id;
+    int64_t position = 0;
+    SegmentPiece piece;
+  };
+
+  BaseUpload(FileSystem* file_system, ChunkInventory* inventory, int64_t after_point)
+      : file_system_(file_system), inventory_(inventory), after_point_(after_point) {}
   absl::Status AddPartition(const CutSource& source, LogCut* cut, const PartitionKey& key,
                             std::vector<Gap>* segments);
   absl::Status ForgetOutdatedPieces(std::vector<Gap>* segments);
@@ -61,12 +71,17 @@ class BaseUpload {
   absl::Status OrderGaps();
   // Appends bytes of the gap to the chunk, and advances the gap past them.
   absl::StatusOr<SegmentPiece> ReadPiece(Gap* gap, std::string* chunk) const;
-  absl::Status UploadManifest(int64_t after_point);
+  // Reads the next chunk into staged_. NotFound: the log has deleted a segment.
+  absl::Status StageChunk();
+  absl::Status UploadManifest();
 
   FileSystem* file_system_;
   ChunkInventory* inventory_;
+  int64_t after_point_;
   LogChanges changes_;
   std::deque<Gap> gaps_;
+  std::vector<NewChunk> staged_;  // read, but not uploaded yet
+  std::vector<StagedPiece> staged_pieces_;
   std::optional<ChunkRef> manifest_;
   int64_t bytes_ = 0;
 };

@@ -1,9 +1,10 @@
 #include <algorithm>
 
 #include "absl/time/clock.h"
+#include "backup/replica_state.h"
 #include "backup/source.h"
 #include "base/validation_errors.h"
-#include "continuous_backup/chunks.h"
+#include "continuous_backup/audit.h"
 #include "continuous_backup/history.h"
 #include "continuous_backup/lineage.h"
 #include "continuous_backup/log_differ.h"
@@ -37,7 +38,7 @@ absl::StatusOr<absl::Duration> MeasureLag(const StoreCheckOptions& options, Stor
   EVENTLOG_ASSIGN_OR_RETURN(const LogCut cut, FindCutWithRetries(source));
   const std::string location = options.store->location();
   EVENTLOG_RETURN_IF_ERROR(CheckSameLog(location, head->last, cut));
-  EVENTLOG_RETURN_IF_ERROR(CheckContinues(location, head->last, /*stored=*/nullptr, cut));
+  EVENTLOG_RETURN_IF_ERROR(CheckContinues(location, head->last, /*stored=*/{}, source, cut));
   const uint64_t state = StateHash(cut.metadata.catalog, cut.metadata.checkpoint, EndsOfCut(cut));
   const absl::Duration end =
       clock->Monotonic() +
@@ -66,8 +67,12 @@ absl::StatusOr<StoreDescription> CheckStore(const StoreCheckOptions& options) {
   StoreDescription description;
   if (!options.directory.empty()) {
     EVENTLOG_ASSIGN_OR_RETURN(description.lag, internal::MeasureLag(options, &head));
+    // An isolated follower looks like an idle log.
+    *description.lag +=
+        internal::ReadReplicaLag(options.file_system, options.directory, options.clock->Now());
   }
-  EVENTLOG_RETURN_IF_ERROR(internal::CheckObjectsExist(store, head.newest));
+  EVENTLOG_ASSIGN_OR_RETURN(const internal::Audit audit, internal::AuditPoint(store, head.newest));
+  EVENTLOG_RETURN_IF_ERROR(audit.loss);
   EVENTLOG_ASSIGN_OR_RETURN(const auto oldest,
                             internal::FindOldestPoint(store, head.newest.number));
   description.newest = DescribePoint(head.newest);

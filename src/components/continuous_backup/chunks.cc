@@ -1,17 +1,42 @@
 #include "continuous_backup/chunks.h"
 
-#include <limits>
 #include <utility>
 
 #include "base/error.h"
 #include "continuous_backup/history.h"
+#include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-ChunkRef ContentOf(ChunkRef chunk) {
-  chunk.after_point = 0;
-  return chunk;
+constexpr int64_t kListedChunks = 1000;  // S3's limit for one request
+
+// Returns a name that sorts directly before the chunk's.
+std::string NameBefore(const ChunkRef& chunk) {
+  const std::string name = ChunkName(chunk);
+  return name.substr(0, name.rfind('-'));
+}
+
+// Adds the chunks of one page. Returns the name after which the next begins; empty if there is
+// none.
+absl::StatusOr<std::string> ListChunkPage(ObjectStore* store, const std::string& after,
+                                          std::map<ChunkRef, int64_t>* sizes) {
+  EVENTLOG_ASSIGN_OR_RETURN(const auto objects,
+                            store->ListWithSizes(kChunksFolder, after, kListedChunks));
+  for (const auto& [name, bytes] : objects) {
+    if (const auto chunk = ParseChunkName(name))
+      (*sizes)[*chunk] = bytes < 0 ? chunk->bytes : bytes;
+  }
+  return std::ssize(objects) < kListedChunks ? "" : objects.back().name;
+}
+
+template <typename Contents>
+absl::StatusOr<Contents> ReadDecoded(ObjectStore* store, const ChunkRef& chunk,
+                                     absl::StatusOr<Contents> (*decode)(std::string_view)) {
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes, ReadChunk(store, chunk));
+  absl::StatusOr<Contents> contents = decode(bytes);
+  if (contents.ok()) return contents;
+  return Annotate(contents.status(), store->location() + "/" + ChunkName(chunk));
 }
 
 }  // namespace
@@ -23,20 +48,11 @@ absl::StatusOr<std::string> ReadChunk(ObjectStore* store, const ChunkRef& chunk)
 }
 
 absl::StatusOr<Manifest> ReadManifest(ObjectStore* store, const BaseRef& base) {
-  EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes, ReadChunk(store, base.manifest));
-  auto manifest = DecodeManifest(bytes);
-  if (manifest.ok()) return manifest;
-  return Annotate(manifest.status(), store->location() + "/" + ChunkName(base.manifest));
+  return ReadDecoded(store, base.manifest, DecodeManifest);
 }
 
-absl::StatusOr<std::set<ChunkRef>> ListChunks(ObjectStore* store) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto names,
-                            store->List(kChunksFolder, "", std::numeric_limits<int64_t>::max()));
-  std::set<ChunkRef> chunks;
-  for (const std::string& name : names) {
-    if (const auto chunk = ParseChunkName(name)) chunks.insert(*chunk);
-  }
-  return chunks;
+absl::StatusOr<LogChanges> ReadPart(ObjectStore* store, const ChunkRef& part) {
+  return ReadDecoded(store, part, DecodeChanges);
 }
 
 std::set<ChunkRef> ChunksOf(const SegmentPieces& segments) {
@@ -47,55 +63,39 @@ std::set<ChunkRef> ChunksOf(const SegmentPieces& segments) {
   return chunks;
 }
 
-absl::Status CheckObjectsExist(ObjectStore* store, const PointHeader& point) {
-  EVENTLOG_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(store, point.base));
-  EVENTLOG_ASSIGN_OR_RETURN(const std::set<ChunkRef> stored, ListChunks(store));
-  for (const ChunkRef& chunk : ChunksOf(manifest.segments)) {
-    if (!stored.contains(chunk)) return MissingObject(*store, ChunkName(chunk));
+absl::StatusOr<std::map<ChunkRef, int64_t>> ListChunks(ObjectStore* store, int64_t first_point,
+                                                       int64_t end_point) {
+  std::map<ChunkRef, int64_t> sizes;
+  const std::string end = NameBefore({.after_point = end_point});
+  for (std::string after = NameBefore({.after_point = first_point});
+       !after.empty() && after < end;) {
+    EVENTLOG_ASSIGN_OR_RETURN(after, ListChunkPage(store, after, &sizes));
   }
-  EVENTLOG_ASSIGN_OR_RETURN(const int64_t complete, FindEndOfChain(store, point));
-  return complete == point.number ? absl::OkStatus()
-                                  : MissingObject(*store, PointName(complete + 1));
+  sizes.erase(sizes.lower_bound({.after_point = end_point}), sizes.end());
+  return sizes;
 }
 
-absl::StatusOr<int64_t> ChunkInventory::Load(const BaseRef& base, bool verify) {
-  EVENTLOG_ASSIGN_OR_RETURN(std::set<ChunkRef> stored, ListChunks(store_));
-  for (const ChunkRef& chunk : stored) {
-    if (!verify && chunk.after_point >= base.first_point) unreferenced_[ContentOf(chunk)] = chunk;
+absl::StatusOr<std::map<ChunkRef, absl::Status>> FindLostChunks(ObjectStore* store,
+                                                                const std::set<ChunkRef>& chunks) {
+  std::map<ChunkRef, absl::Status> lost;
+  std::map<ChunkRef, int64_t> page;
+  std::optional<std::string> page_end;  // empty: the page reaches the end of the folder
+  for (const ChunkRef& chunk : chunks) {
+    const std::string name = ChunkName(chunk);
+    if (!page_end.has_value() || (!page_end->empty() && name > *page_end)) {
+      page.clear();
+      EVENTLOG_ASSIGN_OR_RETURN(page_end, ListChunkPage(store, NameBefore(chunk), &page));
+    }
+    const auto listed = page.find(chunk);
+    if (listed == page.end()) {
+      lost[chunk] = MissingObject(*store, name);
+    } else if (listed->second != chunk.bytes) {
+      lost[chunk] =
+          Corrupt(store->location() + "/" + name,
+                  fmt::format("it has {} bytes instead of {}", listed->second, chunk.bytes));
+    }
   }
-  if (base.first_point == 0) return 0;
-  auto manifest = ReadManifest(store_, base);
-  if (absl::IsDataLoss(manifest.status())) return 1;
-  EVENTLOG_RETURN_IF_ERROR(manifest);
-  pieces_ = std::move(manifest->segments);
-  for (const ChunkRef& chunk : verify ? ChunksOf(pieces_) : std::set<ChunkRef>()) {
-    const absl::Status read = ReadChunk(store_, chunk).status();
-    if (!absl::IsDataLoss(read)) EVENTLOG_RETURN_IF_ERROR(read);
-    if (!read.ok()) stored.erase(chunk);
-  }
-  return KeepOnly(stored);
-}
-
-absl::StatusOr<ChunkRef> ChunkInventory::Upload(int64_t after_point, std::string_view bytes) {
-  const ChunkRef chunk = RefOfChunk(after_point, bytes);
-  const auto known = unreferenced_.find(ContentOf(chunk));
-  if (known != unreferenced_.end()) return known->second;
-  const absl::Status put = store_->PutIfAbsent(ChunkName(chunk), bytes);
-  if (!absl::IsAlreadyExists(put)) EVENTLOG_RETURN_IF_ERROR(put);
-  uploaded_bytes_ += chunk.bytes;
-  return chunk;
-}
-
-int64_t ChunkInventory::KeepOnly(const std::set<ChunkRef>& chunks) {
-  std::set<ChunkRef> forgotten;
-  for (auto& [id, pieces] : pieces_) {
-    std::erase_if(pieces, [&](const auto& each) {
-      if (chunks.contains(each.second.chunk)) return false;
-      forgotten.insert(each.second.chunk);
-      return true;
-    });
-  }
-  return std::ssize(forgotten);
+  return lost;
 }
 
 }  // namespace eventlog::inline v1::internal

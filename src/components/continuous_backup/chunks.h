@@ -1,10 +1,10 @@
-// Reads and uploads chunks, and tracks which segment bytes the store already has.
+// Reads and lists chunks.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "continuous_backup/object_format.h"
@@ -12,41 +12,23 @@
 
 namespace eventlog::inline v1::internal {
 
+// The size up to which records are collected in one chunk.
+inline constexpr int64_t kChunkBytes = 4 << 20;
+
 // These fail with DataLoss if the chunk is missing or corrupt.
 absl::StatusOr<std::string> ReadChunk(ObjectStore* store, const ChunkRef& chunk);
 absl::StatusOr<Manifest> ReadManifest(ObjectStore* store, const BaseRef& base);
+absl::StatusOr<LogChanges> ReadPart(ObjectStore* store, const ChunkRef& part);
 
-absl::StatusOr<std::set<ChunkRef>> ListChunks(ObjectStore* store);
 std::set<ChunkRef> ChunksOf(const SegmentPieces& segments);
 
-// Fails with DataLoss (kDurableDataMissing) if the store lacks an object that the point needs.
-// Downloads only the manifest.
-absl::Status CheckObjectsExist(ObjectStore* store, const PointHeader& point);
-
-// The chunks that the next base may reference: those of the newest base, and those uploaded since.
-// Expiry relies on this limit. Not thread-safe.
-class ChunkInventory {
- public:
-  explicit ChunkInventory(ObjectStore* store) : store_(store) {}
-
-  // Begins with what earlier backups have stored. `base` is the newest base, if there is one. With
-  // `verify`, downloads its chunks. Returns how many of them are missing or corrupt.
-  absl::StatusOr<int64_t> Load(const BaseRef& base, bool verify);
-  // Uploads a chunk, unless an interrupted base has already uploaded the same bytes.
-  absl::StatusOr<ChunkRef> Upload(int64_t after_point, std::string_view bytes);
-  // Call it when a point references a new base, which has exactly pieces().
-  void NoteBaseCommitted() { unreferenced_.clear(); }
-
-  SegmentPieces& pieces() { return pieces_; }
-  // Forgets the pieces in all chunks but these. Returns the number of forgotten chunks.
-  int64_t KeepOnly(const std::set<ChunkRef>& chunks);
-  int64_t uploaded_bytes() const { return uploaded_bytes_; }
-
- private:
-  ObjectStore* const store_;
-  SegmentPieces pieces_;
-  std::map<ChunkRef, ChunkRef> unreferenced_;  // the key has no after_point
-  int64_t uploaded_bytes_ = 0;
-};
+// Returns the stored size of each chunk whose after_point is from `first_point` up to, but
+// excluding, `end_point`. The size is that of its name if the store reports none.
+absl::StatusOr<std::map<ChunkRef, int64_t>> ListChunks(ObjectStore* store, int64_t first_point,
+                                                       int64_t end_point);
+// Returns a DataLoss error for each of the chunks that is missing or has the wrong size. The number
+// of requests does not exceed that of the chunks, however many others the store has.
+absl::StatusOr<std::map<ChunkRef, absl::Status>> FindLostChunks(ObjectStore* store,
+                                                                const std::set<ChunkRef>& chunks);
 
 }  // namespace eventlog::inline v1::internal

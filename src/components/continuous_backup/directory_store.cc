@@ -64,6 +64,20 @@ class FileStore final : public ObjectStore {
     return names;
   }
 
+  absl::StatusOr<std::vector<ListedObject>> ListWithSizes(const std::string& folder,
+                                                          const std::string& after,
+                                                          int64_t limit) override
+      EVENTLOG_LOCKS(mutex_) {
+    EVENTLOG_ASSIGN_OR_RETURN(auto names, List(folder, after, limit));
+    std::vector<ListedObject> objects;
+    for (std::string& name : names) {
+      // The size stays unknown if the file was just deleted, or is not an object.
+      const auto file = file_system_->OpenFile(PathOf(name), FileSystem::Open::kReadOnly);
+      objects.push_back({std::move(name), file.ok() ? (*file)->Size().value_or(-1) : -1});
+    }
+    return objects;
+  }
+
   absl::Status Delete(const std::string& name) override {
     return RemoveIfExists(file_system_, PathOf(name));
   }

@@ -31,6 +31,25 @@ uint64_t NewWriterId() {
   return LoadLe<uint64_t>(bytes);
 }
 
+// `name` was just stored with `bytes`.
+absl::Status CheckStoreWorks(ObjectStore* store, const std::string& name, std::string_view bytes) {
+  const absl::StatusOr<std::string> stored = ReadObject(store, name);
+  if (!absl::IsDataLoss(stored.status())) EVENTLOG_RETURN_IF_ERROR(stored);
+  if (!stored.ok() || *stored != bytes) {
+    return absl::FailedPreconditionError(
+        fmt::format("{} cannot hold a backup: it accepted {} bytes for {}, but {}",
+                    store->location(), bytes.size(), name,
+                    stored.ok() ? fmt::format("returns {} other bytes", stored->size())
+                                : std::string(stored.status().message())));
+  }
+  const absl::Status repeated = store->PutIfAbsent(name, bytes);
+  if (absl::IsAlreadyExists(repeated)) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(repeated);
+  return absl::FailedPreconditionError(
+      store->location() +
+      " overwrites existing objects despite `If-None-Match`, so two backups could corrupt it");
+}
+
 }  // namespace
 
 absl::Status MissingObject(const ObjectStore& store, const std::string& name) {
@@ -54,31 +73,40 @@ absl::StatusOr<PointHeader> ReadPointHeader(ObjectStore* store, int64_t number) 
 absl::StatusOr<StoredPoint> ReadPoint(ObjectStore* store, int64_t number) {
   EVENTLOG_ASSIGN_OR_RETURN(const std::string bytes, ReadObject(store, PointName(number)));
   EVENTLOG_ASSIGN_OR_RETURN(const PointHeader header, DecodeHeaderOf(store, number, bytes));
-  auto changes = DecodePointChanges(bytes);
-  if (changes.ok()) return StoredPoint{header, *std::move(changes), std::ssize(bytes)};
-  return Annotate(changes.status(), store->location() + "/" + PointName(number));
+  auto body = DecodePointBody(bytes);
+  if (body.ok()) return StoredPoint{header, *std::move(body), std::ssize(bytes)};
+  return Annotate(body.status(), store->location() + "/" + PointName(number));
 }
 
-absl::StatusOr<std::vector<int64_t>> ListPoints(ObjectStore* store, int64_t most, int64_t limit) {
-  std::vector<int64_t> numbers;
+absl::StatusOr<std::vector<ListedPoint>> ListPoints(ObjectStore* store, int64_t most,
+                                                    int64_t limit) {
+  std::vector<ListedPoint> points;
   std::string after = most < kMaxPointNumber ? PointName(most + 1) : "";
-  for (int64_t wanted = limit; wanted > 0; wanted = limit - std::ssize(numbers)) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto names, store->List(kPointsFolder, after, wanted));
-    for (const std::string& name : names) {
-      if (const auto number = ParsePointName(name)) numbers.push_back(*number);
+  for (int64_t wanted = limit; wanted > 0; wanted = limit - std::ssize(points)) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto objects,
+                              store->ListWithSizes(kPointsFolder, after, wanted));
+    for (const auto& [name, bytes] : objects) {
+      if (const auto number = ParsePointName(name)) points.push_back({*number, bytes});
     }
-    if (std::ssize(names) < wanted) break;
-    after = names.back();
+    if (std::ssize(objects) < wanted) break;
+    after = objects.back().name;
   }
-  return numbers;
+  return points;
+}
+
+absl::StatusOr<std::vector<ListedPoint>> ListChain(ObjectStore* store, int64_t base_point,
+                                                   int64_t last) {
+  EVENTLOG_ASSIGN_OR_RETURN(auto chain, ListPoints(store, last, last - base_point));
+  std::erase_if(chain, [=](const ListedPoint& point) { return point.number <= base_point; });
+  std::reverse(chain.begin(), chain.end());
+  return chain;
 }
 
 absl::StatusOr<int64_t> FindEndOfChain(ObjectStore* store, const PointHeader& point) {
-  EVENTLOG_ASSIGN_OR_RETURN(const auto listed,
-                            ListPoints(store, point.number, point.number - point.base.point));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto chain, ListChain(store, point.base.point, point.number));
   int64_t complete = point.base.point;
-  for (auto each = listed.rbegin(); each != listed.rend(); ++each) {
-    if (*each == complete + 1) complete = *each;
+  for (const ListedPoint& each : chain) {
+    if (each.number == complete + 1) complete = each.number;
   }
   return complete;
 }
@@ -86,10 +114,10 @@ absl::StatusOr<int64_t> FindEndOfChain(ObjectStore* store, const PointHeader& po
 absl::StatusOr<NewestPoint> FindNewestPoint(ObjectStore* store) {
   NewestPoint newest;
   for (int64_t most = kMaxPointNumber, expiries = 0;;) {
-    EVENTLOG_ASSIGN_OR_RETURN(const auto numbers, ListPoints(store, most, 1));
-    if (numbers.empty()) return newest;
-    newest.number = std::max(newest.number, numbers.front());
-    const auto header = ReadPointHeader(store, numbers.front());
+    EVENTLOG_ASSIGN_OR_RETURN(const auto listed, ListPoints(store, most, 1));
+    if (listed.empty()) return newest;
+    newest.number = std::max(newest.number, listed.front().number);
+    const auto header = ReadPointHeader(store, listed.front().number);
     if (!absl::IsDataLoss(header.status())) {
       EVENTLOG_ASSIGN_OR_RETURN(newest.header, header);
       return newest;
@@ -97,7 +125,7 @@ absl::StatusOr<NewestPoint> FindNewestPoint(ObjectStore* store) {
     // If the point has expired since the listing, there is a newer one.
     const bool has_expired =
         ReasonOf(header.status()) == ErrorReason::kDurableDataMissing && ++expiries < 10;
-    most = has_expired ? kMaxPointNumber : numbers.front() - 1;
+    most = has_expired ? kMaxPointNumber : listed.front().number - 1;
   }
 }
 
@@ -116,6 +144,8 @@ absl::StatusOr<NewestPoint> RequireNewestPoint(ObjectStore* store) {
 
 absl::StatusOr<std::optional<PointHeader>> FindPointUpTo(ObjectStore* store, int64_t most,
                                                          int64_t least) {
+  constexpr int64_t kListedBelowMissing = 16;
+  bool has_seen_only_starts = false;
   while (most >= least) {
     const auto header = ReadPointHeader(store, most);
     if (header.ok()) {
@@ -124,19 +154,28 @@ absl::StatusOr<std::optional<PointHeader>> FindPointUpTo(ObjectStore* store, int
       continue;
     }
     if (!absl::IsDataLoss(header.status())) return header.status();
-    EVENTLOG_ASSIGN_OR_RETURN(const auto older, ListPoints(store, most - 1, 1));
-    most = older.empty() ? 0 : older.front();
+    EVENTLOG_ASSIGN_OR_RETURN(const auto older, ListPoints(store, most - 1, kListedBelowMissing));
+    const auto other = std::find_if(older.begin(), older.end(), [](const ListedPoint& point) {
+      return !IsStartPointSize(point.bytes);
+    });
+    // Expiry leaves only start points, and there may be very many.
+    if (other == older.end() &&
+        (std::ssize(older) < kListedBelowMissing || std::exchange(has_seen_only_starts, true))) {
+      break;
+    }
+    most = other == older.end() ? older.front().number : other->number;
   }
   return std::nullopt;
 }
 
 absl::StatusOr<PointBoundary> FindBoundary(
-    ObjectStore* store, int64_t newest,
+    ObjectStore* store, int64_t oldest, int64_t newest,
     absl::FunctionRef<absl::StatusOr<bool>(const PointHeader&)> is_before) {
   PointBoundary boundary;
-  // Most searches are for the newest point, so try it first.
-  for (int64_t least = 1, most = newest, middle = newest; least <= most;
-       middle = least + (most - least) / 2) {
+  // Steps back by growing distances first, so that the cost does not depend on the older points.
+  for (int64_t least = oldest, most = newest, distance = 0; least <= most;
+       distance = std::min(8 * distance + 8, kMaxPointNumber)) {
+    const int64_t middle = std::max(most - distance, least + (most - least) / 2);
     EVENTLOG_ASSIGN_OR_RETURN(const auto point, FindPointUpTo(store, middle, least));
     EVENTLOG_ASSIGN_OR_RETURN(const bool before, point.has_value() ? is_before(*point) : true);
     if (point.has_value()) (before ? boundary.before : boundary.after) = point;
@@ -147,12 +186,6 @@ absl::StatusOr<PointBoundary> FindBoundary(
     }
   }
   return boundary;
-}
-
-absl::StatusOr<PointBoundary> FindPointAt(ObjectStore* store, int64_t newest, absl::Time time) {
-  return FindBoundary(store, newest, [time](const PointHeader& point) -> absl::StatusOr<bool> {
-    return absl::FromUnixMillis(point.time_ms) <= time;
-  });
 }
 
 absl::StatusOr<std::optional<PointHeader>> FindOldestPoint(ObjectStore* store, int64_t newest) {
@@ -167,7 +200,7 @@ absl::StatusOr<std::optional<PointHeader>> FindOldestPoint(ObjectStore* store, i
     }
     return false;
   };
-  EVENTLOG_ASSIGN_OR_RETURN(const auto boundary, FindBoundary(store, newest, has_expired));
+  EVENTLOG_ASSIGN_OR_RETURN(const auto boundary, FindBoundary(store, 1, newest, has_expired));
   return boundary.after;
 }
 
@@ -196,12 +229,8 @@ absl::StatusOr<PointHeader> PutStartPoint(
     const absl::Status put = PutPoint(store, start.number, bytes);
     if (absl::IsAlreadyExists(put)) continue;
     EVENTLOG_RETURN_IF_ERROR(put);
-    const absl::Status repeated = store->PutIfAbsent(PointName(start.number), bytes);
-    if (absl::IsAlreadyExists(repeated)) return start;
-    EVENTLOG_RETURN_IF_ERROR(repeated);
-    return absl::FailedPreconditionError(
-        store->location() +
-        " overwrites existing objects despite `If-None-Match`, so two backups could corrupt it");
+    EVENTLOG_RETURN_IF_ERROR(CheckStoreWorks(store, PointName(start.number), bytes));
+    return start;
   }
   return absl::UnavailableError("cannot take over " + store->location() +
                                 ": another backup writes to it too quickly; stop that backup");
@@ -211,8 +240,9 @@ RestorePoint DescribePoint(const PointHeader& point) {
   return {absl::FromUnixMillis(point.time_ms), point.generation, point.restore_bytes};
 }
 
-std::string TimeOfPoint(const PointHeader& point) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", DescribePoint(point).time, absl::UTCTimeZone());
+std::string FormatPointTime(int64_t time_ms) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(time_ms),
+                          absl::UTCTimeZone());
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -21,15 +21,23 @@ absl::StatusOr<std::string> ReadObject(ObjectStore* store, const std::string& na
 
 struct StoredPoint {
   PointHeader header = {};
-  LogChanges changes = {};
+  PointBody body = {};
   int64_t bytes = 0;
 };
 // These fail with DataLoss if the point is missing or corrupt.
 absl::StatusOr<PointHeader> ReadPointHeader(ObjectStore* store, int64_t number);
 absl::StatusOr<StoredPoint> ReadPoint(ObjectStore* store, int64_t number);
 
-// Returns the numbers of the newest `limit` points up to `most`, in descending order.
-absl::StatusOr<std::vector<int64_t>> ListPoints(ObjectStore* store, int64_t most, int64_t limit);
+struct ListedPoint {
+  int64_t number = 0;
+  int64_t bytes = -1;  // -1: unknown
+};
+// Returns the newest `limit` points up to `most`, in descending order.
+absl::StatusOr<std::vector<ListedPoint>> ListPoints(ObjectStore* store, int64_t most,
+                                                    int64_t limit);
+// Returns the existing points after `base_point` up to `last`, in ascending order.
+absl::StatusOr<std::vector<ListedPoint>> ListChain(ObjectStore* store, int64_t base_point,
+                                                   int64_t last);
 
 // Returns the last number up to the point's own for which all points since its base are listed.
 absl::StatusOr<int64_t> FindEndOfChain(ObjectStore* store, const PointHeader& point);
@@ -53,12 +61,10 @@ struct PointBoundary {
   std::optional<PointHeader> before = {};
   std::optional<PointHeader> after = {};
 };
-// Bisects the points up to `newest`. `is_before` must hold for a prefix of them.
+// Bisects the points from `oldest` to `newest`. `is_before` must hold for a prefix of them.
 absl::StatusOr<PointBoundary> FindBoundary(
-    ObjectStore* store, int64_t newest,
+    ObjectStore* store, int64_t oldest, int64_t newest,
     absl::FunctionRef<absl::StatusOr<bool>(const PointHeader&)> is_before);
-// `before` is the last point at or before `time`.
-absl::StatusOr<PointBoundary> FindPointAt(ObjectStore* store, int64_t newest, absl::Time time);
 // Returns the oldest point whose base has not expired.
 absl::StatusOr<std::optional<PointHeader>> FindOldestPoint(ObjectStore* store, int64_t newest);
 
@@ -67,12 +73,14 @@ absl::StatusOr<std::optional<PointHeader>> FindOldestPoint(ObjectStore* store, i
 absl::Status PutPoint(ObjectStore* store, int64_t number, std::string_view bytes);
 // Stores a start point after the newest point, which fences the previous writer. `prepare` receives
 // the newest readable header, or an empty one, and returns the start point's header without its
-// numbers. It is called again if another writer stores a point first.
+// numbers. It is called again if another writer stores a point first. FailedPrecondition: the store
+// overwrites objects, or does not return what it was sent.
 absl::StatusOr<PointHeader> PutStartPoint(
     ObjectStore* store, absl::FunctionRef<absl::StatusOr<PointHeader>(const PointHeader&)> prepare);
 
 RestorePoint DescribePoint(const PointHeader& point);
-// Formats the point's time as RFC 3339.
-std::string TimeOfPoint(const PointHeader& point);
+// Formats a Unix time as RFC 3339.
+std::string FormatPointTime(int64_t time_ms);
+inline std::string TimeOfPoint(const PointHeader& point) { return FormatPointTime(point.time_ms); }
 
 }  // namespace eventlog::inline v1::internal

@@ -9,6 +9,7 @@
 #include "format/record_batch.h"
 #include "format/segment_header.h"
 #include "io/durable_file.h"
+#include "io/zeros.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -17,21 +18,30 @@ constexpr std::size_t kOpenSegments = 128;
 
 }  // namespace
 
-LogBuilder::LogBuilder(FileSystem* file_system, std::string directory)
+LogBuilder::LogBuilder(FileSystem* file_system, std::string directory, TopicFilter includes)
     : file_system_(file_system),
       directory_(std::move(directory)),
+      includes_(std::move(includes)),
       files_(file_system, kOpenSegments, kOpenSegments) {}
 
 absl::StatusOr<LogBuilder::Target*> LogBuilder::FindTarget(const PartitionKey& key) {
   const auto found = targets_.find(key);
   if (found != targets_.end()) return &found->second;
+  if (includes_ || allows_gaps_) return nullptr;
   return Corrupt("backup", fmt::format("the partition {}-{} is unknown", key.first, key.second));
+}
+
+std::string LogBuilder::PathOf(const SegmentId& segment) const {
+  return SegmentPath(
+      PartitionDirectory(directory_, segment.partition.first, segment.partition.second),
+      segment.name);
 }
 
 absl::Status LogBuilder::SetCatalog(const CatalogFile& catalog) {
   metadata_.catalog = catalog;
   for (auto each = targets_.begin(); each != targets_.end();) {
-    if (FindCatalogTopic(catalog, each->first.first) != nullptr) {
+    const CatalogTopic* const topic = FindCatalogTopic(catalog, each->first.first);
+    if (topic != nullptr && each->first.second < topic->partitions) {
       ++each;
       continue;
     }
@@ -40,6 +50,7 @@ absl::Status LogBuilder::SetCatalog(const CatalogFile& catalog) {
     each = targets_.erase(each);
   }
   for (const CatalogTopic& topic : catalog.topics) {
+    if (includes_ && !includes_(topic.name)) continue;
     EVENTLOG_ASSIGN_OR_RETURN(const auto config, FromConfigPairs(topic.partitions, topic.configs));
     for (int32_t number = 0; number < topic.partitions; ++number) {
       Target& target = targets_[{topic.id, number}];
@@ -53,12 +64,16 @@ absl::Status LogBuilder::SetCatalog(const CatalogFile& catalog) {
   return absl::OkStatus();
 }
 
-absl::Status LogBuilder::CreateSegment(Target* target, const SegmentName& name) {
+absl::Status LogBuilder::CreateSegment(Target* target, const SegmentName& name, bool exists) {
   if (!std::exchange(target->has_directory, true)) {
-    EVENTLOG_RETURN_IF_ERROR(file_system_->CreateDirectory(target->directory));
+    absl::Status created = file_system_->CreateDirectory(target->directory);
+    if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
   }
   target->segments.push_back(name);
-  return files_.Create(SegmentPath(target->directory, name)).status();
+  if (exists) return absl::OkStatus();
+  const std::string path = SegmentPath(target->directory, name);
+  const absl::Status created = files_.Create(path).status();
+  return absl::IsAlreadyExists(created) ? Corrupt(path, "the backup has it twice") : created;
 }
 
 absl::Status LogBuilder::Write(const std::string& path, int64_t position, std::string_view bytes) {
@@ -66,34 +81,110 @@ absl::Status LogBuilder::Write(const std::string& path, int64_t position, std::s
   return file->WriteAt(position, {&bytes, 1});
 }
 
-absl::Status LogBuilder::SetBase(const Manifest& manifest) {
-  EVENTLOG_RETURN_IF_ERROR(file_system_->CreateDirectory(SegmentsDirectory(directory_)));
-  EVENTLOG_RETURN_IF_ERROR(SetCatalog(*manifest.changes.catalog));
-  for (const PartitionCheckpoint& entry : manifest.changes.checkpoint->partitions) {
-    EVENTLOG_ASSIGN_OR_RETURN(Target* const target, FindTarget({entry.topic_id, entry.partition}));
-    target->entry = entry;
+// Removes the files of an interrupted restore that are not among `segments`, and returns the
+// others.
+absl::StatusOr<std::set<SegmentId>> LogBuilder::KeepLeftovers(const SegmentPieces& segments) {
+  std::set<SegmentId> kept;
+  const std::string folder = SegmentsDirectory(directory_);
+  EVENTLOG_ASSIGN_OR_RETURN(const auto partitions, file_system_->List(folder));
+  for (const std::string& partition : partitions) {
+    const auto parsed = ParsePartitionDirectoryName(partition);
+    if (!parsed.has_value()) continue;
+    const PartitionKey key = {parsed->topic_id, parsed->partition};
+    const std::string directory = folder + "/" + partition;
+    const std::size_t kept_before = kept.size();
+    EVENTLOG_ASSIGN_OR_RETURN(const auto files, file_system_->List(directory));
+    for (const std::string& name : files) {
+      const auto segment = ParseSegmentName(name);
+      const auto wanted = segment ? segments.find({key, *segment}) : segments.end();
+      if (wanted == segments.end() || !targets_.contains(key)) {
+        EVENTLOG_RETURN_IF_ERROR(file_system_->Remove(directory + "/" + name));
+        continue;
+      }
+      const auto& [position, last] = *wanted->second.rbegin();
+      EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_.Open(PathOf(wanted->first)));
+      EVENTLOG_RETURN_IF_ERROR(file->Truncate(position + last.bytes));
+      kept.insert(wanted->first);
+    }
+    if (kept.size() == kept_before) EVENTLOG_RETURN_IF_ERROR(file_system_->Remove(directory));
   }
+  return kept;
+}
+
+// Whether the segments already have the chunk's bytes, by its checksum.
+absl::StatusOr<bool> LogBuilder::HasChunk(const ChunkRef& chunk) {
+  std::string bytes(static_cast<std::size_t>(chunk.bytes), '\0');
+  for (const Placement& piece : placements_[chunk]) {
+    EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_.Open(PathOf(piece.segment)));
+    EVENTLOG_RETURN_IF_ERROR(file->ReadAt(piece.position, {bytes.data() + piece.chunk_position,
+                                                           static_cast<std::size_t>(piece.bytes)}));
+  }
+  return RefOfChunk(chunk.after_point, bytes) == chunk;
+}
+
+absl::StatusOr<std::vector<ChunkRef>> LogBuilder::SetBase(const Manifest& manifest) {
+  EVENTLOG_RETURN_IF_ERROR(CreateDirectories(file_system_, SegmentsDirectory(directory_)));
+  EVENTLOG_RETURN_IF_ERROR(SetCatalog(manifest.changes.catalog.value_or(CatalogFile())));
+  metadata_.checkpoint = manifest.changes.checkpoint.value_or(Checkpoint());
+  for (const PartitionCheckpoint& entry : metadata_.checkpoint.partitions) {
+    EVENTLOG_ASSIGN_OR_RETURN(Target* const target, FindTarget({entry.topic_id, entry.partition}));
+    if (target != nullptr) target->entry = entry;
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(const std::set<SegmentId> kept, KeepLeftovers(manifest.segments));
   for (const auto& [id, pieces] : manifest.segments) {
     EVENTLOG_ASSIGN_OR_RETURN(Target* const target, FindTarget(id.partition));
-    EVENTLOG_RETURN_IF_ERROR(CreateSegment(target, id.name));
+    if (target == nullptr) continue;
+    EVENTLOG_RETURN_IF_ERROR(CreateSegment(target, id.name, kept.contains(id)));
     const auto& [last_position, last] = *pieces.rbegin();
     // The entry does not reference a last segment that has no batch yet.
     target->entry.segment_base_offset = id.name.base_offset;
     target->entry.position = last_position + last.bytes;
+    segment_ends_[id] = last.end_offset;
     for (const auto& [position, piece] : pieces) {
-      placements_[piece.chunk].push_back(
-          {SegmentPath(target->directory, id.name), position, piece.bytes, piece.chunk_position});
+      placements_[piece.chunk].push_back({id, position, piece.bytes, piece.chunk_position});
     }
   }
-  return absl::OkStatus();
+  std::vector<ChunkRef> missing;
+  for (const auto& [chunk, pieces] : placements_) {
+    EVENTLOG_ASSIGN_OR_RETURN(const bool has_chunk,
+                              kept.contains(pieces.front().segment) ? HasChunk(chunk) : false);
+    if (!has_chunk) missing.push_back(chunk);
+  }
+  return missing;
 }
 
 absl::Status LogBuilder::AddChunk(const ChunkRef& chunk, std::string_view bytes) {
   for (const Placement& piece : placements_[chunk]) {
-    EVENTLOG_RETURN_IF_ERROR(Write(piece.path, piece.position,
-                                   bytes.substr(static_cast<std::size_t>(piece.chunk_position),
-                                                static_cast<std::size_t>(piece.bytes))));
+    const auto begin = std::min(static_cast<std::size_t>(piece.chunk_position), bytes.size());
+    EVENTLOG_RETURN_IF_ERROR(Write(PathOf(piece.segment), piece.position,
+                                   bytes.substr(begin, static_cast<std::size_t>(piece.bytes))));
   }
+  return absl::OkStatus();
+}
+
+absl::Status LogBuilder::AddDamagedChunk(const ChunkRef& chunk, std::string_view remains) {
+  for (const Placement& piece : placements_[chunk]) {
+    damaged_.insert(piece.segment);
+    // An interrupted restore of another generation may have left valid batches.
+    EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_.Open(PathOf(piece.segment)));
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t size, file->Size());
+    EVENTLOG_RETURN_IF_ERROR(
+        WriteZeros(file.get(), piece.position, std::min(size, piece.position + piece.bytes)));
+  }
+  return AddChunk(chunk, remains);
+}
+
+absl::Status LogBuilder::FinishBase(int64_t time_ms) {
+  for (const SegmentId& id : damaged_) {
+    Target& target = targets_.at(id.partition);
+    files_.Forget(PathOf(id));
+    const SegmentHeader header = {target.identity, id.name.base_offset, MomentOf(time_ms).log_ms};
+    EVENTLOG_ASSIGN_OR_RETURN(
+        const int64_t bytes,
+        SalvageSegment(file_system_, PathOf(id), header, segment_ends_.at(id), &target.lost));
+    if (id.name == target.segments.back()) target.entry.position = bytes;
+  }
+  placements_.clear();
   return absl::OkStatus();
 }
 
@@ -163,6 +254,30 @@ absl::Status LogBuilder::Append(Target* target, std::string_view batches, int64_
   return absl::OkStatus();
 }
 
+absl::Status LogBuilder::FillTo(Target* target, int64_t offset, int64_t time_ms) {
+  const LostRange range = {target->entry.end_offset, offset};
+  if (range.end <= range.begin) return absl::OkStatus();
+  target->lost.push_back(range);
+  EVENTLOG_ASSIGN_OR_RETURN(const std::string filler, EncodeFiller(range, target->identity));
+  return Append(target, filler, time_ms);
+}
+
+// Skips the batches with offsets that the target has, and fills a gap before the others.
+absl::Status LogBuilder::AppendAfterGap(Target* target, std::string_view batches, int64_t time_ms) {
+  while (!batches.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(const BatchHeader header,
+                              DecodeBatchHeader(batches, target->identity.Seed()));
+    const int64_t end_offset = target->entry.end_offset;
+    if (header.base_offset >= end_offset ||
+        (target->segments.empty() && header.next_offset() > end_offset)) {
+      EVENTLOG_RETURN_IF_ERROR(FillTo(target, header.base_offset, time_ms));
+      break;
+    }
+    batches.remove_prefix(std::min(batches.size(), static_cast<std::size_t>(header.batch_bytes())));
+  }
+  return Append(target, batches, time_ms);
+}
+
 absl::Status LogBuilder::Apply(const LogChanges& changes, int64_t time_ms) {
   if (changes.catalog.has_value()) EVENTLOG_RETURN_IF_ERROR(SetCatalog(*changes.catalog));
   if (changes.checkpoint.has_value()) {
@@ -175,7 +290,9 @@ absl::Status LogBuilder::Apply(const LogChanges& changes, int64_t time_ms) {
   }
   for (const auto& [key, batches] : changes.batches) {
     EVENTLOG_ASSIGN_OR_RETURN(Target* const target, FindTarget(key));
-    EVENTLOG_RETURN_IF_ERROR(Append(target, batches, time_ms));
+    if (target == nullptr) continue;
+    EVENTLOG_RETURN_IF_ERROR(allows_gaps_ ? AppendAfterGap(target, batches, time_ms)
+                                          : Append(target, batches, time_ms));
   }
   return absl::OkStatus();
 }
@@ -183,14 +300,47 @@ absl::Status LogBuilder::Apply(const LogChanges& changes, int64_t time_ms) {
 LogMoment LogBuilder::MomentOf(int64_t time_ms) const {
   const LogMoment& made = metadata_.checkpoint.made;
   if (made.wall_ms <= 0) return {time_ms, time_ms};
-  return {time_ms, made.log_ms + std::max<int64_t>(time_ms - made.wall_ms, 0)};
+  return {time_ms,
+          std::min(made.log_ms, kMaxPointTimeMs) + std::max<int64_t>(time_ms - made.wall_ms, 0)};
 }
 
-absl::StatusOr<LogMetadataFiles> LogBuilder::Finish(const PointHeader& point) {
+// Also extends each partition to its end offset, so that no lost offset is used again.
+absl::Status LogBuilder::CollectLosses(const std::map<PartitionKey, int64_t>& ends,
+                                       int64_t time_ms) {
+  const CatalogFile& catalog = metadata_.catalog;
+  for (const auto& [key, end_offset] : ends) {
+    const CatalogTopic* const topic = FindCatalogTopic(catalog, key.first);
+    if (const auto target = targets_.find(key); target != targets_.end()) {
+      EVENTLOG_RETURN_IF_ERROR(FillTo(&target->second, end_offset, time_ms));
+    } else if (topic != nullptr ? !includes_ || includes_(topic->name)
+                                : key.first >= catalog.next_topic_id) {
+      // The catalog that has added the partition is lost.
+      losses_.push_back({topic != nullptr ? topic->name : fmt::format("#{}", key.first), key.second,
+                         0, end_offset});
+    }
+  }
+  for (const auto& [key, target] : targets_) {
+    const std::size_t first = losses_.size();
+    for (const LostRange& range : target.lost) {
+      const int64_t begin = std::max(range.begin, target.entry.log_start_offset);
+      if (begin >= range.end) continue;
+      if (losses_.size() == first || losses_.back().end_offset != begin) {
+        losses_.push_back({FindCatalogTopic(catalog, key.first)->name, key.second, begin});
+      }
+      losses_.back().end_offset = range.end;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LogMetadataFiles> LogBuilder::Finish(const PointHeader& point,
+                                                    const std::map<PartitionKey, int64_t>& ends) {
+  if (allows_gaps_ || !damaged_.empty())
+    EVENTLOG_RETURN_IF_ERROR(CollectLosses(ends, point.time_ms));
   LogMetadataFiles metadata = metadata_;
   metadata.checkpoint.made = MomentOf(point.time_ms);
   metadata.checkpoint.partitions.clear();
-  std::map<PartitionKey, int64_t> ends;
+  std::map<PartitionKey, int64_t> restored_ends;
   for (const auto& [key, target] : targets_) {
     for (const SegmentName& name : target.segments) {
       EVENTLOG_ASSIGN_OR_RETURN(const auto file, files_.Open(SegmentPath(target.directory, name)));
@@ -199,12 +349,14 @@ absl::StatusOr<LogMetadataFiles> LogBuilder::Finish(const PointHeader& point) {
     if (target.has_directory)
       EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(target.directory));
     metadata.checkpoint.partitions.push_back(target.entry);
-    ends[key] = target.entry.end_offset;
+    restored_ends[key] = target.entry.end_offset;
   }
   files_.ForgetAll();
   EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(SegmentsDirectory(directory_)));
-  if (metadata.catalog.log_id != point.log_id ||
-      StateHash(metadata.catalog, metadata.checkpoint, ends) != point.state_hash) {
+  const bool is_whole = !includes_ && !allows_gaps_;
+  if (metadata.catalog.log_id != point.log_id || metadata.checkpoint.log_id != point.log_id ||
+      (is_whole &&
+       StateHash(metadata.catalog, metadata.checkpoint, restored_ends) != point.state_hash)) {
     return Corrupt("backup", "the restored log differs from the state that the point describes");
   }
   return metadata;

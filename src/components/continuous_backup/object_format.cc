@@ -9,12 +9,12 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "fmt/format.h"
+#include "format/record_batch.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 constexpr uint16_t kManifestVersion = 1;
-constexpr std::size_t kChangesHashPosition = kPointFormat.header_bytes - 2 * sizeof(uint64_t);
 
 template <typename Chunk>
 auto FieldsOfChunk(Chunk& chunk) {
@@ -28,6 +28,12 @@ auto FieldsOfPoint(Header& h) {
                                  h.keep_ms, h.generation, h.leader_epoch, h.state_hash,
                                  h.checkpoint_point, h.base.point, h.base.first_point),
                         FieldsOfChunk(h.base.manifest), std::tie(h.restore_bytes));
+}
+
+template <typename Header>
+auto FieldsSinceVersion2(Header& h) {
+  return std::tie(h.catalog_point, h.unchanged_until_ms, h.ordered_from, h.steady_ms,
+                  h.downtime_ms);
 }
 
 template <typename Piece>
@@ -69,30 +75,37 @@ bool IsValidPoint(const PointHeader& h) {
   return IsWithin(h.number, 1, kMaxPointNumber) && IsWithin(h.start, 1, h.number) &&
          IsWithin(h.previous, 0, h.number - 1) && IsWithin(h.checkpoint_point, 0, last) &&
          IsWithin(h.base.first_point, 0, last) && IsWithin(h.base.point, 0, h.base.first_point) &&
-         (h.is_start() || h.base.point > h.start) && IsWithin(h.time_ms, 0, kMaxPointTimeMs) &&
+         (h.is_start() || h.base.point > 0) && IsWithin(h.time_ms, 0, kMaxPointTimeMs) &&
          IsWithin(h.interval_ms, 0, kMaxPointTimeMs) && IsWithin(h.keep_ms, 1, kMaxPointTimeMs) &&
          IsWithin(h.generation, 1, INT32_MAX - 1) && h.leader_epoch >= 0 &&
-         IsWithin(h.base.manifest.bytes, 0, kMaxObjectBytes);
+         IsWithin(h.base.manifest.bytes, 0, kMaxObjectBytes) &&
+         IsWithin(h.restore_bytes, 0, INT64_MAX / 2) && IsWithin(h.catalog_point, 0, last) &&
+         IsWithin(h.unchanged_until_ms, 0, kMaxPointTimeMs) && IsWithin(h.ordered_from, 0, last) &&
+         IsWithin(h.steady_ms, 0, 2 * kMaxPointTimeMs) &&
+         IsWithin(h.downtime_ms, 0, kMaxPointTimeMs);
 }
 
-absl::StatusOr<LogChanges> DecodeChanges(std::string_view bytes) {
-  ByteReader reader(bytes);
-  LogChanges changes;
-  if (const std::string_view catalog = reader.ReadString(); !catalog.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(changes.catalog, DecodeCatalog(catalog));
-  }
-  if (const std::string_view checkpoint = reader.ReadString(); !checkpoint.empty()) {
-    EVENTLOG_ASSIGN_OR_RETURN(changes.checkpoint, DecodeCheckpoint(checkpoint));
-  }
-  while (reader.remaining() > 0) {
+const HeaderFormat& FormatOfPoint(std::string_view bytes) {
+  const bool is_first = bytes.size() >= kPreambleBytes &&
+                        LoadLe<uint16_t>(bytes.data() + 4) == kFirstPointFormat.version;
+  return is_first ? kFirstPointFormat : kPointFormat;
+}
+
+absl::StatusOr<PointIndex> DecodePointIndex(ByteReader* reader) {
+  PointIndex index;
+  bool is_valid = true;
+  for (auto count = reader->Read<uint32_t>(); count > 0 && reader->ok(); --count) {
     PartitionKey key;
-    ReadFields(&reader, std::tie(key.first, key.second));
-    if (!changes.batches.emplace(key, reader.ReadString()).second) {
-      return Corrupt("changes", "a partition occurs twice");
-    }
+    ReadFields(reader, std::tie(key.first, key.second));
+    is_valid &= IsWithin(index.ends[key] = reader->Read<int64_t>(), 0, kMaxOffset);
   }
-  if (!reader.ok()) return Corrupt("changes", "the data is truncated");
-  return changes;
+  for (auto count = reader->Read<uint32_t>(); count > 0 && reader->ok(); --count) {
+    ChunkRef& part = index.parts.emplace_back();
+    ReadFields(reader, FieldsOfChunk(part));
+    is_valid &= IsWithin(part.bytes, 1, kMaxObjectBytes);
+  }
+  if (is_valid && reader->ok()) return index;
+  return Corrupt(kPointFormat.name, "its index is truncated, or a number is out of range");
 }
 
 absl::Status DecodePieces(ByteReader* reader, std::map<int64_t, SegmentPiece>* pieces) {
@@ -103,6 +116,7 @@ absl::Status DecodePieces(ByteReader* reader, std::map<int64_t, SegmentPiece>* p
     if (!IsWithin(piece.chunk.bytes, 1, kMaxObjectBytes) ||
         !IsWithin(piece.bytes, 1, piece.chunk.bytes) ||
         !IsWithin(piece.chunk_position, 0, piece.chunk.bytes - piece.bytes) ||
+        !IsWithin(piece.end_offset, 0, kMaxOffset) ||
         !IsWithin(piece.header_position, position, position + piece.bytes - 1)) {
       return Corrupt("manifest", "a piece lies outside its chunk");
     }
@@ -141,15 +155,16 @@ ChunkRef RefOfChunk(int64_t after_point, std::string_view bytes) {
   return {after_point, hash.high, hash.low, std::ssize(bytes)};
 }
 
-std::string EncodePoint(const PointHeader& header, std::string_view changes) {
+std::string EncodePoint(const PointHeader& header, std::string_view body) {
   std::string bytes(kPreambleBytes, '\0');
-  bytes.reserve(kPointFormat.header_bytes + changes.size());
+  bytes.reserve(kPointFormat.header_bytes + body.size());
   bytes += header.log_id.view();
   AppendFields(&bytes, FieldsOfPoint(header));
-  AppendLe(&bytes, Hash64(changes));
+  AppendFields(&bytes, FieldsSinceVersion2(header));
+  AppendLe(&bytes, Hash64(body));
   bytes.resize(kPointFormat.header_bytes);
   FinishHeader(bytes.data(), kPointFormat, /*seed=*/0);
-  bytes += changes;
+  bytes += body;
   return bytes;
 }
 
@@ -158,22 +173,73 @@ absl::StatusOr<PointHeader> DecodePointHeader(std::string_view bytes) {
     return absl::FailedPreconditionError(
         "the store is encrypted; pass its key with --key-file (EncryptedStore)");
   }
-  EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes, kPointFormat, /*seed=*/0));
+  const HeaderFormat& format = FormatOfPoint(bytes);
+  EVENTLOG_RETURN_IF_ERROR(CheckHeader(bytes, format, /*seed=*/0));
   ByteReader reader(bytes.substr(kPreambleBytes));
   PointHeader header;
   reader.ReadBytes(header.log_id.bytes.size()).copy(header.log_id.bytes.data(), sizeof(Uuid));
   ReadFields(&reader, FieldsOfPoint(header));
+  if (format.version == kPointFormat.version) {
+    ReadFields(&reader, FieldsSinceVersion2(header));
+  } else {
+    header.steady_ms = header.time_ms;
+    // Only a restart shows that the backup was not running.
+    header.unchanged_until_ms = header.start > header.previous ? 0 : header.time_ms;
+  }
   if (!IsValidPoint(header)) return Corrupt(kPointFormat.name, "a number is out of range");
   return header;
 }
 
-absl::StatusOr<LogChanges> DecodePointChanges(std::string_view bytes) {
+std::string EncodePointBody(const PointBody& body) {
+  std::string bytes;
+  AppendLe(&bytes, static_cast<uint32_t>(body.index.ends.size()));
+  for (const auto& [key, end_offset] : body.index.ends) {
+    AppendFields(&bytes, std::tie(key.first, key.second, end_offset));
+  }
+  AppendLe(&bytes, static_cast<uint32_t>(body.index.parts.size()));
+  for (const ChunkRef& part : body.index.parts) AppendFields(&bytes, FieldsOfChunk(part));
+  return bytes + EncodeChanges(body.changes);
+}
+
+absl::StatusOr<PointBody> DecodePointBody(std::string_view bytes) {
   EVENTLOG_RETURN_IF_ERROR(DecodePointHeader(bytes));
-  const std::string_view changes = bytes.substr(kPointFormat.header_bytes);
-  if (Hash64(changes) != LoadLe<uint64_t>(bytes.data() + kChangesHashPosition)) {
+  const HeaderFormat& format = FormatOfPoint(bytes);
+  const std::string_view encoded = bytes.substr(format.header_bytes);
+  if (Hash64(encoded) != LoadLe<uint64_t>(encoded.data() - 2 * sizeof(uint64_t))) {
     return Corrupt(kPointFormat.name, "the checksum of its changes does not match");
   }
-  return changes.empty() ? LogChanges() : DecodeChanges(changes);
+  PointBody body;
+  if (encoded.empty()) return body;
+  ByteReader reader(encoded);
+  if (format.version == kPointFormat.version) {
+    EVENTLOG_ASSIGN_OR_RETURN(body.index, DecodePointIndex(&reader));
+  }
+  EVENTLOG_ASSIGN_OR_RETURN(body.changes, DecodeChanges(reader.ReadBytes(reader.remaining())));
+  return body;
+}
+
+bool IsStartPointSize(int64_t bytes) {
+  return bytes == kPointFormat.header_bytes || bytes == kFirstPointFormat.header_bytes;
+}
+
+absl::StatusOr<LogChanges> DecodeChanges(std::string_view bytes) {
+  ByteReader reader(bytes);
+  LogChanges changes;
+  if (const std::string_view catalog = reader.ReadString(); !catalog.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(changes.catalog, DecodeCatalog(catalog));
+  }
+  if (const std::string_view checkpoint = reader.ReadString(); !checkpoint.empty()) {
+    EVENTLOG_ASSIGN_OR_RETURN(changes.checkpoint, DecodeCheckpoint(checkpoint));
+  }
+  while (reader.remaining() > 0) {
+    PartitionKey key;
+    ReadFields(&reader, std::tie(key.first, key.second));
+    if (!changes.batches.emplace(key, reader.ReadString()).second) {
+      return Corrupt("changes", "a partition occurs twice");
+    }
+  }
+  if (!reader.ok()) return Corrupt("changes", "the data is truncated");
+  return changes;
 }
 
 std::string EncodeChanges(const LogChanges& changes) {
@@ -211,7 +277,8 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
     SegmentId id;
     ReadFields(&reader, FieldsOfSegment(id));
     const auto [segment, is_new] = manifest.segments.try_emplace(id);
-    if (!is_new || id.name.base_offset < 0) return Corrupt("manifest", "invalid segment name");
+    if (!is_new || !IsWithin(id.name.base_offset, 0, kMaxOffset))
+      return Corrupt("manifest", "invalid segment name");
     EVENTLOG_RETURN_IF_ERROR(DecodePieces(&reader, &segment->second));
   }
   if (!reader.ok()) return Corrupt("manifest", "the data is truncated");

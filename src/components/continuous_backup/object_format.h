@@ -2,7 +2,9 @@
 //
 // A *point* is one restore point. It holds the changes since the previous point, and references a
 // *base*: a manifest that describes the whole log as of some earlier point, in terms of *chunks* of
-// segment bytes. A *start point* has no changes, and fences the previous writer of the store.
+// segment bytes. A large point keeps most of its records in chunks too, which are its *parts*. The
+// points after a base's own are its *chain*. A *start point* has no changes, and fences the
+// previous writer of the store.
 #pragma once
 
 #include <compare>
@@ -11,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/uuid.h"
@@ -21,7 +24,8 @@
 
 namespace eventlog::inline v1::internal {
 
-inline constexpr HeaderFormat kPointFormat = {"restore point", Magic("ELBP"), 1, 176};
+inline constexpr HeaderFormat kPointFormat = {"restore point", Magic("ELBP"), 2, 216};
+inline constexpr HeaderFormat kFirstPointFormat = {"restore point", Magic("ELBP"), 1, 176};
 inline constexpr HeaderFormat kEncryptedFormat = {"encrypted object", Magic("ELEN"), 1, 64};
 inline constexpr char kPointsFolder[] = "points";
 inline constexpr char kChunksFolder[] = "chunks";
@@ -58,7 +62,15 @@ struct PointHeader {
   uint64_t state_hash = 0;       // see StateHash
   int64_t checkpoint_point = 0;  // the last point that has a checkpoint; 0: none in this generation
   BaseRef base = {};
-  int64_t restore_bytes = 0;  // of the base and of the points after it
+  int64_t restore_bytes = 0;  // of the base, and of its chain with parts but without start points
+  // The last point that has a catalog; 0: none in this generation, or unknown (version 1).
+  int64_t catalog_point = 0;
+  // The time until which the log is known to have had the state of the previous point.
+  int64_t unchanged_until_ms = 0;
+  // See PointClock for the following fields.
+  int64_t ordered_from = 0;  // times increase from this point on
+  int64_t steady_ms = 0;
+  int64_t downtime_ms = 0;
 
   bool is_start() const { return start == number; }
   // Returns this point or, for a start point, the one before it; 0 if there is none.
@@ -69,6 +81,21 @@ struct LogChanges {
   std::optional<CatalogFile> catalog = {};
   std::optional<Checkpoint> checkpoint = {};
   std::map<PartitionKey, std::string> batches = {};  // consecutive batches in the segment format
+};
+
+// Lets a reader of one point continue or check its chain without reading the other points. Empty in
+// version 1.
+struct PointIndex {
+  // With a checkpoint, the end offsets of all partitions that have had records. Otherwise those
+  // that differ from the point `checkpoint_point`.
+  std::map<PartitionKey, int64_t> ends = {};
+  // The parts of the chain up to this point, in order. Those of the point N have after_point N - 1.
+  std::vector<ChunkRef> parts = {};
+};
+
+struct PointBody {
+  PointIndex index = {};
+  LogChanges changes = {};  // its batches follow those of the point's parts
 };
 
 // Consecutive bytes of a segment file that end at a batch boundary.
@@ -107,9 +134,15 @@ ChunkRef RefOfChunk(int64_t after_point, std::string_view bytes);
 
 // The decoders fail with DataLoss (kCorruptData) or Unimplemented (kNewerFormat). Those of a point
 // fail with FailedPrecondition if it is encrypted.
-std::string EncodePoint(const PointHeader& header, std::string_view changes);
+std::string EncodePoint(const PointHeader& header, std::string_view body);
 absl::StatusOr<PointHeader> DecodePointHeader(std::string_view bytes);
-absl::StatusOr<LogChanges> DecodePointChanges(std::string_view bytes);
+std::string EncodePointBody(const PointBody& body);
+// `bytes` is the whole point.
+absl::StatusOr<PointBody> DecodePointBody(std::string_view bytes);
+// Whether an object of this size is a start point, of any version. All other points are larger.
+bool IsStartPointSize(int64_t bytes);
+// These are also the format of a part, which has only batches.
+absl::StatusOr<LogChanges> DecodeChanges(std::string_view bytes);
 std::string EncodeChanges(const LogChanges& changes);
 std::string EncodeManifest(const Manifest& manifest);
 absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes);

@@ -1,4 +1,4 @@
-#include "continuous_backup/fetch_in_order.h"
+#include "continuous_backup/parallel_requests.h"
 
 #include <algorithm>
 #include <map>
@@ -11,25 +11,23 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
-constexpr std::size_t kMaxFetches = 10;
-
-class FetchWindow {
+class RequestWindow {
  public:
-  FetchWindow(std::size_t count, absl::FunctionRef<UseFetched(std::size_t)> fetch)
-      : fetch_(fetch), end_(count) {}
+  RequestWindow(std::size_t count, absl::FunctionRef<UseResponse(std::size_t)> request)
+      : request_(request), end_(count) {}
 
-  void FetchAll() {
+  void SendAll() {
     MutexLock lock(&mutex_);
     while (next_ < end_) {
-      next_ < taken_ + kMaxFetches ? FetchNext() : changed_.Wait(&mutex_);
+      next_ < taken_ + kMaxRequests ? SendNext() : changed_.Wait(&mutex_);
     }
   }
-  UseFetched Take() {
+  UseResponse Take() {
     MutexLock lock(&mutex_);
-    if (next_ == taken_) FetchNext();  // there may be no other thread
-    while (!fetched_.contains(taken_)) changed_.Wait(&mutex_);
+    if (next_ == taken_) SendNext();  // there may be no other thread
+    while (!responses_.contains(taken_)) changed_.Wait(&mutex_);
     changed_.NotifyAll();
-    return std::move(fetched_.extract(taken_++).mapped());
+    return std::move(responses_.extract(taken_++).mapped());
   }
   void Stop() {
     MutexLock lock(&mutex_);
@@ -38,30 +36,32 @@ class FetchWindow {
   }
 
  private:
-  void FetchNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+  void SendNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const std::size_t index = next_++;
     mutex_.Unlock();
-    UseFetched use = fetch_(index);
+    UseResponse use = request_(index);
     mutex_.Lock();
-    fetched_.emplace(index, std::move(use));
+    responses_.emplace(index, std::move(use));
     changed_.NotifyAll();
   }
 
-  const absl::FunctionRef<UseFetched(std::size_t)> fetch_;
+  const absl::FunctionRef<UseResponse(std::size_t)> request_;
   Mutex mutex_;
   CondVar changed_;
   std::size_t end_ ABSL_GUARDED_BY(mutex_);
   std::size_t next_ ABSL_GUARDED_BY(mutex_) = 0;
   std::size_t taken_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::map<std::size_t, UseFetched> fetched_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::size_t, UseResponse> responses_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
 
-absl::Status FetchInOrder(std::size_t count, absl::FunctionRef<UseFetched(std::size_t)> fetch) {
-  FetchWindow window(count, fetch);
-  std::vector<Thread> threads(std::min(count / 2, kMaxFetches));
-  for (Thread& thread : threads) thread.Start([&window] { window.FetchAll(); }).IgnoreError();
+absl::Status RequestInOrder(std::size_t count, std::size_t parallelism,
+                            absl::FunctionRef<UseResponse(std::size_t)> request) {
+  RequestWindow window(count, request);
+  parallelism = std::min(parallelism, count);
+  std::vector<Thread> threads(parallelism > 1 ? parallelism : 0);
+  for (Thread& thread : threads) thread.Start([&window] { window.SendAll(); }).IgnoreError();
   absl::Status used;
   for (std::size_t i = 0; i < count && used.ok(); ++i) used = window.Take()();
   window.Stop();
@@ -69,6 +69,13 @@ absl::Status FetchInOrder(std::size_t count, absl::FunctionRef<UseFetched(std::s
     if (thread.joinable()) thread.Join();
   }
   return used;
+}
+
+absl::Status RequestAll(std::size_t count, std::size_t parallelism,
+                        absl::FunctionRef<absl::Status(std::size_t)> request) {
+  return RequestInOrder(count, parallelism, [request](std::size_t i) -> UseResponse {
+    return [status = request(i)] { return status; };
+  });
 }
 
 }  // namespace eventlog::inline v1::internal

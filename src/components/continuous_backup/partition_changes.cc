@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "base/error.h"
+#include "continuous_backup/chunks.h"
 #include "format/segment_header.h"
 #include "partition/segment_repair.h"
 #include "segment/list_segments.h"
+#include "segment/segment_scan.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -34,7 +36,7 @@ class ChangeReader {
     EVENTLOG_RETURN_IF_ERROR(
         ScanAfterCheckpoint(request_.file_system, from, cut_.end_offset, visit));
     EVENTLOG_RETURN_IF_ERROR(AddFrames());
-    return PartitionChanges{collector_.Take(), {reached_, cursor_}};
+    return PartitionChanges{std::move(parts_), collector_.Take(), {reached_, cursor_}};
   }
 
  private:
@@ -42,12 +44,21 @@ class ChangeReader {
   absl::Status Check(int64_t first_offset, int32_t leader_epoch) const {
     const bool replaces =
         first_offset < request_.stored.end_offset && leader_epoch > request_.stored_epoch;
-    return replaces || collector_.bytes() > request_.max_bytes ? NeedsBase() : absl::OkStatus();
+    return replaces ? NeedsBase() : absl::OkStatus();
+  }
+
+  absl::Status UploadIfFull() {
+    if (collector_.bytes() < kChunkBytes) return absl::OkStatus();
+    std::map<PartitionKey, std::string> batches;
+    batches[request_.key] = collector_.Take();
+    EVENTLOG_ASSIGN_OR_RETURN(parts_.emplace_back(), request_.parts->Add(std::move(batches)));
+    return absl::OkStatus();
   }
 
   absl::Status AddBatch(int64_t segment, const StoredBatch& batch) {
     const BatchHeader& header = batch.header;
     EVENTLOG_RETURN_IF_ERROR(Check(header.base_offset, header.leader_epoch));
+    EVENTLOG_RETURN_IF_ERROR(UploadIfFull());
     const std::optional<JournalFrame> frame = AsFrame(batch);
     const int64_t next = collector_.end_offset();
     reached_ =
@@ -66,15 +77,8 @@ class ChangeReader {
   }
 
   absl::Status AddFrames() {
-    std::vector<const JournalFrame*> frames;
-    for (const JournalFrame& frame : cut_.frames) {
-      if (frame.end_offset() > reached_) frames.push_back(&frame);
-    }
-    std::stable_sort(frames.begin(), frames.end(), [](const auto* a, const auto* b) {
-      return a->first_offset < b->first_offset;
-    });
-    for (const JournalFrame* const frame : frames) {
-      if (reached_ >= cut_.end_offset || frame->first_offset > reached_) break;
+    for (const JournalFrame* const frame : FramesFrom(cut_, reached_)) {
+      EVENTLOG_RETURN_IF_ERROR(UploadIfFull());
       EVENTLOG_RETURN_IF_ERROR(Check(frame->first_offset, frame->leader_epoch));
       EVENTLOG_RETURN_IF_ERROR(collector_.AddFrame(*frame, cut_.end_offset));
       reached_ = std::max(reached_, std::min(frame->end_offset(), cut_.end_offset));
@@ -88,6 +92,7 @@ class ChangeReader {
   PartitionCheckpoint cursor_;
   int64_t reached_;  // the log has all records from the first cursor up to this offset
   BatchCollector collector_;
+  std::vector<ChunkRef> parts_;
 };
 
 // Returns a cursor at the beginning of the segment that has the first record to read.
@@ -158,7 +163,7 @@ void BatchCollector::SealRecords() {
 
 std::string BatchCollector::Take() {
   SealRecords();
-  return std::move(batches_);
+  return std::exchange(batches_, std::string());
 }
 
 absl::StatusOr<std::optional<PartitionChanges>> ReadPartitionChanges(
@@ -168,6 +173,39 @@ absl::StatusOr<std::optional<PartitionChanges>> ReadPartitionChanges(
   if (absl::IsAborted(changes.status())) return std::nullopt;
   EVENTLOG_RETURN_IF_ERROR(changes);
   return *std::move(changes);
+}
+
+absl::StatusOr<bool> MayBeReplaced(const ChangesRequest& request) {
+  const PartitionCut& cut = *request.cut;
+  const PartitionCheckpoint& cursor = request.stored.cursor;
+  // Reading the changes compares the stored records that follow the cursor.
+  if (cursor.end_offset < request.stored.end_offset || cursor.segment_base_offset < 0 ||
+      cursor.end_offset <= cut.checkpoint.log_start_offset) {
+    return false;
+  }
+  const std::string path = SegmentPath(cut.directory, cursor.segment_base_offset);
+  const auto file = request.file_system->OpenFile(path, FileSystem::Open::kReadOnly);
+  if (absl::IsNotFound(file.status())) return true;
+  EVENTLOG_RETURN_IF_ERROR(file);
+  const uint64_t seed = cut.identity.Seed();
+  int64_t position = -1;
+  for (int64_t window = 8 << 10, from = cursor.position; position < 0; window *= 8) {
+    if (from <= kSegmentHeaderBytes) return true;
+    from = std::max(cursor.position - window, kSegmentHeaderBytes);
+    EVENTLOG_ASSIGN_OR_RETURN(position, FindNextBatch(file->get(), seed, from, cursor.position, 0));
+  }
+  std::vector<StoredBatch> batches;
+  while (position < cursor.position) {
+    batches.clear();
+    const absl::Status read = ReadBatches(
+        file->get(), path, seed,
+        {.position = position, .limit = cursor.position, .needs_records = false}, &batches);
+    if (!IsDamage(read)) EVENTLOG_RETURN_IF_ERROR(read);
+    if (batches.empty()) return true;
+    position = batches.back().position + batches.back().header.batch_bytes();
+  }
+  const BatchHeader& last = batches.back().header;
+  return last.next_offset() != cursor.end_offset || last.leader_epoch > request.stored_epoch;
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "backup/partition_contents.h"
 #include "catalog/topic_config.h"
+#include "continuous_backup/part_uploader.h"
 #include "partition/tail.h"
 
 namespace eventlog::inline v1::internal {
@@ -55,18 +57,23 @@ struct ChangesRequest {
   const TopicConfig* config = nullptr;
   PartitionProgress stored = {};
   int32_t stored_epoch = 0;  // the log's leader epoch at the last point
-  int64_t max_bytes = 0;
+  PartitionKey key = {};
+  PartUploader* parts = nullptr;  // receives the batches whenever they fill a chunk
 };
 
 struct PartitionChanges {
   // They begin at the stored end offset or, if the log has deleted that, at or before its start.
-  std::string batches = {};
+  std::vector<ChunkRef> parts = {};
+  std::string batches = {};         // those after the parts
   PartitionProgress progress = {};  // ends before the cut if the log lacks records
 };
 
-// Returns nullopt if only a new base can describe the partition: there are more than `max_bytes`,
-// they were compacted, or the log has replaced stored records. NotFound: a segment was deleted
-// concurrently.
+// Returns nullopt if only a new base can describe the partition: its new records were compacted, or
+// the log has replaced stored records. NotFound: a segment was deleted concurrently.
 absl::StatusOr<std::optional<PartitionChanges>> ReadPartitionChanges(const ChangesRequest& request);
+
+// Whether the batch before the cursor may differ from the one that the store has, because a repair
+// has truncated the log, and it has grown again.
+absl::StatusOr<bool> MayBeReplaced(const ChangesRequest& request);
 
 }  // namespace eventlog::inline v1::internal

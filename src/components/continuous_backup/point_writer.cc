@@ -8,43 +8,66 @@
 
 namespace eventlog::inline v1::internal {
 
-void PointWriter::UseBase(const ChunkRef& manifest, int64_t bytes, std::optional<int64_t> point,
-                          int64_t added_before) {
-  next_.base = {point.value_or(stored_.number + 1), stored_.number + 1, manifest};
-  next_.restore_bytes = bytes + added_bytes_ - added_before;
+absl::Status FencedError(const ObjectStore& store) {
+  return absl::AbortedError(
+      "this backup was fenced: another backup, or a restore with --resume, has taken over " +
+      store.location());
 }
 
-void PointWriter::Add(absl::Time time, int32_t leader_epoch, uint64_t state_hash,
-                      const LogChanges& changes) {
+void PointWriter::UseBase(const BaseRef& base, int64_t restore_bytes) {
+  next_.base = {base.point, stored_.number + 1, base.manifest};
+  next_.restore_bytes = restore_bytes;
+  std::erase_if(parts_, [&](const ChunkRef& part) { return part.after_point < base.point; });
+  needs_metadata_ = true;
+}
+
+void PointWriter::AddMetadata(const LogMetadataFiles& metadata, LogChanges* changes) {
+  const bool repeats = std::exchange(repeats_catalog_, changes->catalog.has_value());
+  if (needs_metadata_ || repeats) changes->catalog = metadata.catalog;
+  if (std::exchange(needs_metadata_, false)) changes->checkpoint = metadata.checkpoint;
+  if (changes->catalog.has_value()) next_.catalog_point = next_.number;
+  if (changes->checkpoint.has_value()) next_.checkpoint_point = next_.number;
+}
+
+EndOffsets PointWriter::EndsToStore(EndOffsets ends, bool has_checkpoint) {
+  if (has_checkpoint) ends_at_checkpoint_.clear();
+  std::erase_if(ends, [this](const auto& end) {
+    const auto before = ends_at_checkpoint_.find(end.first);
+    return end.second == (before == ends_at_checkpoint_.end() ? 0 : before->second);
+  });
+  if (has_checkpoint) ends_at_checkpoint_ = ends;
+  return ends;
+}
+
+std::string PointWriter::Add(NewPoint point) {
   EVENTLOG_ASSERT(!has_pending());
-  const std::string encoded = EncodeChanges(changes);
-  const int64_t bytes = kPointFormat.header_bytes + std::ssize(encoded);
   next_.number = stored_.number + 1;
   next_.previous = stored_.last_restorable();
-  next_.time_ms = std::max(stored_.time_ms + 1, absl::ToUnixMillis(time));
-  next_.leader_epoch = leader_epoch;
-  next_.state_hash = state_hash;
-  if (changes.checkpoint.has_value()) next_.checkpoint_point = next_.number;
-  if (next_.number > next_.base.point) next_.restore_bytes += bytes;
-  added_bytes_ += bytes;
-  pending_ = EncodePoint(next_, encoded);
+  next_.leader_epoch = point.metadata.checkpoint.leader_epoch;
+  next_.state_hash = point.state_hash;
+  std::string warning = clock_.Date(point.time, point.unchanged_until, &next_);
+  LogChanges& changes = point.difference.changes;
+  AddMetadata(point.metadata, &changes);
+  for (const ChunkRef& part : point.difference.parts) {
+    next_.restore_bytes += parts_.emplace_back(part).bytes;
+  }
+  const PointIndex index = {EndsToStore(std::move(point.ends), changes.checkpoint.has_value()),
+                            parts_};
+  const std::string body = EncodePointBody({index, std::move(changes)});
+  if (next_.number > next_.base.point) {
+    next_.restore_bytes += kPointFormat.header_bytes + std::ssize(body);
+  }
+  pending_ = EncodePoint(next_, body);
+  return warning;
 }
 
-absl::Status PointWriter::Flush() {
-  if (!has_pending()) return absl::OkStatus();
+absl::StatusOr<int64_t> PointWriter::Flush() {
+  if (!has_pending()) return 0;
   const absl::Status put = PutPoint(store_, next_.number, pending_);
-  if (absl::IsAlreadyExists(put)) return FencedError();
+  if (absl::IsAlreadyExists(put)) return FencedError(*store_);
   EVENTLOG_RETURN_IF_ERROR(put);
   stored_ = next_;
-  pending_ = std::string();
-  return absl::OkStatus();
-}
-
-absl::Status PointWriter::FencedError() const {
-  return absl::AbortedError(
-      "this backup was fenced: another backup, or a restore with --resume, "
-      "has taken over " +
-      store_->location());
+  return std::ssize(std::exchange(pending_, std::string()));
 }
 
 }  // namespace eventlog::inline v1::internal

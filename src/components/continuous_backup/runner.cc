@@ -25,45 +25,55 @@ bool IsFinal(const absl::Status& status) {
 BackupRunner::BackupRunner(const ContinuousBackupOptions& options)
     : options_(options),
       started_(options.clock->Monotonic()),
-      worker_(options.clock),
       shipper_(options),
+      worker_(options.clock),
+      maintenance_worker_(options.clock),
       description_{.state = State::kBehind} {}
 
 absl::Status BackupRunner::Start() {
-  return options_.clock->IsManual() ? absl::OkStatus() : worker_.Start([this] { return Turn(); });
+  if (options_.clock->IsManual()) return absl::OkStatus();
+  EVENTLOG_RETURN_IF_ERROR(maintenance_worker_.Start([this] { return MaintenanceTurn(); }));
+  return worker_.Start([this] { return ShipTurn(); });
 }
 
-void BackupRunner::Publish(const absl::Status& status, bool is_maintenance) {
-  Shipper::Report report = shipper_.report();
+void BackupRunner::PublishError(const absl::Status& error, bool is_maintenance) {
   {
     MutexLock lock(&mutex_);
     if (worker_.has_ended()) return;  // Close has interrupted the store
-    complete_upto_ = report.complete_upto;
-    description_.points = report.points;
-    description_.uploaded_bytes = report.uploaded_bytes;
-    description_.errors += status.ok() ? 0 : 1;
-    if (report.warning != shipper_warning_) description_.warning = report.warning;
-    shipper_warning_ = std::move(report.warning);
-    if (!is_maintenance || IsFinal(status)) {
-      // A caller of Describe may have missed a brief error.
-      if (status.ok() && !description_.error.ok()) {
-        description_.warning = "recovered from " + description_.error.ToString(
-                                                       absl::StatusToStringMode::kWithNoExtraData);
-      }
-      description_.error = OwnCopy(status);
-    } else if (!status.ok()) {
-      description_.warning = "maintenance failed: " + std::string(status.message());
+    ++description_.errors;
+    if (is_maintenance && !IsFinal(error)) {
+      description_.warning = "maintenance failed: " + std::string(error.message());
+    } else {
+      description_.error = OwnCopy(error);
     }
-    if (IsFinal(status))
-      description_.state = absl::IsAborted(status) ? State::kFenced : State::kFailed;
+    if (!IsFinal(error)) return;
+    description_.state = absl::IsAborted(error) ? State::kFenced : State::kFailed;
+    worker_.End();
   }
-  if (IsFinal(status)) worker_.End();
+  maintenance_worker_.End();
+}
+
+void BackupRunner::PublishPoint(const absl::Status& status) {
+  if (!status.ok()) PublishError(status, /*is_maintenance=*/false);
+  const Shipper::Report& report = shipper_.report();
+  MutexLock lock(&mutex_);
+  complete_upto_ = report.complete.begun - report.complete.replica_lag;
+  description_.points = report.points;
+  if (std::exchange(shipper_warning_, report.warning) != report.warning) {
+    description_.warning = report.warning;
+  }
+  if (!status.ok() || description_.error.ok() || worker_.has_ended()) return;
+  // A caller of Describe may have missed a brief error.
+  description_.warning =
+      "recovered from " + description_.error.ToString(absl::StatusToStringMode::kWithNoExtraData);
+  description_.error = absl::OkStatus();
 }
 
 void BackupRunner::Ship() {
   const absl::Duration now = options_.clock->Monotonic();
   const absl::StatusOr<bool> is_done = shipper_.Ship();
-  Publish(is_done.status(), /*is_maintenance=*/false);
+  PublishPoint(is_done.status());
+  maintenance_worker_.Ask();
   if (!is_done.ok()) {
     backoff_ = std::clamp(2 * backoff_, kMinBackoff, kMaxBackoff);
     next_point_ = options_.clock->Monotonic() + backoff_;
@@ -71,19 +81,13 @@ void BackupRunner::Ship() {
   }
   backoff_ = absl::ZeroDuration();
   // A base may describe a cut that is older than the request, or than this call.
-  const Shipper::Report report = shipper_.report();
-  const bool is_complete = *is_done && report.cuts_complete > cuts_at_request_;
+  const CutTime& complete = shipper_.report().complete;
+  const bool is_complete = *is_done && complete.number > cuts_at_request_;
   is_caught_up_ = is_caught_up_ || is_complete;
-  next_point_ = is_complete ? report.complete_upto + options_.interval : now;
+  next_point_ = is_complete ? complete.begun + options_.interval : now;
 }
 
-bool BackupRunner::Maintain() {
-  const absl::StatusOr<bool> has_more = shipper_.Maintain();
-  Publish(has_more.status(), /*is_maintenance=*/true);
-  return has_more.value_or(false);
-}
-
-absl::Duration BackupRunner::Turn() {
+absl::Duration BackupRunner::ShipTurn() {
   MutexLock lock(&turn_mutex_);
   const bool is_requested = worker_.BeginServing();
   if (is_requested) {
@@ -91,20 +95,29 @@ absl::Duration BackupRunner::Turn() {
     is_caught_up_ = false;
   }
   if (is_requested || options_.clock->Monotonic() >= next_point_) Ship();
-  const bool is_served = is_caught_up_ && worker_.is_serving();
-  if (is_served && awaiting_maintenance_.load() == 0) worker_.FinishServing();
-  if (worker_.has_ended() || Maintain()) return absl::ZeroDuration();
-  if (is_served) worker_.FinishServing();
-  // Another request may be waiting.
-  return is_served ? absl::ZeroDuration() : next_point_ - options_.clock->Monotonic();
+  if (!is_caught_up_ || !worker_.is_serving()) return next_point_ - options_.clock->Monotonic();
+  worker_.FinishServing();
+  return absl::ZeroDuration();  // another request may be waiting
+}
+
+// Each point requests a turn, so this thread needs no timer.
+absl::Duration BackupRunner::MaintenanceTurn() {
+  MutexLock lock(&maintenance_mutex_);
+  maintenance_worker_.BeginServing();
+  if (!maintenance_worker_.is_serving()) return absl::Hours(1);
+  const absl::StatusOr<bool> has_more = shipper_.Maintain();
+  if (!has_more.ok()) PublishError(has_more.status(), /*is_maintenance=*/true);
+  if (has_more.ok() && !*has_more) maintenance_worker_.FinishServing();
+  return absl::ZeroDuration();
 }
 
 ContinuousBackupDescription BackupRunner::Describe() const {
   MutexLock lock(&mutex_);
   ContinuousBackupDescription description = description_;
   description.error = OwnCopy(description_.error);
+  description.uploaded_bytes = shipper_.uploaded_bytes();
   const absl::Duration now = options_.clock->Monotonic();
-  description.lag = now - std::max(complete_upto_, started_);
+  description.lag = now - (description.points > 0 ? complete_upto_ : started_);
   if (description.state == State::kBehind && description.error.ok() &&
       now - complete_upto_ <= options_.interval + kMaxDelay) {
     description.state = State::kCurrent;
@@ -112,14 +125,8 @@ ContinuousBackupDescription BackupRunner::Describe() const {
   return description;
 }
 
-absl::Status BackupRunner::CatchUp(absl::Duration timeout) {
-  const int64_t request = worker_.Ask();
-  if (options_.clock->IsManual()) {
-    worker_.AbandonServing();
-    while (!worker_.has_ended() && Turn() <= absl::ZeroDuration()) continue;
-    timeout = absl::ZeroDuration();
-  }
-  const Worker::Outcome outcome = worker_.Await(request, options_.clock->Monotonic() + timeout);
+absl::Status BackupRunner::Await(Worker* worker, int64_t request, absl::Duration end) const {
+  const Worker::Outcome outcome = worker->Await(request, end);
   if (outcome == Worker::Outcome::kCaughtUp) return absl::OkStatus();
   const ContinuousBackupDescription description = Describe();
   if (description.state == State::kFenced || description.state == State::kFailed) {
@@ -133,17 +140,34 @@ absl::Status BackupRunner::CatchUp(absl::Duration timeout) {
   return MakeError(ErrorReason::kTimedOut, "the backup has not caught up: " + why);
 }
 
+absl::Status BackupRunner::CatchUp(absl::Duration timeout) {
+  const int64_t request = worker_.Ask();
+  if (options_.clock->IsManual()) {
+    worker_.AbandonServing();
+    while (!worker_.has_ended() && ShipTurn() <= absl::ZeroDuration()) continue;
+    while (!worker_.has_ended() && MaintenanceTurn() <= absl::ZeroDuration()) continue;
+    timeout = absl::ZeroDuration();
+  }
+  return Await(&worker_, request, options_.clock->Monotonic() + timeout);
+}
+
 absl::Status BackupRunner::FinishMaintenance(absl::Duration timeout) {
-  ++awaiting_maintenance_;
-  absl::Status finished = CatchUp(timeout);
-  --awaiting_maintenance_;
-  return finished;
+  const absl::Duration end = options_.clock->Monotonic() + timeout;
+  EVENTLOG_RETURN_IF_ERROR(CatchUp(timeout));
+  if (!options_.clock->IsManual()) {
+    EVENTLOG_RETURN_IF_ERROR(Await(&maintenance_worker_, maintenance_worker_.Ask(), end));
+  }
+  return CatchUp(end - options_.clock->Monotonic());  // a point commits a new base
 }
 
 void BackupRunner::Close() {
   MutexLock closing(&close_mutex_);
   worker_.End();
-  worker_.Join([this] { options_.store->Interrupt(); });
+  maintenance_worker_.End();
+  shipper_.Cancel();
+  for (Worker* const worker : {&worker_, &maintenance_worker_}) {
+    worker->Join([this] { options_.store->Interrupt(); });
+  }
   MutexLock lock(&mutex_);
   description_.state = State::kClosed;
 }

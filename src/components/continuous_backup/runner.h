@@ -1,7 +1,6 @@
-// Runs a Shipper on a thread, retries its errors, and reports its state.
+// Runs a Shipper on two threads, retries its errors, and reports its state.
 #pragma once
 
-#include <atomic>
 #include <string>
 
 #include "absl/status/status.h"
@@ -20,28 +19,33 @@ class BackupRunner {
   ~BackupRunner() { Close(); }
 
   absl::Status Start();
-  ContinuousBackupDescription Describe() const;
-  absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  ContinuousBackupDescription Describe() const EVENTLOG_LOCKS(mutex_);
+  absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(turn_mutex_)
+      EVENTLOG_LOCKS(maintenance_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status FinishMaintenance(absl::Duration timeout) EVENTLOG_LOCKS(turn_mutex_)
-      EVENTLOG_LOCKS(mutex_);
+      EVENTLOG_LOCKS(maintenance_mutex_) EVENTLOG_LOCKS(mutex_);
   void Close();
 
  private:
-  // Does one step, and returns the time until the next one is due.
-  absl::Duration Turn() EVENTLOG_LOCKS(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  // These do one step, and return the time until the next one is due.
+  absl::Duration ShipTurn() EVENTLOG_LOCKS(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  absl::Duration MaintenanceTurn() EVENTLOG_LOCKS(maintenance_mutex_) EVENTLOG_LOCKS(mutex_);
   void Ship() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
-  bool Maintain() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
-  void Publish(const absl::Status& status, bool is_maintenance)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_) EVENTLOG_LOCKS(mutex_);
+  void PublishPoint(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_mutex_)
+      EVENTLOG_LOCKS(mutex_);
+  void PublishError(const absl::Status& error, bool is_maintenance) EVENTLOG_LOCKS(mutex_);
+  absl::Status Await(Worker* worker, int64_t request, absl::Duration end) const
+      EVENTLOG_LOCKS(mutex_);
 
   const ContinuousBackupOptions options_;
   const absl::Duration started_;
-  Worker worker_;
+  Shipper shipper_;
+  Worker worker_;  // stores points
+  Worker maintenance_worker_;
   Mutex close_mutex_;
-  std::atomic<int> awaiting_maintenance_{0};  // calls of FinishMaintenance
+  Mutex maintenance_mutex_;  // held during Shipper::Maintain; acquired before mutex_
 
-  Mutex turn_mutex_;  // acquired before mutex_
-  Shipper shipper_ ABSL_GUARDED_BY(turn_mutex_);
+  Mutex turn_mutex_;  // held during Shipper::Ship; acquired before mutex_
   absl::Duration next_point_ ABSL_GUARDED_BY(turn_mutex_) = -absl::InfiniteDuration();
   absl::Duration backoff_ ABSL_GUARDED_BY(turn_mutex_);
   int64_t cuts_at_request_ ABSL_GUARDED_BY(turn_mutex_) = 0;  // see Shipper::Report::cuts

@@ -198,8 +198,9 @@ std::optional<Leadership> ReplicaNode::NextRecord(const Leadership& stored) {
 
 // Writes the status file. Errors are ignored, because the file is only informational.
 void ReplicaNode::WriteStatus() {
-  slow_->Schedule(status_task_, options_.replica_lag_time_max / 5);
-  ReplicaStatus status;
+  const absl::Duration interval = options_.replica_lag_time_max / 5;
+  slow_->Schedule(status_task_, interval);
+  ReplicaStatus status = {.interval_ms = absl::ToInt64Milliseconds(interval)};
   {
     MutexLock lock(&mutex_);
     const absl::Duration lag = clock_->Monotonic() - fresh_;

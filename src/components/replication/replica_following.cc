@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/replica_state.h"
 #include "base/error.h"
+#include "fmt/format.h"
 #include "replication/replica_node.h"
 #include "segment/batch_reader.h"
 
@@ -15,6 +17,7 @@ void ReplicaNode::Follow() {
   RespondToPulls();
   ChangeRole();
   ApplyCommitted();
+  Settle();
   ChangeRole();
   SendPull();
 }
@@ -62,23 +65,32 @@ absl::Status ReplicaNode::TakeEntries(std::string_view bytes) {
       return absl::OkStatus();
     }
     SetLineage(response.lineage, /*follows=*/true);
-    if (response.verdict == Verdict::kCopy || notes_.copies) {
-      notes_.copies = true;  // remains set until a copy completes, even with a new leader
-      EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(notes_));
-      copy_ = std::make_unique<CopyTarget>(engine_);
-      return absl::OkStatus();
-    }
+    if (response.verdict == Verdict::kCopy || notes_.copies) return BeginCopy();
     const EntryId leader_committed = response.committed;
+    // Until then, a new leader does not know all entries that its predecessors have committed.
+    const bool has_committed = leader_committed.epoch == response.epoch &&
+                               response.epoch >= protocol_->chain().last().epoch;
     const bool is_last = response.entries.empty();
     if (!protocol_->OnResponse(std::move(response))) {
       return MakeError(ErrorReason::kWrongLog,
                        "the leader lacks committed entries that this follower has; check whether "
                        "the leader's directory was restored from a backup");
     }
+    if (has_committed && !settles_at_.has_value()) settles_at_ = leader_committed;
     if (is_last) newest_ = {leader_committed, asked_};
     WriteEntries();
   }
   SyncEntries();
+  return absl::OkStatus();
+}
+
+absl::Status ReplicaNode::BeginCopy() {
+  is_settled_ = false;
+  settles_at_.reset();
+  EVENTLOG_RETURN_IF_ERROR(MarkUnsettled(log_options_.file_system, log_options_.directory));
+  notes_.copies = true;  // remains set until a copy completes, even with a new leader
+  EVENTLOG_RETURN_IF_ERROR(store_->WriteNotes(notes_));
+  copy_ = std::make_unique<CopyTarget>(engine_);
   return absl::OkStatus();
 }
 
@@ -163,6 +175,30 @@ void ReplicaNode::ApplyCommitted() {
   }
 }
 
+bool ReplicaNode::CanSettle() const {
+  if (is_settled_ || notes_.copies || engine_->health().poisoned()) return false;
+  if (protocol_->leads()) return takes_changes_ || applied_ == protocol_->chain().last();
+  return settles_at_.has_value() && applied_ >= *settles_at_;
+}
+
+// Allows backups of the log. If the file cannot be written, the next call retries.
+void ReplicaNode::Settle() {
+  {
+    MutexLock lock(&mutex_);
+    if (!CanSettle()) return;
+  }
+  UseLog([this] {  // so that the generation does not change
+    MutexLock lock(&mutex_);
+    if (!CanSettle()) return absl::OkStatus();
+    is_settled_ =
+        MarkSettled(log_options_.file_system, log_options_.directory, engine_->generation(),
+                    fmt::format("{}.{}", applied_.epoch, applied_.number))
+            .ok();
+    return absl::OkStatus();
+  })
+      .IgnoreError();
+}
+
 // Switches the log between the leader and follower roles. The log starts to accept client writes
 // once this replica is the leader and has applied all earlier entries. It starts to apply another
 // leader's entries once all in-flight client writes have finished.
@@ -176,6 +212,7 @@ void ReplicaNode::ChangeRole() {
         follows_ && protocol_->leads() && applied_ == protocol_->chain().last();
     if (!begins_to_follow && !begins_to_lead) return;
   }
+  Settle();  // so that a backup succeeds once AwaitLeadership has returned
   engine_->applier().SetFollows(begins_to_follow);
   MutexLock lock(&mutex_);
   follows_ = begins_to_follow;

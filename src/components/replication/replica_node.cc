@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/replica_state.h"
 #include "base/error.h"
 #include "eventlog/testing/memory_file_system.h"
 #include "format/file_names.h"
@@ -25,7 +26,7 @@ LogOptions OnDisk(LogOptions options, std::unique_ptr<FileSystem>* memory) {
   *memory = std::make_unique<MemoryFileSystem>();
   options.memory = false;
   options.file_system = memory->get();
-  options.directory = "log";
+  options.directory = kMemoryReplicaDirectory;
   return options;
 }
 
@@ -76,6 +77,8 @@ absl::Status ReplicaNode::Start(Engine* engine) {
   }
   EntryStore::Contents found;
   EVENTLOG_ASSIGN_OR_RETURN(store_, EntryStore::Open(StoreOptions(log_options_), &found));
+  // The file's existence tells a backup that this replica maintains it. Settle retries.
+  MarkUnsettled(log_options_.file_system, log_options_.directory).IgnoreError();
   const bool has_to_lead = options_.leader.empty() && options_.coordinator == nullptr;
   if (found.notes.copies && has_to_lead) return IncompleteCopy();
   // The log has never been replicated if it has neither entries nor a lineage. With a lineage but
@@ -183,6 +186,8 @@ void ReplicaNode::OnReopen() {
   // Reopening the log may have lost changes that were applied but not yet durable, on a follower as
   // well as on a leader. Rewind applied_, so that those entries are applied again.
   applied_ = std::max(protocol_->chain().base(), notes_.applied);
+  is_settled_ = false;
+  settles_at_.reset();
   changed_.NotifyAll();
 }
 

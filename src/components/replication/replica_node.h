@@ -120,6 +120,9 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   absl::Status TakeCopy(std::string_view bytes) EVENTLOG_LOCKS(mutex_);
   void ApplyCommitted() EVENTLOG_LOCKS(mutex_);
   void ChangeRole() EVENTLOG_LOCKS(mutex_);
+  absl::Status BeginCopy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool CanSettle() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Settle() EVENTLOG_LOCKS(mutex_);
   void SendPull() EVENTLOG_LOCKS(mutex_);
   void OnResponse(uint64_t number, absl::StatusOr<std::string> response) EVENTLOG_LOCKS(mutex_);
 
@@ -200,6 +203,11 @@ class ReplicaNode final : public Replicas, public std::enable_shared_from_this<R
   Newest newest_ ABSL_GUARDED_BY(mutex_);
   // The latest time at which this replica is known to have had all committed entries.
   absl::Duration fresh_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
+
+  // See backup/replica_state.h. A follower is settled once it has applied `settles_at_`, which a
+  // leader has committed after this log's last recovery or full copy.
+  bool is_settled_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<EntryId> settles_at_ ABSL_GUARDED_BY(mutex_);
 
   // State of the leadership record in the coordinator.
   ReplicaId lost_leader_ ABSL_GUARDED_BY(mutex_) = 0;  // last leader that left or timed out, or 0

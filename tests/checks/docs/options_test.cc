@@ -210,6 +210,13 @@ absl::Status Use(ContinuousBackupOptions options) {
   const absl::Status started = ContinuousBackup::Start(options).status();
   return absl::IsNotFound(started) ? absl::OkStatus() : started;
 }
+absl::Status Use(StoreRestoreOptions options) {
+  MemoryFileSystem disk;
+  options.store = DirectoryStore("store", &disk);
+  options.directory = "log";
+  const absl::Status restored = RestoreFromStore(options).status();
+  return absl::IsNotFound(restored) ? absl::OkStatus() : restored;
+}
 absl::Status Use(StoreCheckOptions options) {
   MemoryFileSystem disk;
   options.store = DirectoryStore("store", &disk);
@@ -301,6 +308,7 @@ std::vector<NumericOption> NumericOptions() {
                         &MysqlSourceOptions::max_write_bytes),
       MakeNumericOption("SqliteOutboxOptions::poll_interval", &SqliteOutboxOptions::poll_interval),
       MakeNumericOption("ContinuousBackupOptions::interval", &ContinuousBackupOptions::interval),
+      MakeNumericOption("StoreRestoreOptions::retry_period", &StoreRestoreOptions::retry_period),
       MakeNumericOption("StoreCheckOptions::max_lag", &StoreCheckOptions::max_lag),
       MakeNumericOption("S3SinkOptions::object_bytes", &S3SinkOptions::object_bytes),
       MakeNumericOption("S3SinkOptions::object_age", &S3SinkOptions::object_age),

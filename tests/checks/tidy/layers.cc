@@ -49,7 +49,7 @@ constexpr Layer kLayers[] = {
     {"connect/http", 11, "base curl io text"},
     {"streams", 10, "base"},
     {"event_store", 10, "base"},
-    {"continuous_backup", 10, "base io format segment partition catalog backup"},
+    {"continuous_backup", 10, "base io format segment partition catalog group inspect backup"},
     {"continuous_backup/encryption", 11, "base io continuous_backup"},
     {"kafka_client", 11, "base io format catalog group engine client connect"},
     {"pipeline", 11, ""},

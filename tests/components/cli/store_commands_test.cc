@@ -117,5 +117,47 @@ TEST_CASE_METHOD(FollowedLog, "the options of a store are never ignored", "[cli]
   check({"restore", store, root / "new", "--at", "2999-01-01T00:00:00Z"}, 2, "in the future");
 }
 
+TEST_CASE_METHOD(FollowedLog,
+                 "restore --if-missing restores only a missing log, and accepts an empty store",
+                 "[cli]") {
+  const std::string other = root / "other";
+  const auto restore = [](const std::string& from, const std::string& to) {
+    return RunTool({"restore", from, to, "--if-missing", "--resume"});
+  };
+  CHECK_THAT(restore(store, other).out, Catch::Contains("has no restore point"));
+  CHECK(restore(root / "unmounted/store", other).exit_code == 1);
+  REQUIRE(RunTool({"backup", log, store, "--keep", "7d"}).exit_code == 0);
+  Produce("second\n");
+  CHECK_THAT(restore(store, log).out, Catch::Contains("has a log"));
+  CHECK(RunTool({"backup", log, store}).exit_code == 0);  // it was not fenced
+  std::filesystem::remove_all(log);
+  CHECK(restore(store, log).exit_code == 0);
+  CHECK(Consume() == "first\nsecond\n");
+  std::filesystem::remove_all(store + "/chunks");
+  CHECK(restore(store, other).exit_code == 1);
+}
+
+TEST_CASE_METHOD(FollowedLog,
+                 "restore --topic undoes a deletion, and --salvage prints what is lost", "[cli]") {
+  const auto back_up = [this] {
+    REQUIRE(RunTool({"backup", log, store, "--keep", "7d"}).exit_code == 0);
+  };
+  back_up();
+  for (const char* const line : {"second\n", "third\n"}) {
+    Produce(line);
+    back_up();
+  }
+  REQUIRE(RunTool({"topic", "delete", log, "orders"}).exit_code == 0);
+  back_up();
+  std::filesystem::remove(store + "/points/999999999995");
+  CHECK_THAT(RunTool({"restore", store, log, "--topic", "orders"}).err,
+             Catch::Contains("--salvage"));
+  const ToolResult restored = RunTool({"restore", store, log, "--topic", "orders", "--salvage"});
+  CHECK_THAT(restored.out,
+             Catch::StartsWith("lost offsets 1 to 1 of orders-0\nrestored the topic orders"));
+  CHECK_THAT(restored.err, Catch::Contains("repeat those erasures"));
+  CHECK(Consume() == "first\nthird\n");
+}
+
 }  // namespace
 }  // namespace eventlog::test

@@ -13,7 +13,10 @@ namespace {
 
 class BackupHistory : ShippedLog {
  public:
-  explicit BackupHistory(uint64_t seed) : random_(seed) { RestartShipper(); }
+  explicit BackupHistory(uint64_t seed) : random_(seed) {
+    store->reports_sizes = seed % 3 != 0;
+    RestartShipper();
+  }
 
   void Run() {
     for (int round = 0; round < 40; ++round) {
@@ -43,7 +46,7 @@ class BackupHistory : ShippedLog {
 
   void ShipCompletely() {
     const int64_t cuts = shipper_->report().cuts;
-    for (int attempt = 0; shipper_->report().cuts_complete <= cuts; ++attempt) {
+    for (int attempt = 0; shipper_->report().complete.number <= cuts; ++attempt) {
       REQUIRE(attempt < 1000);
       const absl::Status shipped = shipper_->Ship().status();
       if (shipped.message() != "fault") Must(shipped);
@@ -166,6 +169,23 @@ TEST_CASE_METHOD(ShippedLog, "a store stays bounded, and names its oldest restor
     CheckFails(Restore({.at = expired}).status(), absl::StatusCode::kOutOfRange,
                TimeText(described.oldest.time));
   }
+}
+
+TEST_CASE_METHOD(ShippedLog, "the requests of a run do not grow with the number of earlier runs",
+                 "[backup][once]") {
+  std::vector<int64_t> requests;
+  for (int run = 0; run < 400; ++run) {
+    if (run % 100 == 0) store->requests = 0;
+    Append("v");
+    StartBackup(BackupOptions());
+    Ship();
+    Must(backup.FinishMaintenance(absl::Minutes(1)));
+    clock.Advance(kKeep / 5);
+    if (run % 100 == 99) requests.push_back(store->requests);
+  }
+  CHECK(requests[3] <= requests[1] + requests[1] / 20);
+  CHECK(Objects("points").size() < 400 + 30);
+  CHECK(RestoredState() == StateOf(&log));
 }
 
 }  // namespace

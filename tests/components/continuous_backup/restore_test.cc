@@ -87,8 +87,7 @@ TEST_CASE_METHOD(SixPoints, "several missing points name a time that is restorab
 TEST_CASE_METHOD(SixPoints, "a missing or corrupt chunk names the last restorable time",
                  "[backup]") {
   const std::vector<std::string> old = Objects("chunks");
-  backup.Close();
-  Ship();
+  StartNewBase();
   for (const std::string& path : Objects("chunks")) {
     const std::string bytes = disk.Contents(path);
     disk.FlipBit(path, 99);
@@ -105,10 +104,13 @@ TEST_CASE_METHOD(SixPoints,
                  "a backup uploads missing chunks again, and corrupt ones if it verifies",
                  "[backup]") {
   const bool verifies = GENERATE(false, true);
-  const std::vector<std::string> chunks = Objects("chunks");
-  const std::string largest = std::ranges::max(
-      chunks, {}, [&](const std::string& path) { return disk.Contents(path).size(); });
-  verifies ? disk.FlipBit(largest, 9999) : disk.Delete(largest);
+  const std::string largest = LargestObject("chunks");
+  const bool truncates = GENERATE(false, true);
+  if (truncates) {
+    disk.Replace(largest, disk.Contents(largest).substr(0, 1000));
+  } else {
+    verifies ? disk.FlipBit(largest, 9999) : disk.Delete(largest);
+  }
   ContinuousBackupOptions options = BackupOptions();
   options.verify = verifies;
   StartBackup(options);
@@ -125,12 +127,13 @@ TEST_CASE_METHOD(SixPoints, "a running backup replaces objects that a lifecycle 
   disk.Delete(deleted);
   clock.Advance(kKeep / 4);
   Ship();
-  CHECK_THAT(backup.Describe().warning, Catch::Contains("have disappeared"));
   Ship();
+  CHECK_THAT(backup.Describe().warning, Catch::Contains("have disappeared"));
   CHECK(RestoredState() == states.back());
 }
 
-TEST_CASE_METHOD(SixPoints, "CheckStore finds a missing object of the newest point", "[backup]") {
+TEST_CASE_METHOD(SixPoints, "CheckStore finds a missing or truncated object of the newest point",
+                 "[backup]") {
   std::vector<std::string> needed = Objects("chunks");
   needed.push_back(PointPath(4));
   for (const std::string& path : needed) {
@@ -138,6 +141,11 @@ TEST_CASE_METHOD(SixPoints, "CheckStore finds a missing object of the newest poi
     CheckFails(CheckStore({.store = store}).status(), StatusCode::kDataLoss,
                path.substr(path.find("store/")));
     Must(disk.Rename("aside", path));
+    const std::string bytes = disk.Contents(path);
+    disk.Replace(path, bytes.substr(0, bytes.size() - 1));
+    CHECK(ReasonOf(CheckStore({.store = store}).status()) == ErrorReason::kCorruptData);
+    disk.Replace(path, bytes);
+    Must(CheckStore({.store = store}));
   }
 }
 
@@ -183,14 +191,18 @@ TEST_CASE_METHOD(ShippedLog, "retention applies to an old point only once it is 
   CHECK(ReadTopic(&log, "t").empty());
 }
 
-// With EVENTLOG_UPDATE_GOLDEN=1, writes the store instead.
-TEST_CASE_METHOD(ShippedLog, "a store of format version 1 is restored and continued", "[backup]") {
-  const std::string golden = SourcePath("tests/support/golden/store_v1");
-  if (FromEnvironment("EVENTLOG_UPDATE_GOLDEN", 0) == 1) {
+// With EVENTLOG_UPDATE_GOLDEN=1, writes the store of the newest version instead.
+TEST_CASE_METHOD(ShippedLog, "a store of each format version is restored and continued",
+                 "[backup]") {
+  const int version = GENERATE(1, 2);
+  const std::string golden = SourcePath("tests/support/golden/store_v" + std::to_string(version));
+  if (version == internal::kPointFormat.version &&
+      FromEnvironment("EVENTLOG_UPDATE_GOLDEN", 0) == 1) {
     Append("sealed");
     Open();
     Append("journaled");
     Ship();
+    backup.Close();
     Append("added");
     Ship();
     CopyDirectory(&disk, "store", FileSystem::Posix(), golden);

@@ -46,6 +46,8 @@ class FaultStore final : public ObjectStore {
   Hook before;  // an error replaces the request
   Hook after;   // an error replaces the response of a PUT or DELETE
   bool overwrites = false;
+  bool reports_sizes = true;
+  std::size_t max_stored_bytes = SIZE_MAX;  // longer objects are truncated without an error
   std::atomic<int64_t> puts = 0;
   std::atomic<int64_t> put_bytes = 0;
   std::atomic<int64_t> requests = 0;
@@ -56,7 +58,7 @@ class FaultStore final : public ObjectStore {
     ++puts;
     put_bytes += std::ssize(bytes);
     if (overwrites) inner_->Delete(name).IgnoreError();
-    return End("PUT", name, inner_->PutIfAbsent(name, bytes));
+    return End("PUT", name, inner_->PutIfAbsent(name, bytes.substr(0, max_stored_bytes)));
   }
   absl::StatusOr<std::string> Get(const std::string& name, int64_t max_bytes) override {
     EVENTLOG_RETURN_IF_ERROR(Begin("GET", name));
@@ -66,6 +68,13 @@ class FaultStore final : public ObjectStore {
                                                 int64_t limit) override {
     EVENTLOG_RETURN_IF_ERROR(Begin("LIST", folder));
     return inner_->List(folder, from, limit);
+  }
+  absl::StatusOr<std::vector<ListedObject>> ListWithSizes(const std::string& folder,
+                                                          const std::string& from,
+                                                          int64_t limit) override {
+    if (!reports_sizes) return ObjectStore::ListWithSizes(folder, from, limit);
+    EVENTLOG_RETURN_IF_ERROR(Begin("LIST", folder));
+    return inner_->ListWithSizes(folder, from, limit);
   }
   absl::Status Delete(const std::string& name) override {
     EVENTLOG_RETURN_IF_ERROR(Begin("DELETE", name));
@@ -177,11 +186,26 @@ class ShippedLog {
     return clock.Now();
   }
 
+  absl::Time StartNewBase(ContinuousBackupOptions options = {}) {
+    if (options.store == nullptr) options = BackupOptions();
+    options.verify = true;
+    StartBackup(options);
+    return Ship();
+  }
+
   absl::StatusOr<RestorePoint> Restore(StoreRestoreOptions options = {}) {
     if (options.directory.empty()) options.directory = "restored";
     if (options.store == nullptr) options.store = store;
     options.file_system = &disk;
-    Must(internal::RemoveTree(&disk, options.directory, /*depth=*/2));
+    options.clock = &clock;
+    warnings.clear();
+    losses.clear();
+    options.on_warning = [this](const std::string& text) { warnings += text + "\n"; };
+    options.on_loss = [this](const LostRecords& lost) {
+      losses += fmt::format("{}-{}:{}..{} ", lost.topic, lost.partition, lost.first_offset,
+                            lost.end_offset);
+    };
+    if (options.topic.empty()) Must(internal::RemoveTree(&disk, options.directory, /*depth=*/2));
     return RestoreFromStore(options);
   }
   LogState RestoredState(absl::Time at = absl::InfiniteFuture()) {
@@ -199,6 +223,10 @@ class ShippedLog {
     });
     return files;
   }
+  std::string LargestObject(const std::string& folder) const {
+    return std::ranges::max(Objects(folder), {},
+                            [this](const auto& path) { return disk.Contents(path).size(); });
+  }
   bool StoreContains(std::string_view text) const {
     return std::ranges::any_of(Objects(), [&](const std::string& file) {
       return disk.Contents(file).find(text) != std::string::npos;
@@ -210,6 +238,8 @@ class ShippedLog {
   std::shared_ptr<FaultStore> store = std::make_shared<FaultStore>(DirectoryStore("store", &disk));
   Log log;
   ContinuousBackup backup;
+  std::string warnings;  // of the last restore
+  std::string losses;    // likewise
 };
 
 inline std::string PointPath(int64_t number) { return "store/" + internal::PointName(number); }

@@ -76,8 +76,7 @@ TEST_CASE_METHOD(ShippedLog, "expiry frees a full store", "[backup]") {
   StartBackup(options);
   Ship();
   Must(log.DeleteTopic("old"));
-  StartBackup(options);
-  Ship();
+  StartNewBase(options);
   small.SetCapacity(small.Bytes() + 1000);
   Append(std::string(100'000, 'n'), 5);
   CHECK_FALSE(TryShip().ok());
@@ -99,6 +98,119 @@ TEST_CASE_METHOD(ShippedLog, "a store whose disk is unmounted is not created aga
   Must(disk.Rename("unmounted", "store"));
   Ship();
   CHECK(RestoredState() == StateOf(&log));
+}
+
+TEST_CASE_METHOD(ShippedLog, "a store that does not keep what it accepts is not up to date",
+                 "[backup]") {
+  Append(std::string(100'000, 'v'), 20);
+  Open();
+  StartBackup(BackupOptions());
+  SECTION("every object is empty") {
+    store->max_stored_bytes = 0;
+    CheckFails(TryShip(), absl::StatusCode::kFailedPrecondition, "returns 0 other bytes");
+  }
+  SECTION("large objects are truncated") {
+    store->max_stored_bytes = 50'000;
+    CheckFails(TryShip(), absl::StatusCode::kDeadlineExceeded, "it has 50000 bytes instead of");
+    CHECK(backup.Describe().points == 0);
+    store->max_stored_bytes = SIZE_MAX;
+    Ship();
+    CHECK(RestoredState() == StateOf(&log));
+  }
+}
+
+TEST_CASE_METHOD(ShippedLog, "points are stored while the maintenance waits for the store",
+                 "[backup]") {
+  std::atomic<bool> hangs = false;
+  std::atomic<bool> is_waiting = false;
+  store->before = [&](std::string_view method, const std::string&) {
+    while (hangs && method == "LIST") {
+      is_waiting = true;
+      absl::SleepFor(absl::Milliseconds(1));
+    }
+    return absl::OkStatus();
+  };
+  ContinuousBackupOptions options = BackupOptions();
+  options.clock = Clock::System();
+  options.interval = absl::Milliseconds(10);
+  options.keep = absl::Seconds(1);
+  StartBackup(options);
+  Must(backup.CatchUp(absl::Minutes(1)));
+  hangs = true;
+  CHECK(Eventually([&] { return is_waiting.load(); }));
+  Append("during the listing");
+  CHECK(backup.CatchUp(absl::Minutes(1)).ok());
+  hangs = false;
+  backup.Close();
+  CHECK(RestoredState() == StateOf(&log));
+}
+
+TEST_CASE_METHOD(ShippedLog, "the chunks of a base and of a large point are uploaded in parallel",
+                 "[backup][once]") {
+  std::atomic<int> arrived = 0;
+  store->before = [&](std::string_view method, const std::string& name) {
+    if (method != "PUT" || !name.starts_with("chunks")) return absl::OkStatus();
+    ++arrived;
+    return Eventually([&] { return arrived >= 3; }) ? absl::OkStatus()
+                                                    : absl::AbortedError("alone");
+  };
+  ContinuousBackupOptions options = BackupOptions();
+  options.clock = Clock::System();
+  for (int run = 0; run < 2; ++run) {
+    Append(std::string(400'000, 'v'), 45);
+    arrived = 0;
+    StartBackup(options);
+    Must(backup.CatchUp(absl::Minutes(2)));
+    backup.Close();
+    CHECK(arrived >= 3);
+  }
+  CHECK(RestoredState() == StateOf(&log));
+}
+
+// A restore reads the chunks in the order of their names. The last three are unavailable.
+struct LargeStore : ShippedLog {
+  LargeStore() {
+    Append(std::string(100'000, 'v'), 150);
+    Open();
+    Ship();
+    std::vector<std::string> chunks = Objects("chunks");
+    std::erase_if(chunks,
+                  [this](const std::string& path) { return disk.Contents(path).size() < 50'000; });
+    store->before = [this, last = std::set(chunks.end() - 3, chunks.end())](
+                        std::string_view, const std::string& name) {
+      chunks_read += name.starts_with("chunks/") ? 1 : 0;
+      const bool is_last = std::ranges::any_of(
+          last, [&name](const std::string& path) { return path.ends_with("store/" + name); });
+      return is_last && clock.Now() < back_at ? absl::UnavailableError("SlowDown")
+                                              : absl::OkStatus();
+    };
+  }
+
+  std::atomic<int> chunks_read = 0;
+  absl::Time back_at = absl::InfiniteFuture();
+};
+
+TEST_CASE_METHOD(LargeStore, "a restore waits for minutes while its store is unavailable",
+                 "[backup][once]") {
+  back_at = clock.Now() + absl::Minutes(2);
+  CHECK(RestoredState() == StateOf(&log));
+  CHECK_THAT(warnings, Catch::StartsWith("retrying for up to 5m: SlowDown"));
+}
+
+TEST_CASE_METHOD(LargeStore, "a restore that has given up resumes where it stopped",
+                 "[backup][once]") {
+  CheckFails(Restore().status(), absl::StatusCode::kUnavailable, "repeat the restore to resume it");
+  const bool is_corrupt = GENERATE(false, true);
+  const auto is_downloaded = [this](const std::string& path) {
+    return path.find("restored.eventlog-restore.tmp/segments") != path.npos &&
+           disk.Contents(path).size() > 50'000;
+  };
+  const std::vector<std::string> files = disk.Files();
+  if (is_corrupt) disk.FlipBit(*std::ranges::find_if(files, is_downloaded), 5000);
+  back_at = absl::InfinitePast();
+  chunks_read = 0;
+  CHECK(RestoredState() == StateOf(&log));
+  CHECK(chunks_read == 1 + 3 + (is_corrupt ? 1 : 0));  // with the manifest
 }
 
 }  // namespace

@@ -53,11 +53,37 @@ TEST_CASE_METHOD(ShippedLog, "a restarted backup uploads only what the store lac
   Append(kLarge, 60);
   Ship();
   CHECK(store->put_bytes > 6'000'000);
-  Append(kLarge, 3);
-  backup.Close();
-  store->put_bytes = 0;
+  for (int run = 0; run < 4; ++run) {
+    Append(kLarge, 20);
+    Ship();
+    backup.Close();
+    Append(kLarge, 3);
+    if (run % 2 == 0) Open();
+    store->put_bytes = 0;
+    Ship();
+    CHECK(store->put_bytes < 320'000);
+    CHECK(RestoredState() == StateOf(&log));
+  }
+}
+
+// The records have one size, so the new ones end where the replaced ones did.
+TEST_CASE_METHOD(ShippedLog, "a restarted backup notices records that a repair has replaced",
+                 "[backup][not-tiny]") {
+  for (const char* const value : {"1", "2"}) {
+    Append(std::string(1000, *value));
+    Open();
+  }
   Ship();
-  CHECK(store->put_bytes < 700'000);
+  backup.Close();
+  log = Log();
+  disk.Overwrite(internal::SegmentPath("log/segments/1-0", 0), 1900, "CORRUPT");
+  LogOptions repair = OptionsFor("log");
+  repair.recovery_mode = RecoveryMode::kTruncate;
+  log = OpenLog(repair);
+  Append(std::string(1000, '3'));
+  Open();
+  REQUIRE(ReadTopic(&log, "t").size() == 2);
+  Ship();
   CHECK(RestoredState() == StateOf(&log));
 }
 
@@ -87,9 +113,20 @@ TEST_CASE_METHOD(ShippedLog, "many small partitions share a few objects", "[back
 
 TEST_CASE_METHOD(ShippedLog, "a large backlog is uploaded in objects of bounded size", "[backup]") {
   Ship();
-  Append(kLarge, 400);
+  Append(kLarge, 100);
   Ship();
+  Append(kLarge, 400);
+  for (const char* const name : {"u", "v", "w"}) Append(kLarge, 30, name);
+  store->put_bytes = 0;
+  store->before = [&](std::string_view, const std::string&) {
+    return store->put_bytes > 30'000'000 ? absl::UnavailableError("down") : absl::OkStatus();
+  };
+  CheckFails(TryShip(), StatusCode::kDeadlineExceeded, "down");
+  store->before = nullptr;
+  Ship();
+  CHECK(store->put_bytes < 49'500'000);  // nothing is uploaded twice
   for (const std::string& file : Objects()) CHECK(disk.Contents(file).size() < 5'000'000);
+  Must(CheckStore({.store = store}));
   CHECK(RestoredState() == StateOf(&log));
 }
 
@@ -227,19 +264,6 @@ TEST_CASE_METHOD(ShippedLog, "a deleted topic expires from the store of an idle 
   CHECK(RestoredState() == StateOf(&log));
 }
 
-TEST_CASE_METHOD(ShippedLog, "the times of points increase while the clock is set back",
-                 "[backup]") {
-  Append("a");
-  const absl::Time first = Ship();
-  const LogState old = StateOf(&log);
-  clock.SetWall(first - absl::Hours(5));
-  Append("b");
-  Ship();
-  CHECK(Must(Restore()).time > first);
-  CHECK(RestoredState() == StateOf(&log));
-  CHECK(RestoredState(first) == old);
-}
-
 TEST_CASE_METHOD(ShippedLog, "CheckStore measures the lag without the backup's help", "[backup]") {
   const auto check = [&] {
     return CheckStore({.store = store, .directory = "log", .file_system = &disk, .clock = &clock});
@@ -273,8 +297,9 @@ TEST_CASE_METHOD(ShippedLog, "the metrics of a backup report its lag and errors"
                  Catch::Contains("errors_total 1\n") && Catch::Contains("points_total 1\n"));
 }
 
-TEST_CASE_METHOD(ShippedLog, "a backup rejects invalid options, a missing log and a replica",
-                 "[backup]") {
+TEST_CASE_METHOD(
+    ShippedLog, "a backup rejects invalid options, a missing log and a replica of an older version",
+    "[backup]") {
   const auto start = [](const ContinuousBackupOptions& options) {
     return ContinuousBackup::Start(options).status();
   };

@@ -1,6 +1,7 @@
 // The errors of Log::Backup and Log::Restore.
 #include <string>
 
+#include "backup/replica_state.h"
 #include "base/bytes.h"
 #include "eventlog/testing/fault_file_system.h"
 #include "format/catalog_file.h"
@@ -94,6 +95,12 @@ void ExpectOfLogs(ObservedErrors* errors) {
     copied.files.FailAll("SyncData", FaultFileSystem::Fault::kIoError);
     REQUIRE_FALSE(copied.log.OpenTopic("t")->Append({.value = "v"}).ok());
     errors->Expect(kMethod, ErrorReason::kPoisoned, copied.log.Backup("copy"));
+  }
+  {
+    BackupFixture copied;
+    REQUIRE(internal::CreateDirectories(&copied.memory, "log/replica/segments").ok());
+    REQUIRE(internal::MarkUnsettled(&copied.memory, "log").ok());
+    errors->Expect(kMethod, absl::StatusCode::kUnavailable, copied.log.Backup("copy"));
   }
   BackupFixture copied;
   REQUIRE(copied.memory.Remove("log/segments/1-0/00000000000000000000.log").ok());

@@ -3,6 +3,7 @@
 set(targets
   arena_chunk.cc
   backup_object.cc
+  backup_store.cc
   batch_body.cc
   batch_header.cc
   catalog.cc

@@ -1,5 +1,5 @@
 // Input: a byte that selects the kind, and a point or a manifest of a continuous backup. A decoded
-// manifest is then restored with chunks of zeros.
+// manifest is then salvaged without its chunks.
 #include <string>
 
 #include "base/assert.h"
@@ -14,20 +14,20 @@ namespace {
 
 void BuildLogFrom(const internal::Manifest& manifest) {
   constexpr int64_t kMaxFuzzedBytes = 1 << 16;
-  const std::set<internal::ChunkRef> chunks = internal::ChunksOf(manifest.segments);
   for (const internal::CatalogTopic& topic : manifest.changes.catalog->topics) {
     if (topic.partitions > 100) return;
   }
   MemoryFileSystem files;
   EVENTLOG_ASSERT(files.CreateDirectory("log").ok());
   internal::LogBuilder builder(&files, "log");
-  absl::Status built = builder.SetBase(manifest);
-  for (const internal::ChunkRef& chunk : chunks) {
-    if (!built.ok() || chunk.bytes > kMaxFuzzedBytes) return;
-    built = builder.AddChunk(chunk, std::string(static_cast<std::size_t>(chunk.bytes), '\0'));
+  const auto chunks = builder.SetBase(manifest);
+  if (!chunks.ok()) return;
+  for (const internal::ChunkRef& chunk : *chunks) {
+    if (chunk.bytes > kMaxFuzzedBytes || !builder.AddDamagedChunk(chunk, "").ok()) return;
   }
-  if (built.ok()) built = builder.Apply(manifest.changes, /*time_ms=*/1);
-  if (built.ok()) builder.Finish({}).IgnoreError();
+  if (builder.FinishBase(/*time_ms=*/1).ok() && builder.Apply(manifest.changes, 1).ok()) {
+    builder.Finish({}, {}).IgnoreError();
+  }
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ FUZZ_TARGET(backup_object) {
   absl::Status decoded;
   if (is_point) {
     FixChecksums(&bytes, internal::kPointFormat, 0, internal::kPointFormat.header_bytes - 16U);
-    decoded = internal::DecodePointChanges(bytes).status();
+    decoded = internal::DecodePointBody(bytes).status();
   } else {
     const auto manifest = internal::DecodeManifest(bytes);
     if (manifest.ok()) BuildLogFrom(*manifest);

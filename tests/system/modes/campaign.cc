@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "eventlog/continuous_backup.h"
 #include "eventlog/log.h"
 #include "eventlog/status_macros.h"
 #include "fmt/format.h"
@@ -133,6 +134,25 @@ absl::Status Supervisor::KillDuringFsync() {
   return absl::OkStatus();
 }
 
+// Restores the backup, and then deletes each topic and brings it back from a store.
+absl::Status RestoreEachTopic(const std::string& backup, const std::string& directory) {
+  const auto store = DirectoryStore(backup + "-store");
+  EVENTLOG_ASSIGN_OR_RETURN(auto upload,
+                            ContinuousBackup::Start({.directory = backup, .store = store}));
+  EVENTLOG_RETURN_IF_ERROR(upload.CatchUp(absl::Minutes(1)));
+  EVENTLOG_RETURN_IF_ERROR(Log::Restore(backup, directory));
+  EVENTLOG_ASSIGN_OR_RETURN(Log log,
+                            Log::Open({.directory = directory, .background_thread = false}));
+  EVENTLOG_ASSIGN_OR_RETURN(const std::vector<std::string> topics, log.ListTopics());
+  for (const std::string& topic : topics) EVENTLOG_RETURN_IF_ERROR(log.DeleteTopic(topic));
+  EVENTLOG_RETURN_IF_ERROR(log.Close());
+  for (const std::string& topic : topics) {
+    EVENTLOG_RETURN_IF_ERROR(
+        RestoreFromStore({.store = store, .directory = directory, .topic = topic}));
+  }
+  return absl::OkStatus();
+}
+
 // Takes a backup under load, lets the log advance, and then replaces it with the backup.
 absl::Status Supervisor::Restore() {
   std::map<SeriesFacts*, std::vector<int64_t>> before_backup;
@@ -152,7 +172,9 @@ absl::Status Supervisor::Restore() {
   EVENTLOG_RETURN_IF_ERROR(AwaitProgress());
   for (std::size_t member = 0; member < plan_.members(); ++member) members_.Kill(member);
   std::filesystem::remove_all(log);
-  const std::string restored = ReportOfChild([&] { return Log::Restore(backup, log).ToString(); });
+  const std::string restored = ReportOfChild([&, by_topic = rng_.Chance(170)] {
+    return (by_topic ? RestoreEachTopic(backup, log) : Log::Restore(backup, log)).ToString();
+  });
   if (restored != "OK") return Violation("Restore: " + restored);
   for (auto& [series, acknowledged] : before_backup) {
     acknowledged.resize(static_cast<std::size_t>(series->lanes));

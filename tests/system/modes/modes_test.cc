@@ -13,7 +13,7 @@ struct Rows {
   const char* last;
 };
 constexpr Rows kCore = {"Append and poll", "Metrics"};
-constexpr Rows kBackups = {"Backup", "Continuous backup"};
+constexpr Rows kBackups = {"Backup", "Topic restore"};
 constexpr Rows kComponents = {"Event store", "Outbox"};
 constexpr Rows kKafka = {"Kafka mirror", "Kafka share groups"};
 

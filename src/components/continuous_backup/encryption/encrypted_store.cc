@@ -145,13 +145,23 @@ class EncryptingStore final : public ObjectStore {
                                                 int64_t limit) override {
     return store_->List(folder, after, limit);
   }
+  absl::StatusOr<std::vector<ListedObject>> ListWithSizes(const std::string& folder,
+                                                          const std::string& after,
+                                                          int64_t limit) override {
+    EVENTLOG_ASSIGN_OR_RETURN(auto objects, store_->ListWithSizes(folder, after, limit));
+    for (ListedObject& object : objects) {
+      if (object.bytes > 0)
+        object.bytes = std::max<int64_t>(object.bytes - int64_t{kOverheadBytes}, 0);
+    }
+    return objects;
+  }
   absl::Status Delete(const std::string& name) override { return store_->Delete(name); }
   void Interrupt() override { store_->Interrupt(); }
 
  private:
   absl::StatusOr<std::string> Decrypt(const std::string& name, std::string_view sealed,
                                       bool needs_rest) const {
-    if (CheckHeader(sealed, kPointFormat, /*seed=*/0).ok()) {
+    if (DecodePointHeader(sealed).ok()) {
       return absl::FailedPreconditionError(
           "the store is not encrypted; omit the key, or back up to a new location");
     }

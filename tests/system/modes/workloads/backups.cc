@@ -64,12 +64,16 @@ class Snapshots final : public BackupWorkload {
   }
 };
 
-class RestorePoints final : public BackupWorkload {
+class RestorePoints : public BackupWorkload {
  public:
-  RestorePoints(MemberLog* member, WorkloadFacts* facts, uint64_t seed)
-      : BackupWorkload(member, facts, seed, "continuous") {}
+  RestorePoints(MemberLog* member, WorkloadFacts* facts, uint64_t seed,
+                std::string name = "continuous")
+      : BackupWorkload(member, facts, seed, std::move(name)) {}
 
  private:
+  virtual absl::Status Restore(StoreRestoreOptions options) {
+    return RestoreFromStore(options).status();
+  }
   absl::Status BackUpAndRestore(const std::string& restored) override {
     const auto store = DirectoryStore(PathOf("store"));
     if (!backup_.has_value()) {
@@ -80,10 +84,25 @@ class RestorePoints final : public BackupWorkload {
                                                          .force = must_force()}));
     }
     EVENTLOG_RETURN_IF_ERROR(backup_->CatchUp(absl::Seconds(40)));
-    return RestoreFromStore({.store = store, .directory = restored}).status();
+    return Restore({.store = store, .directory = restored});
   }
 
   std::optional<ContinuousBackup> backup_;
+};
+
+// Restores only its topic, into a new log. The fault `restore` also restores the topics of all
+// other workloads one by one.
+class TopicRestores final : public RestorePoints {
+ public:
+  TopicRestores(MemberLog* member, WorkloadFacts* facts, uint64_t seed)
+      : RestorePoints(member, facts, seed, "single") {}
+
+ private:
+  absl::Status Restore(StoreRestoreOptions options) override {
+    EVENTLOG_RETURN_IF_ERROR(Log::Open({.directory = options.directory}));
+    options.topic = "single";
+    return RestoreFromStore(options).status();
+  }
 };
 
 }  // namespace
@@ -91,6 +110,7 @@ class RestorePoints final : public BackupWorkload {
 std::unique_ptr<Workload> NewBackupWorkload(const WorkloadRequest& request) {
   if (request.feature == "Backup") return request.New<Snapshots>();
   if (request.feature == "Continuous backup") return request.New<RestorePoints>();
+  if (request.feature == "Topic restore") return request.New<TopicRestores>();
   return nullptr;
 }
 
