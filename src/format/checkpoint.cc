@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/error.h"
 #include "fmt/format.h"
+#include "format/checkpoint_entry.h"
 #include "format/record_batch.h"
 
 namespace eventlog::inline v1::internal {
@@ -206,6 +207,8 @@ absl::Status ReadPartitions(ByteReader* reader, uint64_t count, int version,
 }
 
 }  // namespace
+
+bool IsValidEntry(const PartitionCheckpoint& entry) { return IsValid(entry); }
 
 std::size_t CountBelowLogStart(const PartitionCheckpoint& entry,
                                absl::Span<const SegmentName> segments) {

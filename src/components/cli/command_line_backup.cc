@@ -9,12 +9,6 @@
 namespace eventlog::inline v1::cli {
 namespace {
 
-bool IsEmpty(const std::string& directory) {
-  const auto names = FileSystem::Posix()->List(directory);
-  if (!names.ok()) return absl::IsNotFound(names.status());
-  return names->empty() || *names == std::vector<std::string>{"lost+found"};
-}
-
 // An option that only a store has also selects the store, so that it is never ignored.
 absl::StatusOr<int> RunAnyBackup(const BackupCommand& command, Output* output) {
   if (IsUrl(command.directory))
@@ -49,7 +43,7 @@ absl::StatusOr<int> RunAnyRestore(const RestoreCommand& command, Output* output)
   const bool is_store = IsStore(command.backup) || !command.store.empty() || !command.at.empty() ||
                         command.resume || !command.topic.empty() || command.salvage ||
                         !command.retry_for.empty() ||
-                        (command.if_missing && IsEmpty(command.backup));
+                        (command.if_missing && IsUnusedDirectory(command.backup));
   return (is_store ? RunStoreRestore : RunRestore)(command, output);
 }
 
@@ -159,7 +153,8 @@ void AddRestore(CLI::App* app, Action* action) {
   sub->add_flag("--salvage", command.salvage,
                 "Leave out the records of missing and corrupt objects, and print their offsets");
   AddText(sub, "--retry-for", "DURATION", &command.retry_for,
-          "How long to retry while the store is unavailable (default: 5m)");
+          "How long to retry while the store is unavailable (default: 5m; at most 10s before its "
+          "first response)");
   AddStoreOptions(sub, &command.store);
   AddNoProgress(sub, &command.progress);
 }

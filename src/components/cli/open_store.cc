@@ -61,6 +61,12 @@ bool IsStore(const std::string& location) {
          (!location.empty() && FileSystem::Posix()->List(location + "/points").ok());
 }
 
+bool IsUnusedDirectory(const std::string& location) {
+  const auto names = FileSystem::Posix()->List(location);
+  if (!names.ok()) return absl::IsNotFound(names.status());
+  return names->empty() || (names->size() == 1 && names->front() == "lost+found");
+}
+
 absl::StatusOr<std::shared_ptr<ObjectStore>> OpenStore(const std::string& location,
                                                        const StoreArguments& arguments) {
   EVENTLOG_ASSIGN_OR_RETURN(auto store, OpenPlainStore(location, arguments));

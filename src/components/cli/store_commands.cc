@@ -68,9 +68,11 @@ absl::StatusOr<int> ExitAfter(const absl::Status& error) {
   return kExitFenced;
 }
 
-// A store that cannot be read, or whose disk is not mounted, is not empty.
+// A store that cannot be read, or whose disk is not mounted, is not empty. Neither is a directory
+// with other contents, such as a plain backup.
 absl::StatusOr<bool> IsEmptyStore(const RestoreCommand& command,
                                   const std::shared_ptr<ObjectStore>& store) {
+  if (!IsStore(command.backup) && !IsUnusedDirectory(command.backup)) return false;
   const absl::Status checked = CheckStore({.store = store}).status();
   if (ReasonOf(checked) != ErrorReason::kDirectoryNotFound) return false;
   if (!IsUrl(command.backup)) {
@@ -272,7 +274,7 @@ absl::StatusOr<int> RunStoreStatus(const BackupStatusCommand& command, Output* o
             ? ": up to date"
             : fmt::format(": {}, the lag is at most {}", is_behind ? "behind" : "keeping up", lag);
   }
-  if (age < -absl::Minutes(5)) line += ": dated in the future; check the clocks";
+  if (age < -absl::Minutes(5)) line += ": dated in the future (check the clocks)";
   if (is_old) line += ": older than " + command.max_age;
   const absl::Status printed = output->Append(command.json ? JsonReport(json) : line + "\n");
   if (is_behind || is_old) return kExitFailed;

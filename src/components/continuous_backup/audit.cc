@@ -23,13 +23,13 @@ absl::Status CheckChain(ObjectStore* store, const PointHeader& point, int64_t ex
   int64_t next = point.base.point + 1;
   int64_t bytes = 0;
   for (const ListedPoint& each : chain) {
-    if (each.number != next) break;
-    ++next;
+    if (each.number == next) ++next;
     if (each.bytes < 0) expected_bytes = -1;
     if (!IsStartPointSize(each.bytes)) bytes += each.bytes;
   }
+  if (bytes == expected_bytes) return absl::OkStatus();  // at most start points are missing
   if (next <= point.number) return MissingObject(*store, PointName(next));
-  if (expected_bytes < 0 || bytes == expected_bytes) return absl::OkStatus();
+  if (expected_bytes < 0) return absl::OkStatus();
   return Corrupt(
       fmt::format("{}/{} to {}", store->location(), PointName(point.number),
                   PointName(point.base.point + 1)),

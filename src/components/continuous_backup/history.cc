@@ -135,6 +135,14 @@ absl::StatusOr<NewestPoint> RequireNewestPoint(ObjectStore* store) {
   if (newest.number > (newest.header.has_value() ? newest.header->number : 0)) {
     return Annotate(ReadPointHeader(store, newest.number).status(), "no point can be restored");
   }
+  if (newest.number == 0) {  // a start point precedes every chunk, and never expires
+    EVENTLOG_ASSIGN_OR_RETURN(const auto chunks, store->List(kChunksFolder, "", 1));
+    if (!chunks.empty()) {
+      return MakeError(
+          ErrorReason::kDurableDataMissing,
+          store->location() + " has chunks of a backup, but all its restore points are missing");
+    }
+  }
   return MakeError(
       ErrorReason::kDirectoryNotFound,
       store->location() + (newest.number == 0

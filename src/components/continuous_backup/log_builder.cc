@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "catalog/topic_config.h"
 #include "fmt/format.h"
+#include "format/checkpoint_entry.h"
 #include "format/record_batch.h"
 #include "format/segment_header.h"
 #include "io/durable_file.h"
@@ -338,6 +339,14 @@ absl::StatusOr<LogMetadataFiles> LogBuilder::Finish(const PointHeader& point,
   if (allows_gaps_ || !damaged_.empty())
     EVENTLOG_RETURN_IF_ERROR(CollectLosses(ends, point.time_ms));
   LogMetadataFiles metadata = metadata_;
+  if (metadata.catalog.log_id == Uuid()) {
+    return MakeError(ErrorReason::kDurableDataMissing,
+                     "nothing can be salvaged: all objects that have the list of topics are lost");
+  }
+  if (metadata.checkpoint.log_id == Uuid()) {  // a salvage has found none
+    metadata.checkpoint.log_id = point.log_id;
+    metadata.checkpoint.generation = 1;
+  }
   metadata.checkpoint.made = MomentOf(point.time_ms);
   metadata.checkpoint.partitions.clear();
   std::map<PartitionKey, int64_t> restored_ends;
@@ -348,6 +357,8 @@ absl::StatusOr<LogMetadataFiles> LogBuilder::Finish(const PointHeader& point,
     }
     if (target.has_directory)
       EVENTLOG_RETURN_IF_ERROR(file_system_->SyncDirectory(target.directory));
+    if (!IsValidEntry(target.entry))
+      return Corrupt(target.directory, "its segments and offsets do not fit together");
     metadata.checkpoint.partitions.push_back(target.entry);
     restored_ends[key] = target.entry.end_offset;
   }

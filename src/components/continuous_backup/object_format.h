@@ -63,7 +63,8 @@ struct PointHeader {
   int64_t checkpoint_point = 0;  // the last point that has a checkpoint; 0: none in this generation
   BaseRef base = {};
   int64_t restore_bytes = 0;  // of the base, and of its chain with parts but without start points
-  // The last point that has a catalog; 0: none in this generation, or unknown (version 1).
+  // The last point with a catalog that is not a mere repetition; 0: none in this generation, or
+  // unknown (version 1).
   int64_t catalog_point = 0;
   // The time until which the log is known to have had the state of the previous point.
   int64_t unchanged_until_ms = 0;

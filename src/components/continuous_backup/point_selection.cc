@@ -26,8 +26,7 @@ absl::StatusOr<PointBoundary> FindPointAt(ObjectStore* store, int64_t newest, ab
     const bool is_later =
         found.before.has_value() &&
         (!best.before.has_value() || found.before->time_ms > best.before->time_ms);
-    is_ambiguous |= best.before.has_value() && found.before.has_value() &&
-                    (is_later || found.after.has_value());
+    is_ambiguous |= best.before.has_value() && (is_later || found.after.has_value());
     if (!found.after.has_value()) found.after = next;
     if (is_later || !best.before.has_value()) best = found;
     if (at == absl::InfiniteFuture() || first == 1) break;

@@ -22,10 +22,13 @@ void PointWriter::UseBase(const BaseRef& base, int64_t restore_bytes) {
 }
 
 void PointWriter::AddMetadata(const LogMetadataFiles& metadata, LogChanges* changes) {
-  const bool repeats = std::exchange(repeats_catalog_, changes->catalog.has_value());
-  if (needs_metadata_ || repeats) changes->catalog = metadata.catalog;
+  constexpr int64_t kCatalogInterval = 64;
+  const bool is_new = needs_metadata_ || changes->catalog.has_value();
+  if (is_new) next_.catalog_point = next_.number;
+  // The next point and later ones repeat it, because a salvage cannot read a topic without it.
+  if ((next_.number - next_.catalog_point) % kCatalogInterval == 1 || is_new)
+    changes->catalog = metadata.catalog;
   if (std::exchange(needs_metadata_, false)) changes->checkpoint = metadata.checkpoint;
-  if (changes->catalog.has_value()) next_.catalog_point = next_.number;
   if (changes->checkpoint.has_value()) next_.checkpoint_point = next_.number;
 }
 

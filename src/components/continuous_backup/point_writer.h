@@ -68,8 +68,6 @@ class PointWriter {
   // A writer's and a base's first points have the catalog and the checkpoint, so that the next
   // writer needs no older point to continue the chain.
   bool needs_metadata_ = true;
-  // Two consecutive points have a new catalog, because a salvage cannot read a topic without it.
-  bool repeats_catalog_ = false;
 };
 
 }  // namespace eventlog::inline v1::internal

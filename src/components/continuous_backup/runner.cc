@@ -107,7 +107,7 @@ absl::Duration BackupRunner::MaintenanceTurn() {
   if (!maintenance_worker_.is_serving()) return absl::Hours(1);
   const absl::StatusOr<bool> has_more = shipper_.Maintain();
   if (!has_more.ok()) PublishError(has_more.status(), /*is_maintenance=*/true);
-  if (has_more.ok() && !*has_more) maintenance_worker_.FinishServing();
+  if (!has_more.value_or(false)) maintenance_worker_.FinishServing();
   return absl::ZeroDuration();
 }
 

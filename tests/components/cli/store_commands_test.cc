@@ -126,6 +126,8 @@ TEST_CASE_METHOD(FollowedLog,
   };
   CHECK_THAT(restore(store, other).out, Catch::Contains("has no restore point"));
   CHECK(restore(root / "unmounted/store", other).exit_code == 1);
+  REQUIRE(RunTool({"backup", log, root / "plain"}).exit_code == 0);
+  CHECK(restore(root / "plain", other).exit_code == 1);
   REQUIRE(RunTool({"backup", log, store, "--keep", "7d"}).exit_code == 0);
   Produce("second\n");
   CHECK_THAT(restore(store, log).out, Catch::Contains("has a log"));
@@ -133,7 +135,8 @@ TEST_CASE_METHOD(FollowedLog,
   std::filesystem::remove_all(log);
   CHECK(restore(store, log).exit_code == 0);
   CHECK(Consume() == "first\nsecond\n");
-  std::filesystem::remove_all(store + "/chunks");
+  for (const auto& point : std::filesystem::directory_iterator(store + "/points"))
+    std::filesystem::remove(point);
   CHECK(restore(store, other).exit_code == 1);
 }
 

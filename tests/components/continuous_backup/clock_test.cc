@@ -44,6 +44,10 @@ TEST_CASE_METHOD(DatedLog, "a clock that was wrong expires nothing and misdates 
   const absl::Time last = Put("g");
   CHECK(ValuesAt(first) == "a");
   CHECK(ValuesAt(before) == "ab");
+  if (error < absl::ZeroDuration()) {
+    Must(Restore({.at = first - absl::Hours(24)}));
+    CHECK_THAT(warnings, Catch::Contains("set back past this time"));
+  }
   CHECK(ValuesAt(after) == "abcdef");
   CHECK(Must(Restore()).time == last);
   CHECK(Must(CheckStore({.store = store})).oldest.time == first);

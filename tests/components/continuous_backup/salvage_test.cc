@@ -110,6 +110,7 @@ TEST_CASE_METHOD(DamagedStore,
   const std::string newest = disk.Contents(Objects("points").front());
   disk.Delete("store/" +
               internal::ChunkName(Must(internal::DecodePointHeader(newest)).base.manifest));
+  if (GENERATE(false, true) && !has_earlier) disk.Delete(PointPath(2));  // the base's own point
   Salvage();
   CHECK(losses == (has_earlier ? "" : "clicks-0:0..25 orders-0:0..3 "));
 }

@@ -213,5 +213,23 @@ TEST_CASE_METHOD(LargeStore, "a restore that has given up resumes where it stopp
   CHECK(chunks_read == 1 + 3 + (is_corrupt ? 1 : 0));  // with the manifest
 }
 
+TEST_CASE_METHOD(ShippedLog, "FinishMaintenance does not repeat a slow expiry that fails",
+                 "[backup]") {
+  int deletions = 0;
+  store->before = [&](std::string_view method, const std::string&) {
+    if (method != "DELETE" || ++deletions > 20) return absl::OkStatus();
+    clock.Advance(kKeep);
+    return absl::PermissionDeniedError("denied");
+  };
+  while (deletions == 0) {
+    Append("v");
+    Ship();
+    clock.Advance(kKeep / 2);
+  }
+  Must(backup.FinishMaintenance(absl::Minutes(1)));
+  CHECK(deletions <= 3);
+  CHECK_THAT(backup.Describe().warning, Catch::Contains("maintenance failed: denied"));
+}
+
 }  // namespace
 }  // namespace eventlog::test

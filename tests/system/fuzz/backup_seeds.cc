@@ -20,6 +20,7 @@ void AddBackupSeeds(std::map<std::string, Corpus>* corpora) {
     // The first change writes the value that the byte has.
     (*corpora)["backup_store"][std::to_string(choices)] = choices + std::string("\2\0\0E", 4);
   }
+  (*corpora)["backup_store"]["segment after the end offset"] = "\x05\xa9\x01\x5a\x09";
   (*corpora)["backup_store"]["manifest"] = std::string("\0\0\0\0X\1\0\0X", 9);
 }
 
