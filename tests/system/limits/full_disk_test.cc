@@ -107,7 +107,7 @@ TEST_CASE("a log can be reopened on a completely full disk", "[limits][promise:l
 TEST_CASE("many small partitions are recovered on a completely full disk",
           "[limits][promise:last-page]") {
   const auto [partitions, value_bytes, rounds] =
-      GENERATE(table<int32_t, int, int>({{300, 20, 1}, {40, 2000, 2}, {100, 2000, 2}}));
+      GENERATE(table<int32_t, std::size_t, int>({{300, 20, 1}, {40, 2000, 2}, {100, 2000, 2}}));
   CAPTURE(partitions);
   OnSmallDisk(
       "tmpfs", [count = partitions, bytes = value_bytes, kills = rounds](const std::string& disk) {

@@ -93,6 +93,7 @@ class BucketStore final : public ObjectStore {
                                                 int64_t limit) override EVENTLOG_LOCKS(mutex_) {
     EVENTLOG_ASSIGN_OR_RETURN(auto objects, ListWithSizes(folder, after, limit));
     std::vector<std::string> names;
+    names.reserve(objects.size());
     for (ListedObject& object : objects) names.push_back(std::move(object.name));
     return names;
   }
