@@ -20,7 +20,11 @@ absl::Status Leave(const Scenario& scenario, Ending ending, uint64_t seed, Manua
   FaultFileSystem calls(&disk);
   calls.Intercept([&](const FaultFileSystem::Call& call) {
     const bool copied = call.number % kCallsBetweenCopies == 0 && older->size() < 8;
-    if (copied) older->push_back(ContentsOf(disk));
+    if (!copied) return absl::OkStatus();
+    // Data that was not synced yet could be newer than what power loss leaves.
+    older->push_back(ending == Ending::kPowerLoss
+                         ? ContentsOf(*disk.AfterPowerLoss(SimulatedDisk::Survival::kNothing, seed))
+                         : ContentsOf(disk));
     return absl::OkStatus();
   });
   Application application(clock, seed, [&](const Fact& fact) { oracle->Learn(fact); });

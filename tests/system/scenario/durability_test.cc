@@ -25,7 +25,9 @@ TEST_CASE("acknowledged records of disk topics survive repeated power loss",
   Place place(World::kMemoryFileSystem);
   std::vector<std::string> acknowledged;
   for (int round = 0; round < 4; ++round) {
-    Log log = OpenLog(place.options());
+    LogOptions options = place.options();
+    options.background_thread = false;  // a checkpoint could leave nothing to replay
+    Log log = OpenLog(options);
     auto topic = log.OpenTopic("t");
     REQUIRE(topic.ok());
     CHECK(ReadTopic(&log, "t") == acknowledged);

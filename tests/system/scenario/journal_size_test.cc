@@ -12,6 +12,8 @@ namespace eventlog::test {
 namespace {
 
 constexpr int64_t kMiB = 1 << 20;
+// The list of files, and the reserve's blocks for up to 16 partitions.
+constexpr int64_t kOverheadBytes = int64_t{17} * 4096;
 
 // A disk that can report its free space.
 class Volume final : public ForwardingFiles {
@@ -75,7 +77,7 @@ TEST_CASE_METHOD(JournaledLog, "a burst grows the journal, which shrinks when th
     clock.Advance(absl::Seconds(1));
     REQUIRE(log.RunMaintenance().ok());
   }
-  CHECK(JournalBytes() <= 8 * kMiB + 4096);
+  CHECK(JournalBytes() <= 8 * kMiB + kOverheadBytes);
   Append(1, absl::ZeroDuration());
   const auto left = disk.AfterPowerLoss(SimulatedDisk::Survival::kNothing, 1);
   Log recovered = OpenLog({.directory = "/log", .clock = &clock, .file_system = left.get()});
@@ -86,7 +88,7 @@ TEST_CASE_METHOD(JournaledLog, "Close deletes most of the journal", "[scenario][
   Open();
   Append(4000, absl::ZeroDuration());
   REQUIRE(log.Close().ok());
-  CHECK(JournalBytes() <= 2 * kMiB + 4096);
+  CHECK(JournalBytes() <= 2 * kMiB + kOverheadBytes);
   Open();
   CHECK(ReadTopic(&log, "t").size() == 4000);
 }
@@ -96,7 +98,7 @@ TEST_CASE_METHOD(JournaledLog, "the journal leaves most of a small disk to other
   volume.capacity = 56 * kMiB;
   Open();
   Append(4000, absl::ZeroDuration(), /*runs_maintenance=*/GENERATE(false, true));
-  CHECK(JournalBytes() <= 8 * kMiB + 4096);
+  CHECK(JournalBytes() <= 8 * kMiB + kOverheadBytes);
 }
 
 TEST_CASE_METHOD(JournaledLog, "a journal that cannot grow is reused", "[scenario][once]") {
