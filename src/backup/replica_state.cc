@@ -35,10 +35,6 @@ absl::Status MarkUnsettled(FileSystem* file_system, const std::string& log_direc
   return ReplaceFile(file_system, SettledPath(log_directory), "");
 }
 
-bool IsReplica(FileSystem* file_system, const std::string& log_directory) {
-  return file_system->List(SegmentsDirectory(ReplicaDirectory(log_directory))).ok();
-}
-
 absl::StatusOr<std::string> ReadSettledMark(FileSystem* file_system,
                                             const std::string& log_directory) {
   auto mark = ReadWholeFile(file_system, SettledPath(log_directory), kMaxReplicaFileBytes);

@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "eventlog/file_system.h"
+#include "format/file_names.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -29,7 +30,11 @@ absl::Status MarkSettled(FileSystem* file_system, const std::string& log_directo
                          uint64_t generation, std::string_view applied_entry);
 absl::Status MarkUnsettled(FileSystem* file_system, const std::string& log_directory);
 
-bool IsReplica(FileSystem* file_system, const std::string& log_directory);
+// Inline, because the WebAssembly build has the engine but not this directory.
+inline bool IsReplica(FileSystem* file_system, const std::string& log_directory) {
+  return file_system->List(SegmentsDirectory(ReplicaDirectory(log_directory))).ok();
+}
+
 // Returns the contents of `replica/settled`. FailedPrecondition (kNotLeader): the file is missing,
 // as with a replica of an older version.
 absl::StatusOr<std::string> ReadSettledMark(FileSystem* file_system,
