@@ -1,5 +1,6 @@
 // Workloads that back up the log. A restored backup must have everything that was acknowledged
 // before it.
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -22,7 +23,7 @@ class BackupWorkload : public Workload {
   absl::Status Change() final {
     EVENTLOG_RETURN_IF_ERROR(Feed(&writer_, topic_));
     SeriesChecker checker(&facts_.series[0], {});
-    checker.Begin(/*is_immediate=*/true);
+    checker.Begin(is_current());
     const std::string restored = PathOf("restored");
     std::filesystem::remove_all(restored);
     EVENTLOG_RETURN_IF_ERROR(BackUpAndRestore(restored));
@@ -30,7 +31,8 @@ class BackupWorkload : public Workload {
     EVENTLOG_ASSIGN_OR_RETURN(Consumer consumer, log.NewConsumer({.topics = {name_}}));
     EVENTLOG_RETURN_IF_ERROR(ReadToEnd(
         &consumer, [&](const RecordView& record) { return checker.Add(record.value()); }));
-    EVENTLOG_ASSIGN_OR_RETURN(checked_, checker.End());
+    EVENTLOG_ASSIGN_OR_RETURN(const int64_t checked, checker.End());
+    checked_ = std::max(checked_, checked);
     absl::SleepFor(absl::Milliseconds(50));  // leaves CPU time for the other workloads
     return absl::OkStatus();
   }
