@@ -48,8 +48,8 @@ target_compile_definitions(bench PRIVATE
 target_link_libraries(bench PRIVATE
   eventlog::eventlog eventlog::kafka eventlog::replication_tcp eventlog::streams eventlog_compile
   eventlog::event_store eventlog::postgres CLI11::CLI11
-  nlohmann_json::nlohmann_json LZ4::lz4
-  xxHash::xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})
+  nlohmann_json::nlohmann_json ${EVENTLOG_LZ4}
+  eventlog_xxhash PkgConfig::ROCKSDB PkgConfig::SQLITE leveldb::leveldb ${EVENTLOG_LMDB_LIBRARY})
 
 # These two print tables of their own.
 foreach(source runs/sustained.cc runs/sweep.cc)
@@ -57,6 +57,6 @@ foreach(source runs/sustained.cc runs/sweep.cc)
   add_executable(bench_${name} ${source} baselines/files.cc harness/measure.cc)
   target_include_directories(bench_${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   target_link_libraries(bench_${name} PRIVATE
-    eventlog::eventlog eventlog_compile CLI11::CLI11 fmt::fmt-header-only)
+    eventlog::eventlog eventlog_compile CLI11::CLI11 eventlog_fmt)
 endforeach()
 add_subdirectory(logs)

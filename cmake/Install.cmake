@@ -4,13 +4,14 @@
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/eventlog)
-set(pkgconfig_dir ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 
 install(TARGETS eventlog eventlog_testing eventlog_replication eventlog_connect EXPORT eventlog
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/eventlog
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT eventlog_library FILES_MATCHING PATTERN "*.h")
-foreach(name continuous_backup event_store streams text net)  # text and net are internal
+install(FILES ${PROJECT_BINARY_DIR}/abi/$<CONFIG>/eventlog_built_abi.h
+  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/eventlog/internal COMPONENT eventlog_library)
+foreach(name continuous_backup event_store streams text net lz4)  # the last three are internal
   if(TARGET eventlog_${name})
     install(TARGETS eventlog_${name} EXPORT eventlog
       ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT eventlog_library)
@@ -81,25 +82,7 @@ write_basic_package_version_file(${PROJECT_BINARY_DIR}/eventlogConfigVersion.cma
 install(FILES
   ${PROJECT_BINARY_DIR}/eventlogConfig.cmake ${PROJECT_BINARY_DIR}/eventlogConfigVersion.cmake
   ${PROJECT_SOURCE_DIR}/cmake/FindLZ4.cmake ${PROJECT_SOURCE_DIR}/cmake/FindMariaDB.cmake
-  ${PROJECT_SOURCE_DIR}/cmake/FindRdKafka.cmake ${PROJECT_SOURCE_DIR}/cmake/FindxxHash.cmake
+  ${PROJECT_SOURCE_DIR}/cmake/FindRdKafka.cmake
   DESTINATION ${package_dir} COMPONENT eventlog_library)
 
-# For pkg-config. Absolute directories are kept, and the others are relative to the .pc file.
-cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX
-  BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE pc_prefix)
-cmake_path(APPEND pc_libdir "\${prefix}" ${CMAKE_INSTALL_LIBDIR})
-cmake_path(APPEND pc_includedir "\${prefix}" ${CMAKE_INSTALL_INCLUDEDIR})
-get_target_property(pc_absl eventlog INTERFACE_LINK_LIBRARIES)
-string(REGEX MATCHALL "absl::[a-z_]+" pc_absl "${pc_absl}")
-string(REPLACE "::" "_" pc_absl "${pc_absl}")
-list(JOIN pc_absl " " pc_absl)
-list(TRANSFORM eventlog_system_libraries PREPEND " -l" OUTPUT_VARIABLE pc_system_libraries)
-list(JOIN pc_system_libraries "" pc_system_libraries)
-foreach(name eventlog eventlog_testing eventlog_event_store eventlog_streams)
-  if(NOT TARGET ${name})
-    continue()
-  endif()
-  configure_file(${PROJECT_SOURCE_DIR}/cmake/${name}.pc.in ${PROJECT_BINARY_DIR}/${name}.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/${name}.pc
-    DESTINATION ${pkgconfig_dir} COMPONENT eventlog_library)
-endforeach()
+include(${CMAKE_CURRENT_LIST_DIR}/PkgConfig.cmake)

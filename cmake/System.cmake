@@ -32,6 +32,25 @@ elseif(WIN32)
                         "example from MSYS2. MSVC and clang-cl are not supported.")
   endif()
   set(eventlog_system_libraries advapi32 bcrypt synchronization ws2_32)
+elseif(NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
+  # Processes share 64-bit atomics, which must be lock-free and aligned as on 64-bit systems.
+  include(CheckCXXSourceCompiles)
+  block()
+    set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
+    check_cxx_source_compiles("static_assert(__ARM_EABI__ && __ARM_ARCH >= 7, \"\");"
+      EVENTLOG_IS_ARMV7)
+  endblock()
+  if(NOT EVENTLOG_IS_ARMV7)
+    unset(EVENTLOG_IS_ARMV7 CACHE)  # check again with other flags
+    message(FATAL_ERROR "eventlog supports no 32-bit system except ARMv7: build for 64 bits, or on "
+                        "a Raspberry Pi 2 or later add -march=armv7-a+fp to CMAKE_CXX_FLAGS.")
+  endif()
+endif()
+
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14))
+  message(WARNING "eventlog needs GCC 12 or clang 14, but ${CMAKE_CXX_COMPILER} has the version "
+                  "${CMAKE_CXX_COMPILER_VERSION}: set CMAKE_CXX_COMPILER to a newer one.")
 endif()
 
 # eventlog_require_linux(<option>...): fails if one of the options is set on another system.

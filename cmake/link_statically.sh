@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# link_statically.sh curl=[<libcurl.a>] <linker command>: runs the command with each shared library
-# replaced by its static archive, and libcurl by the given one.
-command=()
-for word in "${@:2}"; do
+# link_statically.sh only=[<name>,...] curl=[<libcurl.a>] <linker command>: runs the command with
+# shared libraries replaced by their static archives, and libcurl by the given one. If names are
+# given, replaces only the libraries whose name starts with one.
+names=${1#only=} command=()
+for word in "${@:3}"; do
+  [[ $word =~ (^-l|/lib)(${names//,/|}) ]] || { command+=("$word") && continue; }
   case $word in
-    */libcurl.*) command+=("${1#curl=}" -lssl -lcrypto) ;;
+    */libcurl.*) command+=("${2#curl=}" -lssl -lcrypto) ;;
+    -l*) command+=("-Wl,--push-state,-Bstatic,$word,--pop-state") ;;
     *) command+=("${word/%.so*/.a}") ;;
   esac
 done

@@ -81,12 +81,12 @@ release_python_library() {
 release() {
   need_base
   need python3 zip dpkg-dev
-  local programs=build/programs version kind missing
+  local programs=build/programs version kind machine missing
   local -A needed=([java]=mvn [javascript]=npm)
   quietly packages/static_curl build-curl/source build-curl
   quietly cmake --preset release -DEVENTLOG_STATIC_CURL="$PWD/build-curl/lib/libcurl.a"
-  build_preset release eventlog_static
-  install -D build/static/eventlog "$programs/$(uname -m)/eventlog"
+  build_preset release eventlog_static eventlog_full
+  install -Dt "$programs/$(uname -m)" build/static/eventlog{,-full}
   if [ "$(uname -m)" = x86_64 ]; then
     build_arm64
     install -D build-arm64/static/eventlog "$programs/aarch64/eventlog"
@@ -100,6 +100,10 @@ release() {
     else
       echo "dev: packages/$kind is skipped, because ${needed[$kind]} is not installed"
     fi
+  done
+  for machine in "$programs"/*; do
+    echo "dev: compiling the SDK for ${machine##*/}"
+    JOBS=$jobs quietly packages/sdk build-sdk "${machine##*/}" "${version#eventlog }" release
   done
   release_python_library "${version#eventlog }"
   missing=$(packages/owner)

@@ -17,6 +17,12 @@
 
 namespace eventlog::inline v1 {
 
+class FileSystem;
+namespace internal {
+// Returns whether the file system is the operating system's.
+inline bool IsPosix(FileSystem* file_system);
+}  // namespace internal
+
 // One open file. Offsets and sizes are in bytes. ReadAt, WriteAt and SyncData must be safe to call
 // from several threads at the same time, for different ranges; the log never reads a range while it
 // writes it. Every method may block on the device. The destructor closes the file without syncing
@@ -138,6 +144,16 @@ class FileSystem {
   // named "lock", which remains after the lock is released. On Windows, paths are UTF-8, and access
   // lists replace the modes. Never null, never destroyed.
   static FileSystem* Posix();
+
+ private:
+  friend bool internal::IsPosix(FileSystem* file_system);
+  // Replaces dynamic_cast, because the application may be compiled without RTTI.
+  virtual bool IsBuiltInFileSystem() const { return false; }
 };
+
+// `file_system` may be null.
+inline bool internal::IsPosix(FileSystem* file_system) {
+  return file_system != nullptr && file_system->IsBuiltInFileSystem();
+}
 
 }  // namespace eventlog::inline v1

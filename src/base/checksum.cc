@@ -4,6 +4,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+// The results of XXH3 changed until this version.
+static_assert(XXH_VERSION_NUMBER >= 800, "eventlog needs xxHash 0.8.0 or later");
+
 #include "absl/base/attributes.h"
 #include "base/checksum_avx2.h"
 

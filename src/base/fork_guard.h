@@ -2,6 +2,12 @@
 // that the kernel zeroes in the child on fork (MADV_WIPEONFORK, Linux 4.14).
 #pragma once
 
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "base/error.h"
+
 namespace eventlog::inline v1::internal {
 
 class ForkGuard {
@@ -14,5 +20,11 @@ class ForkGuard {
   const unsigned* word_;
   unsigned expected_;
 };
+
+// Returns FailedPrecondition (kForked) for `what`, such as "the log".
+inline absl::Status ForkedError(std::string_view what) {
+  return MakeError(ErrorReason::kForked, "cannot use " + std::string(what) +
+                                             " after fork: it was opened by the parent process");
+}
 
 }  // namespace eventlog::inline v1::internal

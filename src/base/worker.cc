@@ -9,8 +9,8 @@ constexpr absl::Duration kWakeInterval = absl::Milliseconds(100);
 
 }  // namespace
 
-absl::Status Worker::Start(std::function<absl::Duration()> turn) {
-  return thread_.Start([this, turn = std::move(turn)] {
+absl::Status Worker::Start(ThreadName name, std::function<absl::Duration()> turn) {
+  return thread_.Start(name, [this, turn = std::move(turn)] {
     while (!has_ended()) Pause(turn());
     MutexLock lock(&mutex_);
     thread_ended_ = true;

@@ -27,7 +27,7 @@ class Worker {
 
   // Calls `turn` repeatedly until End. `turn` returns how long to pause afterwards. Call Join after
   // a successful Start. Returns ResourceExhausted if the thread cannot be created.
-  absl::Status Start(std::function<absl::Duration()> turn);
+  absl::Status Start(ThreadName name, std::function<absl::Duration()> turn);
 
   // --- for callers that request a catch-up
   // Makes a catch-up request, and returns its number for HasServed and Await. Wakes the worker

@@ -25,6 +25,11 @@ struct HandleAccess {
   static auto& State(Handle& handle) {
     return handle.state_;
   }
+  // Returns the pointer that replaces the state if the handle is backed by a Kafka cluster.
+  template <typename Handle>
+  static auto& Cluster(Handle& handle) {
+    return handle.cluster_;
+  }
 };
 
 }  // namespace eventlog::inline v1::internal

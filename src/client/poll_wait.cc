@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/call_mark.h"
+
 namespace eventlog::inline v1::internal {
 
 void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet*> sets,
@@ -19,6 +21,7 @@ void WaitForUpdates(Engine* engine, absl::Duration deadline, std::vector<WaitSet
   }
   if (has_updates()) return;
   if (clock->IsManual() && end != absl::InfiniteDuration()) return clock->AdvanceTo(end);
+  const CallMark holds_no_lock(nullptr);
   event.Wait(end - clock->Monotonic());
 }
 

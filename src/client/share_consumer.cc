@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/must_leak.h"
 #include "client/share_consumer_state.h"
 #include "engine/call.h"
 
@@ -24,7 +25,12 @@ int32_t RecordView::delivery_count() const {
 
 ShareConsumer::ShareConsumer() = default;
 ShareConsumer::~ShareConsumer() {
-  if (state_ != nullptr) state_->Dispose();
+  if (state_ == nullptr) return;
+  if (internal::CallMark::IsInside(state_->engine())) {
+    internal::Leak(std::move(state_));
+  } else {
+    state_->Dispose();
+  }
 }
 ShareConsumer::ShareConsumer(ShareConsumer&&) noexcept = default;
 ShareConsumer& ShareConsumer::operator=(ShareConsumer&& other) noexcept {

@@ -1,6 +1,6 @@
 # Optional components. Each is a separate target, because it has its own dependencies. This
 # directory is on the include path of the components, but not of the core.
-include_directories(${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_SOURCE_DIR})
+include_directories(BEFORE ${CMAKE_CURRENT_SOURCE_DIR})
 
 # eventlog_component(<name> [PUBLIC <target>...] [PRIVATE <target>...] SOURCES <file>...):
 # defines eventlog::<name>, linked with the core and these libraries.
@@ -11,10 +11,9 @@ function(eventlog_component name)
   target_link_libraries(eventlog_${name}
     PUBLIC eventlog ${with_PUBLIC}
     PRIVATE ${with_PRIVATE} $<BUILD_INTERFACE:eventlog_compile>
-            $<BUILD_INTERFACE:fmt::fmt-header-only>)
-  set_target_properties(eventlog_${name} PROPERTIES
-    EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
-  eventlog_build_on_demand(eventlog_${name})
+            $<BUILD_INTERFACE:eventlog_fmt>)
+  set_target_properties(eventlog_${name} PROPERTIES EXPORT_NAME ${name})
+  eventlog_library_settings(eventlog_${name})
   list(LENGTH with_SOURCES count)
   if(count GREATER 1)
     eventlog_precompile(eventlog_${name})

@@ -12,8 +12,7 @@ absl::Status ClosedError(std::string_view what) {
 
 absl::Status Call::EntryError() const {
   if (engine_ == nullptr) return ClosedError("the handle");
-  return MakeError(ErrorReason::kForked,
-                   "cannot use the log after fork: it was opened by the parent process");
+  return ForkedError("the log");
 }
 
 }  // namespace eventlog::inline v1::internal

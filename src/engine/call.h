@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "base/call_mark.h"
 #include "engine/engine.h"
 
 namespace eventlog::inline v1::internal {
@@ -16,7 +17,8 @@ class Call {
  public:
   // `engine` is null for a handle without a log.
   explicit Call(Engine* engine)
-      : engine_(engine),
+      : mark_(engine),
+        engine_(engine),
         status_(engine == nullptr || engine->fork_guard().Forked() ? EntryError()
                                                                    : engine->gate()->Enter()) {}
   ~Call() {
@@ -31,6 +33,7 @@ class Call {
  private:
   absl::Status EntryError() const;
 
+  const CallMark mark_;
   Engine* const engine_;
   const absl::Status status_;
 };
@@ -53,6 +56,11 @@ class ReadingCall {
   const Call call_;
   const absl::Status status_;
 };
+
+// Like the function in base/must_leak.h.
+inline bool MustLeak(Engine* engine) {
+  return engine->fork_guard().Forked() || CallMark::IsInside(engine);
+}
 
 absl::Status ClosedError(std::string_view what);
 

@@ -10,9 +10,9 @@ Scheduler::Scheduler(Clock* clock, bool background, std::function<void()> after_
 
 Scheduler::~Scheduler() { Stop(); }
 
-absl::Status Scheduler::Start() {
+absl::Status Scheduler::Start(ThreadName name) {
   if (!background_) return absl::OkStatus();
-  return thread_.Start([this] { ThreadMain(); });
+  return thread_.Start(name, [this] { ThreadMain(); });
 }
 
 Scheduler::TaskId Scheduler::Add(std::function<void()> run) {

@@ -30,7 +30,7 @@ class Scheduler {
 
   // Starts the background thread, if one is configured. Without it, tasks run only when a caller
   // runs them. Fails with ResourceExhausted if the thread cannot be created.
-  absl::Status Start();
+  absl::Status Start(ThreadName name = "eventlog-tasks");
   // Adds a task, which becomes due only when it is scheduled. Call it before the first Schedule.
   TaskId Add(std::function<void()> run);
   // Makes the task due after `delay`, unless it is already due earlier.

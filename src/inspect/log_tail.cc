@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 #include "format/file_names.h"
 #include "format/watermark_note.h"
@@ -196,7 +196,7 @@ bool LogTail::AwaitOwnersSync() {
     if (!told.has_value()) break;
     synced_upto_ = std::max(synced_upto_, *told);
     if (synced_upto_ >= needed) return true;
-    absl::SleepFor(kPause);
+    internal::UncancellableSleep(kPause);
   }
   return false;
 }

@@ -24,8 +24,6 @@ void ClosePosixDirectory(FileSystem* file_system);
 // writer would miss it and acknowledge lost records.
 bool MayReadersSync();
 
-// Returns whether the file system is the operating system's.
-bool IsPosix(FileSystem* file_system);
 // Atomically exchanges the names of two files or directories. Returns Unimplemented if the file
 // system does not support that.
 absl::Status ExchangePosixNames(FileSystem* file_system, const std::string& first,

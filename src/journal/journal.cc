@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "eventlog/clock.h"
 
 namespace eventlog::inline v1::internal {
@@ -153,6 +154,7 @@ absl::Status Journal::SyncToClose() {
 
 void Journal::RunGroup(const JournalClients& members, bool sync) {
   if (health_->poisoned()) return;
+  const NoCancellation no_cancellation;  // also for a FileSystem of the application
   // Ignore a rejected group and still fsync, because some callers are waiting only for the fsync of
   // earlier groups.
   WriteGroup(members, sync).IgnoreError();

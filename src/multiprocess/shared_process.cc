@@ -42,7 +42,7 @@ SharedProcess::~SharedProcess() { StopThread(); }
 
 absl::Status SharedProcess::Open() {
   EVENTLOG_RETURN_IF_ERROR(FindOwner(/*is_opening=*/true));
-  return thread_.Start([this] { Run(); });
+  return thread_.Start("eventlog-shared", [this] { Run(); });
 }
 
 void SharedProcess::Run() {

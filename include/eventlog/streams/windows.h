@@ -14,6 +14,10 @@
 #include "absl/time/time.h"
 #include "eventlog/streams/serde.h"
 
+// Qt defines `emit` as an empty macro.
+#pragma push_macro("emit")
+#undef emit
+
 namespace eventlog::inline v1 {
 
 // When a windowed aggregation emits its result.
@@ -66,6 +70,14 @@ struct SessionWindows {
   std::string late_topic = {};                        // for late records
   absl::Duration retention = {};                      // after the last record of a session
 };
+
+// Returns `windows` with this value in the field `emit`. For applications that use Qt, whose macro
+// keeps them from naming the field.
+template <typename Windows>
+[[nodiscard]] Windows WithEmitStrategy(Windows windows, EmitStrategy strategy) {
+  windows.emit = strategy;
+  return windows;
+}
 
 // How far apart the times of two records may be for them to join: the other record is at most
 // `before` older or `after` newer. No field may be negative.
@@ -147,3 +159,5 @@ struct Serde<Session<K>> {
 };
 
 }  // namespace eventlog::inline v1
+
+#pragma pop_macro("emit")

@@ -120,7 +120,7 @@ class TestBroker {
   struct State;
   explicit TestBroker(std::unique_ptr<State> state);
 
-  const std::unique_ptr<State> state_;
+  std::unique_ptr<State> state_;
 };
 
 }  // namespace eventlog::inline v1

@@ -6,7 +6,7 @@ add_compile_options(-O2 -DNDEBUG -fvisibility=hidden -ffunction-sections -fdata-
 add_link_options(-s)
 include(../../cross.cmake)
 
-set(EVENTLOG_UNITY ON CACHE BOOL "")
+set(EVENTLOG_PRECOMPILE OFF CACHE BOOL "")  # zig cannot precompile headers
 add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)

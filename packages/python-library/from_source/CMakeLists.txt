@@ -60,8 +60,6 @@ endif()
 
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)  # for libraries outside the system's directories
-set(EVENTLOG_UNITY ON CACHE BOOL "")
-set(EVENTLOG_PRECOMPILE ON CACHE BOOL "")
 add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)

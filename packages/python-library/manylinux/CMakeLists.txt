@@ -13,7 +13,6 @@ add_link_options(-static-libstdc++ -s)
 set(libraries ${TOOLS}/libraries)
 include(../../bundled_libraries.cmake)
 
-set(EVENTLOG_UNITY ON CACHE BOOL "")
 add_subdirectory(../../.. eventlog EXCLUDE_FROM_ALL)
 get_directory_property(eventlog_VERSION DIRECTORY ../../.. DEFINITION PROJECT_VERSION)
 add_subdirectory(../native native)

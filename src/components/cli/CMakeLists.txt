@@ -7,7 +7,7 @@ find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 eventlog_component(cli
-  PUBLIC eventlog_text fmt::fmt-header-only
+  PUBLIC eventlog_text eventlog_fmt
   PRIVATE nlohmann_json::nlohmann_json
   SOURCES
     backup_command.cc backup_status_command.cc bench_command.cc consume_as_reader.cc
@@ -65,6 +65,7 @@ if(EVENTLOG_BUILD_KAFKA)
     eventlog::kafka eventlog::connect eventlog_net ${pipeline})
   target_compile_definitions(eventlog_tool PRIVATE EVENTLOG_HAS_KAFKA)
 endif()
+target_compile_options(eventlog_tool PRIVATE -fexceptions)  # for CLI11
 eventlog_unity(eventlog_tool)
 
 # A statically linked CLI for `./dev release`, which runs on any Linux with this CPU architecture.
@@ -81,7 +82,7 @@ add_executable(eventlog_static EXCLUDE_FROM_ALL
   $<TARGET_OBJECTS:eventlog_tool> static_program.cc)
 set_target_properties(eventlog_static PROPERTIES
   CXX_LINKER_LAUNCHER
-    "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;curl=${EVENTLOG_STATIC_CURL}"
+    "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=;curl=${EVENTLOG_STATIC_CURL}"
   OUTPUT_NAME eventlog RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
 target_link_libraries(eventlog_static PRIVATE
   eventlog_no_mirror
@@ -89,3 +90,13 @@ target_link_libraries(eventlog_static PRIVATE
   ${replacements})
 # Suppresses the linker warnings about name service (NSS) modules, which static_program.cc disables.
 target_link_options(eventlog_static PRIVATE -static-pie -s -Wl,--gc-sections,--no-warnings)
+
+# The CLI with connectors for `./dev release`. It links only those libraries statically whose ABI
+# differs between the releases of Debian and Ubuntu.
+add_executable(eventlog_full EXCLUDE_FROM_ALL $<TARGET_OBJECTS:eventlog_tool>)
+set_target_properties(eventlog_full PROPERTIES
+  CXX_LINKER_LAUNCHER
+    "${PROJECT_SOURCE_DIR}/cmake/link_statically.sh;only=absl,re2;curl="
+  OUTPUT_NAME eventlog-full RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/static)
+target_link_libraries(eventlog_full PRIVATE $<TARGET_PROPERTY:eventlog_tool,LINK_LIBRARIES>)
+target_link_options(eventlog_full PRIVATE -s -Wl,--gc-sections)

@@ -7,8 +7,8 @@ namespace {
 
 absl::Status NoLibrary() {
   return absl::UnimplementedError(
-      "this executable was built without librdkafka; see docs/howto/kafka-cluster.md for build "
-      "instructions");
+      "this executable was built without librdkafka; install the package eventlog-full, or build "
+      "from source (docs/howto/build.md)");
 }
 
 }  // namespace

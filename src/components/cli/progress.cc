@@ -35,7 +35,8 @@ void Write(const std::string& text) {
 
 Progress::Progress(Work work, bool wanted) : work_(std::move(work)) {
   // If the thread cannot be started, the operation runs without a progress bar.
-  if (wanted && isatty(STDERR_FILENO) != 0) static_cast<void>(thread_.Start([this] { Draw(); }));
+  if (wanted && isatty(STDERR_FILENO) != 0)
+    static_cast<void>(thread_.Start("eventlog-cli", [this] { Draw(); }));
 }
 
 Progress::~Progress() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/no_cancellation.h"
 #include "base/own_log.h"
 #include "base/validation_errors.h"
 #include "connect/runner.h"
@@ -110,12 +111,13 @@ Connector::Connector() = default;
 
 Connector::~Connector() {
   if (runner_ == nullptr) return;
-  if (runner_->Forked()) {
-    // Leak the runner: its thread and its connections belong to the parent process.
+  if (runner_->MustLeak()) {
     static_cast<void>(runner_.release());
     return;
   }
+  const internal::NoCancellation no_cancellation;
   static_cast<void>(runner_->Close());
+  runner_.reset();
 }
 
 Connector::Connector(Connector&&) noexcept = default;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "base/text.h"
 #include "fmt/format.h"
 
@@ -54,8 +55,9 @@ ConnectorCounts ConnectorRunner::Count() {
 }
 
 absl::Status ConnectorRunner::Start() {
+  const NoCancellation no_cancellation;
   if (clock_->IsManual()) return absl::OkStatus();
-  return worker_.Start([this] {
+  return worker_.Start("eventlog-conn", [this] {
     MutexLock step(&step_mutex_);
     return RunStep();
   });
@@ -183,6 +185,7 @@ ConnectorDescription ConnectorRunner::Describe() {
 absl::Status ConnectorRunner::CatchUp(absl::Duration timeout) {
   if (Forked()) return log_.CheckUsable();
   EVENTLOG_RETURN_IF_ERROR(CheckNotByTask(this, "Connector::CatchUp"));
+  const NoCancellation no_cancellation;
   const absl::Duration end = clock_->Monotonic() + timeout;
   const int64_t request = worker_.Ask();
   if (clock_->IsManual()) {
@@ -224,6 +227,7 @@ void ConnectorRunner::RunStepsFor(int64_t request, absl::Duration end) {
 absl::Status ConnectorRunner::Close() {
   if (Forked()) return log_.CheckUsable();
   EVENTLOG_RETURN_IF_ERROR(CheckNotByTask(this, "Connector::Close"));
+  const NoCancellation no_cancellation;
   MutexLock close(&close_mutex_);
   worker_.End();
   worker_.Join([this] { transfer_->Wakeup(); });

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "base/must_leak.h"
 #include "base/mutex.h"
 #include "base/worker.h"
 #include "connect/shared_log.h"
@@ -37,6 +38,7 @@ class ConnectorRunner final : public CountedConnector {
   absl::Status CatchUp(absl::Duration timeout) EVENTLOG_LOCKS(step_mutex_) EVENTLOG_LOCKS(mutex_);
   absl::Status Close() EVENTLOG_LOCKS(mutex_);
   // Whether this process is a forked child, in which the runner is unusable.
+  bool MustLeak() { return internal::MustLeak(*log_) || Forked(); }
   bool Forked() { return ReasonOf(log_->CheckWritable()) == ErrorReason::kForked; }
   ConnectorCounts Count() override;
 

@@ -21,6 +21,7 @@ class SharedLog {
   // `log` must have been opened.
   explicit SharedLog(const Log& log) : log_(log.NewHandle()) {}
 
+  Log& operator*() { return log_; }
   Log* operator->() { return &log_; }
   // Checks that connectors can use the log. Like Log::CheckWritable, but OK for a read-only log.
   absl::Status CheckUsable() {

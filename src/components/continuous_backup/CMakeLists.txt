@@ -11,5 +11,6 @@ eventlog_component(continuous_backup
 # eventlog::encrypted_store. Like a connector, it is skipped if its library is missing.
 if(EVENTLOG_BUILD_ENCRYPTION)
   eventlog_connector(encrypted_store
-    PACKAGES OpenSSL LIBRARIES OpenSSL::Crypto SOURCES encryption/encrypted_store.cc)
+    PACKAGES OpenSSL LIBRARIES eventlog_continuous_backup OpenSSL::Crypto
+    SOURCES encryption/encrypted_store.cc)
 endif()

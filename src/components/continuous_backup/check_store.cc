@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "absl/time/clock.h"
 #include "backup/replica_state.h"
 #include "backup/source.h"
+#include "base/no_cancellation.h"
 #include "base/validation_errors.h"
 #include "continuous_backup/audit.h"
 #include "continuous_backup/history.h"
@@ -47,7 +47,7 @@ absl::StatusOr<absl::Duration> MeasureLag(const StoreCheckOptions& options, Stor
     if (head->newest.state_hash == state) return absl::ZeroDuration();
     const absl::Duration lag = absl::AbsDuration(clock->Now() - DescribePoint(head->newest).time);
     if (lag <= options.max_lag || clock->IsManual() || clock->Monotonic() >= end) return lag;
-    absl::SleepFor(kPause);
+    internal::UncancellableSleep(kPause);
     EVENTLOG_ASSIGN_OR_RETURN(*head, ReadHead(options.store.get()));
   }
 }

@@ -3,11 +3,20 @@
 #include <utility>
 
 #include "backup/source.h"
+#include "base/no_cancellation.h"
 #include "base/validation_errors.h"
 #include "continuous_backup/runner.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1 {
+namespace {
+
+absl::Status CheckRunning(const internal::BackupRunner* runner) {
+  if (runner == nullptr) return internal::MakeError(ErrorReason::kClosed, "the backup is closed");
+  return runner->Forked() ? internal::ForkedError("the backup") : absl::OkStatus();
+}
+
+}  // namespace
 
 absl::StatusOr<ContinuousBackup> ContinuousBackup::Start(const ContinuousBackupOptions& options) {
   internal::ValidationErrors errors;
@@ -28,25 +37,39 @@ absl::StatusOr<ContinuousBackup> ContinuousBackup::Start(const ContinuousBackupO
 }
 
 ContinuousBackup::ContinuousBackup() = default;
-ContinuousBackup::~ContinuousBackup() = default;
+
+ContinuousBackup::~ContinuousBackup() {
+  const internal::NoCancellation no_cancellation;
+  if (runner_ != nullptr && runner_->Forked()) static_cast<void>(runner_.release());
+  runner_.reset();
+}
+
 ContinuousBackup::ContinuousBackup(ContinuousBackup&&) noexcept = default;
-ContinuousBackup& ContinuousBackup::operator=(ContinuousBackup&&) noexcept = default;
+
+ContinuousBackup& ContinuousBackup::operator=(ContinuousBackup&& other) noexcept {
+  const ContinuousBackup old(std::move(*this));
+  runner_ = std::move(other.runner_);
+  return *this;
+}
 
 ContinuousBackupDescription ContinuousBackup::Describe() const {
-  return runner_ == nullptr ? ContinuousBackupDescription() : runner_->Describe();
+  if (runner_ == nullptr) return {};
+  if (runner_->Forked()) return {.error = internal::ForkedError("the backup")};
+  return runner_->Describe();
 }
 
 absl::Status ContinuousBackup::CatchUp(absl::Duration timeout) {
-  if (runner_ != nullptr) return runner_->CatchUp(timeout);
-  return internal::MakeError(ErrorReason::kClosed, "the backup is closed");
+  EVENTLOG_RETURN_IF_ERROR(CheckRunning(runner_.get()));
+  return runner_->CatchUp(timeout);
 }
 
 absl::Status ContinuousBackup::FinishMaintenance(absl::Duration timeout) {
-  return runner_ != nullptr ? runner_->FinishMaintenance(timeout) : CatchUp(timeout);
+  EVENTLOG_RETURN_IF_ERROR(CheckRunning(runner_.get()));
+  return runner_->FinishMaintenance(timeout);
 }
 
 void ContinuousBackup::Close() {
-  if (runner_ != nullptr) runner_->Close();
+  if (CheckRunning(runner_.get()).ok()) runner_->Close();
 }
 
 std::string PrometheusText(const ContinuousBackupDescription& description) {

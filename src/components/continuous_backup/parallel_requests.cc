@@ -61,7 +61,8 @@ absl::Status RequestInOrder(std::size_t count, std::size_t parallelism,
   RequestWindow window(count, request);
   parallelism = std::min(parallelism, count);
   std::vector<Thread> threads(parallelism > 1 ? parallelism : 0);
-  for (Thread& thread : threads) thread.Start([&window] { window.SendAll(); }).IgnoreError();
+  for (Thread& thread : threads)
+    thread.Start("eventlog-store", [&window] { window.SendAll(); }).IgnoreError();
   absl::Status used;
   for (std::size_t i = 0; i < count && used.ok(); ++i) used = window.Take()();
   window.Stop();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "absl/time/clock.h"
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -50,7 +50,7 @@ absl::Status RetryingStore::Retry(absl::FunctionRef<absl::Status()> request) {
        pause = std::min(2 * pause, kLongestRetryPause)) {
     const absl::Duration wait = std::min(pause, NoteResponse(status, failing_since));
     if (wait <= absl::ZeroDuration()) return status;
-    clock_->IsManual() ? clock_->AdvanceTo(clock_->Monotonic() + wait) : absl::SleepFor(wait);
+    clock_->IsManual() ? clock_->AdvanceTo(clock_->Monotonic() + wait) : UncancellableSleep(wait);
     status = request();
   }
 }

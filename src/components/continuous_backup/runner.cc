@@ -32,8 +32,9 @@ BackupRunner::BackupRunner(const ContinuousBackupOptions& options)
 
 absl::Status BackupRunner::Start() {
   if (options_.clock->IsManual()) return absl::OkStatus();
-  EVENTLOG_RETURN_IF_ERROR(maintenance_worker_.Start([this] { return MaintenanceTurn(); }));
-  return worker_.Start([this] { return ShipTurn(); });
+  EVENTLOG_RETURN_IF_ERROR(
+      maintenance_worker_.Start("eventlog-backup", [this] { return MaintenanceTurn(); }));
+  return worker_.Start("eventlog-backup", [this] { return ShipTurn(); });
 }
 
 void BackupRunner::PublishError(const absl::Status& error, bool is_maintenance) {

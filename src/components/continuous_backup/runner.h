@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "base/fork_guard.h"
 #include "base/mutex.h"
 #include "base/worker.h"
 #include "continuous_backup/shipper.h"
@@ -17,6 +18,9 @@ class BackupRunner {
  public:
   explicit BackupRunner(const ContinuousBackupOptions& options);
   ~BackupRunner() { Close(); }
+
+  // If true, this is a forked child, which must neither use nor destroy the runner.
+  bool Forked() const { return fork_guard_.Forked(); }
 
   absl::Status Start();
   ContinuousBackupDescription Describe() const EVENTLOG_LOCKS(mutex_);
@@ -40,6 +44,7 @@ class BackupRunner {
   const ContinuousBackupOptions options_;
   const absl::Duration started_;
   Shipper shipper_;
+  const ForkGuard fork_guard_;
   Worker worker_;  // stores points
   Worker maintenance_worker_;
   Mutex close_mutex_;

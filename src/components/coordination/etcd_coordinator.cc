@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "base/error.h"
 #include "base/mutex.h"
+#include "base/no_cancellation.h"
 #include "base/text.h"
 #include "base/validation_errors.h"
 #include "curl/curl_call.h"
@@ -214,6 +215,7 @@ class EtcdCoordinator final : public Coordinator {
     curl_easy_setopt(call, CURLOPT_CONNECTTIMEOUT_MS, ToMs(timeout));
     curl_easy_setopt(call, CURLOPT_TIMEOUT_MS, ToMs(request.changes ? end - Now() : timeout));
     internal::SetUpCall(call, options_.tls, &response);
+    const internal::NoCancellation no_cancellation;
     const CURLcode done = curl_easy_perform(call);
     long sent_bytes = 0;
     curl_easy_getinfo(call, CURLINFO_REQUEST_SIZE, &sent_bytes);

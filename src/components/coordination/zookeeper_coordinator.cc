@@ -15,7 +15,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "base/fork_guard.h"
 #include "base/mutex.h"
+#include "base/no_cancellation.h"
 #include "base/text.h"
 #include "base/thread.h"
 #include "eventlog/clock.h"
@@ -75,7 +77,8 @@ absl::Status CheckThreads() {
   const std::shared_future<void> both_run = both.get_future().share();
   std::array<internal::Thread, 2> threads;
   absl::Status status;
-  for (internal::Thread& thread : threads) status.Update(thread.Start([=] { both_run.wait(); }));
+  for (internal::Thread& thread : threads)
+    status.Update(thread.Start("eventlog-probe", [=] { both_run.wait(); }));
   both.set_value();
   for (internal::Thread& thread : threads) {
     if (thread.joinable()) thread.Join();
@@ -90,7 +93,9 @@ class ZooKeeperCoordinator final : public Coordinator {
   explicit ZooKeeperCoordinator(ZooKeeperCoordinatorOptions options)
       : options_(std::move(options)) {}
   ~ZooKeeperCoordinator() override {
-    if (session_ != nullptr) zookeeper_close(session_);
+    const internal::NoCancellation no_cancellation;
+    // A forked child would end its parent's session.
+    if (session_ != nullptr && !fork_guard_.Forked()) zookeeper_close(session_);
   }
 
   absl::StatusOr<Entry> Read() override EVENTLOG_LOCKS(mutex_) {
@@ -221,6 +226,7 @@ class ZooKeeperCoordinator final : public Coordinator {
     return created == ZOK ? absl::OkStatus() : Failed("create", created);
   }
 
+  const internal::ForkGuard fork_guard_;
   const ZooKeeperCoordinatorOptions options_;
   internal::Mutex call_mutex_;  // serializes calls
   zhandle_t* session_ ABSL_GUARDED_BY(call_mutex_) = nullptr;

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "event_store/event_format.h"
 #include "event_store/validation.h"
 #include "fmt/format.h"
@@ -108,7 +108,7 @@ absl::StatusOr<Consumer> LockErasures(Store* store, absl::Duration timeout) {
   for (;; timeout -= kPause) {
     auto lock = store->log().NewConsumer({.group = store->name() + ".erasure"});
     if (ReasonOf(lock.status()) != ErrorReason::kGroupActive || timeout < kPause) return lock;
-    absl::SleepFor(kPause);
+    internal::UncancellableSleep(kPause);
   }
 }
 

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/checksum.h"
+#include "base/no_cancellation.h"
 #include "event_store/event_format.h"
 #include "eventlog/clock.h"
 #include "eventlog/serde.h"
@@ -153,7 +153,7 @@ void Reservations::AwaitRelease(Ticket other, absl::Duration timeout, std::size_
         return;
       }
     }
-    absl::SleepFor(std::max(min_pause, waited / 8));
+    internal::UncancellableSleep(std::max(min_pause, waited / 8));
   }
 }
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "event_store/event_format.h"
 #include "event_store/page_reader.h"
 #include "event_store/validation.h"
@@ -47,7 +47,8 @@ absl::Status AwaitCheckpoint(Store* store, std::string_view name, int64_t positi
     if (clock->IsManual() && timeout != absl::InfiniteDuration()) {
       clock->AdvanceTo(start + timeout);
     } else {
-      absl::SleepFor(std::min(std::clamp(waited / 8, kMinPause, kMaxPause), timeout - waited));
+      internal::UncancellableSleep(
+          std::min(std::clamp(waited / 8, kMinPause, kMaxPause), timeout - waited));
     }
     // Without a background thread, a read-only log sees new commits only through this call.
     if (store->log().options().open_mode == OpenMode::kReadOnly) {

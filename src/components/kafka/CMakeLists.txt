@@ -10,7 +10,7 @@ find_path(SNAPPY_INCLUDE_DIR snappy.h REQUIRED)
 find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
 
 eventlog_component(kafka
-  PRIVATE eventlog_net eventlog_text $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> LZ4::lz4
+  PRIVATE eventlog_net eventlog_text $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> ${EVENTLOG_LZ4}
           OpenSSL::Crypto ZLIB::ZLIB re2 snappy zstd
   SOURCES
     console/console.cc console/console_log.cc console/console_server.cc console/group_move.cc

@@ -5,8 +5,8 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "catalog/topic_config.h"
 #include "engine/call.h"
 #include "kafka/control/control_routes.h"
@@ -209,7 +209,7 @@ absl::Status Service::Reset() {
     // A C++ test may create its topics with Log::CreateTopic, which does not replace a placeholder.
     loop_.Do([&] { is_done = resetter_.TryReset(/*keeps_subscribed=*/false); });
     if (!is_done.ok() || *is_done) return is_done.status();
-    absl::SleepFor(absl::Milliseconds(5));
+    internal::UncancellableSleep(absl::Milliseconds(5));
   }
 }
 

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/must_leak.h"
+#include "base/no_cancellation.h"
 #include "client/handle_access.h"
 #include "fmt/format.h"
 #include "kafka/service.h"
@@ -28,6 +30,13 @@ struct TestBroker::State {
   Log log;
   std::unique_ptr<kafka::Service> service;
 
+  // A forked child, such as that of a death test, has none of the threads that the service needs.
+  kafka::Service* Service() {
+    if (const absl::Status status = log.CheckWritable(); ReasonOf(status) == ErrorReason::kForked) {
+      AbortUnless(status);
+    }
+    return service.get();
+  }
   void Advance(absl::Duration by) {
     clock.Advance(by);
     log.RunMaintenance().IgnoreError();  // only a closed log returns an error
@@ -40,6 +49,7 @@ struct TestBroker::State {
       return absl::InvalidArgumentError(
           fmt::format("a test cluster must have 1 to {} brokers, not {}", kMaxBrokers, brokers));
     }
+    const internal::NoCancellation no_cancellation;
     auto state = std::make_unique<State>();
     state->num_partitions = options.num_partitions;
     // Check retention every second, so records expire as soon as a test advances the clock.
@@ -68,7 +78,11 @@ TestBroker::TestBroker()
         return *std::move(state);
       }()) {}
 
-TestBroker::~TestBroker() = default;
+TestBroker::~TestBroker() {
+  const internal::NoCancellation no_cancellation;
+  if (state_ != nullptr && internal::MustLeak(state_->log)) static_cast<void>(state_.release());
+  state_.reset();
+}
 
 absl::StatusOr<std::unique_ptr<TestBroker>> TestBroker::Start(
     // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is public
@@ -84,7 +98,7 @@ Log& TestBroker::log() { return state_->log; }
 
 void TestBroker::CreateTopic(const std::string& name, TopicOptions options) {
   if (options.partitions == 0) options.partitions = state_->num_partitions;
-  state_->service->placeholder_topics()->Remove(name);
+  state_->Service()->placeholder_topics()->Remove(name);
   AbortUnless(state_->log.CreateTopic(name, options).status());
 }
 
@@ -107,28 +121,28 @@ std::vector<Record> TestBroker::Records(const std::string& topic) const {
 }
 
 void TestBroker::Inject(KafkaFault fault) {
-  AbortUnless(state_->service->faults()->Inject(std::move(fault)));
+  AbortUnless(state_->Service()->faults()->Inject(std::move(fault)));
 }
 
-void TestBroker::Heal() { state_->service->faults()->Heal(); }
+void TestBroker::Heal() { state_->Service()->faults()->Heal(); }
 
-std::vector<KafkaFault> TestBroker::Faults() const { return state_->service->faults()->Left(); }
+std::vector<KafkaFault> TestBroker::Faults() const { return state_->Service()->faults()->Left(); }
 
 std::vector<KafkaRequest> TestBroker::Requests(std::string_view api) const {
   AbortUnless(kafka::Faults::CheckApi(api));
-  return state_->service->faults()->Requests(api);
+  return state_->Service()->faults()->Requests(api);
 }
 
-void TestBroker::Advance(absl::Duration by) { state_->service->Advance(by); }
+void TestBroker::Advance(absl::Duration by) { state_->Service()->Advance(by); }
 
 void TestBroker::MoveLeader(const std::string& topic, int32_t partition, int32_t broker) {
-  AbortUnless(state_->service->brokers()->MoveLeader(topic, partition, broker));
+  AbortUnless(state_->Service()->brokers()->MoveLeader(topic, partition, broker));
 }
 
 void TestBroker::MoveCoordinator(const std::string& group_or_id, int32_t broker) {
-  AbortUnless(state_->service->brokers()->MoveCoordinator(group_or_id, broker));
+  AbortUnless(state_->Service()->brokers()->MoveCoordinator(group_or_id, broker));
 }
 
-void TestBroker::Reset() { AbortUnless(state_->service->Reset()); }
+void TestBroker::Reset() { AbortUnless(state_->Service()->Reset()); }
 
 }  // namespace eventlog::inline v1

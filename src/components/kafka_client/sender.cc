@@ -44,7 +44,7 @@ absl::Status Sender::Start() {
                                                         &OnDelivery));
   std::swap(client_, client);
   ends_ = false;
-  return thread_.Start([this] { Run(); });
+  return thread_.Start("eventlog-kafka", [this] { Run(); });
 }
 
 void Sender::Stop() {

@@ -6,6 +6,7 @@
 
 #include "base/callback_scope.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "engine/call.h"
 #include "eventlog/clock.h"
 #include "fmt/format.h"
@@ -103,6 +104,7 @@ void Session::LeaveGroup(const std::string& group, const std::string& instance) 
 
 absl::Status Session::Close(absl::Duration timeout) {
   if (Forked()) return Enter();
+  const internal::NoCancellation no_cancellation;
   if (!gate_.Shut(internal::ClosedError("the log"), timeout)) {
     return internal::MakeError(ErrorReason::kTimedOut, "timed out waiting for calls in progress");
   }

@@ -13,9 +13,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/call_mark.h"
 #include "base/fork_guard.h"
 #include "base/gate.h"
 #include "base/mutex.h"
+#include "base/no_cancellation.h"
 #include "eventlog/kafka_client.h"
 #include "eventlog/options.h"
 #include "kafka_client/client.h"
@@ -91,6 +93,8 @@ class SessionCall {
   const absl::Status& status() const { return status_; }
 
  private:
+  const internal::CallMark mark_{&internal::CallMark::kCluster};
+  const internal::NoCancellation no_cancellation_;
   Session* const session_;
   const absl::Status status_;
 };

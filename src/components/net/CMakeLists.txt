@@ -14,8 +14,18 @@ eventlog_component(net
   PRIVATE OpenSSL::SSL
   SOURCES address.cc buffer_pool.cc frame_client.cc frame_server.cc http_message.cc http_parser.cc
           http_server.cc listener.cc loop.cc metrics_server.cc standby_thread.cc tcp_link.cc tls.cc)
-target_include_directories(eventlog_net PRIVATE ${ASIO_INCLUDE_DIR})
-target_compile_definitions(eventlog_net PRIVATE ASIO_STANDALONE)
+# The application may use another version of Asio, so our copy gets private names.
+set(asio_names asio asio_detail_posix_thread_function asio_signal_handler
+  asio_handler_alloc_helpers asio_handler_cont_helpers asio_handler_invoke_helpers
+  asio_prefer_fn asio_query_fn asio_require_fn asio_require_concept_fn asio_execution_execute_fn)
+list(TRANSFORM asio_names REPLACE ".+" "\\0=eventlog_\\0")
+add_library(eventlog_asio INTERFACE)
+target_include_directories(eventlog_asio SYSTEM INTERFACE ${ASIO_INCLUDE_DIR})
+target_compile_definitions(eventlog_asio INTERFACE ASIO_STANDALONE ${asio_names})
+# Asio reports some errors only by exceptions. Also ignore how a parent project configures its Asio.
+target_compile_options(eventlog_asio INTERFACE
+  -fexceptions -UASIO_NO_EXCEPTIONS -UASIO_SEPARATE_COMPILATION -UASIO_DYN_LINK)
+target_link_libraries(eventlog_net PUBLIC $<BUILD_INTERFACE:eventlog_asio>)
 if(NOT EVENTLOG_BUILD_KAFKA)
   return()
 endif()
@@ -23,5 +33,3 @@ endif()
 # eventlog::replication_tcp: the TCP transport for replicas on different machines.
 eventlog_component(replication_tcp
   PUBLIC eventlog_replication PRIVATE eventlog_net SOURCES tcp_transport.cc)
-target_include_directories(eventlog_replication_tcp PRIVATE ${ASIO_INCLUDE_DIR})
-target_compile_definitions(eventlog_replication_tcp PRIVATE ASIO_STANDALONE)

@@ -80,7 +80,8 @@ class BlockingTasks {
       internal::MutexLock lock(&mutex_);
       for (Worker& worker : workers_) {
         if (worker.thread.joinable()) continue;
-        if (!worker.thread.Start([this, &worker] { Work(&worker.wake); }).ok()) break;
+        if (!worker.thread.Start("eventlog-netio", [this, &worker] { Work(&worker.wake); }).ok())
+          break;
       }
       if (!workers_.front().thread.joinable()) return false;
       tasks_.push_back(std::move(task));
@@ -164,7 +165,7 @@ absl::Status Loop::Make(absl::FunctionRef<void()> make) {
 void Loop::Run() { state_->context.run(); }
 
 absl::Status Loop::Start() {
-  return state_->thread.Start([this] { Run(); });
+  return state_->thread.Start("eventlog-net", [this] { Run(); });
 }
 
 void Loop::Do(absl::FunctionRef<void()> task) {

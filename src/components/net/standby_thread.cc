@@ -22,7 +22,7 @@ StandbyThread::~StandbyThread() {
 
 bool StandbyThread::RunWithStandby(absl::FunctionRef<void()> task) {
   if (leads_) return false;
-  if (!thread_.joinable() && !thread_.Start([this] { Watch(); }).ok()) return false;
+  if (!thread_.joinable() && !thread_.Start("eventlog-net", [this] { Watch(); }).ok()) return false;
   uint32_t turn = turn_.load(std::memory_order_relaxed) + 1;
   turn_.store(turn);
   if (sleeps_.load()) wake_.Leave(kGo);

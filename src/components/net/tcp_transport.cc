@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "base/fork_guard.h"
+#include "base/no_cancellation.h"
 #include "eventlog/status_macros.h"
 #include "net/address.h"
 #include "net/frame_client.h"
@@ -41,10 +43,13 @@ class ReplyOnce {
   net::FrameServer::Reply reply_;
 };
 
-class TcpTransport final : public Transport {
+class TcpEndpoint {
  public:
-  explicit TcpTransport(TcpTransportOptions options) : options_(std::move(options)) {}
-  ~TcpTransport() override {
+  using Answer = Transport::Answer;
+  using Handler = Transport::Handler;
+
+  explicit TcpEndpoint(TcpTransportOptions options) : options_(std::move(options)) {}
+  ~TcpEndpoint() {
     loop_.Close();
     servers_.clear();
     client_.reset();
@@ -58,7 +63,7 @@ class TcpTransport final : public Transport {
     return loop_.Start();
   }
 
-  absl::Status Serve(const std::string& address, Handler handler) override {
+  absl::Status Serve(const std::string& address, Handler handler) {
     EVENTLOG_ASSIGN_OR_RETURN(const net::Address parsed, net::ParseAddress(address));
     EVENTLOG_RETURN_IF_ERROR(
         net::CheckProtected(parsed, options_.tls, options_.insecure_plaintext, "read the log"));
@@ -67,12 +72,7 @@ class TcpTransport final : public Transport {
     return served;
   }
 
-  absl::Status CheckReachable(const std::string& address) override {
-    EVENTLOG_ASSIGN_OR_RETURN(const net::Address parsed, net::ParseAddress(address));
-    return net::CheckReachable(parsed);
-  }
-
-  void Call(const std::string& address, std::string request, Answer response) override {
+  void Call(const std::string& address, std::string request, Answer response) {
     const absl::StatusOr<net::Address> parsed = net::ParseAddress(address);
     absl::Status status = parsed.status();
     if (status.ok()) {
@@ -128,12 +128,43 @@ class TcpTransport final : public Transport {
   std::unique_ptr<net::FrameClient> client_;
 };
 
+// Keeps a forked child away from the endpoint, whose thread and epoll set belong to the parent.
+class TcpTransport final : public Transport {
+ public:
+  explicit TcpTransport(std::unique_ptr<TcpEndpoint> endpoint) : endpoint_(std::move(endpoint)) {}
+  ~TcpTransport() override {
+    const internal::NoCancellation no_cancellation;
+    if (fork_guard_.Forked()) static_cast<void>(endpoint_.release());
+    endpoint_.reset();
+  }
+
+  absl::Status Serve(const std::string& address, Handler handler) override {
+    if (fork_guard_.Forked()) return internal::ForkedError("the transport");
+    return endpoint_->Serve(address, std::move(handler));
+  }
+
+  absl::Status CheckReachable(const std::string& address) override {
+    EVENTLOG_ASSIGN_OR_RETURN(const net::Address parsed, net::ParseAddress(address));
+    return net::CheckReachable(parsed);
+  }
+
+  void Call(const std::string& address, std::string request, Answer response) override {
+    if (fork_guard_.Forked()) return response(internal::ForkedError("the transport"));
+    endpoint_->Call(address, std::move(request), std::move(response));
+  }
+
+ private:
+  const internal::ForkGuard fork_guard_;
+  std::unique_ptr<TcpEndpoint> endpoint_;
+};
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Transport>> NewTcpTransport(const TcpTransportOptions& options) {
-  auto transport = std::make_unique<TcpTransport>(options);
-  EVENTLOG_RETURN_IF_ERROR(transport->Start());
-  return transport;
+  const internal::NoCancellation no_cancellation;
+  auto endpoint = std::make_unique<TcpEndpoint>(options);
+  EVENTLOG_RETURN_IF_ERROR(endpoint->Start());
+  return std::make_unique<TcpTransport>(std::move(endpoint));
 }
 
 }  // namespace eventlog::inline v1

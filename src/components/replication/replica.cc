@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/must_leak.h"
+#include "base/no_cancellation.h"
 #include "base/validation_errors.h"
 #include "client/handle_access.h"
 #include "engine/engine.h"
@@ -39,8 +41,17 @@ absl::Status CheckOptions(const ReplicaOptions& options) {
 }  // namespace
 
 struct Replica::State {
+  internal::ForkGuard fork_guard;
   std::shared_ptr<internal::ReplicaNode> node;
   Log log;
+
+  // Fails with kClosed or kForked if `node` must not be used.
+  static absl::Status Check(State* state) {
+    if (state == nullptr || state->node == nullptr) {
+      return internal::MakeError(ErrorReason::kClosed, "the replica is closed");
+    }
+    return state->fork_guard.Forked() ? internal::ForkedError("the replica") : absl::OkStatus();
+  }
 };
 
 absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
@@ -62,6 +73,7 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
         "LogOptions: a replica cannot be repaired with 'recovery_mode'; remove its directory so "
         "that it copies the log again from the leader");
   }
+  const internal::NoCancellation no_cancellation;
   Replica replica;
   replica.state_ = std::make_unique<State>();
   auto& node = replica.state_->node;
@@ -76,9 +88,20 @@ absl::StatusOr<Replica> Replica::Open(LogOptions log, ReplicaOptions options) {
 }
 
 Replica::Replica() = default;
-Replica::~Replica() = default;
+
+Replica::~Replica() {
+  const internal::NoCancellation no_cancellation;
+  if (state_ != nullptr && internal::MustLeak(state_->log)) static_cast<void>(state_.release());
+  state_.reset();
+}
+
 Replica::Replica(Replica&&) noexcept = default;
-Replica& Replica::operator=(Replica&&) noexcept = default;
+
+Replica& Replica::operator=(Replica&& other) noexcept {
+  const Replica old(std::move(*this));
+  state_ = std::move(other.state_);
+  return *this;
+}
 
 Log& Replica::log() & {
   if (state_ == nullptr) state_ = std::make_unique<State>();
@@ -86,26 +109,23 @@ Log& Replica::log() & {
 }
 
 absl::Status Replica::AwaitLeadership(absl::Duration timeout) {
-  if (state_ == nullptr || state_->node == nullptr) {
-    return internal::MakeError(ErrorReason::kClosed, "the replica is closed");
-  }
+  EVENTLOG_RETURN_IF_ERROR(State::Check(state_.get()));
+  const internal::NoCancellation no_cancellation;
   return state_->node->AwaitLeadership(timeout);
 }
 
 absl::Status Replica::Promote() {
-  if (state_ == nullptr || state_->node == nullptr) {
-    return internal::MakeError(ErrorReason::kClosed, "the replica is closed");
-  }
+  EVENTLOG_RETURN_IF_ERROR(State::Check(state_.get()));
+  const internal::NoCancellation no_cancellation;
   return state_->node->Promote();
 }
 
 std::string Replica::leader() const {
-  return state_ == nullptr || state_->node == nullptr ? std::string() : state_->node->leader();
+  return State::Check(state_.get()).ok() ? state_->node->leader() : std::string();
 }
 
 absl::Duration Replica::lag() const {
-  return state_ == nullptr || state_->node == nullptr ? absl::InfiniteDuration()
-                                                      : state_->node->lag();
+  return State::Check(state_.get()).ok() ? state_->node->lag() : absl::InfiniteDuration();
 }
 
 }  // namespace eventlog::inline v1

@@ -58,7 +58,7 @@ absl::Status Runner::Start() {
   }
   if (!has_thread()) return absl::OkStatus();
   EVENTLOG_RETURN_IF_ERROR(workers_.Start(options_.num_stream_threads - 1));
-  return worker_.Start([this] {
+  return worker_.Start("eventlog-stream", [this] {
     MutexLock iteration(&iteration_mutex_);
     return RecordResult(RunIteration(kMaxPollWait));
   });

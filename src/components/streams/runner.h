@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/must_leak.h"
 #include "base/mutex.h"
 #include "base/worker.h"
 #include "eventlog/clock.h"
@@ -42,6 +43,7 @@ class Runner {
   absl::StatusOr<std::shared_ptr<const StoreView>> View(const Topology* topology, int store) const;
   // Returns whether this process is a forked child of the one that opened the log. The runner must
   // not be used in such a child.
+  bool MustLeak() const { return internal::MustLeak(log_) || Forked(); }
   bool Forked() const { return ReasonOf(log_.CheckWritable()) == ErrorReason::kForked; }
 
  private:

@@ -33,9 +33,7 @@ Streams::Streams() = default;
 
 Streams::~Streams() {
   if (runner_ == nullptr) return;
-  if (runner_->Forked()) {
-    // In a forked child, leak the runner, because its threads and files belong to the parent
-    // process.
+  if (runner_->MustLeak()) {
     static_cast<void>(runner_.release());
     return;
   }

@@ -18,7 +18,7 @@ Workers::~Workers() {
 absl::Status Workers::Start(int threads) {
   for (int i = 0; i < threads; ++i) {
     auto thread = std::make_unique<internal::Thread>();
-    EVENTLOG_RETURN_IF_ERROR(thread->Start([this] { Help(); }));
+    EVENTLOG_RETURN_IF_ERROR(thread->Start("eventlog-stream", [this] { Help(); }));
     threads_.push_back(std::move(thread));
   }
   return absl::OkStatus();

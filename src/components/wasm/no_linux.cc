@@ -10,6 +10,7 @@
 #include "base/fork_guard.h"
 #include "base/futex.h"
 #include "base/mapped_pages.h"
+#include "base/no_cancellation.h"
 #include "base/process.h"
 #include "base/thread.h"
 #include "engine/engine.h"
@@ -66,9 +67,12 @@ ForkGuard::ForkGuard() : expected_(1) {
   word_ = &word;
 }
 
+void NoCancellation::Disable() {}
+void NoCancellation::Restore() {}
+
 Thread::~Thread() { EVENTLOG_ASSERT(!joinable()); }
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the Linux version stores it
-absl::Status Thread::Start(std::function<void()> /*run*/) {
+absl::Status Thread::Start(ThreadName /*name*/, std::function<void()> /*run*/) {
   return absl::ResourceExhaustedError("threads are not supported in WebAssembly");
 }
 void Thread::Join() {}
@@ -82,7 +86,6 @@ void UnmapPages(char* /*pages*/, std::size_t /*bytes*/) {}
 int64_t CurrentProcess() { return 1; }
 std::size_t DescriptorLimit() { return 1 << 20; }  // memory files use no descriptors
 bool HasFreeDescriptors(int /*count*/) { return true; }
-bool IsPosix(FileSystem* /*file_system*/) { return false; }
 void ClosePosixDirectory(FileSystem* /*file_system*/) {}
 
 absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& /*directory*/) {

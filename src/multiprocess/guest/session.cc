@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "base/text.h"
 #include "multiprocess/guest/owner_connection.h"
 
@@ -143,7 +143,7 @@ absl::Status Session::LoadCommits(int64_t offsets_end) {
                                "cannot load the latest committed offsets from the log's files")
                          : looked;
     }
-    absl::SleepFor(absl::Microseconds(200) * looks);
+    UncancellableSleep(absl::Microseconds(200) * looks);
     looked = engine_->Refresh();
   }
   return absl::OkStatus();

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "base/process.h"
 #include "fmt/format.h"
 #include "io/liveness_mark.h"
@@ -42,7 +42,8 @@ absl::StatusOr<std::unique_ptr<Acceptor>> Acceptor::Open(const AcceptorOptions& 
   std::unique_ptr<Acceptor> acceptor(new Acceptor(options, std::move(stop)));
   acceptor->spare_.emplace(std::move(spare));
   EVENTLOG_RETURN_IF_ERROR(acceptor->Listen());
-  EVENTLOG_RETURN_IF_ERROR(acceptor->thread_.Start([open = acceptor.get()] { open->Run(); }));
+  EVENTLOG_RETURN_IF_ERROR(
+      acceptor->thread_.Start("eventlog-accept", [open = acceptor.get()] { open->Run(); }));
   return acceptor;
 }
 
@@ -74,7 +75,7 @@ void Acceptor::NoteClosing() {
   TakeConnections();
   options_.wake = nullptr;
   options_.memory = nullptr;
-  thread_.Start([this] { Run(); }).IgnoreError();
+  thread_.Start("eventlog-accept", [this] { Run(); }).IgnoreError();
 }
 
 void Acceptor::StopThread() {
@@ -145,7 +146,7 @@ void Acceptor::Reject(const absl::Status& why) {
   if (accepted.ok()) {
     Channel(*std::move(accepted)).Send(Greeting{.owner = options_.owner, .refusal = why});
   } else {
-    absl::SleepFor(absl::Milliseconds(10));  // the listener may still be readable
+    UncancellableSleep(absl::Milliseconds(10));  // the listener may still be readable
   }
   if (spare_.has_value()) return;
   if (auto spare = EventFd::Create(); spare.ok()) spare_.emplace(*std::move(spare));

@@ -70,7 +70,8 @@ absl::Status RunConcurrently(std::size_t count, absl::FunctionRef<absl::Status(s
   std::vector<Thread> threads(std::min(
       {kMaxThreads, tasks.left() / kTasksPerThread, DescriptorLimit() / kDescriptorsPerThread}));
   // If a thread cannot be started, the others run its tasks.
-  for (Thread& thread : threads) thread.Start([&tasks] { tasks.RunAll(); }).IgnoreError();
+  for (Thread& thread : threads)
+    thread.Start("eventlog-files", [&tasks] { tasks.RunAll(); }).IgnoreError();
   tasks.RunAll();
   for (Thread& thread : threads) {
     if (thread.joinable()) thread.Join();

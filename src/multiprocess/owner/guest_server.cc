@@ -263,7 +263,7 @@ void GuestServer::AddLine(PolledChannel channel, const LineHello& hello) {
   // If the thread cannot be started, one thread serves alone, and the next line retries.
   if (!stops_.load() && standby_thread_ == nullptr) {
     standby_thread_ = std::make_unique<Thread>();
-    if (!standby_thread_->Start([this] { Serve(/*is_standby=*/true); }).ok())
+    if (!standby_thread_->Start("eventlog-owner", [this] { Serve(/*is_standby=*/true); }).ok())
       standby_thread_.reset();
   }
   lines_.Add(std::make_shared<ServedLine>(std::move(channel), hello, *memory, engine_->options()));

@@ -17,7 +17,7 @@ class RequestThreads {
   // Fails like Thread::Start.
   absl::Status Start(std::function<void()> run) {
     Running& running = running_.emplace_back();
-    absl::Status started = running.thread.Start([&running, run = std::move(run)] {
+    absl::Status started = running.thread.Start("eventlog-admin", [&running, run = std::move(run)] {
       run();
       running.is_done.store(true);
     });

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "os/posix/descriptor.h"
 
 namespace eventlog::inline v1::internal {
@@ -28,14 +29,18 @@ EventFd::EventFd(EventFd&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)), write_fd_(std::exchange(other.write_fd_, -1)) {}
 
 EventFd::~EventFd() {
-  if (fd_ >= 0) close(fd_);
-  if (write_fd_ >= 0) close(write_fd_);
+  if (fd_ >= 0) CloseDescriptor(fd_);
+  if (write_fd_ >= 0) CloseDescriptor(write_fd_);
 }
 
-void EventFd::Raise() { static_cast<void>(!write(write_fd_, "", 1)); }
+void EventFd::Raise() {
+  const NoCancellation no_cancellation;
+  static_cast<void>(!write(write_fd_, "", 1));
+}
 
 void EventFd::Lower() {
   char bytes[256];
+  const NoCancellation no_cancellation;
   while (read(fd_, bytes, sizeof bytes) == std::ssize(bytes)) continue;
 }
 

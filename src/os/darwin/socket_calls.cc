@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/no_cancellation.h"
 #include "io/absolute_path.h"
 #include "os/posix/descriptor.h"
 #include "os/posix/file_calls.h"
@@ -55,12 +56,14 @@ LocalSocket::Peer PeerOf(int socket_fd) {
 }
 
 ssize_t SendMessage(int socket_fd, const msghdr& message) {
+  const NoCancellation no_cancellation;
   const ssize_t sent = sendmsg(socket_fd, &message, MSG_NOSIGNAL);
   if (sent < 0 && (errno == ENOBUFS || errno == ENOMEM)) errno = EIO;  // a part may have been sent
   return sent;
 }
 
 ssize_t ReceiveMessage(int socket_fd, msghdr* message) {
+  const NoCancellation no_cancellation;
   const ssize_t got = recvmsg(socket_fd, message, MSG_DONTWAIT);
   // If no descriptor is free, the kernel discards the passed one and fails, but keeps the bytes.
   if (got >= 0 || (errno != EMSGSIZE && errno != EMFILE)) return got;
@@ -93,6 +96,7 @@ int PollFor(absl::Span<pollfd> descriptors, absl::Duration timeout) {
   }
   const absl::Duration bounded =
       absl::Ceil(std::min(timeout, absl::Hours(100)), absl::Milliseconds(1));
+  const NoCancellation no_cancellation;
   return poll(descriptors.data(), static_cast<nfds_t>(descriptors.size()),
               static_cast<int>(absl::ToInt64Milliseconds(bounded)));
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/no_cancellation.h"
 #include "os/posix/descriptor.h"
 
 namespace eventlog::inline v1::internal {
@@ -12,8 +13,9 @@ std::string BootId() {
   const int fd = OpenDescriptor(AT_FDCWD, "/proc/sys/kernel/random/boot_id", O_RDONLY);
   if (fd < 0) return "";
   std::string id(kUuidCharacters, '\0');
+  const NoCancellation no_cancellation;
   if (read(fd, id.data(), id.size()) != kUuidCharacters) id.clear();
-  close(fd);
+  CloseDescriptor(fd);
   return id;
 }
 

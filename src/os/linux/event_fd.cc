@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "os/posix/descriptor.h"
 
 namespace eventlog::inline v1::internal {
@@ -22,16 +23,18 @@ EventFd::EventFd(EventFd&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)), write_fd_(std::exchange(other.write_fd_, -1)) {}
 
 EventFd::~EventFd() {
-  if (fd_ >= 0) close(fd_);
+  if (fd_ >= 0) CloseDescriptor(fd_);
 }
 
 void EventFd::Raise() {
   const uint64_t one = 1;
+  const NoCancellation no_cancellation;
   static_cast<void>(!write(write_fd_, &one, sizeof one));
 }
 
 void EventFd::Lower() {
   uint64_t count = 0;
+  const NoCancellation no_cancellation;
   static_cast<void>(!read(fd_, &count, sizeof count));
 }
 

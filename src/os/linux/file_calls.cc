@@ -95,7 +95,9 @@ int ReserveSpace(int fd, int64_t offset, int64_t bytes, bool* may_share_blocks) 
 }
 
 // Without a flag that waits, the call leaves write errors for the next fdatasync to report.
-void StartFileWriteback(int fd) { sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); }
+void StartFileWriteback(int fd) {
+  RetryOnEintr([fd] { return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); });
+}
 
 int DropFileCache(int fd) {
   errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);

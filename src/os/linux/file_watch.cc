@@ -12,7 +12,7 @@
 #include <map>
 #include <vector>
 
-#include "absl/time/clock.h"
+#include "base/no_cancellation.h"
 #include "eventlog/clock.h"
 #include "io/event_fd.h"
 #include "os/posix/descriptor.h"
@@ -22,7 +22,7 @@ namespace eventlog::inline v1::internal {
 class FileWatch::State {
  public:
   ~State() {
-    if (fd_ >= 0) close(fd_);
+    if (fd_ >= 0) CloseDescriptor(fd_);
   }
 
   int Add(const std::string& directory);
@@ -80,7 +80,8 @@ void FileWatch::State::Wait(absl::Duration timeout) {
   Clock* const clock = Clock::System();
   for (Directory& directory : directories_) directory.has_changed = false;
   const absl::Duration end = clock->Monotonic() + timeout;
-  absl::SleepFor(returned_ + kMinInterval - clock->Monotonic());
+  UncancellableSleep(returned_ + kMinInterval - clock->Monotonic());
+  const NoCancellation no_cancellation;
   bool changed = false;
   while (!changed) {
     const absl::Duration left =

@@ -2,27 +2,29 @@
 
 #include <linux/futex.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <limits>
+
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
 // The kernel reads four bytes at the futex's address.
 static_assert(sizeof(Futex) == sizeof(uint32_t));
-// SYS_futex takes a timespec whose tv_sec is a long. That would not match libc's timespec on a
-// 32-bit platform with a 64-bit time_t.
-static_assert(sizeof(timespec::tv_sec) == sizeof(long));
+
+// The timeout of SYS_futex. On a 32-bit system with a 64-bit time_t, timespec is larger.
+struct FutexTimeout {
+  long tv_sec;
+  long tv_nsec;
+};
 
 }  // namespace
 
 void FutexWait(Futex* word, uint32_t value, absl::Duration timeout) {
   const bool is_bounded = timeout != absl::InfiniteDuration();
-  const timespec bound =
-      absl::ToTimespec(std::clamp(timeout, absl::ZeroDuration(), absl::Hours(1000)));
+  const auto bound = ToTimespec<FutexTimeout>(timeout);
   syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, value, is_bounded ? &bound : nullptr);
 }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "io/owned_descriptor.h"
 #include "os/posix/descriptor.h"
 
@@ -63,6 +64,7 @@ void Poller::SetStandby(bool is_enabled) {
 
 void Poller::AwaitStandby() {
   epoll_event event;
+  const NoCancellation no_cancellation;
   epoll_wait(state_->standby.get(), &event, 1, -1);
 }
 
@@ -76,6 +78,7 @@ void Poller::SetTimer(absl::Duration delay) {
 
 Poller::Ids Poller::Wait(bool blocks) {
   epoll_event events[kMaxEvents];
+  const NoCancellation no_cancellation;
   const int count = epoll_wait(state_->epoll.get(), events, kMaxEvents, blocks ? -1 : 0);
   Ids ids;
   for (int i = 0; i < count; ++i) ids.push_back(uint64_t{events[i].data.u64});

@@ -1,8 +1,10 @@
 #include "os/posix/socket_calls.h"
 
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 #include "io/file_identity.h"
 #include "os/posix/descriptor.h"
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
@@ -28,10 +30,12 @@ LocalSocket::Peer PeerOf(int socket_fd) {
 }
 
 ssize_t SendMessage(int socket_fd, const msghdr& message) {
+  const NoCancellation no_cancellation;
   return sendmsg(socket_fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 ssize_t ReceiveMessage(int socket_fd, msghdr* message) {
+  const NoCancellation no_cancellation;
   return recvmsg(socket_fd, message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 }
 
@@ -47,7 +51,8 @@ int WithShortPath(int directory_fd, const std::string& path,
 }
 
 int PollFor(absl::Span<pollfd> descriptors, absl::Duration timeout) {
-  const timespec time = absl::ToTimespec(timeout);
+  const timespec time = ToTimespec(timeout);
+  const NoCancellation no_cancellation;
   return ppoll(descriptors.data(), descriptors.size(),
                timeout == absl::InfiniteDuration() ? nullptr : &time, nullptr);
 }

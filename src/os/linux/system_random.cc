@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/no_cancellation.h"
 #include "eventlog/random.h"
 #include "io/owned_descriptor.h"
 #include "os/posix/descriptor.h"
@@ -22,6 +23,7 @@ ssize_t ReadRandomDevice(absl::Span<char> bytes) {
 class SystemRandom final : public Random {
  public:
   void Fill(absl::Span<char> bytes) override {
+    const internal::NoCancellation no_cancellation;
     while (!bytes.empty()) {
       ssize_t got = getrandom(bytes.data(), bytes.size(), 0);
       if (got < 0 && errno != EINTR) got = ReadRandomDevice(bytes);

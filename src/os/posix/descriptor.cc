@@ -19,6 +19,7 @@
 
 #include "base/assert.h"
 #include "base/mutex.h"
+#include "base/no_cancellation.h"
 #include "os/posix/file_calls.h"
 #include "os/posix/retry_on_eintr.h"
 
@@ -52,12 +53,12 @@ class Placeholders {
   Placeholders() {
     int fd = Open();
     for (; fd >= 0 && fd < kFirstNumber; fd = Open()) is_held_[static_cast<std::size_t>(fd)] = true;
-    if (fd >= 0) close(fd);
+    if (fd >= 0) CloseDescriptor(fd);
   }
   ~Placeholders() {
     const int error = errno;  // preserve the caller's errno
     for (int fd = 0; fd < kFirstNumber; ++fd) {
-      if (is_held_[static_cast<std::size_t>(fd)]) close(fd);
+      if (is_held_[static_cast<std::size_t>(fd)]) CloseDescriptor(fd);
     }
     errno = error;
   }
@@ -74,7 +75,7 @@ int MoveUp(int fd) {
   if (fd < 0 || fd >= kFirstNumber) return fd;
   const int moved = fcntl(fd, F_DUPFD_CLOEXEC, kFirstNumber);
   const int error = errno;
-  close(fd);
+  CloseDescriptor(fd);
   errno = error;
   return moved;
 }
@@ -91,6 +92,11 @@ int NewDescriptor(absl::FunctionRef<int()> make) {
 
 int OpenDescriptor(int directory_fd, const std::string& path, int flags) {
   return NewDescriptor([&] { return openat(directory_fd, path.c_str(), flags | O_CLOEXEC, 0600); });
+}
+
+void CloseDescriptor(int fd) {
+  const NoCancellation no_cancellation;
+  close(fd);
 }
 
 }  // namespace eventlog::inline v1::internal

@@ -18,4 +18,7 @@ int NewDescriptor(absl::FunctionRef<int()> make);
 // Calls openat(2), retrying on EINTR. A new file gets the mode 0600.
 int OpenDescriptor(int directory_fd, const std::string& path, int flags);
 
+// Calls close(2), but is not a cancellation point. Async-signal-safe.
+void CloseDescriptor(int fd);
+
 }  // namespace eventlog::inline v1::internal

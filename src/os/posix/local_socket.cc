@@ -11,8 +11,8 @@
 #include <system_error>
 
 #include "absl/container/fixed_array.h"
-#include "absl/time/clock.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 #include "io/durable_file.h"
 #include "os/posix/descriptor.h"
@@ -28,6 +28,7 @@ constexpr std::size_t kMaxAddressBytes = sizeof(sockaddr_un::sun_path) - 1;
 // Calls bind(2) or connect(2).
 template <typename Call>
 int CallWithAddress(Call call, int fd, const DirectoryHandle& directory, const std::string& path) {
+  const NoCancellation no_cancellation;
   const auto use = [&](const std::string& short_path) {
     sockaddr_un address = {};
     address.sun_family = AF_UNIX;
@@ -72,7 +73,7 @@ absl::StatusOr<LocalSocket> NewLocalSocket(const std::string& path) {
 }
 
 // Pauses after a system call that would otherwise be retried at once, and fail again.
-void PauseAfterShortage() { absl::SleepFor(absl::Milliseconds(1)); }
+void PauseAfterShortage() { UncancellableSleep(absl::Milliseconds(1)); }
 
 std::optional<std::size_t> BytesMoved(int fd, ssize_t result) {
   if (result > 0) return static_cast<std::size_t>(result);

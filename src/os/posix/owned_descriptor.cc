@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/mutex.h"
+#include "os/posix/descriptor.h"
 
 namespace eventlog::inline v1::internal {
 
@@ -33,7 +34,7 @@ void OwnedDescriptor::CloseInChild() {
   List* const list = OpenDescriptors();
   for (OwnedDescriptor* next = std::exchange(list->first, nullptr); next != nullptr;) {
     OwnedDescriptor* const closed = std::exchange(next, next->next_);
-    close(std::exchange(closed->fd_, -1));
+    CloseDescriptor(std::exchange(closed->fd_, -1));
     closed->previous_ = closed->next_ = nullptr;
   }
   list->Unlock();
@@ -59,7 +60,7 @@ int OwnedDescriptor::Release() {
 
 OwnedDescriptor::~OwnedDescriptor() {
   const int fd = Release();
-  if (fd >= 0) close(fd);
+  if (fd >= 0) CloseDescriptor(fd);
 }
 
 }  // namespace eventlog::inline v1::internal

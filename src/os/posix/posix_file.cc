@@ -116,6 +116,7 @@ absl::StatusOr<absl::Span<char>> PosixFile::MapShared(int64_t bytes) {
     return absl::FailedPreconditionError(fmt::format(
         "cannot map {}: the file is already mapped, or is shorter than {} bytes", path_, bytes));
   }
+  if (!std::in_range<std::size_t>(bytes)) return PathError(ENOMEM, "map", path_);
   EVENTLOG_ASSIGN_OR_RETURN(mapping_, MapFile(fd_.get(), static_cast<std::size_t>(bytes), path_));
   return mapping_;
 }

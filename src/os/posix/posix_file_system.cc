@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/no_cancellation.h"
 #include "io/directory_lock.h"
 #include "io/owned_descriptor.h"
 #include "os/posix/descriptor.h"
@@ -57,10 +58,11 @@ class PosixFileSystem final : public FileSystem {
     const Place at = Find(directory);
     const int fd = OpenDescriptor(at.directory_fd, at.path, O_RDONLY | O_DIRECTORY);
     if (fd < 0) return Error("list", directory);
+    const NoCancellation no_cancellation;
     const std::unique_ptr<DIR, int (*)(DIR*)> stream(fdopendir(fd), closedir);
     if (stream == nullptr) {
       const int error = errno;
-      close(fd);
+      CloseDescriptor(fd);
       return PathError(error, "list", directory);
     }
     std::vector<std::string> names;
@@ -112,7 +114,7 @@ class PosixFileSystem final : public FileSystem {
     const int result = SyncDirectoryEntries(fd);
     const absl::Status status =
         result == 0 ? absl::OkStatus() : AsFailure(Error("sync directory", path));
-    close(fd);
+    CloseDescriptor(fd);
     return status;
   }
 
@@ -162,6 +164,8 @@ class PosixFileSystem final : public FileSystem {
     return PathError(error, call, path);
   }
 
+  bool IsBuiltInFileSystem() const override { return true; }
+
   const std::string root_path_;  // empty: not bound to a directory
   OwnedDescriptor root_;
 };
@@ -176,10 +180,6 @@ absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& dire
 
 void ClosePosixDirectory(FileSystem* file_system) {
   if (IsPosix(file_system)) static_cast<PosixFileSystem*>(file_system)->CloseRoot();
-}
-
-bool IsPosix(FileSystem* file_system) {
-  return dynamic_cast<PosixFileSystem*>(file_system) != nullptr;
 }
 
 absl::Status ExchangePosixNames(FileSystem* file_system, const std::string& first,

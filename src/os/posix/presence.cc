@@ -7,6 +7,8 @@
 namespace eventlog::inline v1::internal {
 namespace {
 
+static_assert(sizeof(off_t) == 8, "eventlog must be compiled with -D_FILE_OFFSET_BITS=64");
+
 struct flock RangeOfBytes(short type, int64_t begin, int64_t end) {
   struct flock range = {};
   range.l_type = type;

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/monotonic.h"
 #include "eventlog/clock.h"
+#include "os/posix/timespec.h"
 
 namespace eventlog::inline v1 {
 namespace {
@@ -15,16 +16,16 @@ const clockid_t kMonotonicClock = CLOCK_UPTIME_RAW;
 const clockid_t kMonotonicClock = CLOCK_MONOTONIC;
 #endif
 
-timespec Read(clockid_t clock) {
+int64_t ReadNs(clockid_t clock) {
   timespec now;
   EVENTLOG_ASSERT(clock_gettime(clock, &now) == 0);
-  return now;
+  return internal::ToNanoseconds(now);
 }
 
 class SystemClock final : public Clock {
  public:
-  absl::Time Now() override { return absl::TimeFromTimespec(Read(CLOCK_REALTIME)); }
-  absl::Duration Monotonic() override { return absl::DurationFromTimespec(Read(kMonotonicClock)); }
+  absl::Time Now() override { return absl::FromUnixNanos(ReadNs(CLOCK_REALTIME)); }
+  absl::Duration Monotonic() override { return absl::Nanoseconds(ReadNs(kMonotonicClock)); }
 };
 
 }  // namespace
@@ -34,9 +35,6 @@ Clock* Clock::System() {
   return clock;
 }
 
-int64_t internal::MonotonicNs() {
-  const timespec now = Read(kMonotonicClock);
-  return int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
-}
+int64_t internal::MonotonicNs() { return ReadNs(kMonotonicClock); }
 
 }  // namespace eventlog::inline v1

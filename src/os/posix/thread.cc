@@ -8,21 +8,32 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 #include "os/posix/signal_block.h"
 
 namespace eventlog::inline v1::internal {
 namespace {
 
-void* Main(void* run) {
-  const std::unique_ptr<std::function<void()>> owned(static_cast<std::function<void()>*>(run));
-  (*owned)();
+struct ThreadStart {
+  ThreadName name;
+  std::function<void()> run;
+};
+
+void* Main(void* argument) {
+  const std::unique_ptr<ThreadStart> start(static_cast<ThreadStart*>(argument));
+#ifdef __APPLE__
+  pthread_setname_np(start->name.text());
+#else
+  pthread_setname_np(pthread_self(), start->name.text());
+#endif
+  start->run();
   return nullptr;
 }
 
 // The application's callbacks run on these threads. The default stack has 128 KiB with musl and
 // 512 KiB on macOS, so replace a small one with the size that is usual with glibc.
-int CreateThread(pthread_t* thread, std::function<void()>* run) {
+int CreateThread(pthread_t* thread, ThreadStart* start) {
   constexpr std::size_t kSmallStackBytes = 512 << 10;
   constexpr std::size_t kStackBytes = 8 << 20;
   pthread_attr_t attributes;
@@ -30,18 +41,22 @@ int CreateThread(pthread_t* thread, std::function<void()>* run) {
   std::size_t bytes = 0;
   pthread_attr_getstacksize(&attributes, &bytes);
   if (bytes <= kSmallStackBytes) pthread_attr_setstacksize(&attributes, kStackBytes);
-  const int error = pthread_create(thread, &attributes, &Main, run);
+  const int error = pthread_create(thread, &attributes, &Main, start);
   pthread_attr_destroy(&attributes);
   return error;
 }
 
 }  // namespace
 
+void NoCancellation::Disable() { pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &previous_state_); }
+
+void NoCancellation::Restore() { pthread_setcancelstate(previous_state_, &previous_state_); }
+
 Thread::~Thread() { EVENTLOG_ASSERT(!joinable()); }
 
-absl::Status Thread::Start(std::function<void()> run) {
+absl::Status Thread::Start(ThreadName name, std::function<void()> run) {
   EVENTLOG_ASSERT(!joinable());
-  auto owned = std::make_unique<std::function<void()>>(std::move(run));
+  auto owned = std::make_unique<ThreadStart>(ThreadStart{name, std::move(run)});
   const SignalBlock block;
   pthread_t thread;
   const int error = CreateThread(&thread, owned.get());
@@ -59,6 +74,7 @@ absl::Status Thread::Start(std::function<void()> run) {
 void Thread::Join() {
   EVENTLOG_ASSERT(joinable());
   const auto thread = std::bit_cast<pthread_t>(*std::exchange(thread_, std::nullopt));
+  const NoCancellation no_cancellation;
   EVENTLOG_ASSERT(pthread_join(thread, nullptr) == 0);
 }
 

@@ -202,6 +202,8 @@ class WindowsFileSystem final : public FileSystem {
     return is_below ? real_root_ + path.substr(root_.size()) : path;
   }
 
+  bool IsBuiltInFileSystem() const override { return true; }
+
   const std::string root_;  // empty: not bound to a directory
   const std::string real_root_;
 };
@@ -217,10 +219,6 @@ absl::StatusOr<std::unique_ptr<FileSystem>> PosixFilesOf(const std::string& dire
 void ClosePosixDirectory(FileSystem* /*file_system*/) {}
 
 bool MayReadersSync() { return true; }
-
-bool IsPosix(FileSystem* file_system) {
-  return dynamic_cast<WindowsFileSystem*>(file_system) != nullptr;
-}
 
 absl::Status ExchangePosixNames(FileSystem* /*file_system*/, const std::string& /*first*/,
                                 const std::string& /*second*/) {

@@ -30,6 +30,21 @@ bool BreaksStream(DWORD error) {
          error != kStatusPipeClosing && error != kStatusPipeBroken;
 }
 
+// The pool always has a thread, because none can be started while a DLL is being unloaded, when
+// Close may have to wait for completions.
+PTP_CALLBACK_ENVIRON CompletionPool() {
+  static TP_CALLBACK_ENVIRON environment = [] {
+    TP_CALLBACK_ENVIRON created;
+    InitializeThreadpoolEnvironment(&created);
+    if (const PTP_POOL pool = CreateThreadpool(nullptr)) {
+      SetThreadpoolThreadMinimum(pool, 1);
+      SetThreadpoolCallbackPool(&created, pool);
+    }
+    return created;
+  }();
+  return &environment;
+}
+
 bool HasExited(int64_t process) {
   if (process < 0) return true;
   const OwnedDescriptor handle =
@@ -57,10 +72,21 @@ struct Pipe::Operation : OVERLAPPED {
 };
 
 absl::StatusOr<std::shared_ptr<Pipe>> Pipe::Adopt(OwnedDescriptor handle, int listener_fd) {
-  if (handle.get() < 0 || !BindIoCompletionCallback(ToHandle(handle), OnCompletion, 0)) {
-    return WindowsError(GetLastError(), "create", "a named pipe");
+  const PTP_IO io = handle.get() < 0 ? nullptr
+                                     : CreateThreadpoolIo(ToHandle(handle), OnCompletion, nullptr,
+                                                          CompletionPool());
+  if (io == nullptr) return WindowsError(GetLastError(), "create", "a named pipe");
+  return std::shared_ptr<Pipe>(new Pipe(handle.Release(), listener_fd, io));
+}
+
+DWORD Pipe::Begin(Operation* operation, absl::FunctionRef<BOOL()> call) {
+  StartThreadpoolIo(io_);
+  const DWORD error = ErrorOf(call());
+  if (!WillComplete(error)) {
+    CancelThreadpoolIo(io_);
+    delete operation;
   }
-  return std::shared_ptr<Pipe>(new Pipe(handle.Release(), listener_fd));
+  return error;
 }
 
 absl::StatusOr<std::shared_ptr<Pipe>> Pipe::Listen(const std::wstring& name, bool is_first,
@@ -73,9 +99,9 @@ absl::StatusOr<std::shared_ptr<Pipe>> Pipe::Listen(const std::wstring& name, boo
   EVENTLOG_ASSIGN_OR_RETURN(std::shared_ptr<Pipe> pipe, Adopt(std::move(handle), listener_fd));
   MutexLock lock(&pipe->mutex_);
   auto* const connect = new Operation(Operation::kConnect, pipe.get(), 0);
-  pipe->is_listening_ = WillComplete(ErrorOf(ConnectNamedPipe(ToHandle(pipe->fd_), connect)));
+  pipe->is_listening_ = WillComplete(
+      pipe->Begin(connect, [&] { return ConnectNamedPipe(ToHandle(pipe->fd_), connect); }));
   if (!pipe->is_listening_) {  // a client has already connected, and may have disconnected
-    delete connect;
     pipe->OnConnected(GetNamedPipeClientProcessId);
   }
   return pipe;
@@ -136,16 +162,18 @@ void Pipe::OnConnected(decltype(&GetNamedPipeClientProcessId) get_peer) {
 void Pipe::ReadAhead() {
   if (is_reading_ || has_ended_ || received_.size() >= kMaxReadAheadMessages) return;
   auto* const read = new Operation(Operation::kRead, this, kMessageBytes);
-  is_reading_ = WillComplete(
-      ErrorOf(ReadFile(ToHandle(fd_), read->buffer.get(), kMessageBytes, nullptr, read)));
+  is_reading_ = WillComplete(Begin(read, [&] {
+    return ReadFile(ToHandle(fd_), read->buffer.get(), kMessageBytes, nullptr, read);
+  }));
   has_ended_ = !is_reading_;
-  if (has_ended_) delete read;
 }
 
-void CALLBACK Pipe::OnCompletion(DWORD error, DWORD bytes, OVERLAPPED* overlapped) {
-  const std::unique_ptr<Operation> operation(static_cast<Operation*>(overlapped));
+void CALLBACK Pipe::OnCompletion(PTP_CALLBACK_INSTANCE /*instance*/, void* /*context*/,
+                                 void* overlapped, ULONG error, ULONG_PTR bytes, PTP_IO /*io*/) {
+  const std::unique_ptr<Operation> operation(
+      static_cast<Operation*>(static_cast<OVERLAPPED*>(overlapped)));
   Pipe& pipe = *operation->pipe;
-  pipe.Complete(*operation, error, bytes);
+  pipe.Complete(*operation, error, static_cast<DWORD>(bytes));
   Notify(operation->kind == Operation::kConnect ? pipe.listener_fd_ : pipe.fd_);
 }
 
@@ -196,11 +224,11 @@ std::optional<std::size_t> Pipe::Send(std::string_view bytes, int descriptor) {
   auto* const write = new Operation(Operation::kWrite, this, message_bytes);
   StoreLe<uint32_t>(write->buffer.get(), HandleToULong(passed));
   bytes.copy(write->buffer.get() + kHandleBytes, bytes.size());
-  const DWORD error =
-      ErrorOf(WriteFile(ToHandle(fd_), write->buffer.get(), message_bytes, nullptr, write));
+  const DWORD error = Begin(write, [&] {
+    return WriteFile(ToHandle(fd_), write->buffer.get(), message_bytes, nullptr, write);
+  });
   if (error == ERROR_IO_PENDING) blocked_write_ = write;
   if (WillComplete(error)) return has_ended_ ? std::nullopt : std::optional(bytes.size());
-  delete write;
   if (passed != nullptr) {
     DuplicateHandle(ToHandle(*peer_process_), passed, nullptr, nullptr, 0, FALSE,
                     DUPLICATE_CLOSE_SOURCE);
@@ -233,14 +261,18 @@ bool Pipe::IsReady(int events) {
          ((events & Awaited::kWrite) != 0 && blocked_write_ == nullptr);
 }
 
-// Cancels the operations in progress, including a write for which the pipe has no room.
-// The peer can still read what the pipe has
-// buffered, which DisconnectNamedPipe would discard.
+// Cancels the operations in progress, including a write for which the pipe has no room, and waits
+// for their completions, because the library may be unloaded afterwards. The peer can still read
+// what the pipe has buffered, which DisconnectNamedPipe would discard.
 void Pipe::Close() {
-  MutexLock lock(&mutex_);
-  is_closed_ = has_ended_ = true;
-  CancelIoEx(ToHandle(fd_), nullptr);
+  {
+    MutexLock lock(&mutex_);
+    is_closed_ = has_ended_ = true;
+    CancelIoEx(ToHandle(fd_), nullptr);
+  }
+  WaitForThreadpoolIoCallbacks(io_, /*fCancelPendingCallbacks=*/FALSE);
   CloseHandle(ToHandle(fd_));
+  CloseThreadpoolIo(io_);
 }
 
 }  // namespace eventlog::inline v1::internal

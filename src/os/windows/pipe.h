@@ -1,5 +1,5 @@
 // One end of a named pipe, with the non-blocking behavior of a socket. Reads and writes complete on
-// the system's thread pool. Each message of the pipe starts with a 32-bit handle that is valid in
+// a thread pool. Each message of the pipe starts with a 32-bit handle that is valid in
 // the receiver, or with 0. A message without further bytes ends the connection.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "base/mutex.h"
@@ -49,9 +50,13 @@ class Pipe final : public Waitable, public std::enable_shared_from_this<Pipe> {
     OwnedDescriptor descriptor;
   };
 
-  Pipe(int fd, int listener_fd) : fd_(fd), listener_fd_(listener_fd) {}
+  Pipe(int fd, int listener_fd, PTP_IO io) : fd_(fd), listener_fd_(listener_fd), io_(io) {}
   static absl::StatusOr<std::shared_ptr<Pipe>> Adopt(OwnedDescriptor handle, int listener_fd);
-  static void CALLBACK OnCompletion(DWORD error, DWORD bytes, OVERLAPPED* overlapped);
+  // Starts an operation with `call`, and returns its error. If the operation fails immediately, no
+  // completion follows.
+  DWORD Begin(Operation* operation, absl::FunctionRef<BOOL()> call);
+  static void CALLBACK OnCompletion(PTP_CALLBACK_INSTANCE instance, void* context, void* overlapped,
+                                    ULONG error, ULONG_PTR bytes, PTP_IO io);
   void Complete(const Operation& operation, DWORD error, DWORD bytes);
   void OnConnected(decltype(&GetNamedPipeClientProcessId) get_peer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -59,6 +64,7 @@ class Pipe final : public Waitable, public std::enable_shared_from_this<Pipe> {
 
   const int fd_;
   const int listener_fd_;
+  const PTP_IO io_;
   mutable Mutex mutex_;
   bool is_listening_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_reading_ ABSL_GUARDED_BY(mutex_) = false;

@@ -13,6 +13,18 @@ DWORD BytesPerCall(std::size_t wanted) {
   return static_cast<DWORD>(std::min<std::size_t>(wanted, 16 << 20));
 }
 
+// Returns the error of a read or write. Retries it while another program has locked the range, or
+// the kernel lacks the memory for it.
+DWORD RetryTransfer(absl::FunctionRef<DWORD()> transfer) {
+  DWORD error = ERROR_SUCCESS;
+  RetryWhileInUse([&]() -> DWORD {
+    error = transfer();
+    const bool is_transient = error == ERROR_LOCK_VIOLATION || error == ERROR_NO_SYSTEM_RESOURCES;
+    return is_transient ? ERROR_SHARING_VIOLATION : ERROR_SUCCESS;
+  });
+  return error;
+}
+
 }  // namespace
 
 absl::StatusOr<std::size_t> WindowsFile::ReadAt(int64_t offset, absl::Span<char> to) {
@@ -21,8 +33,10 @@ absl::StatusOr<std::size_t> WindowsFile::ReadAt(int64_t offset, absl::Span<char>
   while (done < to.size()) {
     OVERLAPPED at = AtOffset(offset + static_cast<int64_t>(done));
     DWORD got = 0;
-    const DWORD error =
-        ErrorOf(ReadFile(handle(), to.data() + done, BytesPerCall(to.size() - done), &got, &at));
+    const DWORD error = RetryTransfer([&] {
+      return ErrorOf(
+          ReadFile(handle(), to.data() + done, BytesPerCall(to.size() - done), &got, &at));
+    });
     if (error == ERROR_HANDLE_EOF || (error == ERROR_SUCCESS && got == 0)) break;
     EVENTLOG_RETURN_IF_ERROR(WindowsError(error, "read", path_));
     done += got;
@@ -54,9 +68,10 @@ absl::Status WindowsFile::Write(int64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     OVERLAPPED at = AtOffset(offset);
     DWORD done = 0;
-    if (!WriteFile(handle(), bytes.data(), BytesPerCall(bytes.size()), &done, &at)) {
-      return WindowsError(GetLastError(), "write", path_);
-    }
+    const DWORD error = RetryTransfer([&] {
+      return ErrorOf(WriteFile(handle(), bytes.data(), BytesPerCall(bytes.size()), &done, &at));
+    });
+    EVENTLOG_RETURN_IF_ERROR(WindowsError(error, "write", path_));
     if (done == 0) return WindowsError(ERROR_WRITE_FAULT, "write", path_);
     bytes.remove_prefix(done);
     offset += done;

@@ -57,10 +57,16 @@ foreach(compiler EVENTLOG_GCC EVENTLOG_CLANG)
     ${${compiler}} ${strict} -x c++-header ${precompiled} -o ${precompiled}.gch)
   set_tests_properties("client: ${name}" PROPERTIES FIXTURES_SETUP precompiled_${short})
 
-  foreach(header IN LISTS headers)
-    eventlog_compile_test("${header} compiles alone with ${short}"
-      ${check} -include ${header} empty.cc)
-  endforeach()
+  # Both compilers use the same standard library, so one suffices to find a missing include.
+  if(short STREQUAL "CLANG" OR NOT EVENTLOG_CLANG)
+    foreach(header IN LISTS headers)
+      eventlog_compile_test("${header} compiles alone with ${short}"
+        ${check} -include ${header} empty.cc)
+    endforeach()
+  endif()
+  list(TRANSFORM headers PREPEND "-include;" OUTPUT_VARIABLE all_headers)
+  eventlog_compile_test("all headers compile together with ${short}"
+    ${check} ${all_headers} empty.cc)
   eventlog_compile_test("the headers compile without exceptions with ${short}"
     ${check} -fno-exceptions -fno-rtti -include eventlog/eventlog.h empty.cc)
 

@@ -176,7 +176,8 @@ Problems CheckPublicIncludes(const Tree& tree) {
   for (const SourceFile& file : tree) {
     if (!file.path.starts_with("include/") || !IsCode(file.path)) continue;
     for (const Include& include : Includes(file)) {
-      const bool foreign = include.quoted && include.first != "eventlog" && include.first != "absl";
+      const bool foreign = include.quoted && include.first != "eventlog" &&
+                           include.first != "absl" && include.path != "eventlog_built_abi.h";
       if (!foreign && !Contains(kHiddenDependencies, include.first)) continue;
       problems.push_back(Problem(file.path, include.line,
                                  "a public header includes " + std::string(include.path)));

@@ -212,5 +212,35 @@ TEST_CASE("Headers::Add accepts its own values, and a moved-from Headers is empt
   CHECK(headers.view().empty());  // NOLINT(bugprone-use-after-move)
 }
 
+TEST_CASE("records are equal only if all their fields are", "[client]") {
+  Record record = {"orders", 1, 2, absl::FromUnixMillis(3), "key", "value"};
+  record.headers.Add("trace", "");
+  std::vector<Record> others(9, record);
+  CHECK(others[0] == record);
+  others[0].topic = "other";
+  others[1].partition = 0;
+  others[2].offset = 0;
+  others[3].timestamp = absl::InfinitePast();
+  others[4].key = std::nullopt;
+  others[5].value = "";
+  others[6].headers.Add("trace", "");
+  others[7].headers = {};
+  others[8].headers = Headers({{"trace", nullptr}});
+  for (const Record& other : others) CHECK(other != record);
+}
+
+TEST_CASE("a record is printed with its fields, and null differs from empty", "[client]") {
+  const Record record = {"orders",
+                         1,
+                         2,
+                         absl::FromUnixMillis(1'500),
+                         std::string("a\0\"", 3),
+                         {},
+                         Headers({{"empty", ""}, {"none", nullptr}})};
+  CHECK(Catch::Detail::stringify(record) ==
+        R"({topic: "orders", partition: 1, offset: 2, timestamp: 1970-01-01T00:00:01.5Z, )"
+        R"(key: "a\x00\"", value: null, headers: {"empty": "", "none": null}})");
+}
+
 }  // namespace
 }  // namespace eventlog

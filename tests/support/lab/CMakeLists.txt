@@ -10,7 +10,7 @@ target_include_directories(eventlog_lab PUBLIC
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_lab PUBLIC
   eventlog_testing eventlog eventlog_compile absl::any_invocable absl::span absl::status
-  absl::statusor absl::time fmt::fmt-header-only ${CMAKE_DL_LIBS})
+  absl::statusor absl::time eventlog_fmt ${CMAKE_DL_LIBS})
 eventlog_precompile(eventlog_lab)
 eventlog_unity(eventlog_lab)
 if(EVENTLOG_TEST_CORE_ONLY)

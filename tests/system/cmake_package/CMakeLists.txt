@@ -33,12 +33,18 @@ eventlog_package_test("a shared library that links eventlog exports none of its 
   -DPROJECT=shared_library)
 eventlog_package_test("pkg-config provides all dependencies" pkg_config)
 
-# This test compiles the library again, so it runs only in `./dev systems subproject`.
+# This test compiles the library again, so it runs only in `./dev systems hosts`.
 set(name "package: FetchContent works with the host's own Abseil")
 add_test(NAME ${name} CONFIGURATIONS systems
   COMMAND ${CMAKE_COMMAND} ${fixed} -DPROJECT=fetch_content -DCCACHE=${EVENTLOG_CCACHE}
     -P ${CMAKE_CURRENT_SOURCE_DIR}/project.cmake)
-set_tests_properties(${name} PROPERTIES LABELS package TIMEOUT 1800)
+set_tests_properties(${name} PROPERTIES LABELS "package;hosts" TIMEOUT 1800)
+include(hosts.cmake)
+
+set(name "package: the archives define no unique symbol and none of Asio's")
+add_test(NAME ${name}
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols.sh ${prefix}/${CMAKE_INSTALL_LIBDIR})
+set_tests_properties(${name} PROPERTIES LABELS package FIXTURES_REQUIRED eventlog_installation)
 
 # fmt 9 and later can build the library. To test one: -DEVENTLOG_OWN_FMT=<the parent of its fmt/>.
 set(EVENTLOG_OWN_FMT "" CACHE PATH "Headers of another fmt, with which a test builds everything")
@@ -60,7 +66,7 @@ endif()
 # Tests the Linux artifacts of `./dev release`. Needs Debian, which has all static libraries.
 find_program(EVENTLOG_DPKG_DEB dpkg-deb)
 if(EVENTLOG_DPKG_DEB AND TARGET eventlog_static AND NOT CMAKE_CROSSCOMPILING)
-  set_target_properties(eventlog_static PROPERTIES EXCLUDE_FROM_ALL OFF)
+  set_target_properties(eventlog_static eventlog_full PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_test(NAME "package: the static program, its archive and its Debian package are complete"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/release.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
   set_tests_properties(

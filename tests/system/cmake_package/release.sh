@@ -12,7 +12,7 @@ fails() {
   exit 1
 }
 
-install -D "$build/static/eventlog" "$work/programs/$(uname -m)/eventlog"
+install -Dt "$work/programs/$(uname -m)" "$build"/static/eventlog{,-full}
 "$source/packages/linux/build" "$work/programs" 1.2.3 "$work/out" >/dev/null
 
 mkdir "$work/archive" "$work/debian"
@@ -20,6 +20,9 @@ tar -C "$work/archive" --strip-components 1 -xf "$work"/out/eventlog-1.2.3-linux
 dpkg-deb -x "$work"/out/eventlog_1.2.3_*.deb "$work/debian"
 cmp "$work/archive/eventlog" "$work/debian/usr/bin/eventlog"
 grep -q 'OpenSSL' "$work/archive/LICENSE" || fails "the licenses of libraries are missing"
+
+depends=$(dpkg-deb -f "$work"/out/eventlog-full_1.2.3_*.deb Depends)
+[[ $depends == *libc6* && ! $depends =~ absl|re2 ]] || fails "eventlog-full depends on $depends"
 
 [ -s "$work/archive/Dockerfile" ] || fails "there is no Dockerfile"
 

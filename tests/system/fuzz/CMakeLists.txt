@@ -68,7 +68,7 @@ target_include_directories(eventlog_fuzz PUBLIC
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/components ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(eventlog_fuzz PUBLIC
   ${components} eventlog_replication eventlog_testing eventlog eventlog_compile
-  fmt::fmt-header-only xxHash::xxhash)
+  eventlog_fmt eventlog_xxhash)
 foreach(source IN LISTS targets)
   cmake_path(GET source STEM target)
   add_executable(fuzz_${target} ${source})
@@ -78,4 +78,4 @@ foreach(source IN LISTS targets)
 endforeach()
 
 add_executable(fuzz_corpus write_corpus.cc ${corpus})
-target_link_libraries(fuzz_corpus PRIVATE eventlog_test_paths eventlog_fuzz LZ4::lz4)
+target_link_libraries(fuzz_corpus PRIVATE eventlog_test_paths eventlog_fuzz ${EVENTLOG_LZ4})

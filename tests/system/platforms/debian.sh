@@ -5,25 +5,8 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
 
 suite=$1
-root=$(mktemp -d "/var/tmp/eventlog-$suite.XXXXXX")
-trap 'rm -rf --one-file-system "$root"' EXIT
-chmod 755 "$root"  # other users read this system's files too
-echo "$suite: making a fresh system"
-debootstrap --variant=minbase "$suite" "$root" >"$root.log" || { tail "$root.log" >&2 && exit 1; }
-rm "$root.log"
+. tests/system/platforms/fresh_debian.sh
 git clone -q . "$root/root/eventlog"
-
-# Runs a command in its own namespaces, so that its mounts and processes end with it.
-in_system() {
-  unshare --mount --pid --fork --kill-child bash -c '
-    cd "$0"
-    mount -t proc proc proc
-    mount --rbind /dev dev
-    mount --rbind /sys sys
-    cp -L /etc/resolv.conf /etc/hosts etc
-    exec chroot . env -i HOME=/root TERM=dumb PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"' \
-    "$root" "$@"
-}
 
 for command in 'test core' demo test; do
   log=build/systems/$suite-${command// /-}.log

@@ -34,6 +34,30 @@ test_musl() {
   exchange_logs "$ports/$target/bin/selftest"
 }
 
+test_armv7() {
+  local folder=$ports/armv7 program
+  # shellcheck disable=SC2086
+  need $build_tools dpkg-dev g++-arm-linux-gnueabihf qemu-user faketime
+  packages/dependency_sources build-sdk/sources
+  quietly cmake -G Ninja -S "$platforms/armv7" -B "$folder" -C build-sdk/sources/sources.cmake \
+    -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=armv7l -DCMAKE_CXX_FLAGS="-O1 -DNDEBUG" \
+    -DCMAKE_CXX_COMPILER=arm-linux-gnueabihf-g++ -DCMAKE_DISABLE_FIND_PACKAGE_{absl,fmt,xxHash,LZ4}=ON
+  build_port "$folder" selftest wide_values
+  # The self-test starts copies of itself, so its name must be that of a script that runs qemu.
+  for program in selftest/selftest wide_values; do
+    # shellcheck disable=SC2016
+    printf '#!/bin/sh\nexec qemu-arm -L /usr/arm-linux-gnueabihf -0 "$0" "%s" "$@"\n' \
+      "$folder/$program" >"$folder/$program.sh"
+    chmod +x "$folder/$program.sh"
+  done
+  exchange_logs "$folder/selftest/selftest.sh"
+  local in_2040=(env DONT_FAKE_MONOTONIC=1 QEMU_UNSET_ENV=LD_PRELOAD faketime 2040-06-01)
+  find "$folder/selftest/selftest.sh.native" -exec touch -d 2040-01-01 {} +
+  "$folder/selftest/selftest.sh" verify "$folder/selftest/selftest.sh.native"
+  rm -rf "$folder/wide" && mkdir "$folder/wide"
+  "${in_2040[@]}" "$folder/wide_values.sh" "$folder/wide"
+}
+
 # check_imports <Mach-O file>...: fails if one imports a symbol that macos/imports.txt does not list.
 check_imports() {
   local imports

@@ -89,7 +89,7 @@ absl::StatusOr<int> RunMirror(const MirrorCommand& command, Output* output) {
   std::atomic<bool> has_ended = false;
   internal::Thread waiting;
   if (command.until_end) {
-    EVENTLOG_RETURN_IF_ERROR(waiting.Start([&] {
+    EVENTLOG_RETURN_IF_ERROR(waiting.Start("eventlog-cli", [&] {
       caught_up = mirror.CatchUp(absl::InfiniteDuration());
       has_ended = true;
     }));

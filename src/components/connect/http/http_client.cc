@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/no_cancellation.h"
 #include "fmt/format.h"
 
 namespace eventlog::inline v1::internal {
@@ -69,6 +70,7 @@ absl::StatusOr<HttpResult> HttpClient::Send(const HttpCall& call) {
 }
 
 CURLcode HttpClient::Perform() {
+  const internal::NoCancellation no_cancellation;
   for (int running = 1;;) {
     if (curl_multi_perform(calls_.get(), &running) != CURLM_OK) return CURLE_FAILED_INIT;
     if (running == 0) break;

@@ -5,8 +5,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
-#include "absl/time/clock.h"
 #include "base/mutex.h"
+#include "base/no_cancellation.h"
 #include "base/text.h"
 #include "connect/http/aws_signature.h"
 #include "connect/http/s3_bucket.h"
@@ -161,7 +161,7 @@ class BucketStore final : public ObjectStore {
                                          "; check the region and the endpoint");
     }
     // Some providers allow one write of a name per second.
-    if (result.status == 429) absl::SleepFor(absl::Milliseconds(300));
+    if (result.status == 429) internal::UncancellableSleep(absl::Milliseconds(300));
     // A 404 from a proxy does not prove that the object is missing.
     if (absl::IsNotFound(error) && code != "NoSuchKey")
       return absl::UnavailableError(error.message());
@@ -185,7 +185,7 @@ class BucketStore final : public ObjectStore {
     if (absl::IsUnauthenticated(response.status())) response = SendWith(&*client, request);
     for (int i = 1; i < kMaxAttempts && absl::IsUnavailable(response.status()); ++i) {
       if (clock->Monotonic() > last_retry) break;
-      absl::SleepFor(absl::Milliseconds(10 << (2 * i)));
+      internal::UncancellableSleep(absl::Milliseconds(10 << (2 * i)));
       response = SendWith(&*client, request);
     }
     MutexLock lock(&mutex_);

@@ -6,9 +6,9 @@
 #include <cstdlib>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/error.h"
+#include "base/no_cancellation.h"
 #include "eventlog/clock.h"
 #include "eventlog/status_macros.h"
 
@@ -111,7 +111,7 @@ absl::Status Session::CheckNotShared(const std::string& connection) {
   // fake backend PID that the pooler gave it.
   const int step_us = std::abs(PQbackendPID(connection_.get()) % 256);
   for (int i = 0; i < kProbes; ++i) {
-    absl::SleepFor(absl::Microseconds(i * step_us));
+    internal::UncancellableSleep(absl::Microseconds(i * step_us));
     const absl::StatusOr<Result> its = other.Query(kProcess);
     if (!its.ok()) break;
     // Query twice on this connection. With one query per connection, a round-robin pooler with two

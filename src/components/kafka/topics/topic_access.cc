@@ -155,6 +155,9 @@ absl::StatusOr<CommittedRecords> CommittedRecords::Open(
   return records;
 }
 
+// The caller may hold a Call, which the destructor of Consumer would take for an interrupted one.
+CommittedRecords::~CommittedRecords() { HandleAccess::State(consumer_).reset(); }
+
 absl::Status CommittedRecords::Next(ConsumerRecords* records) {
   for (;;) {
     EVENTLOG_RETURN_IF_ERROR(consumer_.Poll(absl::ZeroDuration(), records));

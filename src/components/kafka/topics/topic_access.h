@@ -71,6 +71,10 @@ class CommittedRecords {
   static absl::StatusOr<CommittedRecords> Open(const std::shared_ptr<internal::Engine>& engine,
                                                const std::string& topic, const Range& range);
 
+  CommittedRecords(CommittedRecords&&) = default;
+  CommittedRecords& operator=(CommittedRecords&&) = default;
+  ~CommittedRecords();
+
   // Replaces the contents of `records` with the next records; empty at the end. Like
   // Consumer::Poll, blocks for disk reads and returns the same errors.
   absl::Status Next(ConsumerRecords* records);

@@ -5,7 +5,7 @@ if(NOT EVENTLOG_BUILD_KAFKA OR NOT EVENTLOG_BUILD_TOOL)
 endif()
 add_executable(streams_handover handover.cc)
 target_link_libraries(streams_handover PRIVATE
-  eventlog_compile eventlog_streams absl::strings fmt::fmt-header-only)
+  eventlog_compile eventlog_streams absl::strings eventlog_fmt)
 add_test(NAME "streams: Kafka Streams and eventlog take over from each other"
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/handover_test.sh $<TARGET_FILE:streams_handover>
     $<TARGET_FILE:eventlog_tool> ${CMAKE_CURRENT_BINARY_DIR}/work)

@@ -2,7 +2,7 @@
 add_executable(streams_judge basic_topologies.cc judge.cc more_topologies.cc)
 target_include_directories(streams_judge PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(streams_judge PRIVATE
-  eventlog_compile eventlog_streams eventlog_testing absl::strings fmt::fmt-header-only)
+  eventlog_compile eventlog_streams eventlog_testing absl::strings eventlog_fmt)
 add_test(NAME "streams: Kafka Streams has the same results"
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/judge_test.sh
     $<TARGET_FILE:streams_judge> ${CMAKE_CURRENT_BINARY_DIR}/work)

@@ -15,8 +15,6 @@ foreach(name any_invocable cord core_headers function_ref span status statusor s
 endforeach()
 set(CMAKE_DISABLE_FIND_PACKAGE_absl ON)  # any search for another Abseil fails
 
-set(EVENTLOG_PRECOMPILE ON CACHE BOOL "")
-set(EVENTLOG_UNITY ON CACHE BOOL "")
 include(FetchContent)
 FetchContent_Declare(eventlog SOURCE_DIR ${EVENTLOG_SOURCE})
 FetchContent_MakeAvailable(eventlog)

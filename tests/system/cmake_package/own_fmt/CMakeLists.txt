@@ -9,8 +9,6 @@ target_compile_definitions(host_fmt INTERFACE FMT_HEADER_ONLY=1)
 add_library(fmt::fmt-header-only ALIAS host_fmt)
 
 set(EVENTLOG_BUILD_TOOL ON CACHE BOOL "")
-set(EVENTLOG_PRECOMPILE ON CACHE BOOL "")
-set(EVENTLOG_UNITY ON CACHE BOOL "")
 add_subdirectory(${EVENTLOG_SOURCE} eventlog)
 
 add_executable(app ../app.cc)

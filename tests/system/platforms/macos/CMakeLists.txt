@@ -5,7 +5,7 @@ file(GLOB sources CONFIGURE_DEPENDS ${layer}/posix/*.cc ${layer}/darwin/*.cc ${l
 add_library(macos_layer OBJECT EXCLUDE_FROM_ALL ${sources})
 target_include_directories(macos_layer PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(macos_layer PRIVATE -include${CMAKE_CURRENT_SOURCE_DIR}/simulation.h)
-target_link_libraries(macos_layer PRIVATE eventlog eventlog_compile fmt::fmt-header-only)
+target_link_libraries(macos_layer PRIVATE eventlog eventlog_compile eventlog_fmt)
 set_target_properties(macos_layer PROPERTIES POSITION_INDEPENDENT_CODE ON)
 eventlog_unity(macos_layer)
 

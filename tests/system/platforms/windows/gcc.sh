@@ -32,7 +32,7 @@ build fmt "$folder/stable/fmtlib" -DFMT_DOC=OFF -DFMT_TEST=OFF
 build xxhash "$folder/stable/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF
 # Debian's LZ4 uses that xxHash instead of its own copy.
 build lz4 "$folder/stable/lz4/build/cmake" -DLZ4_BUILD_CLI=OFF -DCMAKE_C_FLAGS="-I$prefix/include -L$prefix/lib"
-build eventlog . -DEVENTLOG_UNITY=ON
+build eventlog .
 build user tests/system/cmake_package/no_exceptions
 
 rm -rf "$folder/logs"
