@@ -20,6 +20,10 @@ jobs:
           - runner: ubuntu-24.04
             container: alpine:3.22
             install: apk add g++ cmake samurai linux-headers python3-dev abseil-cpp-dev fmt-dev xxhash-dev lz4-dev catch2-3
+          - runner: ubuntu-24.04-arm
+            install: sudo apt-get update && sudo apt-get install -y ninja-build ccache python3-dev python3-venv libabsl-dev libfmt-dev libxxhash-dev liblz4-dev catch2
+            target: all  # emulators hide faults of memory ordering, so run all tests of the core
+            labels: .
           - runner: macos-15
             install: brew install ninja abseil fmt xxhash lz4
           - runner: macos-15-intel
@@ -31,8 +35,8 @@ jobs:
       - name: Test the library
         run: |
           cmake --preset core
-          cmake --build build-core --target selftest
-          ctest --test-dir build-core -L selftest --output-on-failure --no-tests=error
+          cmake --build build-core --target ${{ matrix.target || 'selftest' }}
+          ctest --test-dir build-core -L ${{ matrix.labels || 'selftest' }} --output-on-failure --no-tests=error
       - name: Test the Python module
         if: ${{ !cancelled() }}
         run: |
